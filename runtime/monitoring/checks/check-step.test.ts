@@ -58,7 +58,7 @@ function prepared(liveness = 'alive', series?: readonly Series[]) {
         : { verdict: 'passed', how: 'exited with 0', value: 7 }
     },
     askPrometheus: async query => {
-      const isAge = query.includes('timestamp(')
+      const isAge = query.includes('min by (')
       if (!isAge) requests.push(query)
       return { series: series ?? [{ labels: {}, value: isAge ? 0 : 1 }] }
     },

@@ -126,10 +126,11 @@ async function evidenceFor(
   const heartbeats = sources.flatMap(source => ('heartbeat' in source ? [source.heartbeat] : []))
   const queries = new Set(sources.flatMap(source => ('prometheus' in source ? [source.prometheus] : [])))
   const { view } = options
-  const members = queries.size === 0 ? [] : (trial.members ?? nodesOf(view, trial.group))
+  const group = queries.size === 0 ? [] : nodesOf(view, trial.group)
   const nodes = {
     fromMs: trial.fromMs,
-    candidates: new Set(members.filter(name => isOnline(view, name))),
+    candidates: new Set((trial.members ?? group).filter(name => isOnline(view, name))),
+    group: new Set(group),
     isNode: (name: string) => view.get(nodeAddress(name)) !== undefined,
   }
   const answers = [...queries].map(

@@ -83,7 +83,11 @@ function evaluatePrometheus(
   if ('failure' in answer) return [{ verdict: 'unknown', text: `${name}: ${answer.failure}` }]
   const gaps: Finding[] =
     answer.gap === undefined ? [] : [{ verdict: 'unknown', text: `${name}: ${answer.gap}` }]
-  return [...evaluateBounds(name, check, answer.values), ...gaps]
+  const bounds = evaluateBounds(name, check, answer.values).map(({ verdict, text }) => ({
+    verdict,
+    text: verdict === 'passed' && answer.basis !== undefined ? `${text} (${answer.basis})` : text,
+  }))
+  return [...bounds, ...gaps]
 }
 
 /** Compares a probe's value with its limits only if the probe itself passed. */

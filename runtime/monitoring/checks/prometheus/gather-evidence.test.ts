@@ -2,6 +2,7 @@ import test from 'ava'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { evaluateChecks } from '../evaluate-checks.ts'
 import { gatherEvidence, SCRAPE_WAIT_MS_MAX } from './gather-evidence.ts'
+import { nodeAgeQueries } from './sample-ages.ts'
 
 const QUERY = 'rate(errors[1m])'
 type ByInstance = (seconds: number) => Record<string, number>
@@ -26,6 +27,7 @@ async function judge(values: ByInstance, ages: ByInstance = () => ({ 'n1:9100': 
     {
       fromMs: 0,
       candidates: new Set(['n1']),
+      group: new Set(['n1', 'peer']),
       isNode: name => name === 'n2',
     },
   )
@@ -67,4 +69,52 @@ test("a canary's target that is down gives no verdict, and another target does n
     () => ({ n1: 0, n2: 200 }),
   )
   t.like(other, { verdict: 'passed', nowMs: 20_000 })
+})
+
+test('a canary without a series does not pass on the series of its group', async t => {
+  for (const ages of [{ peer: 0 }, { balancer: 0 }]) {
+    const { verdict, findings } = await judge(
+      () => ({ peer: 0 }),
+      () => ages,
+    )
+    t.is(verdict, 'unknown')
+    t.regex(findings[0] ?? '', /partial.* none of n1/)
+    t.like(
+      await judge(
+        () => ({ peer: 5 }),
+        () => ages,
+      ),
+      { verdict: 'failed' },
+    )
+  }
+})
+
+test('series from outside the group pass, and the finding states its basis', async t => {
+  const { verdict, findings } = await judge(
+    () => ({ n2: 0 }),
+    () => ({ n2: 0, old: Infinity }),
+  )
+  t.is(verdict, 'passed')
+  t.regex(findings[0] ?? '', /name no node with the candidate; old stopped reporting/)
+})
+
+test('a selector that matches only a dead target gets a corrected query', async t => {
+  const { findings } = await judge(
+    () => ({ old: 0 }),
+    () => ({ old: Infinity }),
+  )
+  t.true(findings[0]?.endsWith('rate(errors{instance!="old"}[1m])'))
+})
+
+test('the ages of a large wave are read in bounded queries that name each node once', t => {
+  const nodes = Array.from({ length: 10_000 }, (_, at) => `web-${at}`)
+  const queries = nodeAgeQueries('ages', nodes)
+  t.true(queries.every(({ length }) => length < 16_000))
+  t.deepEqual(
+    queries
+      .join()
+      .match(/web-\d+/g)
+      ?.toSorted(),
+    nodes.toSorted(),
+  )
 })

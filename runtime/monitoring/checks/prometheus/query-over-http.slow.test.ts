@@ -19,7 +19,7 @@ import {
   QUERY_TIMEOUT_MS,
 } from './query-over-http.ts'
 import type { PrometheusEvidence } from './gather-evidence.ts'
-import { sampleAgeQueries } from './sample-ages.ts'
+import { extremeAgeQueries, selectorAgesOf } from './sample-ages.ts'
 import { prometheusAddressOf } from './prometheus.ts'
 
 const testWithPrometheus = testWith('prometheus')
@@ -153,7 +153,9 @@ testWithPrometheus('queries a real Prometheus with basic authentication', async 
     failure: `Prometheus at ${host} returned no data for the query`,
   })
   t.deepEqual(await asked('(vector(NaN)) >= -Inf or vector(3)'), { values: [3] })
-  const ages = sampleAgeQueries('sum by (job) (rate(served{job="app"}[1m])) / served offset 1h + missing')
+  const ages = selectorAgesOf('sum by (job) (rate(served{job="app"}[1m])) / served offset 1h + missing').map(
+    one => extremeAgeQueries(one.samples)[0],
+  )
   const ageOf = async (query = '') => Object.values(await asked(query)).flat()[0] as number
   t.is(ages.length, 2)
   t.is(await ageOf(ages[1]), 0)

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
-import { sampleAgeQueries } from './sample-ages.ts'
+import { extremeAgeQueries, nodeAgeQueries, selectorAgesOf } from './sample-ages.ts'
 
 const testWithPromtool = testWith('promtool')
 
@@ -26,6 +26,13 @@ const AGES = [
   ['rate(served[1m])', 'down', INFINITE],
   ['served', 'down', INFINITE],
 ] as const
+/** Whether the target `restarted` rightly has no series. */
+const ABSENCES = [
+  ['rate(served[1m])', true],
+  ['1 / sum(rate(served[1m]))', false],
+  ['(1 / rate(served[1m])) >= -Inf', true],
+  ['served', false],
+] as const
 
 testWithPromtool(
   'distinguishes a target that is down from a counter that a restart removed',
@@ -34,11 +41,18 @@ testWithPromtool(
     const scenario = {
       interval: '1m',
       input_series: Object.entries(SERIES).map(([series, values]) => ({ series, values })),
-      promql_expr_test: AGES.map(([query, instance, value]) => ({
-        expr: `clamp_max(${sampleAgeQueries(query)[0]}, ${INFINITE})`,
-        eval_time: '5m10s',
-        exp_samples: [{ labels: `{instance="${instance}"}`, value }],
-      })),
+      promql_expr_test: [
+        ...AGES.map(([query, instance, value]) => ({
+          expr: `clamp_max(${extremeAgeQueries(selectorAgesOf(query)[0]?.samples ?? '')[0]}, ${INFINITE})`,
+          eval_time: '5m10s',
+          exp_samples: [{ labels: `{instance="${instance}"}`, value }],
+        })),
+        ...ABSENCES.map(([query, isRight]) => ({
+          expr: nodeAgeQueries(selectorAgesOf(query)[0]?.absences ?? '', ['restart', 'restarted', 'down'])[0],
+          eval_time: '5m10s',
+          exp_samples: [isRight ? { labels: '{name="restarted"}', value: 10 } : { labels: '{}', value: 0 }],
+        })),
+      ],
     }
     writeFileSync(file, JSON.stringify({ tests: [scenario] }))
     const { status, stdout, stderr } = spawnSync(promtool, ['test', 'rules', file], { encoding: 'utf8' })

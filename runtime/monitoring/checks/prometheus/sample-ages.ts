@@ -6,30 +6,109 @@ import { parser } from '@prometheus-io/lezer-promql'
 const SELECTORS_MAX = 8
 
 /** The labels that usually name a series' node. */
-const NODE_LABELS = 'instance, node, host, hostname, pod'
+const NODE_LABELS = ['instance', 'node', 'host', 'hostname', 'pod']
 const SAME_TARGET = 'and on (job, instance)'
 const SCRAPE_AGE = '(time() - timestamp(up) and up == 1)'
 /** How long a target that is down still counts after its last sample. */
 const DOWN_RANGE = '15m'
+/** Maximum characters of node names in one query. This bounds both the query and its answer. */
+const NAMES_LENGTH_MAX = 12_000
+const DOWN_TARGETS_MAX = 5
 
-/**
- * Returns one query for each selector that reads the present. It gives the age in seconds of each target's newest
- * sample. The age is infinite for a target that is down, and for a gauge that has ended within the selector's range.
- */
-export function sampleAgeQueries(query: string): readonly string[] {
-  const queries = new Set<string>()
+/** Expressions for ages in seconds. Their results grow with the fleet, so they are aggregated before use. */
+export interface SelectorAges {
+  /** The age of each series. It is infinite if the target is down, or if a gauge has ended within the range. */
+  readonly samples: string
+  /** The age of the scrapes that show that a target rightly has no such series. */
+  readonly absences: string
+  /** The targets that are down, for however long, in the jobs that have such series. */
+  readonly outages: string
+}
+
+/** Returns the ages for each selector that reads the present. */
+export function selectorAgesOf(query: string): readonly SelectorAges[] {
+  const found = new Map<string, SelectorAges>()
+  const ignoresIdle = />=\s*-Inf/i.test(query)
+  const selectors = selectorsOf(query).filter(({ end }) => !/^\s*(offset\b|@)/i.test(query.slice(end)))
+  const metricAge = ({ from, to }: Selector): string =>
+    `time() - timestamp(${/^[\w:]+/.exec(query.slice(from, to))?.[0] ?? 'up'})`
+  // Pushed metrics have no `up`, so the divisor also shows that a node reports.
+  const divisor = selectors.find(one => one.isDivisor)
+  const reports = divisor === undefined ? SCRAPE_AGE : `${metricAge(divisor)} or ${SCRAPE_AGE}`
+  for (const one of selectors) {
+    const { from, to, end, isDivisor } = one
+    const selector = query.slice(from, to)
+    const isCounter = /\b(i?rate|increase)\s*\(\s*$/.test(query.slice(0, from))
+    const samples = agesOf(selector, query.slice(to, end), isCounter).join(' or ')
+    // The selector's labels may exclude a target that has the metric.
+    const excluded = metricAge(one)
+    // A counter of errors may have no series yet. A node without the divisor has served no request.
+    const isOptional = isCounter && (ignoresIdle || !isDivisor)
+    const scrapes = isOptional ? `${excluded} or ${reports}` : excluded
+    const absences = `(${scrapes}) and on (job) (${samples}) unless on (job, instance) up == 0`
+    found.set(absences, { samples, absences, outages: `up == 0 and on (job) ${selector}` })
+  }
+  return [...found.values()].slice(0, SELECTORS_MAX)
+}
+
+/** Returns queries for the lowest age of each of these nodes. All other series collapse into one without labels. */
+export function nodeAgeQueries(ages: string, nodes: Iterable<string>): readonly string[] {
+  const patterns: string[] = []
+  // In reverse order, `web.eu` matches before `web`.
+  for (const node of [...nodes].sort().toReversed()) {
+    const name = node.replaceAll(/[^\w-]/g, '\\$&')
+    const hasRoom = (patterns.at(-1)?.length ?? Infinity) + name.length < NAMES_LENGTH_MAX
+    patterns.push(hasRoom ? `${patterns.pop()}|${name}` : name)
+  }
+  const joined = `label_join(${byTarget(ages)}, "names", ",", "${NODE_LABELS.join('", "')}")`
+  return patterns.map(names => {
+    const pattern = JSON.stringify(`(?:.*,)?(${names})(?:[.:,].*)?`)
+    return `min by (name) (label_replace(${joined}, "name", "$1", "names", ${pattern})) or on () vector(0)`
+  })
+}
+
+/** Returns queries for the targets with the lowest age, the highest finite age, and the highest ages. */
+export function extremeAgeQueries(ages: string): readonly string[] {
+  const all = byTarget(ages)
+  return [`bottomk(1, ${all})`, `topk(1, ${all} < Inf)`, `topk(${DOWN_TARGETS_MAX}, ${all})`].map(
+    one => `${one} or on () vector(0)`,
+  )
+}
+
+/** Rewrites a query so that no selector reads these targets. */
+export function withoutInstances(query: string, instances: readonly string[]): string {
+  const matchers = [...new Set(instances)].map(one => `instance!=${JSON.stringify(one)}`).join(',')
+  return selectorsOf(query).reduceRight((text, { from, to }) => {
+    const brace = query.slice(from, to).indexOf('{')
+    const [at, added] = brace < 0 ? [to, `{${matchers}}`] : [from + brace + 1, `${matchers},`]
+    return text.slice(0, at) + added + text.slice(at)
+  }, query)
+}
+
+function byTarget(ages: string): string {
+  return `min by (${NODE_LABELS.join(', ')}) (${ages})`
+}
+
+/** A selector's position in its query. Its range, if any, lies between `to` and `end`. */
+interface Selector {
+  readonly from: number
+  readonly to: number
+  readonly end: number
+  readonly isDivisor: boolean
+}
+
+function selectorsOf(query: string): readonly Selector[] {
+  const selectors: Selector[] = []
+  let divisorEnd = 0
   parser.parse(query).iterate({
     enter({ name, from, to, node: { parent } }) {
+      if (name === 'Div') divisorEnd = Math.max(divisorEnd, parent?.to ?? 0)
       if (name !== 'VectorSelector') return
       const end = parent?.name === 'MatrixSelector' ? parent.to : to
-      if (/^\s*(offset\b|@)/i.test(query.slice(end))) return
-      const isCounter = /\b(i?rate|increase)\s*\(\s*$/.test(query.slice(0, from))
-      const ages = agesOf(query.slice(from, to), query.slice(to, end), isCounter).join(' or ')
-      // A counter of errors may have no series yet.
-      queries.add(`min by (${NODE_LABELS}) (${ages}) or on () vector(0)`)
+      selectors.push({ from, to, end, isDivisor: from < divisorEnd })
     },
   })
-  return [...queries].slice(0, SELECTORS_MAX)
+  return selectors
 }
 
 function agesOf(selector: string, range: string, isCounter: boolean): readonly string[] {
