@@ -12,6 +12,7 @@ const RELEASED = {
   'gradual@1': '279072f1f42e0299',
   'gradual@2': 'e50a2533d387ba9c',
   'gradual@3': '6ac2b510e72e8127',
+  'gradual@4': '6071eaaf6268767d',
 }
 
 test('released statecharts are unchanged, apart from their descriptions', t => {

@@ -63,8 +63,29 @@ const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
   },
 })
 
+const applied = { guard: 'offered-applied', target: 'applied' } as const
+
+/** This version judges no requests, and skips no wave. */
+const gradual4 = withStates(gradual, 4, {
+  applying: { always: [tooManyFailed, applied] },
+  listening: {
+    always: [tooManyFailed, applied, { guard: 'made-progress', target: 'listening', reenter: true }],
+  },
+  applied: {
+    always: [
+      { guard: { type: 'option-given', params: { name: 'checks' } }, target: 'watching' },
+      { target: 'baking' },
+    ],
+  },
+  guarding: null,
+  rebaking: { always: [tooManyFailed, { guard: 'offered-baked', target: 'baked' }] },
+  up: null,
+  confirming: null,
+  overtime: null,
+})
+
 /** In this version, the bake ends on a timer, and the wave must be up only at that moment. */
-const gradual3 = withStates(withTimeout(gradual, 3, timeoutWithoutHangs), 3, {
+const gradual3 = withStates(withTimeout(gradual4, 3, timeoutWithoutHangs), 3, {
   listening: {
     entry: 'listen',
     always: [
@@ -157,4 +178,5 @@ export const earlierPolicies: readonly PolicyDefinition[] = [
   withTimeout(gradual2, 1, earlierProgressTimeout),
   gradual2,
   gradual3,
+  gradual4,
 ]

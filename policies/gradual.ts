@@ -1,5 +1,6 @@
 import type { CborValue } from '../actors/domain/canonical/cbor-value.ts'
 import type { WaveSize } from '../actors/domain/cohort.ts'
+import type { StateConfig } from '../actors/domain/statechart.ts'
 import { MAX_RESTARTS_DEFAULT, maxRestarts } from './kit/bake-options.ts'
 import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
 import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
@@ -16,6 +17,7 @@ import {
 } from './kit/option-schemas.ts'
 import {
   ABORT,
+  allOf,
   checkFailed,
   rollBackIfInconclusive,
   PAUSE,
@@ -25,20 +27,47 @@ import {
   tooManyFailed,
   verdictIs,
 } from './kit/shared-transitions.ts'
-import type { OptionProblem, PolicyDefinition } from './vocabulary/policy-definition.ts'
+import { REQUESTS_UNCLEAR } from './vocabulary/intents.ts'
+import type { OptionProblem, PolicyDefinition, PolicyNames } from './vocabulary/policy-definition.ts'
 
 const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
 const optionGiven = (name: string) => ({ type: 'option-given', params: { name } }) as const
-const optionIs = (name: string, is: string) => ({ type: 'option-is', params: { name, is } }) as const
+const optionIs = (name: string, is: string | boolean) =>
+  ({ type: 'option-is', params: { name, is } }) as const
 /** The `silenceTimeout` value that disables it, so that `progressTimeout` applies. */
 const NO_SILENCE = '0s'
 /** Defaults of the options added in version 3 or later. */
-const LATER_DEFAULTS = { ...CHECK_DEFAULTS, silenceTimeout: NO_SILENCE, maxRestarts: MAX_RESTARTS_DEFAULT }
+const LATER_DEFAULTS = {
+  ...CHECK_DEFAULTS,
+  silenceTimeout: NO_SILENCE,
+  maxRestarts: MAX_RESTARTS_DEFAULT,
+  watchRequests: false,
+  skipEmptyWaves: false,
+}
 const observes = { actions: 'observe' } as const
 const commonTransitions = { FACTS: observes, PAUSE, ABORT }
 
 /** Promotion skips every wait except one: the last wave must apply the candidate before the commit. */
 const PROMOTE = [{ guard: lastWave, target: 'recovering' }, { target: 'offering' }] as const
+
+const skipIfEmpty = [
+  { guard: allOf('empty-wave', lastWave), target: 'recovering' },
+  { guard: 'empty-wave', target: 'offering' },
+] as const
+
+const watchesRequests = optionIs('watchRequests', true)
+const requestsPassed = { guard: verdictIs('passed'), target: 'baked' } as const
+const pauseAsUnclear = {
+  target: 'paused',
+  actions: { type: 'pause', params: { reason: REQUESTS_UNCLEAR } },
+} as const
+
+/** The part of a state that judges the wave's requests every five seconds. */
+const requestLoop: StateConfig<PolicyNames> = {
+  initial: 'checking',
+  on: { ...commonTransitions, CHECKED: { target: '.resting', ...observes }, PROMOTE },
+  states: { checking: { entry: 'check-requests' }, resting: { after: { '5s': 'checking' } } },
+}
 
 /** Rejects comparisons with control nodes, because the last wave leaves none. */
 function controlComparisonProblems(checks: CborValue): readonly OptionProblem[] {
@@ -57,7 +86,7 @@ function controlComparisonProblems(checks: CborValue): readonly OptionProblem[] 
  */
 export const gradual: PolicyDefinition = {
   name: 'gradual',
-  version: 4,
+  version: 5,
   agreedAs: { version: 1, defaults: { onTimeout: 'rollback' }, without: Object.keys(LATER_DEFAULTS) },
   summary: 'rolls out in waves, and commits when the last wave has stayed up for its bake time',
   options: {
@@ -73,6 +102,12 @@ export const gradual: PolicyDefinition = {
       },
       bake: { ...duration, description: 'how long each process must stay up before the next wave starts' },
       maxRestarts,
+      watchRequests: {
+        type: 'boolean',
+        description:
+          'whether processes count their requests, and a wave in which more of them fail rolls back',
+      },
+      skipEmptyWaves: { type: 'boolean', description: 'whether a wave that adds no node is skipped' },
       ...checkOptions,
       failureBudget: { ...budget, description: 'the number or percentage of updated nodes that may fail' },
       progressTimeout: { ...timeout, description: 'how long a wave may take to apply the candidate' },
@@ -131,7 +166,7 @@ export const gradual: PolicyDefinition = {
       },
       applying: {
         description: 'this wave is applying the candidate',
-        always: [tooManyFailed, { guard: 'offered-applied', target: 'applied' }],
+        always: [tooManyFailed, ...skipIfEmpty, { guard: 'offered-applied', target: 'applied' }],
         on: commonTransitions,
         after: { progressTimeout },
       },
@@ -140,6 +175,7 @@ export const gradual: PolicyDefinition = {
         entry: 'mark-progress',
         always: [
           tooManyFailed,
+          ...skipIfEmpty,
           { guard: 'offered-applied', target: 'applied' },
           { guard: 'made-progress', target: 'listening', reenter: true },
         ],
@@ -148,7 +184,11 @@ export const gradual: PolicyDefinition = {
       },
       applied: {
         entry: 'forget',
-        always: [{ guard: optionGiven('checks'), target: 'watching' }, { target: 'baking' }],
+        always: [
+          { guard: watchesRequests, target: 'guarding' },
+          { guard: optionGiven('checks'), target: 'watching' },
+          { target: 'baking' },
+        ],
       },
       baking: {
         description: 'this wave is baking',
@@ -167,7 +207,32 @@ export const gradual: PolicyDefinition = {
           checking: { entry: 'check-wave' },
         },
       },
-      rebaking: rebaking('baked', PROMOTE),
+      guarding: {
+        ...requestLoop,
+        description: 'this wave is baking, and its failed requests are being counted',
+        always: [tooManyFailed, checkFailed],
+        after: { bake: 'rebaking' },
+      },
+      rebaking: rebaking('up', PROMOTE),
+      up: { always: [{ guard: watchesRequests, target: 'confirming' }, { target: 'baked' }] },
+      confirming: {
+        ...requestLoop,
+        description: 'the bake continues until the requests of this wave show that it is no worse',
+        always: [tooManyFailed, checkFailed, requestsPassed],
+        after: { progressTimeout: 'overtime' },
+      },
+      // A rollback needs up to a minute of evidence, which a short timeout must not prevent.
+      overtime: {
+        ...requestLoop,
+        description: 'more requests of this wave are failing, and it rolls back if that continues',
+        always: [
+          tooManyFailed,
+          checkFailed,
+          requestsPassed,
+          { guard: verdictIs('unknown'), ...pauseAsUnclear },
+        ],
+        after: { '70s': pauseAsUnclear },
+      },
       baked: { always: [{ guard: optionGiven('checks'), target: 'judging' }, { target: 'passed' }] },
       judging: {
         description: 'evaluating the checks of this wave',

@@ -53,7 +53,12 @@ export interface CohortSelection extends Pick<
   readonly awaited?: readonly string[]
   /** The previous rollout lost its first wave. A group that now empties is then no scale-down. */
   readonly followsLoss?: boolean
+  /** Set in a wave's first selection, if the policy skips empty waves. */
+  readonly reach?: WaveReach
 }
+
+/** Whether a wave gives the candidate to a further node. */
+export type WaveReach = 'empty' | 'wider'
 
 /** Returns whether a rollout may reach a node. Without a cohort, it reaches every node. */
 export function isOffered(cohort: Cohort | undefined, node: string): boolean {

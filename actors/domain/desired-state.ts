@@ -19,6 +19,8 @@ export interface DesiredState {
   readonly applyTimeoutMs?: number
   /** Registered names of the processes that each node should run. Absent if the group names none. */
   readonly processes?: readonly string[]
+  /** The group's processes count their requests, also between rollouts, so that the agent has a baseline. */
+  readonly watchRequests?: boolean
   /** Increases when an admin retries. The agent then clears any quarantine or verdict for these revisions. */
   readonly retry: number
   /** True if the node has left the group. The agent deletes the group's generations and notifies its processes. */
@@ -42,4 +44,6 @@ export interface BakeRules {
   readonly bakeMs: number
   /** How often one process may crash before its node fails. */
   readonly maxRestarts: number
+  /** A process that counts requests must also keep answering its agent. */
+  readonly watchRequests?: boolean
 }

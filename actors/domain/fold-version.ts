@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 21
+export const FOLD_VERSION = 22
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -155,6 +155,8 @@ export const SINCE = {
   // Version 21. Also: a plan can be a batch, whose job plans again after a rejection.
   /** A group retains a user's pause when another job ends the candidate. A paused start runs no policy. */
   pausesOutlastCandidates: 21,
+
+  // Version 22: a policy can judge requests and skip empty waves. Older records fold unchanged.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -324,6 +324,7 @@ function sendCountsToPolicy(
     ...all,
     ...(losses && { losses }),
     ...(isRefilled && { isRefilled }),
+    ...(event.type === 'CHOSEN' && event.reach && { reach: event.reach }),
   } as const
   if (cohort === undefined || cohort.counts === null) return send(policyRunAddress(group, revision), facts)
   const members = {

@@ -1,11 +1,17 @@
-import { type AnyStatechart, defineStatechart, type StateConfig } from '../../actors/domain/statechart.ts'
+import {
+  type AnyStatechart,
+  defineStatechart,
+  type Stamped,
+  type StateConfig,
+} from '../../actors/domain/statechart.ts'
 import type { PolicyContext, PolicyEvent } from '../vocabulary/context.ts'
-import { durationMs } from '../../actors/domain/duration.ts'
+import { durationMs, isDuration } from '../../actors/domain/duration.ts'
 import { SINCE } from '../../actors/domain/fold-version.ts'
 import type { Stamp } from '../../actors/domain/instruction.ts'
 import { policyGuards, progressSteps } from '../vocabulary/guards.ts'
 import { policyIntents } from '../vocabulary/intents.ts'
 import { statechartNameOf, type PolicyDefinition } from '../vocabulary/policy-definition.ts'
+import { withRequestResult } from '../vocabulary/request-record.ts'
 import { BAKE_TIMEOUT_PARTS } from './bake-options.ts'
 import { withObserving } from './check-machine.ts'
 import { passLossGate } from './loss-gate.ts'
@@ -35,13 +41,25 @@ function statechartOfMachine(
     guards: policyGuards,
     updates: {
       observe,
-      forget: () => ({ verdict: undefined, findings: undefined, calendar: undefined, heard: undefined }),
+      forget: () => ({
+        verdict: undefined,
+        findings: undefined,
+        calendar: undefined,
+        heard: undefined,
+        checksDueMs: undefined,
+      }),
       'mark-progress': markProgress,
       listen: markProgress,
       // Each request clears the previous result, so that no guard decides on stale data.
-      offer: ({ offers = 0, wave = 0 }) => ({ offers: offers + 1, wave: wave + 1, offered: null }),
-      check: () => ({ verdict: null }),
-      'check-wave': () => ({ verdict: null }),
+      offer: ({ offers = 0, wave = 0 }) => ({
+        offers: offers + 1,
+        wave: wave + 1,
+        offered: null,
+        reach: undefined,
+      }),
+      check: () => ({ verdict: null, requestsSeq: undefined }),
+      'check-wave': () => ({ verdict: null, requestsSeq: undefined }),
+      'check-requests': startRequestCheck,
       'ask-calendar': () => ({ calendar: null }),
       pause: (_, { at }: { readonly at: Stamp }, { reason }: { readonly reason: string }) =>
         at.fold < SINCE.processHealth ? {} : { pauseReason: reason },
@@ -57,26 +75,40 @@ function statechartOfMachine(
   })
 }
 
+function startRequestCheck(
+  { options, checksDueMs = 0 }: PolicyContext,
+  { at }: Stamped,
+): Partial<PolicyContext> {
+  const every = String(options['checkEvery'])
+  const isDue = isDuration(every) && at.timeMs >= checksDueMs
+  return { verdict: null, requestsSeq: at.seq, ...(isDue && { checksDueMs: at.timeMs + durationMs(every) }) }
+}
+
 function markProgress({ counts }: PolicyContext): Partial<PolicyContext> {
   return { heard: progressSteps(counts) }
 }
 
 /** Records the latest event of each kind. Ignores cohort counts that belong to an earlier offer. */
-function observe(context: PolicyContext, event: PolicyEvent): Partial<PolicyContext> {
+function observe(context: PolicyContext, event: PolicyEvent & Stamped): Partial<PolicyContext> {
   switch (event.type) {
     case 'FACTS': {
-      const { counts, programs, offered } = event
+      const { counts, programs, offered, reach } = event
       const all = { counts, ...(programs === undefined ? {} : { programs }) }
       if (offered === undefined || offered.offer !== context.offers || context.offered === undefined)
         return all
       return {
         ...all,
         offered: offered.counts,
+        ...(reach && { reach }),
+        ...(reach === 'empty' && offered.counts.nodes === 0 && { emptyFirstWaves: context.wave ?? 0 }),
         ...(offered.programs === undefined ? {} : { offeredPrograms: offered.programs }),
       }
     }
-    case 'CHECKED':
-      return { verdict: event.verdict, findings: event.findings }
+    case 'CHECKED': {
+      const { verdict, findings, requests: result, at } = event
+      const requests = result && withRequestResult(context.requests, result, context.wave ?? 1, at.wallMs)
+      return { verdict, findings, ...(requests && { requests }) }
+    }
     case 'CALENDAR':
       return { calendar: { open: event.open, waitMs: event.waitMs, reason: event.reason } }
     default:

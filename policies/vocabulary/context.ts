@@ -1,9 +1,11 @@
 import type { Address } from '../../actors/domain/address.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import type { WaveReach } from '../../actors/domain/cohort.ts'
 import type { Counts } from '../../actors/domain/counts.ts'
 import type { ActorEvent } from '../../actors/domain/instruction.ts'
 import type { Losses } from '../../actors/domain/places.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
+import type { RequestRecord, RequestResult } from './request-record.ts'
 
 /** The inputs of a policy's decisions: its options, the latest counts and the results of its requests. */
 export interface PolicyContext {
@@ -33,6 +35,15 @@ export interface PolicyContext {
   readonly verdict?: ChecksVerdict | null | undefined
   /** The human-readable result of each check. */
   readonly findings?: readonly string[] | undefined
+  /** The record of the last check, if that was a `check-requests`. */
+  readonly requestsSeq?: number | undefined
+  /** When `check-requests` next runs the option `checks` too. */
+  readonly checksDueMs?: number | undefined
+  readonly requests?: RequestRecord
+  /** What the current wave's selection found. Only a policy with `skipEmptyWaves` is told. */
+  readonly reach?: WaveReach | undefined
+  /** The number of waves before the first one that had a node. */
+  readonly emptyFirstWaves?: number
   readonly calendar?: CalendarStatus | null | undefined
   /** Absent in a rollout without waves, and before fold version 20. */
   readonly losses?: Losses | undefined
@@ -71,6 +82,7 @@ export interface Facts {
   readonly losses?: Losses
   /** Nodes have just taken open places. */
   readonly isRefilled?: true
+  readonly reach?: WaveReach
 }
 
 /**
@@ -79,7 +91,12 @@ export interface Facts {
  */
 export type PolicyEvent =
   | Facts
-  | { readonly type: 'CHECKED'; readonly verdict: ChecksVerdict; readonly findings: readonly string[] }
+  | {
+      readonly type: 'CHECKED'
+      readonly verdict: ChecksVerdict
+      readonly findings: readonly string[]
+      readonly requests?: RequestResult
+    }
   | ({ readonly type: 'CALENDAR' } & CalendarStatus)
   | { readonly type: 'PAUSE' }
   | { readonly type: 'RESUME' }

@@ -32,10 +32,11 @@ export const GUARD_DESCRIPTIONS: Readonly<Record<keyof typeof policyGuards, Desc
     means: 'more nodes than option `failureBudget` allows have rejected the candidate or failed their bake',
   },
   'last-wave': {
-    means: 'the number of offers has reached the length of a list option',
+    means: 'the number of offers has reached the length of a list option, or `skipEmptyWaves` skips the rest',
     params: { of: 'the name of the option' },
   },
   'first-wave': { means: 'the policy has made exactly one offer' },
+  'empty-wave': { means: 'the option `skipEmptyWaves` is set, and the last offer added no node' },
   'made-progress': {
     means:
       'a node has staged, applied or rejected the candidate since the last `mark-progress`. A reconnect does not count',
@@ -74,6 +75,7 @@ export const ACTION_DESCRIPTIONS: Readonly<
   activate: { means: 'lets nodes that staged the candidate activate it' },
   check: { means: 'runs the health checks in the option `checks`' },
   'check-wave': { means: 'runs the health checks on the measurements of the last `bake` only' },
+  'check-requests': { means: 'judges the failed requests of the wave. It needs the option `watchRequests`' },
   'mark-progress': { means: 'records the current progress of the nodes for `made-progress`' },
   listen: { means: 'the old name of `mark-progress`', isDeprecated: true },
   forget: {

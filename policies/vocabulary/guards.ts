@@ -51,12 +51,14 @@ export const policyGuards = {
     )
   },
   /** The number of offers has reached the length of the list option `of`. */
-  'last-wave': ({ options, wave = 0 }: PolicyContext, _: unknown, { of }: { readonly of: string }) => {
-    const waves = options[of]
-    return !Array.isArray(waves) || wave >= waves.length
+  'last-wave': (context: PolicyContext, _: unknown, { of }: { readonly of: string }) => {
+    const waves = context.options[of]
+    return !Array.isArray(waves) || (context.wave ?? 0) >= waves.length || skipsRemainingWaves(context)
   },
-  /** The policy has made exactly one offer. */
-  'first-wave': ({ wave }: PolicyContext) => wave === 1,
+  /** The policy has made exactly one offer, apart from those that it skipped. */
+  'first-wave': ({ wave, emptyFirstWaves = 0 }: PolicyContext) => wave === emptyFirstWaves + 1,
+  /** The option `skipEmptyWaves` is set, and the last offer added no node. */
+  'empty-wave': ({ reach, gate }: PolicyContext) => reach === 'empty' && gate === undefined,
   /** Nodes have made progress since the last `mark-progress`. */
   'made-progress': madeProgress,
   /** @deprecated Use `made-progress`. */
@@ -95,6 +97,12 @@ export function guardHolds(ref: NamedRef, context: PolicyContext, event: unknown
   const { type, params = {} } = typeof ref === 'string' ? { type: ref } : ref
   const guard: Guard = policyGuards[type as keyof typeof policyGuards]
   return guard(context, event as never, params as never)
+}
+
+/** Once every online node has the candidate, the remaining waves are empty. */
+function skipsRemainingWaves({ reach, offered, counts }: PolicyContext): boolean {
+  if (reach === undefined || !offered) return false
+  return offered.nodes - offered.offline >= counts.nodes - counts.offline
 }
 
 function madeProgress({ counts, heard: markedSteps }: PolicyContext): boolean {

@@ -11,6 +11,9 @@ type ReasonParams = { readonly reason: string }
 /** Rollback reasons to which the findings of the last `check` are appended. */
 const REASONS_WITH_FINDINGS = new Set(['check-failed', 'inconclusive'])
 
+/** The reason of a pause after the requests of a wave gave no verdict in time. */
+export const REQUESTS_UNCLEAR = 'requests-unclear'
+
 /** The nodes for an offer: a literal reach, an option, or the next item of a list option. */
 export type OfferTo = WaveSize | { readonly option: string } | { readonly nextOf: string }
 
@@ -38,10 +41,15 @@ export const policyIntents = {
   /**
    * Like `check`, but uses only measurements from the last `bake`, because earlier waves are no evidence for this one.
    */
-  'check-wave': (context: PolicyContext, event: TriggerEvent) => {
-    const bake = String(context.options['bake'])
-    return checkEffect(context, event, isDuration(bake) ? { lastMs: durationMs(bake) } : {})
-  },
+  'check-wave': (context: PolicyContext, event: TriggerEvent) =>
+    checkEffect(context, event, lastBake(context)),
+  /** Requests a verdict on the wave's failed requests. Once per `checkEvery`, it also fails if one of `checks` does. */
+  'check-requests': (context: PolicyContext, event: TriggerEvent) =>
+    checkEffect(context, event, {
+      ...lastBake(context),
+      requestsSeq: event.at.seq,
+      ...(event.at.timeMs < (context.checksDueMs ?? Infinity) && { checks: [] }),
+    }),
   /** Checks whether a rollout may start now. The result arrives as `CALENDAR`. */
   'ask-calendar': ({ group, revision, options }: PolicyContext, { at }: TriggerEvent): Instruction => ({
     do: 'effect',
@@ -68,7 +76,7 @@ export const policyIntents = {
   /** Stops further nodes from starting until a caller resumes or aborts. */
   pause: (context: PolicyContext, event: TriggerEvent, { reason }: ReasonParams) => [
     ...replyIfExpected(event),
-    sendToRollout(context, { type: 'HOLD', reason }),
+    sendToRollout(context, { type: 'HOLD', reason: withRequestFinding(reason, context) }),
   ],
   resume: (context: PolicyContext, event: TriggerEvent) => [
     ...replyIfExpected(event),
@@ -86,16 +94,21 @@ interface OfferParams {
   readonly control?: OfferTo
 }
 
+function lastBake({ options }: PolicyContext): { readonly lastMs?: number } {
+  const bake = String(options['bake'])
+  return isDuration(bake) ? { lastMs: durationMs(bake) } : {}
+}
+
 function checkEffect(
   { group, revision, options }: PolicyContext,
   { at }: TriggerEvent,
-  span: Readonly<Record<string, number>>,
+  fields: Readonly<Record<string, CborValue>>,
 ): Instruction {
   return {
     do: 'effect',
     key: `${policyRunAddress(group, revision)}#check.${at.seq}`,
     kind: 'check',
-    data: { group, revision, checks: options['checks'] ?? [], ...span },
+    data: { group, revision, checks: options['checks'] ?? [], ...fields },
   }
 }
 
@@ -122,6 +135,10 @@ function sendToRollout(
 /** Replies to an admin control. Timers and facts expect no reply. */
 function replyIfExpected({ expectsReply }: TriggerEvent): Instruction[] {
   return expectsReply === true ? [{ do: 'reply', body: null }] : []
+}
+
+function withRequestFinding(reason: string, { requests }: PolicyContext): string {
+  return reason === REQUESTS_UNCLEAR && requests !== undefined ? `${reason}: ${requests.finding}` : reason
 }
 
 /** Appends the worst finding to the reason, which outlives this policy and is the first text that users read. */

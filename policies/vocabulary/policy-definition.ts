@@ -9,8 +9,10 @@ export interface PolicyNames {
   readonly event: PolicyEvent['type']
   readonly guard: keyof typeof policyGuards
   readonly action: keyof typeof policyIntents | 'forget' | 'mark-progress' | 'listen' | 'observe'
-  /** `calendar`, or the name of a duration option. */
+  /** A duration, `calendar`, or the name of a duration option. */
   readonly delay:
+    | '5s'
+    | '70s'
     | 'calendar'
     | 'bake'
     | 'bakeTimeout'
@@ -28,6 +30,8 @@ export interface PolicyNames {
 export interface PolicyDefinition {
   readonly name: string
   readonly version: number
+  /** The policy whose statechart this one runs, with other defaults. */
+  readonly statechartOf?: string
   /** One sentence that describes when the policy commits. */
   readonly summary: string
   /** JSON Schema (2020-12) of `spec.with`. */
@@ -52,8 +56,12 @@ export interface OptionProblem {
 }
 
 /** Returns the name of a policy's statechart, such as `policy:strong@1`. */
-export function statechartNameOf({ name, version }: Pick<PolicyDefinition, 'name' | 'version'>): string {
-  return `policy:${name}@${version}`
+export function statechartNameOf({
+  name,
+  version,
+  statechartOf = name,
+}: Pick<PolicyDefinition, 'name' | 'version' | 'statechartOf'>): string {
+  return `policy:${statechartOf}@${version}`
 }
 
 /** A test case for a policy, written as sentences. */

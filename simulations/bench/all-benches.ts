@@ -19,6 +19,7 @@ import { logBytesBench } from './benches/log-bytes.ts'
 import { mapBench } from './benches/map.ts'
 import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
+import { requestVerdictsBench } from './benches/request-verdicts.ts'
 import { sameJobBench } from './benches/same-job.ts'
 import { simulatorBench } from './benches/simulator.ts'
 import { cliBench, startBench } from './benches/start.ts'
@@ -57,6 +58,7 @@ export const allBenches: readonly Bench[] = [
   gossipUdpBench,
   simulatorBench,
   rehearsalBench,
+  requestVerdictsBench,
   inspectorBench,
   mapBench,
   deploymentsBench,

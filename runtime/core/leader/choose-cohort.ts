@@ -71,9 +71,10 @@ export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelec
     isSuspect: fleet.isSuspect?.(node) === true,
     labels: () => fleet.labelsOf(node),
   }))
-  const chosen = isTracked(rollout)
+  const selection = isTracked(rollout)
     ? chooseWithPlaces(rollout, nodes, fleet)
     : chooseNodes(nodes, rollout.cohort)
+  const chosen = { ...selection, ...reachField(rollout, selection, nodes) }
   const programsOf = (programs: Counts | undefined): Pick<CohortSelection, 'programs'> =>
     programs === undefined || rollout.programs === undefined ? {} : { programs }
   if (chosen.members === null) return { ...chosen, counts: rollout.counts, ...programsOf(rollout.programs) }
@@ -82,6 +83,25 @@ export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelec
   const add = (count: typeof recount): Counts =>
     offered.reduce((sum, { status }) => count(sum, rollout, null, status), NO_COUNTS)
   return { ...chosen, counts: add(recount), ...programsOf(add(recountProcesses)) }
+}
+
+/** A wave is not empty while it waits for nodes. Neither is a policy's first wave that inherits its nodes. */
+function reachField(
+  { cohort, policy }: RolloutContext,
+  { members, awaited }: Pick<CohortSelection, 'members' | 'awaited'>,
+  nodes: readonly WaveNode[],
+): Pick<CohortSelection, 'reach'> {
+  if (cohort?.counts !== null || policy?.options['skipEmptyWaves'] !== true) return {}
+  const online = nodes.filter(({ offline }) => !offline)
+  const next = { ...cohort, members }
+  const addsNode = online.some(
+    ({ name }) => isOffered(next, name) && (cohort.wave === 1 || !isOffered(cohort, name)),
+  )
+  // The canaries that a label names may all be offline. A wider wave must not take their place.
+  const lacksCanary = members?.length !== 0 && !online.some(({ name }) => isOffered(next, name))
+  return {
+    reach: addsNode || lacksCanary || online.length === 0 || awaited !== undefined ? 'wider' : 'empty',
+  }
 }
 
 function chooseWithPlaces(

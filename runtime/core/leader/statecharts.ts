@@ -27,7 +27,9 @@ import { customStatechartNamed, policyStatechartOf } from '../../../policies/kit
 import { type StatechartRegistry, createStatechartRegistry } from '../kernel/machine.ts'
 import { waitStatechart } from '../../../actors/wait/statechart.ts'
 
-const POLICY_STATECHARTS = [...builtInPolicies.values(), ...earlierPolicies].map(policyStatechartOf)
+const POLICY_STATECHARTS = [...builtInPolicies.values(), ...earlierPolicies]
+  .filter(({ statechartOf }) => statechartOf === undefined)
+  .map(policyStatechartOf)
 
 /** Every version of every core statechart. An old journal may contain actors of any version. */
 export const CORE_STATECHARTS: readonly AnyStatechart[] = [

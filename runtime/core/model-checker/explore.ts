@@ -285,6 +285,7 @@ export interface KeyOptions {
 export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): string {
   const { cohort, roster, counts, stage, activate, paused, committed } = rolloutOf(play)
   const { wave = 0, offered, verdict, calendar, heard, pauseReason, gate, counts: known } = policyOf(play)
+  const { reach, emptyFirstWaves = 0 } = policyOf(play)
   const isForAll = cohort?.members === null
   const nodes = play.nodes
     .map(({ node, labels, counted, ran, mayRestart, isUnstable }) => {
@@ -308,7 +309,16 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
     play.rollout.value,
     nodes,
     [stage, activate, paused, committed, play.ending, play.isPromoted, isForAll || cohort?.to],
-    [Math.min(wave, wavesMax), wave === 1, offered, verdict, calendar?.open, heard, pauseReason],
+    [
+      Math.min(wave, wavesMax),
+      wave === emptyFirstWaves + 1,
+      reach,
+      offered,
+      verdict,
+      calendar?.open,
+      heard,
+      pauseReason,
+    ],
     // A statechart that handles `FACTS` without `observe` decides on stale counts.
     isDeepStrictEqual(known, counts) || known,
     Object.entries(play.deadlines)

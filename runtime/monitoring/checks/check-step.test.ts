@@ -5,6 +5,7 @@ import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import { createMemoryHealthStore } from '../health/memory-health-store.ts'
 import type { Effect, StateView } from '../../core/kernel/kernel-state.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
+import { RequestPoll } from './requests/request-poll.ts'
 import { createCheckStep } from './check-step.ts'
 import { probeName } from './check.ts'
 import { MeasurementStore, BUCKET_MS } from './measurement-store.ts'
@@ -46,6 +47,7 @@ function prepared(liveness = 'alive', series?: readonly Series[]) {
     return contexts.has(address) ? recordOf(contexts.get(address)) : undefined
   }
   const step = createCheckStep({
+    requests: new RequestPoll(clock),
     view: { get, list: () => [] } as unknown as StateView,
     clock,
     measured,

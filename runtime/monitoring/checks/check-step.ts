@@ -1,7 +1,13 @@
-import { groupAddress, nodeAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
+import {
+  groupAddress,
+  nodeAddress,
+  policyRunAddress,
+  rolloutAddress,
+} from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
+import type { RequestResult } from '../../../policies/vocabulary/request-record.ts'
 import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
@@ -21,11 +27,15 @@ import { resolveNamedCheck } from './named-checks.ts'
 import type { RunProbe, ProbeResult } from './probes/probe.ts'
 import { gatherEvidence } from './prometheus/gather-evidence.ts'
 import type { QueryPrometheus } from './prometheus/prometheus.ts'
+import { judgeRequests } from './requests/judge-requests.ts'
+import type { RequestPoll } from './requests/request-poll.ts'
+import { sampleNodes } from './requests/sample-nodes.ts'
 
 export interface CheckStepOptions {
   readonly view: StateView
   readonly clock: Clock
   readonly measured: MeasurementStore
+  readonly requests: RequestPoll
   readonly health: HealthStore
   readonly askPrometheus: QueryPrometheus
   readonly askProbe: RunProbe
@@ -41,6 +51,12 @@ interface CheckEffect {
   readonly checks: readonly CborValue[]
   /** Only use samples from this most recent period. Defaults to all samples since the revision was first offered. */
   readonly lastMs?: number
+  /** Set if the wave's requests decide. It is the record that asked, and `checks` then count only if they fail. */
+  readonly requestsSeq?: number
+}
+
+interface StepResult extends CheckResult {
+  readonly requests?: RequestResult
 }
 
 /** The canary nodes, the control nodes, and the start of the comparison. */
@@ -65,9 +81,15 @@ export function createCheckStep(options: CheckStepOptions): StepExecutor {
       const data = effect.data as unknown as CheckEffect
       const waveOf = () => contextAt(options.view, rolloutAddress(data.group, data.revision))?.cohort?.wave
       const wave = waveOf()
-      const judgement = await runChecks(options, data)
+      const judgement = await (data.requestsSeq === undefined ? runChecks : checkRequests)(options, data)
+      // A late verdict on requests must not answer for the other checks, or the reverse.
+      const isAwaited = (): boolean =>
+        judgement.verdict === 'failed' ||
+        contextAt(options.view, policyRunAddress(data.group, data.revision))?.requestsSeq === data.requestsSeq
       // A check may wait for a scrape while a user promotes its wave. Policies ignore this event.
-      return () => ({ event: waveOf() === wave ? checkedEvent(judgement) : { type: 'CHECK_OUTDATED' } })
+      return () => ({
+        event: waveOf() === wave && isAwaited() ? checkedEvent(judgement) : { type: 'CHECK_OUTDATED' },
+      })
     },
     failed: (_, cause) => {
       const why = isKonorError(cause) ? `${cause.code}: ${cause.message}` : "see central's log"
@@ -76,8 +98,26 @@ export function createCheckStep(options: CheckStepOptions): StepExecutor {
   }
 }
 
-function checkedEvent({ verdict, findings }: CheckResult) {
-  return { type: 'CHECKED', verdict, findings }
+function checkedEvent({ verdict, findings, requests }: StepResult) {
+  return {
+    type: 'CHECKED',
+    verdict,
+    findings,
+    ...(requests && { requests: requests as unknown as CborValue }),
+  }
+}
+
+async function checkRequests(options: CheckStepOptions, effect: CheckEffect): Promise<StepResult> {
+  const { group, revision, lastMs: bakeMs = 0 } = effect
+  const nodes = sampleNodes(options.view, group, revision)
+  const [wave, controls] = await Promise.all([
+    options.requests.ask(group, revision, nodes.wave),
+    options.requests.ask(group, revision, nodes.controls),
+  ])
+  const { latest, isUnjudged, ...own } = judgeRequests({ bakeMs, wave, controls })
+  const other = own.verdict === 'failed' ? own : await runChecks(options, effect)
+  const requests = { latest, isUnjudged, finding: own.findings[0] ?? '' }
+  return { ...(other.verdict === 'failed' ? other : own), requests }
 }
 
 async function runChecks(

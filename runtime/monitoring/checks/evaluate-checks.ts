@@ -35,14 +35,17 @@ export interface CheckResult {
   readonly findings: readonly string[]
 }
 
-interface Finding {
+export interface Finding {
   readonly verdict: CheckVerdict
   readonly text: string
 }
 
 /** Evaluates checks against the evidence and returns the worst verdict. An empty list passes. */
 export function evaluateChecks(checks: readonly Check[], evidence: CheckEvidence): CheckResult {
-  const found = checks.flatMap(check => findingsOf(check, evidence))
+  return worstOf(checks.flatMap(check => findingsOf(check, evidence)))
+}
+
+export function worstOf(found: readonly Finding[]): CheckResult {
   const sorted = found.toSorted(
     (a, b) => CHECK_VERDICTS.indexOf(a.verdict) - CHECK_VERDICTS.indexOf(b.verdict),
   )

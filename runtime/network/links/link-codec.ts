@@ -28,6 +28,7 @@ import {
   LINK_TEXT_LENGTH_MAX,
   LINK_VALUE_KEYS_MAX,
 } from './message-bounds.ts'
+import { decodeRequestsAnswer, decodeRequestsQuery } from './request-messages.ts'
 import {
   decodeApps,
   decodeClaim,
@@ -109,6 +110,7 @@ const agentDecoders: Decoders<AgentMessage> = {
     ...(fields.has('opens') ? { opens: fields.boolean('opens') } : {}),
     ...(fields.has('regroups') ? { regroups: fields.boolean('regroups') } : {}),
     ...(fields.has('deltas') ? { deltas: fields.boolean('deltas') } : {}),
+    ...(fields.has('requests') ? { requests: fields.boolean('requests') } : {}),
     ...(fields.has('chosenName') ? { chosenName: fields.name('chosenName') } : {}),
     ...(fields.has('run') ? { run: fields.text('run', LINK_TEXT_LENGTH_MAX) } : {}),
     ...decodeHelloHistory(fields),
@@ -141,6 +143,7 @@ const agentDecoders: Decoders<AgentMessage> = {
       mean: one.number('mean'),
     })),
   }),
+  requests: decodeRequestsAnswer,
   apps: decodeApps,
   steered: decodeAppControlResult,
   leave: () => ({ t: 'leave' }),
@@ -203,6 +206,7 @@ const centralDecoders: Decoders<CentralMessage> = {
     })),
   }),
   steer: decodeAppControl,
+  'ask-requests': decodeRequestsQuery,
   ping: fields => ({ t: 'ping', n: fields.integer('n') }),
   pong: fields => ({
     t: 'pong',

@@ -184,6 +184,7 @@ export function decodeDesiredState(fields: MessageFields): DesiredState {
           processes: fields.textList('processes', LINK_PROGRAMS_MAX, 'name', LINK_TEXT_LENGTH_MAX),
         }
       : {}),
+    ...(fields.has('watchRequests') ? { watchRequests: fields.boolean('watchRequests') } : {}),
     retry: fields.integer('retry'),
     removed: fields.boolean('removed'),
   }
@@ -209,7 +210,11 @@ function decodeCandidate(fields: MessageFields): Candidate {
 }
 
 function decodeBakeRules(fields: MessageFields): BakeRules {
-  return { bakeMs: fields.integer('bakeMs'), maxRestarts: fields.integer('maxRestarts') }
+  return {
+    bakeMs: fields.integer('bakeMs'),
+    maxRestarts: fields.integer('maxRestarts'),
+    ...(fields.has('watchRequests') && { watchRequests: fields.boolean('watchRequests') }),
+  }
 }
 
 const PHASES = ['staging', 'staged', 'activated', 'applied', 'rejected'] as const

@@ -1,3 +1,4 @@
+import type { NodeRequests } from '../../../actors/domain/request-counts.ts'
 import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import type { DesiredState } from '../../../actors/domain/desired-state.ts'
 import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
@@ -43,6 +44,8 @@ export interface AgentHello {
   readonly regroups?: boolean
   /** The agent accepts `deltas` in a desired state. */
   readonly deltas?: boolean
+  /** The agent answers `ask-requests`. */
+  readonly requests?: boolean
   /** The agent's `--name`, if any. Central shows it if the node has a different name. */
   readonly chosenName?: string
   /** Unique per agent start. Two concurrent values reveal two agents with one key. Older agents omit it. */
@@ -146,6 +149,19 @@ export interface MeasuredMessage {
   readonly means: readonly MeasuredMean[]
 }
 
+/** Asks for a group's request counts while a candidate bakes. */
+export interface RequestsQuery {
+  readonly t: 'ask-requests'
+  readonly n: number
+  readonly group: string
+  readonly revision: Revision
+}
+
+export interface RequestsAnswer extends NodeRequests {
+  readonly t: 'requests'
+  readonly n: number
+}
+
 /** The status of an application that the node deploys from its repository, as in `konta status`. */
 export interface AppReport {
   readonly name: string
@@ -199,6 +215,7 @@ export type AgentMessage =
   | PingMessage
   | PongMessage
   | MeasuredMessage
+  | RequestsAnswer
   | AppsMessage
   | AppControlResult
   | PieceMessage
@@ -389,6 +406,7 @@ export type CentralMessage =
   | PieceMessage
   | PieceAck
   | SurveyMessage
+  | RequestsQuery
   | FetchMessage
   | PingMessage
   | PongMessage

@@ -69,11 +69,13 @@ export async function composeLeader(
   const links = await openLinks(options, leader, clusterId, gossip, options.livenessGraceMs ?? boundMs, {
     sink,
     onMeasured: checks.onMeasured,
+    onRequests: checks.requests.take,
     apps: appsRegistry,
     runners: leading.find(({ runners }) => runners !== undefined)?.runners,
     guard: history.guard,
   })
   closers.push(() => links.stop())
+  checks.requests.send = links.askRequests
   const rotation =
     gossip && new KeyRotation({ leader, gossip, linked: () => links.keyStages(), clock, logger })
   if (rotation !== undefined) closers.push(() => rotation.stop())
@@ -137,7 +139,7 @@ function openLinks(
   clusterId: string,
   membership: ClusterGossip | undefined,
   livenessGraceMs: number,
-  hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'guard'>,
+  hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'onRequests' | 'apps' | 'runners' | 'guard'>,
 ): Promise<LinkHost> {
   const { keys, link, advertise, addressesFor } = options
   return createLinkHost({

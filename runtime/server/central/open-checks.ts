@@ -5,6 +5,7 @@ import { type AllowedProbes, createProbeRunner } from '../../monitoring/checks/p
 import { type RunProbe, notAllowed } from '../../monitoring/checks/probes/probe.ts'
 import { queryOverHttp } from '../../monitoring/checks/prometheus/query-over-http.ts'
 import { type QueryPrometheus, noPrometheus } from '../../monitoring/checks/prometheus/prometheus.ts'
+import { RequestPoll } from '../../monitoring/checks/requests/request-poll.ts'
 import type { WebAddress } from '../../monitoring/checks/web-address.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
@@ -13,6 +14,7 @@ import type { Clock } from '../../lib/ports/clock.ts'
 /** The measurements for policy checks. The links write them and the check step reads them. */
 export interface OpenChecks {
   readonly onMeasured: OnMeasured
+  readonly requests: RequestPoll
   stepFor(view: StateView): StepExecutor
   close(): void
 }
@@ -41,12 +43,14 @@ export function openChecks(
   health: HealthStore,
 ): OpenChecks {
   const measured = new MeasurementStore(clock)
+  const requests = new RequestPoll(clock)
   const closing = new AbortController()
   const { signal } = closing
   return {
     onMeasured: measured.take,
+    requests,
     stepFor: view =>
-      createCheckStep({ view, clock, measured, health, askPrometheus, askProbe, closing: signal }),
+      createCheckStep({ view, clock, measured, requests, health, askPrometheus, askProbe, closing: signal }),
     close: () => closing.abort(),
   }
 }

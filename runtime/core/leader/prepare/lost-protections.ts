@@ -35,6 +35,7 @@ const MACHINE_OPTIONS = new Set([
   'failureBudget',
   'maxRestarts',
   'checks',
+  'watchRequests',
   'quorum',
   'floor',
   'every',
@@ -60,6 +61,7 @@ const OPTIONS: readonly (readonly [option: string, loss: string, isWeaker: IsWea
         at,
       ),
   ],
+  ['watchRequests', 'no check of failed requests', (before, after) => before === true && after !== true],
   ['maxRestarts', 'a larger maxRestarts', isLarger],
   [
     'checks',

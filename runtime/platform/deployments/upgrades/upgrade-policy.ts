@@ -27,6 +27,8 @@ export function upgradePolicy(
   if (policy.chart !== statechartNameOf(gradual)) throw refusal('it does not use gradual')
   if ([policy.options['checks'] ?? []].flat().length > 0)
     throw refusal('its checks measure nodes, and deployments have no nodes')
+  if (policy.options['watchRequests'] === true)
+    throw refusal('it watches requests, and deployments count none')
   // A slow approval must not roll back a database.
   return { name, chart: policy.chart, options: { ...policy.options, onTimeout: 'pause' } }
 }

@@ -2,6 +2,7 @@ import { kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { CLUSTER, identityAddress } from '../../../../actors/domain/addresses.ts'
 import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { SendRequestsQuery } from '../../../monitoring/checks/requests/request-poll.ts'
 import { createBlobServer } from '../../../network/links/blob-transfer.ts'
 import { encodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { Link } from '../../../network/links/link.ts'
@@ -167,6 +168,14 @@ export class AgentLinks implements SessionHost<AgentSession> {
     return session !== undefined
   }
 
+  readonly askRequests: SendRequestsQuery = (node, query) => {
+    const session = this.#welcomed.get(node)
+    if (session === undefined) return 'silent'
+    if (session.accepts.requests !== true) return 'unsupported'
+    session.send(query)
+    return 'sent'
+  }
+
   /** Returns the gossip key stage that each connected node reported, or 0 if it reported none. */
   keyStages(): ReadonlyMap<string, number> {
     return new Map([...this.#welcomed].map(([node, session]) => [node, session.keyStage]))
@@ -327,6 +336,7 @@ export interface LinkHost {
   readonly stats: LinkHostStats
   /** The alert condition for agents that share a node's key. */
   readonly clones: ClonedNodes
+  readonly askRequests: SendRequestsQuery
   /** Whether the node has a welcomed link now. */
   connected(node: string): boolean
   /** Returns false if the node is not connected. */
@@ -358,6 +368,7 @@ export async function createLinkHost(options: LinkHostOptions): Promise<LinkHost
       return links.stats
     },
     clones: links.clones,
+    askRequests: links.askRequests,
     connected: node => links.isLinked(node),
     send: (node, message) => links.send(node, message),
     keyStages: () => links.keyStages(),

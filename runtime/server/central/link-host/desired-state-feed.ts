@@ -66,7 +66,7 @@ export interface DesiredStateReceiver {
   readonly groups: Map<string, GroupOnLink>
   /** As in `hello`. */
   readonly accepts: {
-    readonly [Feature in 'opens' | 'regroups' | 'deltas' | 'variants']?: boolean | undefined
+    readonly [Feature in 'opens' | 'regroups' | 'deltas' | 'variants' | 'requests']?: boolean | undefined
   }
 }
 
@@ -175,6 +175,8 @@ export class DesiredStateFeed {
       case 'sub':
         this.#dirtySubscriptions.add(address)
         break
+      // A policy decides whether its groups count requests.
+      case 'policy':
       case 'cluster':
         this.#markAllChanged()
         break
@@ -292,7 +294,7 @@ export class DesiredStateFeed {
     const { view, position } = this.#leader
     const groupState = groupDesiredStateOf(view, group)
     const { timeline, epoch } = position
-    const key = `${timeline} ${groupStateKey(view, groupState)}`
+    const key = `${timeline} ${groupState.watchRequests} ${groupStateKey(view, groupState)}`
     const before = this.#current.get(group)
     if (before?.key === key && before.epoch === epoch) return before
     const renewed: Current = { groupState, key, timeline, epoch, offers: new Map() }
@@ -309,7 +311,7 @@ export class DesiredStateFeed {
     const isVariant = share.committed !== null && groupState.varying.has(share.committed.revision)
     // An older agent cannot verify the signature of a variant.
     const isUnsigned = isVariant && accepts.variants !== true
-    const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${share.applyTimeoutMs}`
+    const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${share.applyTimeoutMs}${groupState.watchRequests === true ? ' watched' : ''}`
     const key = `${timeline} ${share.removed} ${content}${isUnsigned ? ' unsigned' : ''}`
     const known = offers.get(key)
     if (known !== undefined) return known

@@ -46,6 +46,7 @@ export interface GroupDesiredState {
   readonly slowTimeouts?: { readonly committedMs: number; readonly candidateMs: number }
   /** The processes that each node should run. */
   readonly processes?: readonly string[] | undefined
+  readonly watchRequests?: boolean
   /** The nodes that may receive the candidate. Undefined means all. */
   readonly cohort?: Cohort | undefined
   /** True if paused or frozen. A node that has not staged the candidate then does not start. */
@@ -101,9 +102,17 @@ export function desiredStateFrom(
   share: NodeGroupState,
   { timeline, epoch }: Position,
 ): DesiredState {
-  const { group, retry, applyTimeoutMs, processes } = groupState
+  const { group, retry, applyTimeoutMs, processes, watchRequests } = groupState
   const expected = processes === undefined || share.removed ? {} : { processes }
-  const desiredState = { group, timeline, epoch, retry, ...share, ...expected }
+  const desiredState = {
+    group,
+    timeline,
+    epoch,
+    retry,
+    ...share,
+    ...expected,
+    ...(watchRequests === true && { watchRequests }),
+  }
   return share.committed === null ? desiredState : { applyTimeoutMs, ...desiredState }
 }
 
@@ -122,18 +131,20 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
   if (record === undefined || isDone(record)) return deletedGroupState(group)
   const context = contextOf(record)
   const rollout = isInState(record, 'rolling') ? rolloutOf(view, context) : undefined
+  const chain = optionsOfChain(view, context)
   return {
     group,
     isGone: false,
     committed: context.committed === null ? null : generationOf(context.committed),
     retry: context.retry,
     candidate: rollout === undefined ? null : candidateOf(context, rollout),
-    applyTimeoutMs: applyTimeoutOf(view, context, false),
+    applyTimeoutMs: applyTimeoutOf(chain, false),
     slowTimeouts: {
-      committedMs: applyTimeoutOf(view, context, true),
+      committedMs: applyTimeoutOf(chain, true),
       candidateMs: applyTimeoutMsOf(rollout?.policy?.options ?? {}, true),
     },
     processes: context.processes,
+    watchRequests: [...chain, rollout?.policy?.options].some(options => options?.['watchRequests'] === true),
     cohort: rollout?.cohort,
     isHeld: rollout !== undefined && (rollout.paused || isFrozenFor(view, rollout)),
     varying: new Map(
@@ -206,7 +217,7 @@ function candidateOf({ candidate }: GroupContext, rollout: RolloutContext): Cand
   const options = rollout.policy?.options ?? {}
   const bake = bakeRulesOf(options)
   return {
-    ...(bake && { bake }),
+    ...(bake && { bake: options['watchRequests'] === true ? { ...bake, watchRequests: true } : bake }),
     ...leaseOf(candidate, rollout),
     ...generationOf(candidate),
     activate: rollout.activate && !rollout.paused,
@@ -231,15 +242,22 @@ function leaseOf(
  * rollout, and restored content had no rollout at all. Any policy in a chain may have set a process's timeout, so the
  * longest wins.
  */
-function applyTimeoutOf(view: StateView, { policy }: GroupContext, isSlow: boolean): number {
-  const timeoutsMs: number[] = []
+function applyTimeoutOf(chain: readonly DeclaredPolicyContext['with'][], isSlow: boolean): number {
+  const timeoutsMs = chain
+    .filter(options => options['applyTimeout'] !== undefined)
+    .map(options => applyTimeoutMsOf(options, isSlow))
+  return timeoutsMs.length === 0 ? applyTimeoutMsOf({}, isSlow) : Math.max(...timeoutsMs)
+}
+
+function optionsOfChain(view: StateView, { policy }: GroupContext): readonly DeclaredPolicyContext['with'][] {
+  const chain: DeclaredPolicyContext['with'][] = []
   let next: CborValue | undefined = policy
   for (let left = POLICY_CHAIN_MAX; next !== undefined && left > 0; left--) {
     const options = optionsOf(view, next)
-    if (options['applyTimeout'] !== undefined) timeoutsMs.push(applyTimeoutMsOf(options, isSlow))
+    chain.push(options)
     next = options['then']
   }
-  return timeoutsMs.length === 0 ? applyTimeoutMsOf({}, isSlow) : Math.max(...timeoutsMs)
+  return chain
 }
 
 /** Returns all options of a policy, given by name or inline in another policy's `then`. */

@@ -3,7 +3,7 @@ import type { OnMeasured } from '../../../monitoring/checks/measurement-store.ts
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { KeyPair, LinkTransport } from '../../../network/links/link.ts'
 import { LongMessages } from '../../../network/links/long-messages.ts'
-import type { AppsMessage, AppControlResult } from '../../../network/links/protocol.ts'
+import type { AppsMessage, AppControlResult, RequestsAnswer } from '../../../network/links/protocol.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Faults } from '../../../lib/ports/fault-points.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
@@ -41,6 +41,7 @@ export interface LinkHostOptions {
   centrals?(): string | undefined
   /** Receives the metrics that a node's processes report. */
   readonly onMeasured?: OnMeasured
+  readonly onRequests?: (node: string, answer: RequestsAnswer) => void
   /** Receives messages about the applications that agents manage. */
   readonly apps?: AppsListener
   readonly runners?: RunnersListener | undefined

@@ -45,7 +45,7 @@ export interface SessionHost<Session> {
   readonly facts: ReconnectBatcher
   readonly membership: LinkMembership | undefined
   /** The optional parts of central that receive a session's messages. */
-  readonly hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'apps' | 'runners' | 'seals'>
+  readonly hooks: Pick<LinkHostOptions, 'sink' | 'onMeasured' | 'onRequests' | 'apps' | 'runners' | 'seals'>
   readonly counters: { refused: number; reports: number }
   /** Returns the heartbeat interval for one agent. */
   nextHeartbeatMs(): number

@@ -203,6 +203,8 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
         return
       case 'measured':
         return acceptMeasured(this.#host, node, message)
+      case 'requests':
+        return this.#host.hooks.onRequests?.(node, message)
       case 'apps':
         return this.#host.hooks.apps?.onMessage(node, message)
       case 'steered':
@@ -300,6 +302,7 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
       opens: hello.opens,
       regroups: hello.regroups,
       deltas: hello.deltas,
+      requests: hello.requests,
       variants: hello.variants,
     }
     const welcome = welcomeOf(this.#host, node, keeps)

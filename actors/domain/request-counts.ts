@@ -1,0 +1,56 @@
+// The request counts that agents keep, and by which central judges a wave.
+
+/** The length of one slot of a process's history. */
+export const REQUEST_SLOT_MS = 5_000
+/** Maximum number of slots in a baseline, and in the recent history. Each covers three minutes. */
+export const REQUEST_SLOTS_MAX = 36
+/** Maximum number of process names whose requests a node counts for one group. */
+export const REQUEST_PROCESSES_MAX = 32
+/** Maximum number of requests in one slot. Sums over a whole fleet stay exact. */
+export const REQUESTS_PER_SLOT_MAX = 2 ** 32 - 1
+
+export interface RequestCount {
+  readonly total: number
+  /** At most `total`. */
+  readonly failed: number
+}
+
+/** The requests of all instances of one process name on one node. Both lists have their newest slot first. */
+export interface ProcessRequests {
+  readonly process: string
+  /**
+   * The slots that end now. On a node with the candidate, they have only the candidate's requests, and reach back to its
+   * activation. The oldest one may therefore be partial.
+   */
+  readonly recent: readonly RequestCount[]
+  /** The slots that end at the candidate's activation. Empty on a node without the candidate. */
+  readonly baseline: readonly RequestCount[]
+}
+
+/** A node's answer about one candidate. It contains no times of day, so clocks need not agree. */
+export interface NodeRequests {
+  /** For how long the node has counted on the candidate. Null if it runs another revision. */
+  readonly candidateMs: number | null
+  readonly processes: readonly ProcessRequests[]
+}
+
+/** The requests of the nodes that a wave added, and of the nodes without the candidate, over the same time. */
+export interface RequestComparison {
+  readonly changed: RequestCount
+  readonly unchanged: RequestCount
+}
+
+export const NO_REQUESTS: RequestCount = { total: 0, failed: 0 }
+
+export function sumOfRequests(counts: readonly RequestCount[]): RequestCount {
+  const sum = { total: 0, failed: 0 }
+  for (const { total, failed } of counts) {
+    sum.total += total
+    sum.failed += failed
+  }
+  return sum
+}
+
+export function failureRateOf({ total, failed }: RequestCount): number {
+  return total === 0 ? 0 : failed / total
+}

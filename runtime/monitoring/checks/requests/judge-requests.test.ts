@@ -1,0 +1,95 @@
+import test from 'ava'
+import type { RequestCount } from '../../../../actors/domain/request-counts.ts'
+import { judgeRequests, type NodeAnswer, type RequestEvidence } from './judge-requests.ts'
+import { SAMPLED_NODES_MAX, sampleOf } from './sample-nodes.ts'
+
+/** Slots for `seconds`, in each of which `failed` of `total` requests fail. */
+const slots = (seconds: number, failed: number, total = 50): RequestCount[] =>
+  Array.from({ length: seconds / 5 }, () => ({ total, failed }))
+
+const HEALTHY = slots(180, 0)
+
+const changed = (recent: RequestCount[], baseline = HEALTHY, process = 'web'): NodeAnswer => ({
+  candidateMs: recent.length * 5_000,
+  processes: [{ process, recent, baseline }],
+})
+const unchanged = (recent: RequestCount[]): NodeAnswer => ({
+  candidateMs: null,
+  processes: [{ process: 'web', recent, baseline: [] }],
+})
+const judge = (wave: NodeAnswer | NodeAnswer[], more: Partial<RequestEvidence> = {}) =>
+  judgeRequests({ bakeMs: 30_000, wave: [wave].flat(), controls: [unchanged(HEALTHY)], ...more })
+
+const failing = changed(slots(30, 5))
+const flapping = [...slots(10, 0), ...slots(10, 50), ...slots(10, 0)]
+const outage = { controls: [unchanged(slots(180, 50))] }
+
+const CASES: readonly (readonly [string, string, ...Parameters<typeof judge>])[] = [
+  ['a wave that is no worse', 'passed', changed(slots(30, 0))],
+  ['the fix for an outage', 'passed', changed(slots(30, 0), slots(180, 50)), outage],
+  [
+    'a partial fix for an outage that just began',
+    'passed',
+    changed(slots(30, 25), [...slots(20, 50), ...slots(160, 0)]),
+    outage,
+  ],
+  ['a node that always failed more than the others', 'passed', changed(slots(30, 10), slots(180, 10))],
+  ['bursts that the process always had', 'passed', changed(flapping, [...flapping, ...flapping])],
+  ['new bursts', 'inconclusive', changed(flapping)],
+  ['25 s of failures', 'inconclusive', changed(slots(25, 50))],
+  ['a warm-up of 25 s', 'inconclusive', changed([...slots(5, 0), ...slots(25, 50)])],
+  ['failures that began just now', 'inconclusive', changed([...slots(5, 5), ...slots(175, 0)])],
+  ['30 s of failures in a long bake', 'inconclusive', failing, { bakeMs: 61_000 }],
+  ['60 s of failures in a long bake', 'failed', changed(slots(60, 5)), { bakeMs: 61_000 }],
+  ['failures in the last wave', 'failed', failing, { controls: [] }],
+  ['failures without a baseline', 'failed', changed(slots(30, 5), [])],
+  ['failures with a tiny baseline', 'failed', changed(slots(30, 5), slots(5, 0, 6))],
+  [
+    'failures after an outage that has ended',
+    'failed',
+    changed(slots(30, 5), [...slots(20, 0), ...slots(160, 50)]),
+  ],
+  ['a rise from 60% to 100%', 'failed', changed(slots(30, 50), slots(180, 30)), { controls: [] }],
+  ['failures of a process with little traffic', 'failed', changed(slots(30, 1, 1), slots(180, 0, 1))],
+  ['failures beside a much busier process', 'failed', [failing, changed(slots(30, 0, 1e6), [], 'cache')]],
+  ['failures beside older agents', 'failed', [failing, 'unsupported'], { controls: ['unsupported'] }],
+  ['failures while the other nodes are silent', 'inconclusive', failing, { controls: ['silent'] }],
+  ['a shared outage', 'unknown', changed(slots(60, 50)), outage],
+  ['requests that stopped', 'unknown', changed(slots(30, 0, 0))],
+  ['requests that stopped after a while', 'unknown', changed([...slots(10, 0, 0), ...slots(20, 0)])],
+  ['a silent canary', 'unknown', 'silent'],
+  ['mostly failures, with nothing to compare', 'unknown', changed(slots(30, 50), []), { controls: [] }],
+]
+
+for (const [situation, verdict, ...evidence] of CASES)
+  test(`the verdict on ${situation} is ${verdict}`, t =>
+    t.like(judge(...evidence), { verdict, isUnjudged: false }))
+
+test('the reason for a rollback has the rates, and names --urgent', t => {
+  t.regex(
+    judge(failing).findings.join(),
+    /^web failed 10% of 300 .* 0% on nodes without it and 0% before.*--urgent$/,
+  )
+})
+
+test('uptime decides for an older agent, an idle process, and one whose batch has ended', t => {
+  const idle = slots(30, 0, 0)
+  for (const node of [
+    'unsupported',
+    changed(idle, idle),
+    changed(idle, [...slots(5, 0, 900), ...slots(175, 0, 0)]),
+  ] as const) {
+    t.like(judge(node), { verdict: 'passed', isUnjudged: true })
+    t.regex(judge(node).findings.join(), /uptime decides/)
+  }
+})
+
+test('the sample of a large wave is bounded, spans it, and has its rare process', t => {
+  const nodes = Array.from({ length: 1_234 }, (_, at) => ({
+    node: String(at),
+    known: [{ process: at === 7 ? 'rare' : 'web' }],
+  }))
+  const sample = sampleOf(nodes as never)
+  t.is(sample.length, SAMPLED_NODES_MAX + 1)
+  t.true(sample.includes('7') && sample.some(node => Number(node) > 1_200))
+})

@@ -1,0 +1,51 @@
+import type { Revision } from '../../../../actors/domain/revision.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
+import type { RequestsAnswer, RequestsQuery } from '../../../network/links/protocol.ts'
+import type { NodeAnswer } from './judge-requests.ts'
+
+/** How long a poll waits for its slowest node. */
+const ANSWER_TIMEOUT_MS = 3_000
+
+/** Sends a query to a node's agent, or returns why it cannot. */
+export type SendRequestsQuery = (node: string, query: RequestsQuery) => 'sent' | 'unsupported' | 'silent'
+
+/** Asks agents for their request counts. Each answer is complete, so a restart of central loses no evidence. */
+export class RequestPoll {
+  /** Set once the links are open. */
+  send: SendRequestsQuery = () => 'silent'
+  readonly #clock: Clock
+  readonly #open = new Map<number, (node: string, answer: RequestsAnswer) => void>()
+  #count = 0
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Ignores an answer that is late, or from a node that was not asked. */
+  readonly take = (node: string, answer: RequestsAnswer): void => this.#open.get(answer.n)?.(node, answer)
+
+  /** Returns one answer per node, in the same order. */
+  ask(group: string, revision: Revision, nodes: readonly string[]): Promise<readonly NodeAnswer[]> {
+    const query = { t: 'ask-requests', n: ++this.#count, group, revision } as const
+    const answers = new Map<string, NodeAnswer>()
+    const awaited = new Set(nodes)
+    if (awaited.size === 0) return Promise.resolve([])
+    return new Promise(resolve => {
+      const finish = (): void => {
+        cancel()
+        this.#open.delete(query.n)
+        resolve(nodes.map(node => answers.get(node) ?? 'silent'))
+      }
+      const record = (node: string, answer: NodeAnswer): void => {
+        if (awaited.delete(node)) answers.set(node, answer)
+        if (awaited.size === 0) finish()
+      }
+      const cancel = this.#clock.startTimer(ANSWER_TIMEOUT_MS, finish)
+      this.#open.set(query.n, record)
+      for (const node of nodes) {
+        const outcome = this.send(node, query)
+        if (outcome !== 'sent') record(node, outcome)
+      }
+    })
+  }
+}

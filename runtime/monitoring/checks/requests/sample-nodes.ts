@@ -1,0 +1,47 @@
+// Selects the nodes whose requests judge a wave.
+
+import { rolloutAddress } from '../../../../actors/domain/addresses.ts'
+import { phaseFor } from '../../../../actors/domain/counts.ts'
+import { includesSorted } from '../../../../actors/domain/lower-bound.ts'
+import type { Revision } from '../../../../actors/domain/revision.ts'
+import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
+import { contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+
+/** Maximum number of nodes that are asked for one process name, on each side. */
+export const SAMPLED_NODES_MAX = 100
+
+export interface SampledNodes {
+  readonly wave: readonly string[]
+  readonly controls: readonly string[]
+}
+
+/** Earlier waves would dilute the failures of this one. They stand in only if it added no node with a process. */
+export function sampleNodes(view: StateView, group: string, revision: Revision): SampledNodes {
+  const rollout = contextAt(view, rolloutAddress(group, revision))
+  if (rollout === undefined) return { wave: [], controls: [] }
+  const nodes = view
+    .listBelow(`sub/${group}/`)
+    .filter(one => isInState(one, 'following'))
+    .map(one => contextOf(one))
+    .filter(({ offline, known = [] }) => !offline && known.length > 0)
+  const changed = nodes.filter(one => one.active === revision && phaseFor(one, rollout) !== 'rejected')
+  const passed = rollout.roster?.passed ?? []
+  const added = changed.filter(({ node }) => !includesSorted(passed, node))
+  const unchanged = nodes.filter(one => one.active !== revision && phaseFor(one, rollout) !== 'rejected')
+  return { wave: sampleOf(added.length > 0 ? added : changed), controls: sampleOf(unchanged) }
+}
+
+/** Spreads the sample evenly over the nodes of each process name, so that a rare process is not left out. */
+export function sampleOf(nodes: readonly Pick<SubscriptionContext, 'node' | 'known'>[]): readonly string[] {
+  const byProcess = new Map<string, string[]>()
+  for (const { node, known = [] } of nodes)
+    for (const { process } of known) {
+      const names = byProcess.get(process) ?? []
+      if (names.at(-1) !== node) names.push(node)
+      byProcess.set(process, names)
+    }
+  const isPicked = (_: string, index: number, all: readonly string[]): boolean =>
+    (index * SAMPLED_NODES_MAX) % all.length < SAMPLED_NODES_MAX
+  return [...new Set([...byProcess.values()].flatMap(names => names.filter(isPicked)))]
+}
