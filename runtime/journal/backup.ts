@@ -16,6 +16,8 @@ import { syncDirectory, syncFile } from './sync-directory.ts'
 import { type JournalReport, verifyBackup } from './verify-journal.ts'
 import type { CheckOptions } from './blob-references.ts'
 import { unfinishedCopy } from './copy-journal.ts'
+import { writeBackupEnd } from './sqlite/backup-end.ts'
+import { readLast } from './sqlite/record-reader.ts'
 
 /** Pages copied per step. A step blocks appends for about 0.25 ms. */
 const PAGES_PER_STEP = 64
@@ -41,8 +43,9 @@ async function makeBackup(
   if (await pathExists(targetFile)) {
     throw new KonorError('KONOR_JOURNAL_TARGET_EXISTS', `${targetFile} already exists: specify a new file`)
   }
+  const { paths, head, openProblem } = journal.store
+  if (openProblem !== undefined) throw openProblem
   // A backup has no copy mark, so it would pass for a complete journal.
-  const { paths } = journal.store
   if (await isUnfinishedFirstCopy(paths)) throw unfinishedCopy(`in ${dirname(paths.database)}`)
   const partial = `${targetFile}.partial`
   await rm(partial, { force: true })
@@ -50,7 +53,7 @@ async function makeBackup(
     // The backup contains plaintext values, so only the owner may read it, even while it is being written.
     await (await open(partial, 'wx', 0o600)).close()
     await copyDatabase(journal.store, partial)
-    await addSegments(journal.store, partial)
+    await addSegmentsAndEnd(journal.store, partial, head.seq)
     const report = await verifyBackup(partial, options)
     if (report.problemCount > 0) {
       const what = report.problems[0]?.message ?? ''
@@ -111,8 +114,9 @@ async function copyDatabase({ connection, turns }: SqliteStore, file: string): P
   }
 }
 
-async function addSegments(store: SqliteStore, file: string): Promise<void> {
+async function addSegmentsAndEnd(store: SqliteStore, file: string, startSeq: number): Promise<void> {
   await closeAfter(await openDatabase(file, { create: false }), async connection => {
+    await writeBackupEnd(connection, Math.max(startSeq, (await readLast(connection))?.seq ?? 0))
     for (const segment of await readSegments(connection)) {
       const bytes = await readSegmentFile(store.paths.segments, segment)
       await decodeSegment(segment, bytes)

@@ -17,7 +17,7 @@ export interface StateRange {
 
 /** Receives the count so far, for every item. */
 export type OnProgress = (
-  step: 'blobs copied' | 'records copied' | 'blobs verified' | 'records replayed',
+  step: 'items measured' | 'blobs copied' | 'records copied' | 'blobs verified' | 'records replayed',
   count: number,
 ) => void
 
@@ -27,10 +27,16 @@ export interface CheckOptions {
    * Lists the blobs that must exist, possibly with repeats. Records are opaque to a journal, so without this function
    * it can check only the blobs that it finds.
    */
-  readonly references?: (journal: Journal, range: StateRange) => AsyncIterable<BlobReference>
+  readonly references?: (
+    journal: Journal,
+    range: StateRange,
+    options: CheckOptions,
+  ) => AsyncIterable<BlobReference>
   /** Runs after a verification that found no damage. It throws to reject the journal. */
   readonly checkIntact?: (journal: Journal) => Promise<void>
   readonly onProgress?: OnProgress
+  /** Receives the description of a part that a check could neither confirm nor prove damaged. */
+  readonly onUnverified?: (message: string) => void
 }
 
 export function describeMissingBlob({ digest, owner }: BlobReference): string {

@@ -50,7 +50,10 @@ export async function copyBlobs(
 ): Promise<number> {
   const copier = new BlobCopier(from, to, (await to.head()).seq, range.toSeq + 1, options)
   for await (const digests of inBatches(from.blobDigests(), BATCH_BLOBS_MAX)) await copier.copyListed(digests)
-  for await (const references of inBatches(options.references?.(from.journal, range) ?? [], CONCURRENT_READS))
+  for await (const references of inBatches(
+    options.references?.(from.journal, range, options) ?? [],
+    CONCURRENT_READS,
+  ))
     await copier.ensure(references)
   return copier.count
 }

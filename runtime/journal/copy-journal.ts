@@ -4,6 +4,7 @@ import type { Checkpoint, Journal, JournalHead, JournalRecord, RecordDraft } fro
 import { anchorMissing } from './retention.ts'
 import type { CheckOptions } from './blob-references.ts'
 import { type BlobSource, type BlobTarget, copyBlobs } from './copy-blobs.ts'
+import { recordStreamBytes, type StreamSize } from './stream/stream-size.ts'
 
 /** Batch limits, in records and in bytes. */
 const BATCH_RECORDS_MAX = 256
@@ -16,7 +17,7 @@ export interface CopyableJournal extends BlobTarget {
    * `KONOR_JOURNAL_UNFINISHED_COPY` until `endCopy`.
    */
   beginCopy(expectedSeq: number): Promise<void>
-  endCopy(): Promise<void>
+  endCopy(isOutdated?: boolean): Promise<void>
   /** Returns the sequence number of the last dropped record, or 0 if the history is complete. */
   anchorSeq(): Promise<number>
   /** Initializes an empty journal in mid-history, from an anchor checkpoint and the record after it. */
@@ -29,6 +30,17 @@ export interface CopySource extends BlobSource {
   readonly journal: CopyableJournal
   /** Whether a leader is still writing to the journal. Omitted if none can. */
   hasLeader?(): Promise<boolean>
+  /** Central has moved to NATS, so this journal lacks all later changes. */
+  readonly isOutdated?: boolean
+  /** Lists the estimated sizes of the blobs on a log service. */
+  streamSizes?(): AsyncIterable<number>
+  /** As a target, throws `KONOR_JOURNAL_FULL` if a copy does not fit. Returns a warning if that is unknown. */
+  readonly checkSpace?: (size: StreamSize) => Promise<string | undefined>
+}
+
+export interface CopyOptions extends CheckOptions {
+  /** Runs before the first write. It throws to refuse the copy. */
+  readonly checkSize?: ((size: StreamSize) => Promise<void>) | undefined
 }
 
 export interface CopyReport {
@@ -47,25 +59,27 @@ export interface CopyReport {
 export async function copyJournal(
   from: CopySource,
   to: CopyableJournal,
-  options: CheckOptions = {},
+  options: CopyOptions = {},
 ): Promise<CopyReport> {
   const anchorSeq = await from.journal.anchorSeq()
   const wanted = await from.journal.head()
   const targetHead = await to.head()
   await checkTargetIsPrefix(from.journal, { anchorSeq, wanted, targetHead })
-  await to.beginCopy(targetHead.seq)
-  const copied = await copyContent(from, to, { anchorSeq, wanted, targetHead }, options).catch(
-    async (thrown: unknown) => {
-      throw await explainLoss(thrown, from.journal, anchorSeq)
-    },
+  const explain = async (thrown: unknown): Promise<never> => {
+    throw await explainLoss(thrown, from.journal, anchorSeq)
+  }
+  await options.checkSize?.(
+    await measureCopy(from, { anchorSeq, wanted, targetHead }, options).catch(explain),
   )
+  await to.beginCopy(targetHead.seq)
+  const copied = await copyContent(from, to, { anchorSeq, wanted, targetHead }, options).catch(explain)
   const head = await to.head()
   if (head.hash !== wanted.hash || head.timeline !== wanted.timeline) {
     const what = `the copy ends at ${head.timeline}-${head.seq} with hash ${head.hash}, which differs from the source journal`
     throw corruptJournal(what, { seq: head.seq })
   }
   // The copy is complete, so a central may now start on it.
-  await to.endCopy()
+  await to.endCopy(from.isOutdated)
   return { ...copied, head }
 }
 
@@ -100,6 +114,28 @@ async function checkTargetIsPrefix(
     'KONOR_JOURNAL_TARGET_EXISTS',
     `the target contains ${targetHead.seq} records from a different journal: use an empty target`,
   )
+}
+
+async function measureCopy(
+  from: CopySource,
+  { anchorSeq, wanted, targetHead }: CopyBounds,
+  { onProgress }: CheckOptions,
+): Promise<StreamSize> {
+  const { journal } = from
+  const newest = await journal.getCheckpoint(wanted.seq)
+  const anchor =
+    anchorSeq === 0 || anchorSeq === newest?.seq ? undefined : await journal.getCheckpoint(anchorSeq)
+  const size = { recordBytes: 0, valueBytes: (newest?.state.length ?? 0) + (anchor?.state.length ?? 0) }
+  let count = 0
+  for await (const bytes of from.streamSizes?.() ?? []) {
+    size.valueBytes += bytes
+    onProgress?.('items measured', ++count)
+  }
+  for await (const record of journal.read(Math.max(anchorSeq, targetHead.seq) + 1, wanted.seq)) {
+    size.recordBytes += recordStreamBytes(record)
+    onProgress?.('items measured', ++count)
+  }
+  return size
 }
 
 /** Copies blobs first, so that after an interruption every copied record has the blobs that it references. */

@@ -3,6 +3,7 @@ import { closeAfter } from '../lib/io/close-after.ts'
 import { journalPaths } from './journal-paths.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { requestSnapshot } from './sqlite/snapshot-socket.ts'
+import { HeadWitness } from './sqlite/head-witness.ts'
 
 /**
  * Calls `read` with a read-only snapshot of the journal in a data directory. A central running on it continues to
@@ -19,10 +20,11 @@ export async function inspectJournal<Result>(
     return await closeAfter(await open(), read)
   } catch (locked) {
     if (!isKonorError(locked, 'KONOR_JOURNAL_LOCKED')) throw locked
+    const snapshot = { acknowledgedSeq: HeadWitness.read(journalPaths(dataDir).witness)?.seq ?? 0 }
     const finish = await requestSnapshot(journalPaths(dataDir).snapshotSocket)
     if (finish === undefined) throw locked
     try {
-      return await closeAfter(await SqliteJournal.inspect(journalPaths(dataDir), { isSnapshot: true }), read)
+      return await closeAfter(await SqliteJournal.inspect(journalPaths(dataDir), { snapshot }), read)
     } finally {
       // An error here overrides any result, including damage. A result is valid only if the file did not change.
       await finish()

@@ -22,6 +22,7 @@ import { isReadOnly } from './sqlite/read-only.ts'
 import { findRecord } from './sqlite/record-reader.ts'
 import {
   closeStore,
+  type InspectOptions,
   inspectStore,
   openStore,
   readHead,
@@ -80,11 +81,11 @@ export class SqliteJournal implements CopyableJournal {
 
   /**
    * Opens a possibly damaged journal or backup, for example for `verifyJournal`. The tail is not verified and appends
-   * are rejected. For `isSnapshot`, see `inspectStore`.
+   * are rejected. For `snapshot`, see `inspectStore`.
    */
   static async inspect(
     paths: JournalPaths | DataPaths,
-    options: { readonly isSnapshot?: boolean } = {},
+    options: InspectOptions = {},
   ): Promise<SqliteJournal> {
     const store = await withCodedErrors('read the journal', () => inspectStore(paths, options))
     return new SqliteJournal(store, noFaults)
@@ -147,8 +148,8 @@ export class SqliteJournal implements CopyableJournal {
     return setCopyMark(this.store.paths, true)
   }
 
-  endCopy(): Promise<void> {
-    return setCopyMark(this.store.paths, false)
+  endCopy(isOutdated = false): Promise<void> {
+    return setCopyMark(this.store.paths, false, isOutdated)
   }
 
   async anchorSeq(): Promise<number> {

@@ -3,8 +3,9 @@ import type { CopySource } from './copy-journal.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { digestIn, numberIn } from './sqlite/connection.ts'
 import { journalPaths } from './journal-paths.ts'
-import { readBlob } from './sqlite/blobs.ts'
-import { markNewCopy } from './sqlite/copy-mark.ts'
+import { readBlob, scanBlobs } from './sqlite/blobs.ts'
+import { isAbandoned, markNewCopy } from './sqlite/copy-mark.ts'
+import { blobStreamBytes } from './stream/stream-size.ts'
 
 const PAGE_ROWS = 1_000
 
@@ -17,6 +18,10 @@ export async function openSqliteToCopy(dataDir: string, create: boolean): Promis
   const { connection, turns } = journal.store
   return {
     journal,
+    isOutdated: await isAbandoned(journal.store.paths),
+    async *streamSizes() {
+      for await (const { line = [] } of scanBlobs(journal.store)) yield blobStreamBytes(line)
+    },
     async readWithBases(digest) {
       // A base is an older row, so it was listed earlier.
       const blob = await turns.run(() => readBlob(connection, digest))

@@ -6,24 +6,19 @@ import { inspectJournal } from './inspect-journal.ts'
 import { type ChainEnd, GENESIS, linkProblem } from './record-hash.ts'
 import { decodeSegment } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
-import type { DeltaChain } from './sqlite/delta-chain.ts'
-import { missingBlobs, ROWS_PER_STATEMENT, verifiedChain } from './sqlite/blobs.ts'
+import { missingBlobs, ROWS_PER_STATEMENT, scanBlobs } from './sqlite/blobs.ts'
 import { verifiedCheckpoint } from './sqlite/checkpoints.ts'
-import { type Connection, digestIn, numberIn } from './sqlite/connection.ts'
-import { hasCopyMark } from './sqlite/copy-mark.ts'
+import { type Connection, digestIn } from './sqlite/connection.ts'
+import { hasCopyMark, isAbandoned } from './sqlite/copy-mark.ts'
 import type { Anchor } from './sqlite/meta.ts'
 import { isInline, loadRecord, readPage } from './sqlite/record-reader.ts'
 import { readSegmentBytes } from './sqlite/segments.ts'
 import type { SqliteStore } from './sqlite/store.ts'
 import { type CheckOptions, describeMissingBlob, inBatches } from './blob-references.ts'
+import { endImpliedByBlobs, readBackupEnd } from './sqlite/backup-end.ts'
 
 /** Maximum number of problems listed in a report. Further ones are only counted. */
 export const PROBLEMS_LISTED_MAX = 100
-/** Size limit for the cache of delta bases. */
-const CACHE_BYTES_MAX = 64 * 1024 * 1024
-/** Added to the size of each entry, so that the limit also holds for tiny blobs. */
-const CACHE_ENTRY_BYTES = 4_096
-const NEXT_BLOB_SQL = 'SELECT * FROM blob WHERE key > ? ORDER BY key LIMIT 1'
 
 export interface JournalProblem {
   /** The sequence number at or after which the problem is, if any. */
@@ -31,7 +26,7 @@ export interface JournalProblem {
   readonly message: string
 }
 
-/** The result of a full verification. The journal is intact if `problemCount` is 0. */
+/** The result of a full verification. The journal is intact if `problemCount` is 0 and nothing is unverified. */
 export interface JournalReport {
   /** Number of records that exist and link to their predecessor. */
   readonly records: number
@@ -42,6 +37,10 @@ export interface JournalReport {
   readonly anchor?: Anchor
   /** A copy into the journal has not finished, so its content may be valid but is incomplete. */
   readonly isUnfinishedCopy?: true
+  /** Central has moved to NATS, so this journal lacks all later changes. */
+  readonly isOutdated?: true
+  /** See `CheckOptions.onUnverified`. */
+  readonly unverified?: readonly string[]
   readonly headHash: Digest
   readonly timeline: number
   readonly firstEpoch: number
@@ -66,12 +65,18 @@ export async function verifyJournal(
   const problems = new Problems()
   if (store.openProblem !== undefined) problems.add(store.openProblem.message, seqOf(store.openProblem))
   const head = await journal.head()
+  const unverified: string[] = []
+  const onUnverified = (message: string): void => {
+    unverified.push(message)
+    options.onUnverified?.(message)
+  }
   await verifyStructure(store, problems)
+  if (!('witness' in store.paths)) await problems.during(() => verifyBackupEnd(store, problems, onUnverified))
   const chain = await verifyChain(store, head.seq, problems)
   const checkpoints = await verifyCheckpoints(store, head.seq, problems)
   // A replay of damaged records would only repeat their problem.
   if (problems.count === 0)
-    await problems.during(() => verifyReferences(journal, head.seq, problems, options))
+    await problems.during(() => verifyReferences(journal, head.seq, problems, { ...options, onUnverified }))
   const blobs = await verifyBlobs(store, problems, options)
   if (problems.count === 0) await options.checkIntact?.(journal)
   const { anchor } = store.meta
@@ -81,6 +86,8 @@ export async function verifyJournal(
     toSeq: head.seq,
     ...(anchor.seq === 0 ? {} : { anchor }),
     ...((await hasCopyMark(store.paths)) ? { isUnfinishedCopy: true } : {}),
+    ...((await isAbandoned(store.paths)) ? { isOutdated: true } : {}),
+    ...(unverified.length > 0 ? { unverified } : {}),
     headHash: head.hash,
     timeline: head.timeline,
     lastEpoch: head.epoch,
@@ -142,6 +149,20 @@ async function verifyStructure({ connection, turns }: SqliteStore, problems: Pro
     const message = String(row['integrity_check'])
     if (message !== 'ok') problems.add(`the database is damaged: ${message}`)
   }
+}
+
+/** A hash chain without its last records is still valid. */
+async function verifyBackupEnd(
+  { connection, head, turns }: SqliteStore,
+  problems: Problems,
+  onUnverified: (message: string) => void,
+): Promise<void> {
+  const recorded = await turns.run(() => readBackupEnd(connection))
+  const endSeq = recorded ?? (await turns.run(() => endImpliedByBlobs(connection)))
+  if (head.seq >= endSeq) return
+  const found = `the backup ends at record ${head.seq}`
+  if (recorded === undefined) onUnverified(`${found}, but contains values of later records`)
+  else problems.add(`${found}, but was written up to record ${recorded}`, head.seq + 1)
 }
 
 async function verifyChain(
@@ -254,10 +275,10 @@ async function verifyReferences(
   journal: SqliteJournal,
   toSeq: number,
   problems: Problems,
-  { references }: CheckOptions,
+  options: CheckOptions,
 ): Promise<void> {
   const { connection, meta, turns } = journal.store
-  const all = references?.(journal, { fromSeq: meta.anchor.seq, toSeq }) ?? []
+  const all = options.references?.(journal, { fromSeq: meta.anchor.seq, toSeq }, options) ?? []
   for await (const batch of inBatches(all, ROWS_PER_STATEMENT)) {
     const digests = batch.map(({ digest }) => digest)
     const missing = await turns.run(() => missingBlobs(connection, digests))
@@ -266,34 +287,22 @@ async function verifyReferences(
 }
 
 async function verifyBlobs(
-  { connection, turns }: SqliteStore,
+  store: SqliteStore,
   problems: Problems,
   { onProgress }: CheckOptions,
 ): Promise<number> {
   let blobs = 0
-  let key = 0
-  // Caches reconstructed blobs, because a blob's delta base was usually reconstructed just before it.
-  const held = new Map<number, DeltaChain>()
-  let heldBytes = 0
-  for (;;) {
-    const row = await problems.during(() =>
-      turns.run(async () => (await (await connection.cached(NEXT_BLOB_SQL)).all([key]))[0]),
-    )
-    if (row === undefined) return blobs
-    blobs++
-    onProgress?.('blobs verified', blobs)
-    key = numberIn(row, 'key')
-    await problems.during(async () => {
-      const digest = digestIn(row, 'digest')
-      const line = await turns.run(() => verifiedChain(connection, row, held))
-      if (line === undefined) problems.add(`blob ${digest} does not match its digest`)
-      heldBytes += CACHE_ENTRY_BYTES + (line?.at(-1)?.bytes.length ?? 0)
-      if (heldBytes > CACHE_BYTES_MAX) {
-        held.clear()
-        heldBytes = 0
-      }
-    })
-  }
+  await problems.during(async () => {
+    for await (const { row, line } of scanBlobs(store)) {
+      blobs++
+      onProgress?.('blobs verified', blobs)
+      if (line === undefined)
+        await problems.during(async () =>
+          problems.add(`blob ${digestIn(row, 'digest')} does not match its digest`),
+        )
+    }
+  })
+  return blobs
 }
 
 function seqOf(error: KonorError): number | undefined {

@@ -34,7 +34,7 @@ export const journalErrors = errorTable({
     exit: 4,
     retryable: true,
     title: 'A copy into this journal is incomplete',
-    help: 'The journal may be missing accepted writes, so no central can become its leader. Wait for `konor journal copy` to finish, or run the same command again to resume. If the source is permanently lost and the target is a data directory, recover the copied records with `konor backup` and `konor restore`.',
+    help: 'The journal may be missing accepted writes, so no central can become its leader. Wait for `konor journal copy` to finish, or run the same command again to resume. If the source is permanently lost and the target is a data directory with an earlier complete copy, recover the copied records with `konor backup` and `konor restore`.',
   },
   KONOR_JOURNAL_LOCKED: {
     status: 503,

@@ -13,6 +13,8 @@ import {
 } from '../../server/central/operations/backup-stream.ts'
 import {
   backupKeysFile,
+  describeSealedWithoutKeys,
+  keysIn,
   NO_CLUSTER_KEY,
   readBackupKeys,
   readKeys,
@@ -25,9 +27,11 @@ import { closeAfter } from '../../lib/io/close-after.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import type { Session } from '../session.ts'
-import { checkKeys, dataDirOf, journalChecks, printReport } from './journal.ts'
+import { checkKeys, countSealed, dataDirOf, journalChecks, printReport } from './journal.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
+import type { CheckOptions } from '../../journal/blob-references.ts'
+import type { Journal } from '../../journal/journal.ts'
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
@@ -115,8 +119,14 @@ async function backUpToFile(session: Session, dataDir: string, file: string): Pr
   // Wrong keys fail the command, but the verified journal is still worth keeping.
   const saved = readBackupKeys(file)
   const { SqliteJournal } = await import('../../journal/sqlite-journal.ts')
-  await closeAfter(await SqliteJournal.inspect(backupPaths(file)), journal => checkKeys(journal, saved))
-  await printReport(session, report)
+  const sealedWithoutKeys = await closeAfter(
+    await SqliteJournal.inspect(backupPaths(file)),
+    async journal => {
+      await checkKeys(journal, saved)
+      return await countSealed(journal, saved)
+    },
+  )
+  await printReport(session, { ...report, sealedWithoutKeys })
   session.io.note(`backed up ${dataDir}`)
   if (!('cluster.key' in saved)) session.io.note(NO_CLUSTER_KEY)
   if (keyCount > 0)
@@ -132,7 +142,9 @@ async function backUpToOutput({ io }: Session, dataDir: string): Promise<void> {
     })
   // The temporary file is unlinked before the first write, so an interrupted transfer leaves no copy.
   const { report, backup } = await withTemporaryFile(async file => ({
-    report: await copyJournal(io, dataDir, file),
+    report: await copyJournal(io, dataDir, file, {
+      checkIntact: journal => warnOfSealed(io, journal, keysIn(dataDir, STREAM_KEY_FILES)),
+    }),
     backup: await open(file, 'r'),
   }))
   try {
@@ -163,10 +175,20 @@ function writeOutput(chunk: Uint8Array): Promise<void> {
   })
 }
 
-async function copyJournal(io: Session['io'], dataDir: string, file: string): Promise<JournalReport> {
+async function warnOfSealed(io: Session['io'], journal: Journal, keys: BackupKeys): Promise<void> {
+  const count = await countSealed(journal, keys)
+  if (count > 0) io.note(`warning: ${describeSealedWithoutKeys(count)}`)
+}
+
+async function copyJournal(
+  io: Session['io'],
+  dataDir: string,
+  file: string,
+  checks: CheckOptions = {},
+): Promise<JournalReport> {
   const { backupDataDirectory } = await import('../../journal/backup.ts')
   try {
-    return await backupDataDirectory(dataDir, file, await journalChecks({ io }))
+    return await backupDataDirectory(dataDir, file, { ...(await journalChecks({ io })), ...checks })
   } catch (cause) {
     if (!isKonorError(cause, 'KONOR_JOURNAL_MISSING')) throw cause
     throw new KonorError(cause.code, cause.message, {
@@ -217,7 +239,10 @@ async function restoreFile(session: Session, file: string, keys: BackupKeys, dat
     clock: nodeClock,
     random: nodeRandom,
     ...(await journalChecks(session)),
-    checkIntact: journal => checkKeys(journal, keys),
+    async checkIntact(journal) {
+      await checkKeys(journal, keys)
+      await warnOfSealed(session.io, journal, keys)
+    },
   })
   for (const name of STREAM_KEY_FILES) {
     const encoded = keys[name]
@@ -272,9 +297,4 @@ export function keysToBackUp(dataDir: string, file: string): KeysToBackUp {
       return found.length
     },
   }
-}
-
-function keysIn(dataDir: string, names: readonly string[]): BackupKeys {
-  const found = names.filter(name => existsSync(join(dataDir, name)))
-  return Object.fromEntries(found.map(name => [name, readKeys(join(dataDir, name)).toString('base64')]))
 }

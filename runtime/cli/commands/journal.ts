@@ -2,7 +2,12 @@ import { stat } from 'node:fs/promises'
 import process from 'node:process'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Journal } from '../../journal/journal.ts'
-import { keysOfBackup, NO_CLUSTER_KEY } from '../../server/central/operations/backup-keys.ts'
+import {
+  describeSealedWithoutKeys,
+  keysIn,
+  keysOfBackup,
+  NO_CLUSTER_KEY,
+} from '../../server/central/operations/backup-keys.ts'
 import type { BackupKeys } from '../../server/central/operations/backup-stream.ts'
 import type { CopySource } from '../../journal/copy-journal.ts'
 import type { JournalReport } from '../../journal/verify-journal.ts'
@@ -17,9 +22,16 @@ import { camelCase } from '../settings/resolve-settings.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { sequence } from '../arguments.ts'
 import type { CheckOptions, OnProgress } from '../../journal/blob-references.ts'
+import { RING_FILE } from '../../server/central/keys/ring-file.ts'
 
 const UNFINISHED = 'UNFINISHED: the records are intact, but `konor journal copy` did not complete'
+const OUTDATED = 'central has moved to NATS, so this journal lacks all later changes'
 const PROGRESS_INTERVAL_MS = 3_000
+
+interface Report extends JournalReport {
+  /** The sealed values in use that the keys next to the journal do not decrypt. */
+  readonly sealedWithoutKeys?: number
+}
 
 interface DataOptions {
   readonly data?: string
@@ -47,25 +59,44 @@ function declareVerify(journal: CliCommand): void {
     .example('konor journal verify monday.backup', 'Verify a backup')
     .next('konor restore FILE --data DIR, if the journal is damaged.')
     .run(async (session, backup: string | undefined, options: DataOptions) => {
-      const { verifyDataDirectory } = await import('../../journal/verify-journal.ts')
       const checks = await journalChecks(session)
       const report =
         backup === undefined
-          ? await verifyDataDirectory(dataDirOf(options), checks)
+          ? await verifyDirectory(dataDirOf(options), checks)
           : await verifyWithKeys(session, backup, checks)
       await printReport(session, report)
-      if (report.problemCount > 0 || report.isUnfinishedCopy === true) throw new ExitWith(1)
+      if (report.problemCount > 0 || report.isUnfinishedCopy === true || report.unverified !== undefined)
+        throw new ExitWith(1)
     })
 }
 
+async function verifyDirectory(dataDir: string, checks: CheckOptions): Promise<Report> {
+  const { verifyDataDirectory } = await import('../../journal/verify-journal.ts')
+  let keys: BackupKeys = {}
+  try {
+    keys = keysIn(dataDir, ['cluster.key', RING_FILE])
+  } catch (thrown) {
+    // A user who may read the journal but not the keys can still verify it.
+    if (!isKonorError(thrown)) throw thrown
+  }
+  let sealedWithoutKeys = 0
+  const checkIntact = async (journal: Journal): Promise<void> => {
+    sealedWithoutKeys = await countSealed(journal, keys)
+  }
+  const report = await verifyDataDirectory(dataDir, { ...checks, checkIntact })
+  return { ...report, sealedWithoutKeys }
+}
+
 /** Reports keys that a restore would reject as a problem of the backup. */
-async function verifyWithKeys({ io }: Session, backup: string, checks: CheckOptions): Promise<JournalReport> {
+async function verifyWithKeys({ io }: Session, backup: string, checks: CheckOptions): Promise<Report> {
   const { verifyBackup } = await import('../../journal/verify-journal.ts')
+  let sealedWithoutKeys = 0
   let message: string | undefined
   const checkIntact = async (journal: Journal): Promise<void> => {
     try {
       const keys = await keysOfBackup(backup)
       await checkKeys(journal, keys)
+      sealedWithoutKeys = await countSealed(journal, keys)
       if (!('cluster.key' in keys)) io.note(NO_CLUSTER_KEY)
     } catch (thrown) {
       if (!isKonorError(thrown)) throw thrown
@@ -73,7 +104,9 @@ async function verifyWithKeys({ io }: Session, backup: string, checks: CheckOpti
     }
   }
   const report = await verifyBackup(backup, { ...checks, checkIntact })
-  return message === undefined ? report : { ...report, problemCount: 1, problems: [{ message }] }
+  return message === undefined
+    ? { ...report, sealedWithoutKeys }
+    : { ...report, problemCount: 1, problems: [{ message }] }
 }
 
 /** Loads `checkBackupKeys` on demand, and throws like it. */
@@ -81,6 +114,13 @@ export async function checkKeys(journal: Journal, keys: BackupKeys): Promise<voi
   const { REGISTRY } = await import('../../modules.ts')
   const { checkBackupKeys } = await import('../../server/central/operations/check-backup-keys.ts')
   await checkBackupKeys(REGISTRY, journal, keys)
+}
+
+/** Loads `countSealedWithoutKeys` on demand. */
+export async function countSealed(journal: Journal, keys: BackupKeys): Promise<number> {
+  const { REGISTRY } = await import('../../modules.ts')
+  const { countSealedWithoutKeys } = await import('../../server/central/operations/check-backup-keys.ts')
+  return await countSealedWithoutKeys(REGISTRY, journal, keys)
 }
 
 function declareExport(journal: CliCommand): void {
@@ -130,26 +170,15 @@ function declareCopy(journal: CliCommand): void {
       'konor up --journal nats://n1:4222,… --cluster-key DIR/cluster.key --take-over. Agents identify central by that key. For sealed values, add --value-keys DIR/values.keys.',
     )
     .run(async (session, from: string, to: string, options: CopyOptions) => {
-      const { copyJournal } = await import('../../journal/copy-journal.ts')
       const { isNatsUrl } = await import('../../journal/jetstream/nats-address.ts')
       const { rethrowWithReplicaAdvice } = await import('../../journal/stream/corrupt-stream.ts')
       const source = await openToCopy(from, options, false)
       try {
         const target = await openToCopy(to, options, true)
         try {
-          const { records, blobs, head } = await copyJournal(
-            source,
-            target.journal,
-            await journalChecks(session),
-          ).catch(isNatsUrl(from) ? rethrowWithReplicaAdvice : undefined)
-          await session.print({
-            data: { records, blobs, toSeq: head.seq, headHash: head.hash },
-            names: [`journal/${head.seq}`],
-            text: () =>
-              `copied ${records} records and ${blobs} blobs, up to record ${head.seq} with hash ${head.hash}\n`,
-          })
-          if ((await source.hasLeader?.()) === true)
-            session.io.note('the source has an active leader; run the copy again to include newer records')
+          await copyAndReport(session, source, target).catch(
+            isNatsUrl(from) ? rethrowWithReplicaAdvice : undefined,
+          )
         } finally {
           await target.journal.close()
         }
@@ -157,6 +186,42 @@ function declareCopy(journal: CliCommand): void {
         await source.journal.close()
       }
     })
+}
+
+async function copyAndReport(
+  session: Session,
+  source: CopySource,
+  { journal, checkSpace }: CopySource,
+): Promise<void> {
+  const { copyJournal } = await import('../../journal/copy-journal.ts')
+  const warn = (message: string | undefined): void => {
+    if (message !== undefined) session.io.note(`warning: ${message}`)
+  }
+  if (source.isOutdated) warn(`the source is outdated: ${OUTDATED}`)
+  const unverified: string[] = []
+  const { records, blobs, head } = await copyJournal(source, journal, {
+    ...(await journalChecks(session)),
+    checkSize: checkSpace && (size => checkSpace(size).then(warn)),
+    onUnverified(message) {
+      unverified.push(message)
+      warn(message)
+    },
+  })
+  await session.print({
+    data: {
+      records,
+      blobs,
+      toSeq: head.seq,
+      headHash: head.hash,
+      ...(source.isOutdated ? { isOutdated: true } : {}),
+      ...(unverified.length > 0 ? { unverified } : {}),
+    },
+    names: [`journal/${head.seq}`],
+    text: () =>
+      `copied ${records} records and ${blobs} blobs, up to record ${head.seq} with hash ${head.hash}\n`,
+  })
+  if ((await source.hasLeader?.()) === true)
+    session.io.note('the source has an active leader; run the copy again to include newer records')
 }
 
 /** Loads the NATS client only on demand. */
@@ -188,7 +253,11 @@ export async function journalChecks({ io }: Pick<Session, 'io'>): Promise<CheckO
     printedMs = nodeClock.monotonicMs()
     io.note(`${count} ${step} so far`)
   }
-  return { onProgress, references: (journal, range) => referencedBlobs(REGISTRY, journal, range, onProgress) }
+  return {
+    onProgress,
+    references: (journal, range, options) => referencedBlobs(REGISTRY, journal, range, options),
+    onUnverified: message => io.note(`warning: ${message}`),
+  }
 }
 
 /** Precedence: `--data`, `KONOR_DATA`, the default directory. */
@@ -197,16 +266,28 @@ export function dataDirOf(options: DataOptions): string {
 }
 
 /** Prints a verification report, with one line per problem. */
-export function printReport(session: Session, report: JournalReport): Promise<void> {
-  const { records, fromSeq, toSeq, timeline, segments, blobs, checkpoints, problemCount, problems } = report
-  const integrity = report.isUnfinishedCopy === true ? UNFINISHED : 'intact'
-  const verdict = problemCount === 0 ? integrity : `DAMAGED: ${problemCount} problems`
+export function printReport(session: Session, report: Report): Promise<void> {
+  const { records, fromSeq, toSeq, timeline, segments, blobs, checkpoints, problems } = report
   const anchor = report.anchor === undefined ? '' : `, anchored after ${report.anchor.seq}`
   const lines = [
-    `journal ${verdict}`,
+    `journal ${verdictOf(report)}`,
     `records ${records} (${fromSeq} to ${toSeq}${anchor}), timeline ${timeline}, head ${report.headHash}`,
     `segments ${segments}, blobs ${blobs}, checkpoints ${checkpoints}`,
     ...problems.map(({ seq, message }) => `  ${seq === undefined ? '' : `at ${seq}: `}${message}`),
   ]
   return session.print({ data: report, names: [`journal/${toSeq}`], text: () => `${lines.join('\n')}\n` })
+}
+
+function verdictOf({
+  problemCount,
+  isUnfinishedCopy,
+  unverified,
+  isOutdated,
+  sealedWithoutKeys,
+}: Report): string {
+  if (problemCount > 0) return `DAMAGED: ${problemCount} problems`
+  if (isUnfinishedCopy) return UNFINISHED
+  if (unverified) return `UNVERIFIED: ${unverified.join('; ')}`
+  if (isOutdated) return `OUTDATED: ${OUTDATED}`
+  return sealedWithoutKeys ? `intact, but ${describeSealedWithoutKeys(sealedWithoutKeys)}` : 'intact'
 }

@@ -2,7 +2,7 @@ import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { RevisionContent } from '../../../actors/domain/group-plan.ts'
 import { bundleDigests } from '../../../actors/domain/layering.ts'
-import type { BlobReference, OnProgress, StateRange } from '../../journal/blob-references.ts'
+import type { BlobReference, CheckOptions, StateRange } from '../../journal/blob-references.ts'
 import type { Journal } from '../../journal/journal.ts'
 import { RecentDigests } from '../../journal/recent-digests.ts'
 import { type ActorRecord, contextOf, isKind } from '../kernel/actor-record.ts'
@@ -14,14 +14,16 @@ const RECENT_DIGESTS = 16_384
 
 /**
  * Replays a journal, and yields the blobs that any state in the range references. A record alone does not show them,
- * because a rejected input may name a blob that was never stored.
+ * because a rejected input may name a blob that was never stored. Throws `KONOR_KERNEL_DIVERGED` for a record that
+ * folds differently, unless a checkpoint follows it and `onUnverified` receives the gap.
  */
 export async function* referencedBlobs(
   registry: Registry,
   journal: Journal,
   { fromSeq, toSeq }: StateRange,
-  onProgress?: OnProgress,
+  options: CheckOptions = {},
 ): AsyncGenerator<BlobReference> {
+  const { onProgress, onUnverified } = options
   const kernel = registry.createKernel()
   const finder = new ReferenceFinder()
   const checkpoint = fromSeq === 0 ? undefined : await journal.getCheckpoint(fromSeq)
@@ -37,10 +39,21 @@ export async function* referencedBlobs(
   } catch (thrown) {
     if (!isKonorError(thrown, 'KONOR_KERNEL_DIVERGED')) throw thrown
     // Central starts from the newest checkpoint, so an earlier record that folds differently must not stop a backup.
-    const newest = await journal.getCheckpoint(toSeq)
-    if (newest === undefined || newest.seq <= kernel.position.seq) throw thrown
-    yield* referencedBlobs(registry, journal, { fromSeq: newest.seq, toSeq }, onProgress)
+    const seq = kernel.position.seq + 1
+    const nextSeq = await firstCheckpointIn(journal, { fromSeq: seq, toSeq })
+    if (nextSeq === undefined || onUnverified === undefined) throw thrown
+    onUnverified(`the values of records ${seq} to ${nextSeq} were not checked: ${thrown.message}`)
+    yield* referencedBlobs(registry, journal, { fromSeq: nextSeq, toSeq }, options)
   }
+}
+
+async function firstCheckpointIn(
+  journal: Journal,
+  { fromSeq, toSeq }: StateRange,
+): Promise<number | undefined> {
+  const seq = (await journal.getCheckpoint(toSeq))?.seq
+  if (seq === undefined || seq < fromSeq) return undefined
+  return (await firstCheckpointIn(journal, { fromSeq, toSeq: seq - 1 })) ?? seq
 }
 
 /**

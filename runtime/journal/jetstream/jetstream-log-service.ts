@@ -25,6 +25,9 @@ import { findStream, streamLoss } from './log-streams.ts'
 import type { LogNames } from './log-names.ts'
 import { deniedIn, describeMissing, violationIn } from './nats-permissions.ts'
 import { PermissionWatch, type PermissionWatchOptions } from './permission-watch.ts'
+import type { StreamSize } from '../stream/stream-size.ts'
+import { checkSpace } from './check-space.ts'
+import { LogWitness, WITNESS_KEY, witnessedSeq } from './log-witness.ts'
 
 type DirectMsg = NonNullable<Awaited<ReturnType<DirectStreamAPI['getMessage']>>>
 
@@ -100,6 +103,7 @@ export class JetStreamLogService implements LogService {
   readonly #client: JetStreamClient
   readonly #names: LogNames
   readonly #subscriptions: RenewableSubscriptions
+  readonly #witness: LogWitness
   /** The streams that `status` has seen with messages. */
   readonly #filled = new Set<string>()
   #publishFailure: 'full' | 'unanswered' | undefined
@@ -112,6 +116,7 @@ export class JetStreamLogService implements LogService {
     this.#names = names
     this.#subscriptions = new RenewableSubscriptions(connection)
     this.#client = jetstream(connection, { timeout: PUBLISH_TIMEOUT_MS })
+    this.#witness = new LogWitness(this.#client, manager, names)
     this.payloadBytesMax = connection.info?.max_payload ?? 1024 * 1024
   }
 
@@ -132,6 +137,7 @@ export class JetStreamLogService implements LogService {
         expect: { lastSequence: expectedSeq },
       })
       this.#publishFailure = undefined
+      this.#witness.acknowledgedSeq = seq
       return { kind: 'stored', seq }
     } catch (thrown) {
       return this.#failed(thrown)
@@ -214,9 +220,20 @@ export class JetStreamLogService implements LogService {
     return this.#subscriptions.add(this.#names.broadcastSubject, ({ data }) => onMessage(data))
   }
 
-  /** Returns the sequence number of the last message that the log's leader has stored, even if it is lost. */
+  async recordEnd(): Promise<void> {
+    // A shutdown must not wait for servers that have just failed a write.
+    if (this.#publishFailure === undefined) await this.#witness.record()
+  }
+
+  /** Returns the sequence number of the last message that is known to have been stored, even if it is lost. */
   async lastSeq(): Promise<number> {
-    return (await this.#ask(this.#manager.streams.info(this.#names.log)))?.state.last_seq ?? 0
+    const witness = await this.get(WITNESS_KEY, 'leader')
+    const info = await this.#ask(this.#manager.streams.info(this.#names.log))
+    return Math.max(info?.state.last_seq ?? 0, witnessedSeq(witness?.bytes))
+  }
+
+  checkSpace(size: StreamSize): Promise<string | undefined> {
+    return checkSpace(this.#manager, this.#names, size)
   }
 
   /** Reports whether both streams exist and have a quorum. Never throws. */

@@ -42,7 +42,11 @@ function noJournal(what: string): KonorError {
 async function openStream(address: NatsAddress, ports: JetStreamPorts, missing?: MissingJournal) {
   const service = await awaitJetStream(address, 'konor journal copy', ports, missing)
   const journal = new StreamJournal({ service, ...ports })
-  const source: CopySource = { journal, ...journal.storedBlobs() }
+  const source: CopySource = {
+    journal,
+    ...journal.storedBlobs(),
+    checkSpace: size => service.checkSpace(size),
+  }
   try {
     // An unfinished copy may have its anchor's checkpoint, but no record yet.
     if (!(await journal.isUnfinishedCopy())) await journal.reachEnd(() => service.lastSeq())

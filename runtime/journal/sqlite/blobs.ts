@@ -2,10 +2,16 @@ import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/dig
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { damagedJournal } from '../journal-errors.ts'
 import { type DeltaChain, readDeltaChain } from './delta-chain.ts'
-import { type Connection, digestBytes, digestIn, type SqlRow } from './connection.ts'
+import { type Connection, digestBytes, digestIn, numberIn, type SqlRow } from './connection.ts'
 import type { Blob } from '../journal.ts'
+import type { SqliteStore } from './store.ts'
 
 export const ROWS_PER_STATEMENT = 128
+/** Size limit for the cache of delta bases. */
+const CACHE_BYTES_MAX = 64 * 1024 * 1024
+/** Added to the size of each entry, so that the limit also holds for tiny blobs. */
+const CACHE_ENTRY_BYTES = 4_096
+const NEXT_BLOB_SQL = 'SELECT * FROM blob WHERE key > ? ORDER BY key LIMIT 1'
 
 /** Reads a blob and verifies its digest. `like` and `place` describe its stored delta. */
 export async function readBlob(connection: Connection, digest: Digest): Promise<Blob | undefined> {
@@ -82,4 +88,26 @@ export async function verifiedChains(
     if (line !== undefined) lines.set(digestIn(row, 'digest'), line)
   }
   return lines
+}
+
+/** Yields every row in write order, with the result of `verifiedChain`. */
+export async function* scanBlobs({
+  connection,
+  turns,
+}: SqliteStore): AsyncGenerator<{ row: SqlRow; line: DeltaChain | undefined }> {
+  // Caches reconstructed blobs, because a blob's delta base was usually reconstructed just before it.
+  const held = new Map<number, DeltaChain>()
+  let heldBytes = 0
+  for (let key = 0; ;) {
+    const [row] = await turns.run(async () => (await connection.cached(NEXT_BLOB_SQL)).all([key]))
+    if (row === undefined) return
+    key = numberIn(row, 'key')
+    const line = await turns.run(() => verifiedChain(connection, row, held))
+    yield { row, line }
+    heldBytes += CACHE_ENTRY_BYTES + (line?.at(-1)?.bytes.length ?? 0)
+    if (heldBytes > CACHE_BYTES_MAX) {
+      held.clear()
+      heldBytes = 0
+    }
+  }
 }

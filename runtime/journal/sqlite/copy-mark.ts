@@ -18,6 +18,11 @@ export async function isUnfinishedFirstCopy(paths: JournalPaths): Promise<boolea
   return (await hasCopyMark(paths)) && !(await pathExists(join(dirname(paths.database), COPIED_FILE)))
 }
 
+/** Whether this journal's central has moved to NATS. */
+export async function isAbandoned(paths: JournalPaths): Promise<boolean> {
+  return 'witness' in paths && (await pathExists(join(dirname(paths.database), ABANDONED_FILE)))
+}
+
 /** Marks a target before its database exists, so that an early failure leaves no valid empty journal. */
 export function markNewCopy(paths: JournalPaths): Promise<void> {
   return withCodedErrors('mark the copy', async () => {
@@ -27,14 +32,19 @@ export function markNewCopy(paths: JournalPaths): Promise<void> {
   })
 }
 
-/** Durably creates the mark of an unfinished copy, or renames it to the mark of a finished one. */
-export function setCopyMark(paths: JournalPaths, isCopying: boolean): Promise<void> {
+/**
+ * Durably creates the mark of an unfinished copy, or renames it to the mark of a finished one. The copy of an outdated
+ * journal is outdated too.
+ */
+export function setCopyMark(paths: JournalPaths, isCopying: boolean, isOutdated = false): Promise<void> {
   const file = markOf(paths)
   return withCodedErrors('mark the copy', async () => {
+    const abandoned = join(dirname(file), ABANDONED_FILE)
+    if (isOutdated) await writeFile(abandoned, 'Copied from an outdated journal.\n', { mode: 0o600 })
     await (isCopying
       ? writeFile(file, TEXT, { mode: 0o600 })
       : rename(file, join(dirname(file), COPIED_FILE)))
-    if (!isCopying) await rm(join(dirname(file), ABANDONED_FILE), { force: true })
+    if (!isCopying && !isOutdated) await rm(abandoned, { force: true })
     await syncDirectory(dirname(file))
   })
 }

@@ -147,7 +147,7 @@ export const FORMAT_VERSION = 2
  *   key.
  * - `checkpoint.packed` is 1 if `state` is compressed.
  * - `segment` lists the archive files in use, whose records are no longer rows. `archive` holds their bytes, only in a
- *   backup.
+ *   backup. Its row 0 holds the backup's last sequence number.
  * - `meta` has one row. `seal` is a digest of the preceding columns, and `settled` counts resolved ambiguous commits.
  */
 export const SCHEMA: Readonly<Record<string, string>> = {

@@ -35,6 +35,11 @@ export interface StoreOptions {
   readonly logger?: Logger
 }
 
+export interface InspectOptions {
+  /** `acknowledgedSeq` is the witness from before the snapshot began. */
+  readonly snapshot?: { readonly acknowledgedSeq: number }
+}
+
 /** The internals of an open journal, for its own modules. Every use of the connection must go through `turns`. */
 export interface SqliteStore {
   readonly paths: JournalPaths
@@ -126,13 +131,14 @@ async function makeDurable(connection: Connection, { database, writeAheadLog }: 
 
 /**
  * Opens a possibly damaged journal or backup for reading. Leaves the witness unchanged, and reports missing
- * acknowledged records in `openProblem`. With `isSnapshot`, another process writes the journal and holds the database
+ * acknowledged records in `openProblem`. With `snapshot`, another process writes the journal and holds the database
  * file unchanged: its lock and log are ignored, and the witness is ahead of it. Writes nothing on a read-only disk.
  */
 export async function inspectStore(
   paths: JournalPaths | DataPaths,
-  { isSnapshot = false }: { readonly isSnapshot?: boolean } = {},
+  { snapshot }: InspectOptions = {},
 ): Promise<SqliteStore> {
+  const isSnapshot = snapshot !== undefined
   const readOnly = !isSnapshot && (await isReadOnly(paths)) ? await openReadOnly(paths) : undefined
   const connection =
     readOnly?.connection ??
@@ -140,7 +146,9 @@ export async function inspectStore(
   try {
     if (!isSnapshot && readOnly === undefined) await makeDurable(connection, paths)
     const store = await readStore(connection, paths)
-    const openProblem = isSnapshot ? undefined : await witnessProblem(connection, store.head, paths)
+    const openProblem = isSnapshot
+      ? lostTail(store.head, snapshot.acknowledgedSeq)
+      : await witnessProblem(connection, store.head, paths)
     return { ...store, ...readOnly, openProblem }
   } catch (error) {
     await connection.close()
@@ -198,14 +206,18 @@ async function assertWitnessed(
     if (head.seq > 0) throw lost('its head file is missing, so its last record cannot be verified', head.seq)
     return
   }
-  if (witnessed.seq > head.seq) {
-    throw lost(`it ends at record ${head.seq}, but record ${witnessed.seq} was acknowledged`, head.seq + 1)
-  }
+  const loss = lostTail(head, witnessed.seq)
+  if (loss !== undefined) throw loss
   if (witnessed.seq === 0) return
   const row = await readHashAt(connection, witnessed.seq)
   if (row === undefined || digestIn(row, 'hash') !== witnessed.hash) {
     throw lost(`record ${witnessed.seq} differs from the acknowledged record`, witnessed.seq)
   }
+}
+
+function lostTail({ seq }: JournalHead, acknowledgedSeq: number): KonorError | undefined {
+  if (seq >= acknowledgedSeq) return undefined
+  return lost(`it ends at record ${seq}, but record ${acknowledgedSeq} was acknowledged`, seq + 1)
 }
 
 async function makeDirectories(dataDir: string, paths: DataPaths): Promise<void> {

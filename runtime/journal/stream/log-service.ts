@@ -43,6 +43,8 @@ export interface LogService {
   readValues(fromRevision: number, limit: number): Promise<readonly KeyedValue[]>
   /** Removes a value unless its revision is above `upToRevision`. Throws unless success is confirmed. */
   remove(key: string, upToRevision: number): Promise<void>
+  /** Records the end of the log outside it, so that a copy detects a lost tail. Never throws. */
+  recordEnd?(): Promise<void>
   broadcast(message: Uint8Array): Promise<void>
   listen(onMessage: (message: Uint8Array) => void): () => void
   close(): Promise<void>

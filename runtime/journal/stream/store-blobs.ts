@@ -18,6 +18,8 @@ import type { StreamValues } from './stream-values.ts'
 
 /** Smaller blobs are stored in full with one request, because a chain needs several. */
 export const CHAINED_BYTES_MIN = 4_096
+/** No client waits for a copy, so it preserves the deltas of smaller blobs. Below this size, a pointer saves little. */
+const COPIED_CHAINED_BYTES_MIN = 768
 /** A delta is stored in the pointers that use it if all its copies fit this size. A value of its own costs more. */
 const INLINE_DELTA_BYTES_MAX = 512
 const CHAIN_ID_BYTES = 8
@@ -50,6 +52,16 @@ export async function storeBlobs(
   const distinct = [...new Map(blobs.map(blob => [blob.digest, blob])).values()]
   const writer = new BlobWriter(values, random, new Set(distinct.map(({ like }) => like)))
   await forEachConcurrently(distinct, blob => writer.store(blob))
+}
+
+/** Whether a blob is stored in a chain. Only a copied delta has a place. */
+export function isChained({ bytes, place = 0 }: Pick<Blob, 'bytes' | 'place'>): boolean {
+  return bytes.length >= (place > 0 ? COPIED_CHAINED_BYTES_MIN : CHAINED_BYTES_MIN)
+}
+
+/** A delta is used by as many blobs as it skips. */
+export function isInlineDelta(sizeBytes: number, skipped: number): boolean {
+  return sizeBytes * skipped <= INLINE_DELTA_BYTES_MAX
 }
 
 async function forEachConcurrently(
@@ -86,8 +98,7 @@ class BlobWriter {
 
   async store(blob: Blob): Promise<void> {
     const key = blobKey(blob.digest)
-    if (blob.bytes.length < CHAINED_BYTES_MIN)
-      return await this.#values.store(key, await unchainedValue(this.#values, blob.bytes))
+    if (!isChained(blob)) return await this.#values.store(key, await unchainedValue(this.#values, blob.bytes))
     const preparing = this.#prepare(blob, blob.like && this.#earlier.get(blob.like))
     if (this.#deltaBases.has(blob.digest)) this.#earlier.set(blob.digest, preparing)
     const { value } = await preparing
@@ -147,8 +158,7 @@ class BlobWriter {
     const delta = await nextDelta(line.members, blob.bytes, blob.place)
     if (delta === undefined) return undefined
     const { base, place, encoded, packed } = delta
-    // A delta is used by as many blobs as it skips.
-    const isInline = packed.length * (place - base.place) <= INLINE_DELTA_BYTES_MAX
+    const isInline = isInlineDelta(packed.length, place - base.place)
     const piece = isInline ? packed : await this.#values.storeTree(chainKey(line.chainId), packed)
     const bases = line.members.slice(0, line.members.indexOf(base) + 1)
     return { ...line, members: [...bases, derivedMember(base, piece, encoded)] }

@@ -160,6 +160,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
       await this.#writer.resolvePending()
       await this.#writer.raiseBarrier({ isCopying: false })
       this.#isCopier = false
+      if (this.#service.recordEnd) await this.#service.recordEnd()
     })
   }
 
@@ -230,6 +231,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
 
   async sendHeartbeat(epoch: number, lastSeq?: number): Promise<void> {
     this.#assertOpen()
+    void this.#service.recordEnd?.()
     // Heartbeats may be lost, so a failed send is ignored.
     await unlessUnreachable(
       this.#service.broadcast(encodeHeartbeat({ epoch, ...(lastSeq === undefined ? {} : { lastSeq }) })),
@@ -248,6 +250,7 @@ export class StreamJournal implements SharedJournal, CopyableJournal {
     this.#followers.clear()
     await this.#queue.close(async () => {
       this.#waits.close()
+      if (this.#service.recordEnd) await this.#service.recordEnd()
       await this.#service.close()
     })
   }

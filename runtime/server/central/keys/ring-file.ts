@@ -128,17 +128,7 @@ class RingFile implements KeyRing {
         `${file} is accessible to other users: run chmod 600 ${file}`,
       )
     const stamp = stampOf(file)
-    const secrets = readFileSync(file, 'utf8')
-      .split('\n')
-      .map(line => line.trim())
-      .flatMap((line, index) =>
-        line === '' || line.startsWith('#') ? [] : [secretIn(file, line, index + 1)],
-      )
-    if (secrets.length === 0) throw new KonorError('KONOR_SEAL_RING_DAMAGED', `${file} contains no keys`)
-    // An operator who restores lost keys appends them, possibly with duplicates.
-    this.#secrets = [...new Map(secrets.map(one => [one.id, one])).values()].toSorted(
-      (one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt),
-    )
+    this.#secrets = parseRing(file, readFileSync(file, 'utf8'))
     this.#stamp = stamp
   }
 
@@ -160,6 +150,19 @@ function explainCreateError(file: string, cause: unknown): unknown {
     cause,
     help: 'Check the path. To create the file, central needs write access to its directory.',
   })
+}
+
+/** Returns the keys in a ring file's text, newest last. Throws `KONOR_SEAL_RING_DAMAGED`. */
+export function parseRing(file: string, text: string): readonly RingSecret[] {
+  const secrets = text
+    .split('\n')
+    .map(line => line.trim())
+    .flatMap((line, index) => (line === '' || line.startsWith('#') ? [] : [secretIn(file, line, index + 1)]))
+  if (secrets.length === 0) throw new KonorError('KONOR_SEAL_RING_DAMAGED', `${file} contains no keys`)
+  // An operator who restores lost keys appends them, possibly with duplicates.
+  return [...new Map(secrets.map(one => [one.id, one])).values()].toSorted(
+    (one, other) => Date.parse(one.createdAt) - Date.parse(other.createdAt),
+  )
 }
 
 /** The error omits the line, because it contains a key. */

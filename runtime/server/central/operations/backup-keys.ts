@@ -1,4 +1,5 @@
 import { createReadStream, existsSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { unreadableFile } from '../../../../actors/domain/errors/unreadable-file.ts'
 import { type BackupKeys, decodeBackupStream, isBackupStream, parseKeys } from './backup-stream.ts'
@@ -34,4 +35,14 @@ export function readKeys(file: string): Buffer {
   } catch (cause) {
     throw unreadableFile(`cannot read ${file}`, cause)
   }
+}
+
+/** Returns those of the named key files that a data directory has. */
+export function keysIn(dataDir: string, names: readonly string[]): BackupKeys {
+  const found = names.filter(name => existsSync(join(dataDir, name)))
+  return Object.fromEntries(found.map(name => [name, readKeys(join(dataDir, name)).toString('base64')]))
+}
+
+export function describeSealedWithoutKeys(count: number): string {
+  return `${count} sealed ${count === 1 ? 'value needs' : 'values need'} a values.keys that is not included`
 }

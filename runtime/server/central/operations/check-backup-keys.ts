@@ -1,5 +1,5 @@
 import { CLUSTER } from '../../../../actors/domain/addresses.ts'
-import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { apiKeyDigest } from '../../../core/contract/access-views.ts'
 import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { Registry } from '../../../core/leader/module.ts'
@@ -8,6 +8,10 @@ import type { Journal } from '../../../journal/journal.ts'
 import { decodeKeys } from '../keys/cluster-keys.ts'
 import { apiKeyOf } from '../writes/token-mint.ts'
 import type { BackupKeys } from './backup-stream.ts'
+import { derivedSecret, type RingSecret } from '../../../lib/sealing/key-ring.ts'
+import { Seals } from '../../../lib/sealing/seals.ts'
+import { parseRing, RING_FILE } from '../keys/ring-file.ts'
+import { sealedInUse } from '../reads/sealed-in-use.ts'
 
 /**
  * Throws if a backup's cluster key is malformed, or if its keys belong to another journal. A journal does not record
@@ -37,4 +41,28 @@ export async function checkBackupKeys(registry: Registry, journal: Journal, keys
       help: 'Use the `.keys` file that was written with this backup. If you are sure that its `cluster.key` is correct, remove the `admin.key` entry from that file.',
     },
   )
+}
+
+/** Counts the sealed values in use that a central with only these keys cannot decrypt. */
+export async function countSealedWithoutKeys(
+  registry: Registry,
+  journal: Journal,
+  keys: BackupKeys,
+): Promise<number> {
+  const { state: view } = (await openKernel(registry, journal)).kernel
+  const secrets = valueKeysIn(keys)
+  const seals = new Seals({ secrets: () => secrets, refresh: () => false })
+  return (await sealedInUse({ view, getBlob: digest => journal.getBlob(digest) }, seals)).lost
+}
+
+/** Without a ring file, central derives a key from the cluster key. A malformed file provides no keys. */
+function valueKeysIn({ [RING_FILE]: ring, 'cluster.key': clusterKey }: BackupKeys): readonly RingSecret[] {
+  try {
+    if (ring !== undefined) return parseRing(RING_FILE, Buffer.from(ring, 'base64').toString('utf8'))
+    if (clusterKey === undefined) return []
+    return [derivedSecret(decodeKeys('cluster.key', Buffer.from(clusterKey, 'base64')).tokenSecret)]
+  } catch (thrown) {
+    if (isKonorError(thrown)) return []
+    throw thrown
+  }
 }

@@ -1,8 +1,8 @@
-import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import test, { type ExecutionContext } from 'ava'
-import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
+import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { startNats } from '../../../../simulations/kit/nats-servers.test.kit.ts'
@@ -14,7 +14,7 @@ import type { CheckOptions } from '../../../journal/blob-references.ts'
 import { copyJournal, type CopySource } from '../../../journal/copy-journal.ts'
 import { natsAddressOf } from '../../../journal/jetstream/nats-address.ts'
 import { openJetStream } from '../../../journal/jetstream/open-jetstream.ts'
-import { journalPaths } from '../../../journal/journal-paths.ts'
+import { backupPaths, journalPaths } from '../../../journal/journal-paths.ts'
 import { restoreJournal } from '../../../journal/restore.ts'
 import { SqliteJournal } from '../../../journal/sqlite-journal.ts'
 import { openSqliteToCopy } from '../../../journal/sqlite-to-copy.ts'
@@ -22,15 +22,19 @@ import { createInstantClock } from '../../../journal/stream/instant-clock.test.k
 import type { LogService } from '../../../journal/stream/log-service.ts'
 import { MemoryLogService } from '../../../journal/stream/memory-log-service.ts'
 import { StreamJournal } from '../../../journal/stream/stream-journal.ts'
-import { verifyDataDirectory } from '../../../journal/verify-journal.ts'
+import { verifyBackup, verifyDataDirectory } from '../../../journal/verify-journal.ts'
 import { closeAfter } from '../../../lib/io/close-after.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
 import { REGISTRY } from '../../../modules.ts'
 import { openKernel } from '../../../core/leader/open-kernel.ts'
+import { openStreamToCopy, openStreamToFill } from '../../../journal/jetstream/open-to-copy.ts'
+import { readAll } from '../../../journal/sample-records.test.kit.ts'
+import { openSnapshotSocket } from '../../../journal/sqlite/snapshot-socket.ts'
+import { encodeState } from '../../../core/kernel/state-codec.ts'
 
 const SEEDS = process.env['KONOR_TEST'] === 'full' ? 100 : 8
-const CHECKS: CheckOptions = { references: (journal, range) => referencedBlobs(REGISTRY, journal, range) }
+const CHECKS: CheckOptions = { references: (...args) => referencedBlobs(REGISTRY, ...args) }
 const PORTS = { clock: createInstantClock(), random: new SeededRandom('ports') }
 const MANIFEST = `
 apiVersion: konorkestra/v1
@@ -190,4 +194,92 @@ test('a copy is complete although the leader has lost the values and lists none'
   const copy = tempDir(t)
   await copyInto(copy, streamOn(service))
   t.deepEqual(await contentOf(copy), await contentOf(original))
+})
+
+const CORRUPT = { code: 'KONOR_JOURNAL_CORRUPT' }
+const NATS_PORTS = { ...PORTS, logger: silentLogger }
+
+/** Deletes the last records and the checkpoints that would reveal it. */
+function dropTail({ store }: SqliteJournal, fraction: number): Promise<void> {
+  return store.connection.exec(
+    `DELETE FROM checkpoint; DELETE FROM record WHERE seq > ${Math.floor(store.head.seq * fraction)}`,
+  )
+}
+
+test('a backup that lost a random tail neither verifies nor restores', async t => {
+  const [whole, file] = [join(tempDir(t), 'whole'), join(tempDir(t), 'cut')]
+  await backupDataDirectory(await writeJournal(t), whole, CHECKS)
+  const change = async (edit: (journal: SqliteJournal) => Promise<void>) =>
+    closeAfter(await SqliteJournal.inspect(backupPaths(file)), edit)
+  for (let seed = 0; seed < SEEDS / 2; seed++) {
+    cpSync(whole, file)
+    await change(journal => dropTail(journal, new SeededRandom(`tail ${seed}`).fraction()))
+    t.is((await verifyBackup(file, CHECKS)).problemCount, 1)
+    await t.throwsAsync(restoreJournal(file, tempDir(t), { ...PORTS, ...CHECKS }), CORRUPT)
+  }
+  // An earlier release records no end.
+  cpSync(whole, file)
+  await change(({ store }) => store.connection.exec('DELETE FROM archive'))
+  t.like(await verifyBackup(file, CHECKS), { problemCount: 0, unverified: undefined })
+  await change(journal => dropTail(journal, 0.3))
+  t.regex(String((await verifyBackup(file, CHECKS)).unverified), /values of later records/)
+})
+
+test('a lost tail is detected while the journal has a writer', async t => {
+  const dataDir = await writeJournal(t)
+  await closeAfter(await SqliteJournal.open(dataDir), async journal => {
+    await dropTail(journal, 0.9)
+    const close = await openSnapshotSocket(journal.store, journalPaths(dataDir).snapshotSocket)
+    await t.throwsAsync(backupDataDirectory(dataDir, join(dataDir, 'backup'), CHECKS), CORRUPT)
+    await close()
+  })
+})
+
+testWith('nats-server')('a copy fails after NATS has recovered a truncated log', async (t, program) => {
+  const {
+    url,
+    servers: [server],
+  } = await startNats(t, program, 1)
+  if (server === undefined) return t.fail()
+  const address = natsAddressOf(url, { name: 'cut' })
+  const { journal } = await openStreamToFill(address, NATS_PORTS)
+  await withDirectory(await writeJournal(t), false, source => copyJournal(source, journal))
+  const folder = join(server.storeDir, 'jetstream/$G/streams/KONOR-cut-journal/msgs')
+  const { length } = readFileSync(join(folder, '1.blk'))
+  const last = (await readAll(journal)).at(-1)
+  if (last === undefined) return t.fail()
+  await journal.append({ expectedSeq: last.seq, records: [{ ...last, id: 'lost' }], blobs: [] })
+  await journal.close()
+  await server.child.kill()
+  truncateSync(join(folder, '1.blk'), length)
+  rmSync(join(folder, 'index.db'), { force: true })
+  server.start()
+  await server.child.waitForOutput(/Server is ready/)
+  await t.throwsAsync(
+    openStreamToCopy(address, NATS_PORTS).then(source => source.journal.close()),
+    { message: /lost the records after/ },
+  )
+})
+
+test('a record that folds differently leaves its range unverified, and a backup possible', async t => {
+  const dataDir = tempDir(t)
+  await withDirectory(await writeJournal(t), false, async source => {
+    const records = await readAll(source.journal)
+    const blobs = []
+    for await (const digest of source.blobDigests())
+      blobs.push(...((await source.readWithBases?.(digest)) ?? []))
+    const journal = await SqliteJournal.open(dataDir)
+    const changed = records.map(one => (one.seq === 2 ? { ...one, outputs: Uint8Array.of(1) } : one))
+    await journal.append({ expectedSeq: 0, records: changed, blobs })
+    const kernel = REGISTRY.createKernel()
+    for (const record of records) {
+      kernel.replay(record)
+      const state = encodeState(kernel.state)
+      if ([3, records.length].includes(record.seq))
+        await journal.putCheckpoint({ seq: record.seq, state, stateHash: digestOfBytes(state) })
+    }
+    await journal.close()
+  })
+  const { unverified } = await backupDataDirectory(dataDir, join(dataDir, 'backup'), CHECKS)
+  t.regex(String(unverified), /records 2 to 3 were not checked/)
 })
