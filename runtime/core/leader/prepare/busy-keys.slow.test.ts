@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
+import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { ADMIN } from '../core.test.kit.ts'
 import { ENVIRONMENTS, GROUPS, MINUTE, Pipeline } from '../pipeline.test.kit.ts'
 
@@ -53,6 +54,21 @@ test('a job that plans again delivers its own value, and no other job carries th
   t.deepEqual(await pipeline.valuesOf('pool'), [5, 5, 5])
   await pipeline.finish()
   t.like(await pipeline.values('prod'), { pool: 6, color: 'blue', flag: 'off', other: 1 })
+})
+
+test('a write does not queue behind a job that needs the values which it takes over', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(
+    manifests(
+      'Schema /schemas/app { schema: { type: object, dependentRequired: { tls: [certificate] } } }',
+      'Namespace /base { roles: { admin: [everyone] }, approvals: 0, schema: /schemas/app }',
+    ),
+  )
+  const jobs = [await write(pipeline, { certificate: 'a.pem' })]
+  for (const tls of [1, 2, 3, 4]) jobs.push(await write(pipeline, { tls }))
+  jobs.push(await write(pipeline, { certificate: 'b.pem', tls: 5 }))
+  await pipeline.finish()
+  for (const { id } of jobs) t.is(pipeline.view(id).state, 'succeeded')
 })
 
 const INTERRUPTIONS: Record<string, [(pipeline: Pipeline) => Promise<unknown>, number]> = {

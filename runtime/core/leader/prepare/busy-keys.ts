@@ -77,17 +77,6 @@ function isHalted(view: StateView, name: string): boolean {
   return isInState(group, 'rolling', 'paused') || (run !== undefined && awaitsUser(run))
 }
 
-/** Adds the jobs that these queue behind, and those that queue behind them. They share keys. */
-export function withQueueNeighbors(view: StateView, jobs: readonly JobContext[]): readonly JobContext[] {
-  const all = new Map(jobs.map(job => [job.id, job]))
-  for (const { behind = [], next } of all.values())
-    for (const id of next === undefined ? behind : [next]) {
-      const record = liveAt(view, jobAddress(id))
-      if (record !== undefined && !isInState(record, 'following')) all.set(id, contextOf(record))
-    }
-  return [...all.values()]
-}
-
 /** Returns the versions that hold each job's values, before a queued write overwrites those in the heads. */
 export function jobsAhead(view: StateView, jobs: readonly JobContext[]): NonNullable<DeclareBody['ahead']> {
   return jobs.map(job => ({

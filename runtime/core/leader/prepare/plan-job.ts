@@ -8,7 +8,7 @@ import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries, ManifestDocument } from '../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../planner/observed.ts'
-import { isUrgentUnderWay, jobsAhead, mustFinishFirst, streakField } from './busy-keys.ts'
+import { jobsAhead, streakField } from './busy-keys.ts'
 import { type DeclareBody, isOverwrittenBy, SEAL_ACTION } from '../commands/declare-body.ts'
 import { sameAt, valueIn } from '../committed-values.ts'
 import { type CompiledJob, compileJobSliced, type CompileRequest } from './compile-job.ts'
@@ -34,9 +34,8 @@ import {
 } from '../job-scope.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
 import {
-  hasOtherChanges,
+  jobsToFinishFirst,
   type NewJob,
-  overlapping,
   type OwnChange,
   type Replacement,
   replacementFor,
@@ -163,13 +162,7 @@ export function* planJob(
   // Only values can queue. A job cannot keep its layers or a deleted ConfigSet once they are redeclared.
   const mayQueue =
     immediate === undefined && !own.isSuperseding && own.layers.length + compile.removed.length === 0
-  const ahead = mayQueue
-    ? overlapping(preparation, own).filter(
-        job =>
-          mustFinishFirst(view, job, principal) ||
-          (isUrgentUnderWay(view, job) && hasOtherChanges(preparation, job, own)),
-      )
-    : []
+  const ahead = mayQueue ? jobsToFinishFirst(preparation, own, principal) : []
   const queues = ahead.length > 0
   const { ended, replans, changes, layers, repeatsWaiting } = queues
     ? replacementFor(preparation, own, ahead)

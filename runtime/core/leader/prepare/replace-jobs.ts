@@ -1,5 +1,8 @@
-// A replaced value goes no further. This file decides what a new job does to the open jobs whose values it changes.
-
+/*
+ * A replaced value goes no further, and values that need each other stay in one job. A new job therefore takes over the
+ * jobs whose values it changes, and the jobs tied to them, except for the parts that it cannot deliver in their place.
+ * The gate only holds a plan back. It cannot join two jobs that would wait for each other.
+ */
 import {
   isFailure,
   type JobContext,
@@ -10,11 +13,11 @@ import {
 import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import { includesVersion } from '../../../../actors/domain/revision.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
-import { isInState, liveContextAt } from '../../kernel/actor-record.ts'
+import { contextOf, isInState, liveAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
-import { overwrittenValues, withQueueNeighbors } from './busy-keys.ts'
+import { isUrgentUnderWay, mustFinishFirst, overwrittenValues } from './busy-keys.ts'
 import { waitsOf } from '../commands/waits.ts'
 import { pinnedEntries } from '../committed-values.ts'
 import { agreeAt, patchOf } from './patches.ts'
@@ -76,22 +79,20 @@ export function replacementFor(
   given: NewJob,
   ahead: readonly JobContext[] = [],
 ): Replacement {
-  const others = overlapping(preparation, given).filter(job => !ahead.some(({ id }) => id === job.id))
+  const others = overlapping(preparation, given, ahead)
   const own = given.isImmediate ? given : withQueuedValues(preparation, given, others)
   const changes = new Map<string, Change>(given.changes)
   const layers = new Set(own.layers)
   const ended: JobContext[] = []
   const replans = new Map<string, Replan>()
   for (const job of others) {
-    const mayTakeOver = !own.isImmediate && job.kind !== 'retry' && !hasLostValues(preparation, job)
-    const kept = mayTakeOver ? keptParts(preparation.view, own, job) : partsOf(job)
+    const kept = keptParts(preparation, own, job)
     for (const path of pathsOfJob(job).filter(one => !kept.has(one)))
       changes.set(path, unionOf([changeOfJob(preparation, job, path), changes.get(path) ?? []].flat()))
     for (const group of layersOfJob(job).filter(one => !kept.has(one))) layers.add(group)
     const scope = remainingScope(preparation, job, own, kept)
-    const isEmpty = scope.paths.length + scope.layers.length === 0
     const hasOtherPaths = !own.isImmediate && job.kind === 'retry' && job.touched.length !== 1
-    if (own.stopsOrder(job) || (isEmpty && !hasOtherPaths)) ended.push(job)
+    if (own.stopsOrder(job) || (isEmpty(scope) && !hasOtherPaths)) ended.push(job)
     else replans.set(job.id, { scope, groups: [] })
   }
   // No plan has a value of a job that queues behind another.
@@ -103,6 +104,28 @@ export function replacementFor(
     : withoutWaitingKeys(preparation, own, changes, [...ended, ...ahead], replans)
   const repeatsWaiting = reduced.length > 0
   return { ended, replans, changes: new Map([...changes, ...reduced]), layers: [...layers], repeatsWaiting }
+}
+
+/** Returns the jobs that an ordinary write queues behind, because a takeover would delay their values too much. */
+export function jobsToFinishFirst(
+  preparation: Preparation,
+  own: NewJob,
+  principal: string,
+): readonly JobContext[] {
+  const { view } = preparation
+  const all = overlapping(preparation, own)
+  const urgent = all.filter(
+    job => isUrgentUnderWay(view, job) && !isEmpty(remainingScope(preparation, job, own, partsOf(job))),
+  )
+  const ahead = all.filter(job => urgent.includes(job) || mustFinishFirst(view, job, principal))
+  if (ahead.length === 0) return []
+  // What the write takes over queues with it. A job that waits at the gate may need those values first.
+  const delaysOthers = overlapping(preparation, own, ahead).some(({ behind }) => behind === undefined)
+  return delaysOthers && ahead.some(job => job.plan?.gated !== undefined) ? urgent : ahead
+}
+
+function isEmpty({ paths, layers }: JobScope): boolean {
+  return paths.length + layers.length === 0
 }
 
 /** A job that takes over queued values also replaces the values that those waited for. */
@@ -135,13 +158,19 @@ function partsOf(job: JobContext): ReadonlySet<string> {
 }
 
 /**
- * Returns the parts that a replaced job still delivers itself. A takeover starts a change again, so it leaves a group
- * alone that the new job does not concern, if the change was stopped there or belongs to another Namespace.
+ * Returns the parts of a replaced job that the new job cannot deliver in its place. A takeover starts the declared values
+ * again. It must not revive a stopped change, or restart another Namespace's, in a group that it does not concern.
  */
-function keptParts(view: StateView, own: NewJob, job: JobContext): ReadonlySet<string> {
+function keptParts(preparation: Preparation, own: NewJob, job: JobContext): ReadonlySet<string> {
+  if (own.isImmediate || job.kind === 'retry') return partsOf(job)
+  const { view } = preparation
   const groupsOf = (path: string): readonly string[] => groupsLayering(view, path).map(({ name }) => name)
   const concerned = new Set([...own.layers, ...[...own.changes.keys()].flatMap(groupsOf)])
-  if (job.groups.some(group => !concerned.has(group) && isStoppedIn(view, job, group))) return partsOf(job)
+  const stopped = job.groups.filter(group => isStoppedIn(view, job, group))
+  const mayRestart =
+    stopped.length === 0 ||
+    (stopped.every(group => concerned.has(group)) && isStillDeclared(preparation, job))
+  if (!mayRestart) return partsOf(job)
   const owners = new Set([...own.changes.keys()].map(path => namespacesOf(view, path)[0]?.path))
   const paths = pathsOfJob(job).filter(path => !owners.has(namespacesOf(view, path)[0]?.path))
   // Order, `rollback-all` and common layers tie groups together.
@@ -160,15 +189,15 @@ function keptParts(view: StateView, own: NewJob, job: JobContext): ReadonlySet<s
   ])
 }
 
-/** Whether a value of a job was stopped and then dropped from its head. A successor could not deliver it. */
-function hasLostValues(preparation: Preparation, job: JobContext): boolean {
+/** An edit drops stopped values from the head. A job with a queue behind it has its own versions. */
+function isStillDeclared(preparation: Preparation, job: JobContext): boolean {
   const { view } = preparation
-  if (job.next !== undefined || !job.groups.some(group => isStoppedIn(view, job, group))) return false
-  return pathsOfJob(job).some(path => {
+  if (job.next !== undefined) return true
+  return pathsOfJob(job).every(path => {
     const [own, change] = [versionOfJob(view, job.id, path), changeOfJob(preparation, job, path)]
     const [head, agree] = [declaredSet(preparation, path).entries, agreeAt(preparation, path)]
     const { keys = [], entries = head } = own ? patchOf(preparation, path, own) : {}
-    return keys.some(key => names(change, key) && !agree(key, entries, head))
+    return keys.every(key => !names(change, key) || agree(key, entries, head))
   })
 }
 
@@ -220,7 +249,11 @@ function withoutWaitingKeys(
 }
 
 /** Returns the jobs that may still deliver a value that the new job replaces, oldest first. */
-export function overlapping(preparation: Preparation, own: NewJob): readonly JobContext[] {
+function overlapping(
+  preparation: Preparation,
+  own: NewJob,
+  ahead: readonly JobContext[] = [],
+): readonly JobContext[] {
   const { view } = preparation
   const byKey = [...own.changes].flatMap(([path, { replaced }]) => [
     ...jobsDelivering(preparation, path, replaced),
@@ -228,21 +261,27 @@ export function overlapping(preparation: Preparation, own: NewJob): readonly Job
     ...(own.isSuperseding && !own.isImmediate ? jobsChanging(view, path).filter(({ behind }) => behind) : []),
   ])
   const direct = [...byKey, ...own.layers.flatMap(group => jobsRelayering(view, group))]
-  const all = own.isImmediate ? direct : withQueueNeighbors(view, withRemainders(view, direct))
-  return [...new Map(all.map(job => [job.id, job])).values()]
+  const all = new Map(direct.map(job => [job.id, job]))
+  for (const job of own.isImmediate ? [] : all.values()) {
+    const isAhead = ahead.some(({ id }) => id === job.id)
+    for (const tied of tiedJobs(view, job, isAhead)) all.set(tied.id, tied)
+  }
+  for (const { id } of ahead) all.delete(id)
+  return [...all.values()]
     .filter(job => !own.isSuperseded(job) && job.groups.some(group => mayStillDeliver(view, job, group)))
     .sort((a, b) => a.createdSeq - b.createdSeq)
 }
 
-/** Adds the jobs that lost values to an urgent one among these. They need the values that replace it. */
-function withRemainders(view: StateView, jobs: readonly JobContext[]): readonly JobContext[] {
-  const all = new Set(jobs)
-  for (const { id, immediate, touched } of all)
-    for (const version of immediate === 'urgent' ? touched.flatMap(path => versionsAt(view, path)) : []) {
-      const job = liveContextAt(view, jobAddress(version.job))
-      if (job?.narrowedBy === id && partsOf(job).size > 0) all.add(job)
-    }
-  return [...all]
+/** Returns the jobs that share keys with a job: its queue and, unless it continues, those that lost values to it. */
+function tiedJobs(view: StateView, job: JobContext, continues: boolean): readonly JobContext[] {
+  const { id, behind = [], next, immediate, touched } = job
+  const narrowed = (immediate === 'urgent' && !continues ? touched : [])
+    .flatMap(path => versionsAt(view, path).map(version => version.job))
+    .filter(other => liveContextAt(view, jobAddress(other))?.narrowedBy === id)
+  return [...(next === undefined ? behind : [next]), ...narrowed]
+    .flatMap(other => liveAt(view, jobAddress(other)) ?? [])
+    .filter(record => !isInState(record, 'following'))
+    .map(contextOf)
 }
 
 /** Returns the open jobs that name one of these keys, or whose whole document repeats a rolled-back value of one. */
@@ -263,12 +302,6 @@ function jobsDelivering(
     if (change.keys === undefined || [...change.keys].some(key => keys.has(key))) return true
     return head !== undefined && repeated.some(key => includesUnnamed(change, head, key))
   })
-}
-
-/** Returns whether a job has changes that the new job does not replace. */
-export function hasOtherChanges(preparation: Preparation, job: JobContext, own: NewJob): boolean {
-  const { paths, layers } = remainingScope(preparation, job, own, partsOf(job))
-  return paths.length + layers.length > 0
 }
 
 function remainingScope(
