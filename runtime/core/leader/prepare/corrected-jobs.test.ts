@@ -2,8 +2,8 @@ import test, { type ExecutionContext } from 'ava'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { Pipeline } from '../pipeline.test.kit.ts'
 
-function files(base: string) {
-  return manifests(`ConfigSet /base { entries: { ${base} } }`, 'ConfigSet /dev { entries: { name: test } }')
+function files(base: string, dev = 'name: test') {
+  return manifests(`ConfigSet /base { entries: { ${base} } }`, `ConfigSet /dev { entries: { ${dev} } }`)
 }
 
 async function afterRejection(t: ExecutionContext): Promise<Pipeline> {
@@ -29,6 +29,32 @@ test('an apply that corrects nothing does not retry a rejected job', async t => 
   await pipeline.core.apply(files('pool: 2, color: typo, other: 1'))
   await pipeline.core.quiet()
   t.deepEqual(await pipeline.values('dev'), { pool: 1, color: 'red', name: 'dev' })
+})
+
+async function afterDrop(t: ExecutionContext): Promise<Pipeline> {
+  const pipeline = await afterRejection(t)
+  await pipeline.set('/base', { ttl: 1 })
+  await pipeline.finish()
+  return pipeline
+}
+
+for (const [file, ttl] of Object.entries({ unchanged: 1, changed: 2 }))
+  test(`a queued apply corrects values that an edit has dropped, in a file that is ${file}`, async t => {
+    const pipeline = await afterDrop(t)
+    await pipeline.set('/base', { other: 1 })
+    const job = await pipeline.core.apply(
+      files(`pool: 1, color: red, other: 1, ttl: ${ttl}`, 'name: test, port: 1'),
+    )
+    await pipeline.finish()
+    t.is(pipeline.view(job).state, 'succeeded')
+    t.like(await pipeline.committed('dev'), { pool: 1, ttl, name: 'test', port: 1 })
+  })
+
+test('an apply without the file of the dropped values does not deliver the rest of their job', async t => {
+  const pipeline = await afterDrop(t)
+  const job = await pipeline.core.apply(manifests('ConfigSet /dev { entries: { name: test, port: 1 } }'))
+  await pipeline.core.quiet()
+  t.regex(pipeline.reason(job, 'dev') ?? '', /only some of the values.*konor job undo/)
 })
 
 test('an undo keeps a value of a rejected job that a user had set again on its own', async t => {

@@ -1,14 +1,15 @@
 // A pipeline corrects one file of a rejected job, and applies all files again. The unchanged ones must come along.
 
 import { includesVersion } from '../../../../actors/domain/revision.ts'
+import type { Entries } from '../../manifest/manifest-document.ts'
 import { versionsAt } from '../job-scope.ts'
 import type { Preparation } from '../preparation.ts'
 import { groupsBehindHead, runningGroups } from './baseline.ts'
 import type { GateRefusal } from './gate.ts'
-import { patchOf } from './patches.ts'
+import { agreeAt, patchOf } from './patches.ts'
 import type { JobIntent } from './plan-job.ts'
 
-/** Returns the unchanged paths in which a group that failed the gate lacks the rest of a job that this one corrects. */
+/** Returns the unchanged paths that a group which failed the gate needs: the rest of a job, or its correction. */
 export function restOfCorrectedJobs(
   preparation: Preparation,
   { changes, immediate }: JobIntent,
@@ -29,7 +30,20 @@ export function restOfCorrectedJobs(
         .map(({ job }) => job),
     ),
   )
-  return [...changes].flatMap(([path, { keys }]) =>
-    keys?.size === 0 && stoppedVersions(path).some(({ job }) => corrected.has(job)) ? [path] : [],
+  const repeated = new Set(
+    [...changes].flatMap(([path, { keys }]) =>
+      keys?.size === 0 ? [] : stoppedVersions(path).map(({ job }) => job),
+    ),
+  )
+  // A file that corrects a job equals the head if an edit has already dropped the rejected value.
+  const isCorrection = (path: string, entries: Entries): boolean =>
+    groupsBehindHead(view, path).length === 0 &&
+    versionsAt(view, path)
+      .filter(({ job }) => repeated.has(job))
+      .map(one => patchOf(preparation, path, one))
+      .some(patch => patch.keys.some(key => !agreeAt(preparation, path)(key, patch.entries, entries)))
+  const isRest = (path: string): boolean => stoppedVersions(path).some(({ job }) => corrected.has(job))
+  return [...changes].flatMap(([path, { keys, entries }]) =>
+    keys?.size === 0 && (isRest(path) || isCorrection(path, entries)) ? [path] : [],
   )
 }

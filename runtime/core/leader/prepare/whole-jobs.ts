@@ -8,7 +8,7 @@ import { contextAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import { memoized } from './schema-check.ts'
-import { declaredChange, versionOfJob, versionsAt } from '../job-scope.ts'
+import { declaredChange, entriesOfVersion, versionOfJob, versionsAt } from '../job-scope.ts'
 import { groupNamed } from '../state-queries.ts'
 import type { GateCondition } from './gate-condition.ts'
 import type { Preparation } from '../preparation.ts'
@@ -24,6 +24,14 @@ export interface Split {
 
 /** A group's entries of a path after a plan, or undefined if it lacks that layer. */
 type Planned = (path: string) => Entries | undefined
+
+/** What the planned job itself declared. */
+interface OwnDeclaration {
+  readonly job: string
+  declares(path: string, key: string): boolean
+  /** Returns a new job's whole document, which is not a stored version yet. */
+  documentAt(path: string): Entries | undefined
+}
 
 /** One key of a job, in one group. */
 interface JobKey {
@@ -55,6 +63,7 @@ export const wholeJobsCondition: GateCondition = (preparation, { delivery: { job
   )
   const declares = (path: string, key: string): boolean =>
     changeOf(path)?.keys?.has(key) ?? declared?.has(path) === true
+  const documentAt = (path: string) => declared?.get(path)?.whole?.entries
   const advice = (id: string): string =>
     liveContextAt(view, jobAddress(id)) === undefined ? ` (to discard them, run konor job undo ${id})` : ''
   return ({ group: name, committed, planned }) => {
@@ -66,7 +75,11 @@ export const wholeJobsCondition: GateCondition = (preparation, { delivery: { job
       return [...changedKeys(own, entries)].some(key => declares(path, key) && !agree(key, own, entries))
     })
     if (lacksOwn) return 'the group would get only some of its values'
-    const split = check.addedInPart(group, path => planned.entries.get(path), { job: job.id, declares })
+    const split = check.addedInPart(group, path => planned.entries.get(path), {
+      job: job.id,
+      declares,
+      documentAt,
+    })
     return split && `the group would get only some of the values of job ${split.job}${advice(split.job)}`
   }
 }
@@ -84,12 +97,8 @@ export class WholeJobs {
     this.#isUndone = isUndone
   }
 
-  /** Finds a job of which a plan adds only a part. `own` names the keys that the planned job itself declared. */
-  addedInPart(
-    group: GroupContext,
-    planned: Planned,
-    own: { readonly job: string; declares(path: string, key: string): boolean },
-  ): Split | undefined {
+  /** Finds a job of which a plan adds only a part. */
+  addedInPart(group: GroupContext, planned: Planned, own: OwnDeclaration): Split | undefined {
     const bases = Object.entries(group.committed?.pins ?? {})
       .filter(([path]) => planned(path) !== entriesIn(this.#preparation, group.committed, path))
       .map(([path, { version }]) => ({ path, baseVersion: version }))
@@ -99,7 +108,7 @@ export class WholeJobs {
       (isMoving || contextAt(this.#preparation.view, jobAddress(own.job)) === undefined)
     return this.#find(group, planned, bases, {
       isPresent: one => one.isMoving && !isReplaced(one),
-      isMissing: one => !isReplaced(one),
+      isMissing: one => !isReplaced(one) && !this.#isRestated(one, own.documentAt(one.patch.path)),
     })
   }
 
@@ -185,6 +194,16 @@ export class WholeJobs {
       isPresent: agree(key, planned, entries),
       isMoving: running === undefined || !agree(key, planned, running),
     }))
+  }
+
+  /** Whether a later whole document has the planned value. That is no change if an edit had dropped the job's value. */
+  #isRestated({ patch: { path, version }, key, planned }: JobKey, unstored: Entries | undefined): boolean {
+    const preparation = this.#preparation
+    const agree = agreeAt(preparation, path)
+    if (unstored !== undefined && agree(key, planned, unstored)) return true
+    return this.#changesAfter(path, version)
+      .filter(({ job }) => editedKeys(preparation.view, job, path) === undefined)
+      .some(later => agree(key, planned, entriesOfVersion(preparation, later)))
   }
 
   /** Whether a later job wrote the planned value of a key. */
