@@ -68,8 +68,7 @@ function wrongFreeze(
 /** A job that keeps partial results blocks no group in which it has ended. */
 function idleLock({ jobs }: ViewSample, { blockedBy }: JobView, atomic: ReadonlySet<string>): string[] {
   const holder = jobs.find(({ id }) => id === blockedBy?.job)
-  // A job keeps its locks at the freeze barrier, even if it has nothing left to change.
-  if (holder === undefined || atomic.has(holder.id) || holder.cause?.code === 'frozen') return []
+  if (holder === undefined || atomic.has(holder.id)) return []
   const hasStartedAll = holder.groups.every(
     ({ outcome, revision }) => outcome !== 'pending' || revision !== null,
   )

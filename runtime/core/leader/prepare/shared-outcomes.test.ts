@@ -1,5 +1,6 @@
 import test from 'ava'
-import { declare, TestCore } from '../core.test.kit.ts'
+import { ADMIN, declare, TestCore } from '../core.test.kit.ts'
+import { Pipeline } from '../pipeline.test.kit.ts'
 
 /** Adds keys, so that the job queues instead of replacing the one before. */
 const adding = (keys: string, text: string) => text.replace('greeting:', `${keys}: 1, greeting:`)
@@ -26,6 +27,23 @@ test('queued jobs with the same content share one outcome', async t => {
     outcomes: [{ outcome: 'rolled-back', reason: `shared with ${third}` }],
   })
   t.is(core.group('web').lastRevision, 4, 'the bad value was tried once')
+})
+
+test('a job that has not started shows no shared outcome, because it still holds the lock and plans again', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/dev', { first: 1 })
+  await pipeline.set('/dev', { second: 1 })
+  const carried = await pipeline.set('/dev', { third: 1 })
+  await pipeline.accept('dev')
+  const last = await pipeline.set('/dev', { fourth: 1 })
+  await pipeline.core.submit(ADMIN, 'freeze', {})
+  await pipeline.core.submit(ADMIN, 'control', { group: 'dev', action: 'abort' })
+  await pipeline.accept('dev')
+  await pipeline.core.submit(ADMIN, 'thaw', {})
+  t.like(pipeline.view(last).blockedBy, { job: carried, group: 'dev' })
+  t.like(pipeline.view(carried), { state: 'running', groups: [{ group: 'dev', outcome: 'pending' }] })
+  await pipeline.core.quiet()
+  t.like(pipeline.view(carried), { state: 'failed', groups: [{ outcome: 'aborted' }] })
 })
 
 test('a queued job does not share a success that was rolled back since', async t => {

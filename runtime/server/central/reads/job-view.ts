@@ -82,7 +82,7 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
       digest: job.plan?.digest ?? null,
       steps: [...stepViews(view, job, state), ...orders.map(({ step }) => step)],
     },
-    groups: outcomesOf(view, job, state).map(one =>
+    groups: outcomesOf(view, record, state).map(one =>
       one.outcome === 'pending' && frozen !== undefined
         ? { reason: frozen, ...(one.reason === undefined && { cause: FROZEN }), ...one }
         : one,
@@ -253,8 +253,11 @@ export function undoneRevision(
   return groupNamed(view, group)?.revisions.find(one => one.job === job && one.outcome === outcome)?.revision
 }
 
-function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly GroupOutcome[] {
-  if (job.outcomes.length > 0) {
+function outcomesOf(view: StateView, record: ActorRecord<'job'>, state: JobState): readonly GroupOutcome[] {
+  const job = contextOf(record)
+  // A job that waited at the freeze barrier plans again, which replaces the outcomes that it shares with other jobs.
+  const isStarting = state === 'queued' || isInState(record, 'compiling')
+  if (job.outcomes.length > 0 && !isStarting) {
     return job.outcomes.map(({ group, revision, outcome, reason: reported }) => {
       const undone = undoneRevision(view, job.id, group, outcome)
       const reason = waitReason(view, job.id, group) ?? reported
@@ -277,7 +280,8 @@ function outcomesOf(view: StateView, job: JobContext, state: JobState): readonly
   const cause = causeField(
     state === 'cancelled' ? (parseCause(job.reason) ?? { code: 'cancelled' }) : undefined,
   )
-  return plannedGroups(job).map(group => ({
+  const groups = new Set([...job.outcomes.map(({ group }) => group), ...plannedGroups(job)])
+  return [...groups].map(group => ({
     group,
     revision: null,
     outcome,
