@@ -20,7 +20,7 @@ import type { Entries } from '../../manifest/manifest-document.ts'
 import { isUrgentUnderWay, mustFinishFirst, overwrittenValues } from './busy-keys.ts'
 import { waitsOf } from '../commands/waits.ts'
 import { pinnedEntries } from '../committed-values.ts'
-import { agreeAt, patchOf } from './patches.ts'
+import { agreeAt, patchOf, withTakenOver } from './patches.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import {
   type Change,
@@ -158,7 +158,7 @@ function partsOf(job: JobContext): ReadonlySet<string> {
 }
 
 /**
- * Returns the parts of a replaced job that the new job cannot deliver in its place. A takeover starts the declared values
+ * Returns the parts of a job that the new one cannot deliver in its place. A takeover starts the declared values
  * again. It must not revive a stopped change, or restart another Namespace's, in a group that it does not concern.
  */
 function keptParts(preparation: Preparation, own: NewJob, job: JobContext): ReadonlySet<string> {
@@ -169,7 +169,7 @@ function keptParts(preparation: Preparation, own: NewJob, job: JobContext): Read
   const stopped = job.groups.filter(group => isStoppedIn(view, job, group))
   const mayRestart =
     stopped.length === 0 ||
-    (stopped.every(group => concerned.has(group)) && isStillDeclared(preparation, job))
+    (stopped.every(group => concerned.has(group)) && staysDeclared(preparation, own, job))
   if (!mayRestart) return partsOf(job)
   const owners = new Set([...own.changes.keys()].map(path => namespacesOf(view, path)[0]?.path))
   const paths = pathsOfJob(job).filter(path => !owners.has(namespacesOf(view, path)[0]?.path))
@@ -189,15 +189,24 @@ function keptParts(preparation: Preparation, own: NewJob, job: JobContext): Read
   ])
 }
 
-/** An edit drops stopped values from the head. A job with a queue behind it has its own versions. */
-function isStillDeclared(preparation: Preparation, job: JobContext): boolean {
+/** Any edit, also the new one, drops stopped values. A job with a queue behind it has its own versions. */
+function staysDeclared(preparation: Preparation, { changes }: NewJob, job: JobContext): boolean {
   const { view } = preparation
   if (job.next !== undefined) return true
+  const writers = withTakenOver(view, job)
   return pathsOfJob(job).every(path => {
-    const [own, change] = [versionOfJob(view, job.id, path), changeOfJob(preparation, job, path)]
+    const change = changeOfJob(preparation, job, path)
     const [head, agree] = [declaredSet(preparation, path).entries, agreeAt(preparation, path)]
-    const { keys = [], entries = head } = own ? patchOf(preparation, path, own) : {}
-    return keys.every(key => !names(change, key) || agree(key, entries, head))
+    const patches = writers
+      .flatMap(({ id }) => versionOfJob(view, id, path) ?? [])
+      .map(one => patchOf(preparation, path, one))
+    const newest = new Map(patches.flatMap(({ keys, entries }) => keys.map(key => [key, entries] as const)))
+    const next = changes.get(path)
+    const stays = (key: string): boolean =>
+      next === undefined || names(next, key) || agree(key, head, next.entries)
+    return [...newest].every(
+      ([key, entries]) => !names(change, key) || (agree(key, entries, head) && stays(key)),
+    )
   })
 }
 
