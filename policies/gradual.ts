@@ -1,6 +1,5 @@
 import type { CborValue } from '../actors/domain/canonical/cbor-value.ts'
 import type { WaveSize } from '../actors/domain/cohort.ts'
-import type { StateConfig } from '../actors/domain/statechart.ts'
 import { MAX_RESTARTS_DEFAULT, maxRestarts } from './kit/bake-options.ts'
 import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
 import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
@@ -15,6 +14,7 @@ import {
   WAVE_SIZE_FORMS,
   timeout,
 } from './kit/option-schemas.ts'
+import { judgingRequests, pauseAsUnclear } from './kit/request-states.ts'
 import {
   ABORT,
   allOf,
@@ -27,8 +27,7 @@ import {
   tooManyFailed,
   verdictIs,
 } from './kit/shared-transitions.ts'
-import { REQUESTS_UNCLEAR } from './vocabulary/intents.ts'
-import type { OptionProblem, PolicyDefinition, PolicyNames } from './vocabulary/policy-definition.ts'
+import type { OptionProblem, PolicyDefinition } from './vocabulary/policy-definition.ts'
 
 const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
 const optionGiven = (name: string) => ({ type: 'option-given', params: { name } }) as const
@@ -56,18 +55,6 @@ const skipIfEmpty = [
 ] as const
 
 const watchesRequests = optionIs('watchRequests', true)
-const requestsPassed = { guard: verdictIs('passed'), target: 'baked' } as const
-const pauseAsUnclear = {
-  target: 'paused',
-  actions: { type: 'pause', params: { reason: REQUESTS_UNCLEAR } },
-} as const
-
-/** The part of a state that judges the wave's requests every five seconds. */
-const requestLoop: StateConfig<PolicyNames> = {
-  initial: 'checking',
-  on: { ...commonTransitions, CHECKED: { target: '.resting', ...observes }, PROMOTE },
-  states: { checking: { entry: 'check-requests' }, resting: { after: { '5s': 'checking' } } },
-}
 
 /** Rejects comparisons with control nodes, because the last wave leaves none. */
 function controlComparisonProblems(checks: CborValue): readonly OptionProblem[] {
@@ -208,29 +195,21 @@ export const gradual: PolicyDefinition = {
         },
       },
       guarding: {
-        ...requestLoop,
+        ...judgingRequests(PROMOTE, {}),
         description: 'this wave is baking, and its failed requests are being counted',
-        always: [tooManyFailed, checkFailed],
         after: { bake: 'rebaking' },
       },
       rebaking: rebaking('up', PROMOTE),
       up: { always: [{ guard: watchesRequests, target: 'confirming' }, { target: 'baked' }] },
       confirming: {
-        ...requestLoop,
+        ...judgingRequests(PROMOTE, { passed: { target: 'baked' } }),
         description: 'the bake continues until the requests of this wave show that it is no worse',
-        always: [tooManyFailed, checkFailed, requestsPassed],
         after: { progressTimeout: 'overtime' },
       },
       // A rollback needs up to a minute of evidence, which a short timeout must not prevent.
       overtime: {
-        ...requestLoop,
+        ...judgingRequests(PROMOTE, { passed: { target: 'baked' }, unknown: pauseAsUnclear }),
         description: 'more requests of this wave are failing, and it rolls back if that continues',
-        always: [
-          tooManyFailed,
-          checkFailed,
-          requestsPassed,
-          { guard: verdictIs('unknown'), ...pauseAsUnclear },
-        ],
         after: { '70s': pauseAsUnclear },
       },
       baked: { always: [{ guard: optionGiven('checks'), target: 'judging' }, { target: 'passed' }] },

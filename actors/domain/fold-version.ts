@@ -156,7 +156,9 @@ export const SINCE = {
   /** A group retains a user's pause when another job ends the candidate. A paused start runs no policy. */
   pausesOutlastCandidates: 21,
 
-  // Version 22: a policy can judge requests and skip empty waves. Older records fold unchanged.
+  // Version 22. Also: a policy can judge requests, and skip empty waves.
+  /** A node that keeps reconnecting does not restart the timeout of a wave that waits for it. */
+  lossTimeoutStartsOnce: 22,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -81,6 +81,8 @@ export interface StateTimer {
 
 /** An actor during one step, as its statechart's `intercept` sees it. */
 export interface StepControl<Context> {
+  /** The fold version of the current record. */
+  readonly fold: number
   readonly context: Context
   update(fields: Partial<Context>): void
   /** Runs the statechart on an event. If `accepts` refuses the instructions, discards the step and returns false. */

@@ -5,6 +5,7 @@
  */
 import { rolloutAddress } from '../../actors/domain/addresses.ts'
 import { durationMs, isDuration } from '../../actors/domain/duration.ts'
+import { SINCE } from '../../actors/domain/fold-version.ts'
 import { type ActorEvent, type Instruction, send } from '../../actors/domain/instruction.ts'
 import type { Losses } from '../../actors/domain/places.ts'
 import type { StepControl } from '../../actors/domain/statechart.ts'
@@ -109,10 +110,14 @@ function defer(run: Run, gate: ClosedGate, { expectsReply, ...event }: ActorEven
   if (expectsReply === true) run.instruct({ do: 'reply', body: null })
   // No node can take a place in a paused rollout.
   if (event.type === 'RESUME') run.instruct(send(rolloutAddress(group, revision), { type: 'CONTINUE' }))
-  if (gate.deferred.length === 0 && gate.facts === undefined) startTimeout(run)
+  if (!gate.hasDeferred && gate.deferred.length === 0 && gate.facts === undefined) startTimeout(run)
   const others = gate.deferred.filter(({ type }) => type !== event.type)
   run.update({
-    gate: event.type === 'FACTS' ? { ...gate, facts: event } : { ...gate, deferred: [...others, event] },
+    gate: {
+      ...gate,
+      ...(run.fold >= SINCE.lossTimeoutStartsOnce && { hasDeferred: true }),
+      ...(event.type === 'FACTS' ? { facts: event } : { deferred: [...others, event] }),
+    },
   })
 }
 

@@ -41,13 +41,7 @@ function statechartOfMachine(
     guards: policyGuards,
     updates: {
       observe,
-      forget: () => ({
-        verdict: undefined,
-        findings: undefined,
-        calendar: undefined,
-        heard: undefined,
-        checksDueMs: undefined,
-      }),
+      forget: () => ({ verdict: undefined, findings: undefined, calendar: undefined, heard: undefined }),
       'mark-progress': markProgress,
       listen: markProgress,
       // Each request clears the previous result, so that no guard decides on stale data.
@@ -56,6 +50,7 @@ function statechartOfMachine(
         wave: wave + 1,
         offered: null,
         reach: undefined,
+        checksDueMs: undefined,
       }),
       check: () => ({ verdict: null, requestsSeq: undefined }),
       'check-wave': () => ({ verdict: null, requestsSeq: undefined }),

@@ -60,6 +60,8 @@ export interface ClosedGate {
   readonly facts?: ActorEvent | undefined
   /** The policy paused at its timeout while the gate was closed, so the gate may resume it. */
   readonly isTimedOut: boolean
+  /** The gate has deferred an event at some time, which started its timeout. */
+  readonly hasDeferred?: true
 }
 
 /** `unknown` means that there was no data to evaluate. It does not count as healthy. */

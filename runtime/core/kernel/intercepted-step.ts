@@ -6,6 +6,7 @@ type Transition = (snapshot: Snapshot, event: ActorEvent) => ActorStep
 
 /** Collects everything that a statechart's `intercept` does with one event into one step. */
 export class InterceptedStep implements StepControl<never>, ActorStep {
+  readonly fold: number
   snapshot: Snapshot
   readonly instructions: Instruction[] = []
   readonly timers: TimerChange[] = []
@@ -13,7 +14,8 @@ export class InterceptedStep implements StepControl<never>, ActorStep {
   readonly #chart: AnyStatechart
   readonly #transition: Transition
 
-  constructor(chart: AnyStatechart, snapshot: Snapshot, transition: Transition) {
+  constructor(chart: AnyStatechart, snapshot: Snapshot, fold: number, transition: Transition) {
+    this.fold = fold
     this.#chart = chart
     this.snapshot = snapshot
     this.#transition = transition

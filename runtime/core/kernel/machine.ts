@@ -71,7 +71,7 @@ export function createMachineOf(chart: AnyStatechart, { shortcuts = true } = {})
     step(snapshot, event, at) {
       if (chart.intercept === undefined || snapshot.status !== 'active')
         return transition(snapshot, event, at)
-      const step = new InterceptedStep(chart, snapshot, (from, next) => transition(from, next, at))
+      const step = new InterceptedStep(chart, snapshot, at.fold, (from, next) => transition(from, next, at))
       chart.intercept(step, event)
       return step
     },

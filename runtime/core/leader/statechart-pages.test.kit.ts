@@ -67,6 +67,7 @@ function meaningsOf(what: string, meanings: Readonly<Record<string, Description>
 
 function onePolicy(policy: PolicyDefinition): string[] {
   const { name, version, summary, options, defaults, machine } = policy
+  const base = builtInPolicies.get(policy.statechartOf ?? '')
   const properties = options['properties'] as Readonly<Record<string, { readonly description?: string }>>
   return [
     `## \`${name}\`, version ${version}`,
@@ -75,13 +76,16 @@ function onePolicy(policy: PolicyDefinition): string[] {
     '',
     '| option | default | meaning |',
     '| --- | --- | --- |',
-    ...Object.entries(properties).map(
-      ([option, { description = '' }]) =>
-        `| \`${option}\` | ${defaultText(defaults[option])} | ${description} |`,
-    ),
+    ...Object.entries(properties)
+      .filter(([option]) => base === undefined || base.defaults[option] !== defaults[option])
+      .map(
+        ([option, { description = '' }]) =>
+          `| \`${option}\` | ${defaultText(defaults[option])} | ${description} |`,
+      ),
     '',
-    drawStatechart(machine),
-    tabulateStatechart(machine),
+    ...(base
+      ? [`It has the statechart and the other options of \`${base.name}\`.`, '']
+      : [drawStatechart(machine), tabulateStatechart(machine)]),
   ]
 }
 

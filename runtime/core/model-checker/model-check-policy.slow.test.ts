@@ -29,6 +29,7 @@ const OPTIONS: Readonly<Record<string, readonly object[]>> = {
     { waves: [{ perLabel: 'zone', count: 1 }, '100%'], promote: 'once', silenceTimeout: '10m' },
     ...(process.env['KONOR_TEST'] === 'full' ? [{ waves: [1, '100%'], ...JUDGED }] : []),
   ],
+  guarded: [process.env['KONOR_TEST'] === 'full' ? {} : { waves: [1, '100%'] }],
   canary: [{}, { onInconclusive: 'rollback', failureBudget: '50%', cohort: 2 }],
   constrained: [{}],
 }

@@ -310,6 +310,8 @@ class Draft {
   readonly #ended = new Set<string>()
   firedDeadline: string | undefined
   isPromoted: boolean
+  /** A promotion lasts for the whole step, so it also covers the empty waves that the step skips. */
+  #hasOffered = false
   #cutShort: string | undefined
   #ignoredLosses: readonly string[] = []
   #ending: CandidateOutcome | null
@@ -335,6 +337,8 @@ class Draft {
 
   finish(): ModelState {
     if (this.#run === undefined) throw new TypeError('a rollout started without its policy')
+    if (this.pendingRequests.has('check') && this.#hasAbandonedRequests(this.#run))
+      this.pendingRequests.delete('check')
     return {
       rollout: this.#rollout,
       run: this.#run,
@@ -348,7 +352,8 @@ class Draft {
       pendingRequests: [...this.pendingRequests],
       ending: this.#ending,
       committedOn: this.#committedOn,
-      isPromoted: this.isPromoted,
+      isPromoted:
+        this.isPromoted && (!this.#hasOffered || (this.#run.context as PolicyContext).reach === 'empty'),
       cutShort:
         this.#cutShort === undefined
           ? undefined
@@ -356,6 +361,15 @@ class Draft {
       ignoredLosses: this.#ignoredLosses,
       begun: this.#begun,
     }
+  }
+
+  /** The policy ignores a verdict on requests in this state, and central discards it once the policy asks again. */
+  #hasAbandonedRequests(run: Snapshot): boolean {
+    if ((run.context as PolicyContext).requestsSeq === undefined) return false
+    const { on, states } = this.#runMachine.chart.config
+    return (
+      typeof run.value === 'string' && (on?.['CHECKED'] ?? states?.[run.value]?.on?.['CHECKED']) === undefined
+    )
   }
 
   endDeadline(id: string): void {
@@ -434,7 +448,7 @@ class Draft {
     if (ADVANCES.has(type) && !this.isPromoted)
       this.#cutShort ??= this.nodes.find(({ counted }) => counted.owes === 'uptime' && !counted.offline)?.node
     if (ADVANCES.has(type)) this.#recordIgnoredLosses()
-    if (type === 'OFFER') this.isPromoted = false
+    this.#hasOffered ||= type === 'OFFER'
     if (type === 'COMMIT') {
       this.#ending ??= 'committed'
       const { counts, cohort } = this.#rollout.context as RolloutContext

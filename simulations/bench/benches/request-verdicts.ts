@@ -5,6 +5,8 @@ import type { Figure } from '../figure.ts'
 import { runWave, USUAL_RATE, type WaveOutcome } from '../programs/seeded-traffic.ts'
 
 const ROLLOUTS = 2_000
+/** The judge's constants were chosen on lower seeds. */
+const FIRST_SEED = 10_000
 const FOUND_WITHIN_S = 45
 
 export const requestVerdictsBench: Bench = {
@@ -24,7 +26,7 @@ export const requestVerdictsBench: Bench = {
 function goodChanges(nodes: number): Figure {
   const reached = [1, nodes / 2, nodes]
   const rollouts = Array.from({ length: ROLLOUTS }, (_, seed) => {
-    const random = new SeededRandom(seed)
+    const random = new SeededRandom(FIRST_SEED + seed)
     return reached.map((count, index) =>
       runWave(random, {
         added: count - (reached[index - 1] ?? 0),
@@ -49,7 +51,7 @@ function goodChanges(nodes: number): Figure {
 /** A warm-up would add failures, and make the change easier to find. */
 function badChanges(rate: number): Figure {
   const waves = Array.from({ length: ROLLOUTS }, (_, seed) =>
-    runWave(new SeededRandom(seed), { added: 1, others: 3, rate, warmsUp: false }),
+    runWave(new SeededRandom(FIRST_SEED + seed), { added: 1, others: 3, rate, warmsUp: false }),
   )
   return {
     name: `a rise to ${rate * 100} % on one canary, found within ${FOUND_WITHIN_S} s`,

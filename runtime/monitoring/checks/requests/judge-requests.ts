@@ -150,18 +150,20 @@ function failureOf(process: ProcessEvidence, shortest: number): ProcessFinding |
   return { verdict: 'failed', text }
 }
 
-/** Whether the wave was clearly worse than both references in every part of a window. */
+/** Whether the wave was clearly worse than both references in every third of a window, wherever that begins. */
 function staysWorse(process: ProcessEvidence, window: number): boolean {
   const slots = process.recent.slice(0, window)
   const all = sumOfRequests(slots)
   const references = referencesOf(process, window)
+  const third = window / 3
+  const thirds = Array.from({ length: window - third + 1 }, (_, start) => last(slots.slice(start), third))
   const isBad = (count: RequestCount): boolean => references.every(one => isElevated(count, one))
   return (
     isWorseThan(references, all, PROOF) &&
     !isShared(process, window) &&
     // A warm-up must not prove that the failures continue.
-    isWorse(last(slots, window / 3), sumOfRequests(references), PROOF.z) &&
-    intervalsOf(slots, window / 3).filter(isBad).length === 3 &&
+    isWorse(last(slots, third), sumOfRequests(references), PROOF.z) &&
+    thirds.every(isBad) &&
     !slots.some(slot => !isBad(slot) && isWorse(all, slot, RECOVERY_Z))
   )
 }
