@@ -163,6 +163,12 @@ export class CentralSession implements LinkHandler {
         return void this.#onControl(message)
       case 'ping':
         return this.#send({ t: 'pong', n: message.n })
+      case 'ask-requests': {
+        const { groups, link } = this.#options
+        const counts = groups.requests(message.group, message.revision)
+        // Ignore a full queue, because central asks again.
+        return void link.send(encodeAgentMessage({ t: 'requests', n: message.n, ...counts }))
+      }
       case 'survey':
         return this.#onSurvey()
       case 'fetch':
@@ -355,6 +361,7 @@ export class CentralSession implements LinkHandler {
       variants: true,
       regroups: true,
       deltas: true,
+      requests: true,
       ...(chosenName !== undefined && { chosenName }),
       run: this.#options.run,
       ...this.#options.history.helloFields,

@@ -60,6 +60,7 @@ import {
   withCrashesAdded,
   withDisconnect,
   withHandover,
+  withLiveness,
   withStop,
 } from './bake.ts'
 import { newBootLoopGuard, withCrash, withReconnect, withHealthyInstance } from './boot-loop-guard.ts'
@@ -100,6 +101,8 @@ export function applyInput(draft: Draft, input: GroupInput): void {
       return obtainFailed(draft, input.digest, input.failure)
     case 'PERSISTED':
       return onPersisted(draft)
+    case 'POLLED':
+      return changeBake(draft, bake => withLiveness(bake, input.processes, draft.now))
     case 'WOKEN':
       return eachRound(draft, round =>
         advanceRound(

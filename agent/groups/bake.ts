@@ -3,7 +3,7 @@
 
 import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { StoredBake } from '../store/group-record.ts'
-import type { Now } from './group-input.ts'
+import type { Liveness, Now } from './group-input.ts'
 import { GONE_AFTER_MS } from './process-table.ts'
 import { RECONNECT_MS, RESTART_MS } from './ack-round.ts'
 
@@ -11,6 +11,8 @@ import { RECONNECT_MS, RESTART_MS } from './ack-round.ts'
 export const ONE_OFF_MS = 5_000
 /** A process may be unhealthy for this long, even if the bake is shorter. */
 export const UNHEALTHY_MIN_MS = 10_000
+/** A process that served requests fails its node after this many unanswered polls. There is one per second. */
+export const HUNG_AFTER_POLLS = 15
 /** Maximum number of process names per bake. Bounds the stored record. */
 export const TRACKED_MAX = 64
 
@@ -19,6 +21,8 @@ export interface Bake {
   readonly activation: number
   readonly rules: StoredBake['rules']
   readonly processes: ReadonlyMap<string, TrackedProcess>
+  /** A process that served requests, and no longer answers. */
+  readonly hung?: string
 }
 
 /** A process by name. It is up while at least one of its instances is connected, so a pool may replace workers. */
@@ -93,9 +97,8 @@ export function suspectedCrashes(bake: Bake | null): readonly string[] {
 
 /** The next policy of the rollout may have other rules. Uptime and crashes carry over. */
 export function withRules(bake: Bake, rules: Bake['rules']): Bake {
-  const { bakeMs, maxRestarts, applyTimeoutMs } = bake.rules
-  if (bakeMs === rules.bakeMs && maxRestarts === rules.maxRestarts && applyTimeoutMs === rules.applyTimeoutMs)
-    return bake
+  const names = ['bakeMs', 'maxRestarts', 'applyTimeoutMs', 'watchRequests'] as const
+  if (names.every(name => bake.rules[name] === rules[name])) return bake
   const reopened = [...bake.processes].map(([process, known]): [string, TrackedProcess] => [
     process,
     known.run.is === 'baked' ? { ...known, run: { ...known.run, is: 'baking' } } : known,
@@ -174,6 +177,24 @@ export function withHealth(bake: Bake, unhealthy: ReadonlyMap<string, string>, n
   return next
 }
 
+/**
+ * With `watchRequests`, an open connection does not prove uptime. A polled process finishes its bake only by answering
+ * after the bake time. Returns the same object if nothing changes.
+ */
+export function withLiveness(bake: Bake, polled: ReadonlyMap<string, Liveness>, now: Now): Bake {
+  let next = bake
+  for (const [process, known] of bake.processes) {
+    const { run } = known
+    const { aliveMs = now.monotonicMs, isSilent = false, isHung = false } = polled.get(process) ?? {}
+    if (isHung) next = { ...next, hung: process }
+    if (run.is !== 'baking' && run.is !== 'baked') continue
+    const hasLasted = run.is === 'baked' || aliveMs >= run.upSinceMs + bake.rules.bakeMs
+    const is = hasLasted && !isSilent ? 'baked' : 'baking'
+    if (is !== run.is) next = withProcess(next, process, { ...known, run: { ...run, is } })
+  }
+  return next
+}
+
 function resumeRun(run: Run, now: Now): Run {
   return run.is === 'unhealthy' ? { is: 'baking', upSinceMs: now.monotonicMs - run.upMs } : run
 }
@@ -226,10 +247,11 @@ export function isBaking(bake: Bake | null): boolean {
 
 export type BakeFailure =
   | { readonly process: string; readonly is: 'crash-loop'; readonly crashes: number }
-  | { readonly process: string; readonly is: 'unacknowledged' | 'unhealthy' }
+  | { readonly process: string; readonly is: 'unacknowledged' | 'unhealthy' | 'hung' }
 
 /** Returns the first process that fails the node, because it crashed too often, hangs or stays unhealthy. */
-export function bakeFailure({ processes, rules }: Bake, now: Now): BakeFailure | undefined {
+export function bakeFailure({ processes, rules, hung }: Bake, now: Now): BakeFailure | undefined {
+  if (hung !== undefined) return { process: hung, is: 'hung' }
   for (const [process, { crashes, run }] of processes) {
     if (crashes > rules.maxRestarts) return { process, is: 'crash-loop', crashes }
     if (run.is === 'starting' && run.dueMs <= now.monotonicMs) return { process, is: 'unacknowledged' }
@@ -329,7 +351,7 @@ function upSince(run: Run): number | null {
 
 function dueMsOf({ rules }: Bake, run: Run): number {
   if ('dueMs' in run) return run.dueMs
-  return run.is === 'baking' ? run.upSinceMs + rules.bakeMs : Infinity
+  return run.is === 'baking' && rules.watchRequests !== true ? run.upSinceMs + rules.bakeMs : Infinity
 }
 
 function withProcess(bake: Bake, process: string, tracked: TrackedProcess | undefined): Bake {

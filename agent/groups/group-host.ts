@@ -3,6 +3,8 @@ import type { CommandOrder } from '../../actors/domain/command-order.ts'
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupReport, ProcessReport } from '../../actors/domain/report.ts'
+import type { NodeRequests } from '../../actors/domain/request-counts.ts'
+import type { Revision } from '../../actors/domain/revision.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
@@ -14,6 +16,7 @@ import type { GroupAction, WriteCause } from './group-input.ts'
 import { type CommittedProof, type GroupRecord } from '../store/group-record.ts'
 import type {
   Acknowledgement,
+  CountedRequests,
   GroupEvent,
   GroupService,
   PendingAck,
@@ -284,6 +287,15 @@ export class GroupHost implements GroupService {
       ...(drifted && { drifted }),
     }
     this.#runtimes.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
+  }
+
+  counted(registration: Registration, answer: CountedRequests): void {
+    this.#runtimes.get(registration.group)?.requests.record(registration, answer)
+  }
+
+  /** Returns the request counts by which central judges a candidate. */
+  requests(group: string, revision: Revision): NodeRequests {
+    return this.#runtimes.get(group)?.requests.evidenceFor(revision) ?? { candidateMs: null, processes: [] }
   }
 
   bye(registration: Registration): void {

@@ -10,6 +10,16 @@ export interface Now {
   readonly wallMs: number
 }
 
+/** How a process answers the polls for its request counts. */
+export interface Liveness {
+  /** The last monotonic time at which all its instances are known to have worked. */
+  readonly aliveMs: number
+  /** It served requests, and has missed the last few polls. */
+  readonly isSilent: boolean
+  /** It served requests, and has missed `HUNG_AFTER_POLLS` polls. */
+  readonly isHung: boolean
+}
+
 /** The inputs of a group's state machine. */
 export type GroupInput =
   /**
@@ -52,6 +62,8 @@ export type GroupInput =
   | { readonly type: 'STATUS'; readonly registration: Registration; readonly status: ProgramStatus }
   | { readonly type: 'BYE'; readonly registration: Registration }
   | { readonly type: 'DISCONNECTED'; readonly registration: Registration }
+  /** Arrives every second during a bake with `watchRequests`. It omits the processes that are not polled. */
+  | { readonly type: 'POLLED'; readonly processes: ReadonlyMap<string, Liveness> }
   /** The timer for `wakeAtMs` fired. It only makes the core check its deadlines, so it may be early or late. */
   | { readonly type: 'WOKEN' }
 

@@ -9,6 +9,7 @@ import type { GroupAction, GroupInput, Now } from './group-input.ts'
 import type { GroupEvent, PendingAck, Registration, ServedState } from './group-service.ts'
 import { decryptedForm, secretsIn } from './bundle-source.ts'
 import { areSafeguardsStored, type GroupState, instanceKey, newGroupState } from './group-state.ts'
+import { RequestWatch } from './request-watch.ts'
 import { withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
 
 /** A full or stalled disk delays the start of a process, or the agent's exit, by at most this time. */
@@ -21,6 +22,7 @@ export class GroupRuntime {
   readonly bundles = new Map<Digest, Uint8Array>()
   /** The trace context of central's last desired state. The report that responds to it includes this. */
   traceparent: string | undefined
+  readonly requests: RequestWatch
   #state: GroupState
   readonly #clock: Clock
   readonly #perform: (runtime: GroupRuntime, action: GroupAction) => void
@@ -40,6 +42,7 @@ export class GroupRuntime {
     this.group = record.group
     this.#clock = clock
     this.#perform = perform
+    this.requests = new RequestWatch(this, clock)
     this.#state = newGroupState(record, clock.wallMs())
   }
 
@@ -139,6 +142,7 @@ export class GroupRuntime {
 
   stop(): void {
     this.#cancelTimer()
+    this.requests.stop()
     this.#listeners.clear()
   }
 
@@ -147,6 +151,7 @@ export class GroupRuntime {
     const { state, actions } = stepGroup(this.#state, input, now)
     this.#state = state
     for (const action of actions) this.#perform(this, action)
+    this.requests.follow(input)
     for (const digest of this.bundles.keys()) if (!state.bundles.has(digest)) this.bundles.delete(digest)
   }
 

@@ -1,4 +1,5 @@
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import type { RequestCount } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 
 /** A group's state as a process sees it: the socket protocol's STATE without the values. */
@@ -29,6 +30,15 @@ export interface Registration {
   readonly slow?: true
   /** The process applies a revision by restarting. */
   readonly restartsOnChange?: true
+  /** It answers `count` events. */
+  readonly requests?: true
+}
+
+/** The answer to a `count` event: an instance's requests since its last answer. */
+export interface CountedRequests {
+  readonly counts: readonly (RequestCount & { readonly revision: Revision })[]
+  /** The instance counts for another program, and cannot reach it. That program may be starting. */
+  readonly unreachable?: true
 }
 
 export interface Acknowledgement {
@@ -80,6 +90,7 @@ export type GroupEvent =
     }
   | { readonly event: 'stale'; readonly group: string; readonly sinceMs: number }
   | { readonly event: 'fresh'; readonly group: string }
+  | { readonly event: 'count'; readonly group: string; readonly stop?: true }
 
 /**
  * The interface between the socket server and a node's groups. It separates local processes from reconciliation with
@@ -119,6 +130,8 @@ export interface GroupService {
   acknowledge(registration: Registration, acknowledgement: Acknowledgement): void
   /** Records an instance's self-reported status, replacing the previous one. */
   status(registration: Registration, status: ProgramStatus): void
+  /** Records the answer to a `count` event. */
+  counted?(registration: Registration, answer: CountedRequests): void
   /** Records a clean exit, which cancels the instance's pending acknowledgements. */
   bye(registration: Registration): void
   /**

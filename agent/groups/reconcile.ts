@@ -11,7 +11,7 @@ import {
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { Generation } from '../../actors/domain/revision.ts'
 import { backoffMs } from '../../runtime/lib/io/backoff.ts'
-import { bakeFailure } from './bake.ts'
+import { bakeFailure, HUNG_AFTER_POLLS } from './bake.ts'
 import { loopingProcess } from './boot-loop-guard.ts'
 import {
   areSafeguardsStored,
@@ -126,6 +126,10 @@ function checkBake(draft: Draft): void {
   const failure = bake === null ? undefined : bakeFailure(bake, draft.now)
   if (failure === undefined || record.active === null) return
   const { process } = failure
+  if (failure.is === 'hung') {
+    const details = `${process} hung during the bake: it served requests, and then did not answer for ${HUNG_AFTER_POLLS} s`
+    return quarantine(draft, record.active, 'unhealthy', details)
+  }
   if (failure.is !== 'crash-loop') {
     // Until the activation is applied, its round enforces the same deadline.
     if (failure.is === 'unacknowledged' && record.active.outcome !== 'applied') return

@@ -17,9 +17,12 @@ import {
   warnOfType,
 } from './core-client.ts'
 import { type GroupFeedOptions, GroupFeed } from './group-feed.ts'
+import { countHttpRequests } from './http-requests.ts'
+import { ignoredPathPattern } from './ignored-requests.ts'
 import type { KonorClient, SecretResolver } from './konor-client.ts'
 import { MeasurementBuffer } from './measurement-buffer.ts'
 import type { ProgramStatus } from './process-status.ts'
+import type { OpenRequestSource } from './request-counter.ts'
 import type { ResolvedSecrets } from './resolved-secrets.ts'
 
 /** How long `connect` waits for the agent before it continues without one. */
@@ -51,6 +54,13 @@ export interface ConnectOptions {
    * revision, and `connect` too if it is the first.
    */
   readonly resolveSecret?: SecretResolver
+  /**
+   * Whether to count the requests of this process's HTTP servers, if the group's policy has `watchRequests`.
+   * `countRequest` works either way. Default: true.
+   */
+  readonly countRequests?: boolean
+  /** Requests for these paths and below them are not counted. The usual health and metrics paths never are. */
+  readonly ignorePaths?: readonly string[]
 }
 
 /** Additional options for `konor run` and tests. */
@@ -66,6 +76,8 @@ export interface ConnectInternals {
   readonly isSlow?: boolean
   /** The process applies a revision by restarting. */
   readonly restartsOnChange?: boolean
+  /** Without this, the agent does not ask the process for request counts. */
+  readonly requests?: OpenRequestSource | undefined
   /** Lets the agent skip the prepare round while the process has no validator. */
   readonly mayBePassive?: boolean
   /** Default: the current process ID. */
@@ -122,7 +134,8 @@ export interface SocketClient extends KonorClient {
  * With `require`, it also rejects if the agent is unreachable.
  */
 export async function connect<Config = unknown>(options: ConnectOptions): Promise<KonorClient<Config>> {
-  const { resolveSecret: resolver } = options
+  const { resolveSecret: resolver, countRequests = true } = options
+  const ignoredPaths = ignoredPathPattern(options.ignorePaths)
   const secrets =
     resolver &&
     new (await import('./resolved-secrets.ts')).ResolvedSecrets({
@@ -132,6 +145,7 @@ export async function connect<Config = unknown>(options: ConnectOptions): Promis
     })
   const client: SocketClient = await connectClient(options, {
     secrets,
+    requests: counter => (countRequests ? countHttpRequests(counter, ignoredPaths) : undefined),
     mayBePassive: options.prepare === undefined,
     onClose: () => unwatchExit(client),
   })
@@ -165,6 +179,7 @@ export async function connectClient(
     prepare: options.prepare ?? true,
     mayBePassive: internals.mayBePassive,
     isSlow: internals.isSlow,
+    requests: internals.requests,
     restartsOnChange: internals.restartsOnChange,
     clock,
     random,
@@ -291,6 +306,7 @@ function clientOf(
     },
     refuse: reason => core.refuse(reason),
     report: (metric, value) => measured.report(metric, value),
+    countRequest: ok => feed.countRequest(ok),
     reportHealth: (healthy, reason) => feed.health(unhealthyReason(healthy, reason)),
     staggerDelayMs: spreadMs => feed.staggerDelayMs(spreadMs),
     get deadlineMs() {

@@ -14,6 +14,7 @@ import { LayeredValues } from './layered-values.ts'
 import type { MeasuredMeans } from './measurement-buffer.ts'
 import { type ProgramStatus, statusFields } from './process-status.ts'
 import { deepFreeze, layersOf, lazySnapshot, type Snapshot } from './snapshot.ts'
+import { type OpenRequestSource, RequestCounter } from './request-counter.ts'
 import type { ResolvedSecrets } from './resolved-secrets.ts'
 import { SecretGate, type SecretGateOptions } from './secret-gate.ts'
 
@@ -46,6 +47,7 @@ export interface GroupFeedOptions {
   readonly mayBePassive?: boolean | undefined
   readonly isSlow?: boolean | undefined
   readonly restartsOnChange?: boolean | undefined
+  readonly requests?: OpenRequestSource | undefined
   readonly clock: Clock
   readonly random: Random
   readonly faults: Faults
@@ -91,6 +93,8 @@ export class GroupFeed {
   #unhealthy: string | undefined
   /** The last bundle received, which may be a candidate. It outlives the connection. */
   #held: HeldBundle | undefined
+  /** Set while the agent asks for request counts. */
+  #counter: RequestCounter | undefined
 
   readonly #gate: SecretGate | undefined
 
@@ -190,6 +194,24 @@ export class GroupFeed {
     })
   }
 
+  countRequest(ok: boolean): void {
+    this.#counter?.add(1, ok ? 0 : 1)
+  }
+
+  #answerCount(connection: AgentConnection): void {
+    const { core, group, requests } = this.#options
+    if (requests === undefined || this.#ended) return
+    this.#counter ??= new RequestCounter(() => core.snapshot.revision, requests)
+    void this.#counter.answer(answer =>
+      connection.send('requests', { group, ...answer, counts: answer.counts.map(one => ({ ...one })) }),
+    )
+  }
+
+  #stopCounting(): void {
+    this.#counter?.stop()
+    this.#counter = undefined
+  }
+
   /** Sends `bye` on a best-effort basis and disconnects. A second call waits for the first. */
   close(): Promise<void> {
     this.#disconnecting ??= this.#disconnect('bye')
@@ -214,6 +236,7 @@ export class GroupFeed {
 
   #end(): void {
     this.#ended = true
+    this.#stopCounting()
     this.#gate?.cancel()
     this.#cancelPause()
     this.#cancelWatch()
@@ -244,6 +267,7 @@ export class GroupFeed {
     }
     this.#connection?.destroy()
     this.#connection = undefined
+    this.#stopCounting()
     this.#gate?.cancel()
     this.#cancelWatch()
     this.#options.core.setStale(true)
@@ -278,6 +302,7 @@ export class GroupFeed {
       deltas: true,
       ...(isSlow === true && { slow: true }),
       ...(this.#options.restartsOnChange === true && { restartsOnChange: true }),
+      ...(this.#options.requests && { requests: true }),
       groups: [held === 0 ? { group } : { group, activation: held }],
     })
     if (isSlow === true && response['slow'] !== true)
@@ -309,6 +334,8 @@ export class GroupFeed {
     if (connection === undefined) return
     if (event === 'ping') return void connection.request('ping').catch(() => connection.destroy())
     if (fields['group'] !== group) return
+    if (event === 'count')
+      return fields['stop'] === true ? this.#stopCounting() : this.#answerCount(connection)
     if (event === 'stale' || event === 'fresh') {
       core.setStale(event === 'stale', staleSinceOf(fields))
       return this.#gate?.setStaleSince(core.snapshot.staleSinceMs)

@@ -84,6 +84,11 @@ export interface KonorClient<Config = unknown> extends AsyncDisposable {
    * client sends only a changed result, and sends it again after a reconnect.
    */
   reportHealth(healthy: boolean, reason?: string): void
+  /**
+   * Counts one unit of work, such as a queue message, for a policy with `watchRequests`. HTTP requests are counted
+   * automatically. Never throws.
+   */
+  countRequest(ok: boolean): void
   /** Sends `bye` and closes the socket. The last snapshot stays readable. Safe to call more than once. */
   close(): Promise<void>
 }

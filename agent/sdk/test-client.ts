@@ -27,6 +27,8 @@ export interface TestClient<Config = unknown> extends KonorClient<Config> {
   prepare(values: ValuesOf<Config>): Promise<TestOutcome>
   /** The reported measurements, oldest first. Invalid ones are omitted, with a process warning. */
   readonly reported: readonly TestMeasurement[]
+  /** The number of `countRequest` calls, and how many of them reported a failure. */
+  readonly requests: { readonly total: number; readonly failed: number }
   /** The reason passed to `refuse`, or undefined if it was not called. */
   readonly refused: string | undefined
   /** The reason of the last `reportHealth(false, …)`, or undefined while the process is healthy. */
@@ -55,6 +57,7 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
   })
   core.handleHello(snapshotOf(initialValues, 1), false, true)
   const reported: TestMeasurement[] = []
+  const requests = { total: 0, failed: 0 }
   let refused: string | undefined
   let unhealthy: string | undefined
   let closed = false
@@ -90,6 +93,11 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
       const problem = whyInvalidMeasurement(metric, value)
       if (problem === undefined) reported.push({ metric, value })
       else warnOfReport(problem)
+    },
+    requests,
+    countRequest: ok => {
+      requests.total++
+      if (!ok) requests.failed++
     },
     refuse: reason => void (refused = reason),
     get refused() {

@@ -20,7 +20,7 @@ export function encodePushedEvent(
   registration: Registration | undefined,
   contents: StateContents,
 ): Uint8Array {
-  if (event.event === 'stale' || event.event === 'fresh') return encodeEvent(event)
+  if (!('state' in event)) return encodeEvent(event)
   const { states } = context
   let shared = sharedByEvent.get(event)
   if (shared === undefined) {

@@ -6,6 +6,7 @@ import { noFaults } from '../../runtime/lib/ports/fault-points.ts'
 import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../runtime/lib/ports/node/node-random.ts'
+import type { CountedRequests, GroupEvent, GroupService } from '../groups/group-service.ts'
 import { type SocketServer, type SocketServerOptions, startSocketServer } from './socket-server.ts'
 import { MemoryGroups } from './memory-groups.test.kit.ts'
 
@@ -45,4 +46,23 @@ export async function serveGroups(
     return server
   }
   return { path, groups, server: await start(), restart: start }
+}
+
+/** Serves one revision of the group `g`. `ask` polls the last process that offered request counts. */
+export async function serveCounting(t: ExecutionContext) {
+  const served = await serveGroups(t)
+  const service: GroupService = served.groups
+  const register = service.register.bind(service)
+  let push: (event: GroupEvent) => void = () => t.fail('no process offered request counts')
+  service.register = (registration, held, notify) => {
+    if (registration.requests) push = notify
+    return register(registration, held, notify)
+  }
+  served.groups.activate('g', { a: 1 })
+  const ask = () =>
+    new Promise<CountedRequests['counts'] | 'unreachable'>(resolve => {
+      service.counted = (_, { counts, unreachable }) => resolve(unreachable ? 'unreachable' : counts)
+      push({ event: 'count', group: 'g' })
+    })
+  return { ...served, ask, stopCounting: () => push({ event: 'count', group: 'g', stop: true }) }
 }

@@ -104,6 +104,8 @@ export function encodeEvent(event: GroupEvent, turn = 0): Uint8Array {
       })
     case 'stale':
       return encodeCanonical({ event: 'stale', group: event.group, since: Math.floor(event.sinceMs) })
+    case 'count':
+      return encodeCanonical(event)
     case 'fresh':
       return encodeCanonical({ event: 'fresh', group: event.group })
   }

@@ -207,6 +207,8 @@ export class ProcessSession implements RegistrationHolder {
       case 'status':
         this.#context.service.status(this.#registrationOf(request.group), request)
         return this.#send(encodeCanonical({ id: request.id, ok: true }))
+      case 'requests':
+        return this.#context.service.counted?.(this.#registrationOf(request.group), request)
       case 'report':
         return this.#send(this.#reports.handle(request))
       case 'ping':
@@ -294,8 +296,12 @@ export class ProcessSession implements RegistrationHolder {
   /** Registers every group of the `hello`, and returns which of them need an acknowledgement. */
   #registerAll(hello: Hello): Map<string, Registered> {
     const { service, holders } = this.#context
-    const { process, instance, pid, prepare, slow, restartsOnChange } = hello
-    const traits = { ...(slow && { slow }), ...(restartsOnChange && { restartsOnChange }) }
+    const { process, instance, pid, prepare, slow, restartsOnChange, requests } = hello
+    const traits = {
+      ...(slow && { slow }),
+      ...(restartsOnChange && { restartsOnChange }),
+      ...(requests && { requests }),
+    }
     const taken = new Set<RegistrationHolder>()
     for (const { group, observe } of hello.groups) {
       if (observe) {

@@ -2,8 +2,9 @@ import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { DRIFTED_FILES_MAX, DRIFTED_PATH_LENGTH_MAX } from '../../actors/domain/report.ts'
-import type { ProgramStatus } from '../groups/group-service.ts'
-import { REASON_LENGTH_MAX } from './socket-limits.ts'
+import { REQUESTS_PER_SLOT_MAX } from '../../actors/domain/request-counts.ts'
+import type { CountedRequests, ProgramStatus } from '../groups/group-service.ts'
+import { COUNTED_REVISIONS_MAX, REASON_LENGTH_MAX } from './socket-limits.ts'
 
 /** The socket protocol version that this agent supports. */
 export const SOCKET_PROTOCOL = 1
@@ -37,6 +38,7 @@ export type SocketRequest =
       readonly labels?: true
       readonly slow?: true
       readonly restartsOnChange?: true
+      readonly requests?: true
     }
   | { readonly op: 'get'; readonly id: RequestId; readonly group: string; readonly key: string }
   | {
@@ -76,6 +78,7 @@ export type SocketRequest =
       readonly unhealthy?: string
       readonly drifted?: readonly string[]
     }
+  | ({ readonly op: 'requests'; readonly id: RequestId; readonly group: string } & CountedRequests)
   | { readonly op: 'ping' | 'bye'; readonly id: RequestId }
   | { readonly op: 'unknown'; readonly id: RequestId; readonly name: string }
 
@@ -142,6 +145,14 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         revision: optional(fields, 'revision', readCount),
         metrics: fieldsOf(fields['metrics'] ?? null, '"metrics"'),
       }
+    case 'requests':
+      return {
+        op,
+        id,
+        group: readName(fields, 'group'),
+        counts: countsOf(fields['counts'] ?? []),
+        ...(optional(fields, 'unreachable', readFlag) ? { unreachable: true } : {}),
+      }
     case 'hello':
       return helloOf(fields, id)
     default:
@@ -164,7 +175,20 @@ function helloOf(fields: Fields, id: RequestId): SocketRequest {
     ...(optional(fields, 'labels', readFlag) ? { labels: true } : {}),
     ...(optional(fields, 'slow', readFlag) ? { slow: true } : {}),
     ...(optional(fields, 'restartsOnChange', readFlag) ? { restartsOnChange: true } : {}),
+    ...(optional(fields, 'requests', readFlag) ? { requests: true } : {}),
   }
+}
+
+function countsOf(value: CborValue): CountedRequests['counts'] {
+  if (!Array.isArray(value) || value.length > COUNTED_REVISIONS_MAX)
+    throw malformed(`"counts" must be an array of at most ${COUNTED_REVISIONS_MAX} maps`)
+  return value.map((item: CborValue) => {
+    const fields = fieldsOf(item, 'an item of "counts"')
+    const [total, failed] = [readCount(fields, 'total'), readCount(fields, 'failed')]
+    if (failed > total || total > REQUESTS_PER_SLOT_MAX)
+      throw malformed('"total" must fit in 32 bits, and "failed" must not exceed it')
+    return { revision: readCount(fields, 'revision'), total, failed }
+  })
 }
 
 function groupsOf(value: CborValue | undefined): HelloGroup[] {

@@ -1,0 +1,85 @@
+import {
+  REQUEST_SLOT_MS,
+  REQUEST_SLOTS_MAX,
+  type RequestCount,
+  REQUESTS_PER_SLOT_MAX,
+  sumOfRequests,
+} from '../../actors/domain/request-counts.ts'
+
+const SLOT_SECONDS = REQUEST_SLOT_MS / 1_000
+/** All slots, the current second, and one whose counts may still be in transit. */
+const BUCKETS_MAX = REQUEST_SLOTS_MAX * SLOT_SECONDS + 2
+
+interface Bucket {
+  readonly second: number
+  total: number
+  failed: number
+}
+
+/**
+ * The requests of one process name, per second. A candidate's seconds are kept apart. The baseline therefore stays
+ * frozen during a bake, and a rollback leaves no trace in it.
+ */
+export class RequestHistory {
+  #committed: Bucket[] = []
+  #candidate: Bucket[] | undefined
+  /** The current second, which is incomplete. */
+  #second: number
+
+  constructor(second: number) {
+    this.#second = second - 1
+    this.advanceTo(second)
+  }
+
+  advanceTo(now: number): void {
+    const buckets = this.#candidate ?? this.#committed
+    for (let second = Math.max(this.#second, now - BUCKETS_MAX) + 1; second <= now; second++)
+      buckets.push({ second, total: 0, failed: 0 })
+    buckets.splice(0, buckets.length - BUCKETS_MAX)
+    this.#second = Math.max(this.#second, now)
+  }
+
+  startCandidate(second: number): void {
+    this.advanceTo(second)
+    this.#committed = this.#committed.filter(one => one.second < this.#second)
+    this.#candidate = [{ second: this.#second, total: 0, failed: 0 }]
+  }
+
+  endCandidate(second: number, isCommitted: boolean): void {
+    this.advanceTo(second)
+    if (isCommitted) this.#committed.push(...(this.#candidate ?? []))
+    this.#candidate = undefined
+  }
+
+  /** Spreads a count evenly over the seconds from `since` to the last complete one. */
+  add({ total, failed }: RequestCount, since: number, isCandidate: boolean): void {
+    const seconds = Math.max(1, this.#second - since)
+    for (const bucket of (isCandidate ? this.#candidate : this.#committed) ?? []) {
+      const index = bucket.second - since
+      if (index < 0 || index >= seconds) continue
+      const share = (count: number): number =>
+        Math.floor((count * (index + 1)) / seconds) - Math.floor((count * index) / seconds)
+      bucket.total += share(total - failed) + share(failed)
+      bucket.failed += share(failed)
+    }
+  }
+
+  /** Returns the slots that end before the second `end`, newest first. */
+  recent(end: number): readonly RequestCount[] {
+    const buckets = this.#candidate ?? this.#committed
+    return slotsOf(buckets.filter(({ second }) => second < end && second >= end - BUCKETS_MAX))
+  }
+
+  baseline(): readonly RequestCount[] {
+    return slotsOf(this.#committed)
+  }
+}
+
+function slotsOf(buckets: readonly Bucket[]): readonly RequestCount[] {
+  const newestFirst = buckets.toReversed()
+  const length = Math.min(REQUEST_SLOTS_MAX, Math.ceil(buckets.length / SLOT_SECONDS))
+  return Array.from({ length }, (_, slot) => {
+    const { total, failed } = sumOfRequests(newestFirst.slice(slot * SLOT_SECONDS, (slot + 1) * SLOT_SECONDS))
+    return { total: Math.min(total, REQUESTS_PER_SLOT_MAX), failed: Math.min(failed, REQUESTS_PER_SLOT_MAX) }
+  })
+}

@@ -1,0 +1,197 @@
+import test from 'ava'
+import type { DesiredState } from '../../actors/domain/desired-state.ts'
+import { REQUEST_PROCESSES_MAX } from '../../actors/domain/request-counts.ts'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
+import { emptyRecord } from '../store/group-record.ts'
+import { HUNG_AFTER_POLLS, isBaking } from './bake.ts'
+import { candidate, desire, generation, process, proofOf } from './group-driver.test.kit.ts'
+import { GroupRuntime } from './group-runtime.ts'
+import { reportOfGroup } from './group-views.ts'
+
+class StallingClock extends VirtualClock {
+  stalledMs = 0
+  override monotonicMs(): number {
+    return super.monotonicMs() + this.stalledMs
+  }
+}
+
+/** Starts a group with an instant disk, and one process. Without a record, revision 1 is committed. */
+function startNode(record = emptyRecord('web')) {
+  const clock = new StallingClock()
+  const runtime = new GroupRuntime(record, clock, (self, action) => {
+    if (action.do === 'persist') self.dispatch({ type: 'PERSISTED' })
+    if (action.do === 'obtain') self.dispatch({ type: 'OBTAINED', digest: action.generation.digest })
+  })
+  const want = (fields: Partial<DesiredState> = {}) =>
+    runtime.dispatch({
+      type: 'DESIRED',
+      desire: desire({ committed: generation(1), watchRequests: true, ...fields }),
+    })
+  const active = () => runtime.state.record.active ?? { revision: 0, activation: 0 }
+  const join = (name: string, instance = '1', canCount = true) => {
+    const registration = { ...process(name, instance), ...(canCount && { requests: true as const }) }
+    const events: unknown[] = []
+    const acknowledge = () =>
+      runtime.dispatch({
+        type: 'ACKNOWLEDGED',
+        registration,
+        acknowledgement: { activation: active().activation, phase: 'applied', outcome: 'ok' },
+      })
+    const serve = (seconds: number, total = 10, failed = 0, revision = active().revision) => {
+      for (let second = 0; second < seconds; second++) {
+        clock.advanceBy(1_000)
+        runtime.requests.record(registration, { counts: [{ revision, total, failed }] })
+      }
+    }
+    runtime.listen(registration, event => events.push(event))
+    runtime.dispatch({ type: 'REGISTERED', registration })
+    acknowledge()
+    return {
+      registration,
+      events,
+      acknowledge,
+      serve,
+      leave: () => runtime.dispatch({ type: 'BYE', registration }),
+    }
+  }
+  runtime.dispatch({ type: 'BOOTED', recovered: false, restarted: false })
+  if (record.active === null) want()
+  const shop = join('shop')
+  const offer = (revision: number, { bakeMs = 2_000, committed = 1, isAcknowledged = true } = {}) => {
+    const bake = { bakeMs, maxRestarts: 1, watchRequests: true }
+    want({
+      committed: generation(committed),
+      candidate: { ...candidate(generation(revision), true), applyTimeoutMs: 60_000, bake },
+    })
+    if (isAcknowledged) shop.acknowledge()
+  }
+  const slots = (revision: number, list: 'recent' | 'baseline') =>
+    runtime.requests
+      .evidenceFor(revision)
+      .processes[0]?.[list].map(({ total, failed }) => `${failed}/${total}`)
+      .join(' ')
+  const status = () =>
+    reportOfGroup(runtime.state).progress?.reason ?? (isBaking(runtime.state.bake) ? 'baking' : 'baked')
+  return { clock, runtime, want, join, shop, offer, slots, status }
+}
+
+test('the baseline stays frozen through a long bake and a restart of the process', t => {
+  const { runtime, shop, join, offer, slots } = startNode()
+  shop.serve(12)
+  t.deepEqual([slots(2, 'recent'), slots(2, 'baseline')], ['0/50 0/50 0/20', ''])
+  offer(2)
+  shop.serve(6, 10, 1)
+  t.is(slots(2, 'recent'), '5/50 1/10')
+  shop.leave()
+  join('shop', '2').serve(400)
+  t.is(slots(2, 'baseline'), '0/50 0/50 0/20')
+  t.is(slots(2, 'recent')?.split(' ').length, 36)
+  t.is(runtime.requests.evidenceFor(2).candidateMs, 406_000)
+})
+
+test('a baseline has a committed candidate, but neither the requests nor the time of a rolled-back one', t => {
+  const { shop, want, offer, slots } = startNode()
+  shop.serve(5)
+  offer(2)
+  shop.serve(300, 10, 10)
+  want()
+  shop.serve(2, 10, 10, 2)
+  shop.serve(4)
+  offer(3)
+  shop.serve(5, 20)
+  offer(4, { committed: 3 })
+  t.is(slots(4, 'baseline'), '0/100 0/40 0/50')
+})
+
+test('an open poll does not shorten the newest slot, and a late answer is spread over its gap', t => {
+  const { clock, shop, slots } = startNode()
+  shop.serve(5)
+  clock.advanceBy(1_000)
+  t.is(slots(2, 'recent'), '0/50')
+  clock.advanceBy(8_000)
+  shop.serve(1, 100, 4)
+  t.is(slots(2, 'recent'), '2/50 2/50 0/50')
+})
+
+test('one poll is open at a time, older clients get none, and only central ends the counting', t => {
+  const { clock, runtime, shop, join, want } = startNode()
+  const older = join('older', '1', false)
+  runtime.dispatch({ type: 'PEER_COMMITTED', proof: proofOf(generation(2)) })
+  clock.advanceBy(5_000)
+  t.true(runtime.state.isFromPeer)
+  t.deepEqual(shop.events, [{ event: 'count', group: 'web' }])
+  want({ watchRequests: false })
+  t.deepEqual([shop.events.slice(1), older.events], [[{ event: 'count', group: 'web', stop: true }], []])
+})
+
+test('only names with requests are listed, and names that left make room', t => {
+  const { runtime, shop, join, offer } = startNode()
+  const names = () => runtime.requests.evidenceFor(2).processes.map(one => one.process)
+  for (let index = 0; index <= REQUEST_PROCESSES_MAX; index++) {
+    const job = join(`job-${index}`)
+    job.serve(1)
+    job.leave()
+  }
+  shop.serve(1, 0)
+  t.deepEqual([names().length, names()[0]], [REQUEST_PROCESSES_MAX, 'job-1'])
+  offer(2)
+  t.deepEqual(names(), [])
+})
+
+for (const [total, outcome] of [
+  [10, /^unhealthy: shop hung during the bake/],
+  [0, /^baking$/],
+] as const)
+  test(`a process that hangs after ${total} requests does not finish a short bake`, t => {
+    const { clock, shop, offer, status } = startNode()
+    shop.serve(1, total)
+    offer(2, { bakeMs: 100 })
+    clock.advanceBy(HUNG_AFTER_POLLS * 1_000)
+    t.is(status(), 'baking')
+    clock.advanceBy(1_000)
+    t.regex(status(), outcome)
+  })
+
+test('a slow reload, a long pause and a stall of the agent only delay the bake', t => {
+  const { clock, shop, offer, status } = startNode()
+  shop.serve(1)
+  offer(2, { isAcknowledged: false })
+  clock.advanceBy(40_000)
+  shop.acknowledge()
+  clock.stalledMs = 60_000
+  clock.advanceBy(2_000)
+  shop.serve(2)
+  t.is(status(), 'baked')
+  clock.advanceBy(10_000)
+  t.is(status(), 'baking')
+  shop.serve(1)
+  t.is(status(), 'baked')
+})
+
+test('a program that was silent before the change is no evidence against it', t => {
+  const { clock, shop, offer, status } = startNode()
+  shop.serve(1)
+  clock.advanceBy(5_000)
+  offer(2)
+  clock.advanceBy(60_000)
+  t.is(status(), 'baked')
+})
+
+test('an unreachable program holds the bake, and does not fail the node', t => {
+  const { clock, runtime, shop, offer, status } = startNode()
+  shop.serve(1)
+  offer(2)
+  for (let second = 0; second < 60; second++) {
+    clock.advanceBy(1_000)
+    runtime.requests.record(shop.registration, { counts: [], unreachable: true })
+  }
+  t.is(status(), 'baking')
+})
+
+test('a restarted agent counts for its stored bake before central returns', t => {
+  const before = startNode()
+  before.offer(2, { bakeMs: 5_000 })
+  const { shop, slots, status } = startNode(before.runtime.state.record)
+  shop.serve(5, 10, 1)
+  t.deepEqual([slots(2, 'recent'), slots(2, 'baseline'), status()], ['5/50', '', 'baked'])
+})

@@ -1,0 +1,255 @@
+import { type NodeRequests, REQUEST_PROCESSES_MAX } from '../../actors/domain/request-counts.ts'
+import type { Revision } from '../../actors/domain/revision.ts'
+import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
+import { type ActiveGeneration, sameGeneration } from '../store/group-record.ts'
+import { HUNG_AFTER_POLLS } from './bake.ts'
+import type { GroupInput, Liveness } from './group-input.ts'
+import type { CountedRequests, GroupEvent, Registration } from './group-service.ts'
+import { candidateOf, committedOf, type GroupState, instanceKey } from './group-state.ts'
+import { RequestHistory } from './request-history.ts'
+
+const POLL_MS = 1_000
+/** An instance is silent after this many polls without counts. */
+const SILENT_AFTER_POLLS = 3
+/** An agent restart loses the counts. A bake then continues for this long, so that central has new ones to judge. */
+const RECOUNT_MS = 30_000
+/** How many rolled-back revisions are remembered, to discard their late counts. */
+const ROLLED_BACK_MAX = 8
+
+interface WatchedGroup {
+  readonly group: string
+  readonly state: GroupState
+  notify(event: GroupEvent, to: readonly string[]): void
+  dispatch(input: GroupInput): void
+}
+
+/** Silence is measured in polls, so that a stall of the agent does not count against a process. */
+interface PolledInstance {
+  readonly process: string
+  readonly firstSecond: number
+  /** The first second that its next counts cover. */
+  nextSecond: number
+  /** When the last poll that returned counts was sent. */
+  aliveMs: number
+  pollsWithoutCounts: number
+  /** Polls without any answer, since it acknowledged the active generation. */
+  unansweredPolls: number
+  /** It has been silent since before the candidate, so its silence is no evidence. */
+  isExcused: boolean
+}
+
+/** Polls a group's processes for their request counts, keeps their history, and reports to the bake which ones answer. */
+export class RequestWatch {
+  readonly #host: WatchedGroup
+  readonly #clock: Clock
+  readonly #instances = new Map<string, PolledInstance>()
+  /** When each unanswered poll was sent. */
+  readonly #askedMs = new Map<string, number>()
+  /** The process names that have counted a request, and when an instance of each last left. */
+  readonly #served = new Map<string, { readonly history: RequestHistory; leftMs: number }>()
+  #candidate: { readonly generation: ActiveGeneration; readonly sinceMs: number } | undefined
+  #rolledBack: readonly Revision[] = []
+  #status: 'off' | 'on' | 'stopped' = 'off'
+  #cancelTimer: CancelTimer | undefined
+
+  constructor(host: WatchedGroup, clock: Clock) {
+    this.#host = host
+    this.#clock = clock
+  }
+
+  /** Called after each step of the group. */
+  follow(input: GroupInput): void {
+    if (this.#status === 'stopped') return
+    const { desire, isFromPeer, record, bake, registrations } = this.#host.state
+    const wasOn = this.#status === 'on'
+    // Only central knows the group's policy.
+    const isWanted = desire === null || isFromPeer ? wasOn : desire.watchRequests === true
+    if (!record.member || (!isWanted && bake?.rules.watchRequests !== true))
+      return wasOn ? this.#turnOff() : undefined
+    this.#status = 'on'
+    this.#followCandidate()
+    if (!wasOn) for (const registration of registrations.values()) this.#add(registration)
+    else if (input.type === 'REGISTERED') this.#add(input.registration)
+    else if (input.type === 'BYE' || input.type === 'DISCONNECTED') this.#remove(input.registration)
+    this.#schedule()
+  }
+
+  /** Records an answer. Ignores one that was not asked for. */
+  record(registration: Registration, { counts, unreachable }: CountedRequests): void {
+    const key = instanceKey(registration)
+    const [instance, askedMs] = [this.#instances.get(key), this.#askedMs.get(key)]
+    if (instance === undefined || askedMs === undefined) return
+    this.#askedMs.delete(key)
+    instance.unansweredPolls = 0
+    if (unreachable !== true) {
+      for (const count of counts) this.#count(instance, count)
+      instance.nextSecond = this.#second
+      instance.aliveMs = askedMs
+      instance.pollsWithoutCounts = 0
+      instance.isExcused = false
+    }
+    if (this.#askedMs.size === 0) this.#reportLiveness()
+  }
+
+  /** Returns the node's evidence about a candidate. */
+  evidenceFor(revision: Revision): NodeRequests {
+    const [nowMs, second] = [this.#clock.monotonicMs(), this.#second]
+    const sinceMs = this.#candidate?.generation.revision === revision ? this.#candidate.sinceMs : undefined
+    const processes = [...this.#served].flatMap(([process, { history, leftMs }]) => {
+      const instances = this.#instancesOf(process)
+      // The candidate did not stop the requests of a process that had already left.
+      if (instances.length === 0 && sinceMs !== undefined && leftMs < sinceMs) return []
+      history.advanceTo(second)
+      const isComplete = instances.every(({ nextSecond }) => nextSecond === second)
+      const recent = history.recent(isComplete ? second : second - 1)
+      return { process, recent, baseline: sinceMs === undefined ? [] : history.baseline() }
+    })
+    return { candidateMs: sinceMs === undefined ? null : Math.floor(nowMs - sinceMs), processes }
+  }
+
+  stop(): void {
+    this.#status = 'stopped'
+    this.#cancelTimer?.()
+  }
+
+  get #second(): number {
+    return secondOf(this.#clock.monotonicMs())
+  }
+
+  #instancesOf(process: string): readonly PolledInstance[] {
+    return [...this.#instances.values()].filter(one => one.process === process)
+  }
+
+  #turnOff(): void {
+    this.#status = 'off'
+    this.#candidate = undefined
+    this.#host.notify({ event: 'count', group: this.#host.group, stop: true }, [...this.#instances.keys()])
+    for (const map of [this.#instances, this.#askedMs, this.#served]) map.clear()
+  }
+
+  #followCandidate(): void {
+    const { state } = this.#host
+    const { active } = state.record
+    const committed = committedOf(state)
+    if (this.#candidate !== undefined) {
+      const { generation } = this.#candidate
+      const isCommitted = sameGeneration(generation, committed)
+      if (!isCommitted && generation.activation === active?.activation) return
+      for (const { history } of this.#served.values()) history.endCandidate(this.#second, isCommitted)
+      if (!isCommitted) this.#rolledBack = [...this.#rolledBack, generation.revision].slice(-ROLLED_BACK_MAX)
+      this.#candidate = undefined
+    }
+    this.#rolledBack = this.#rolledBack.filter(revision => revision !== active?.revision)
+    if (active === null || !sameGeneration(active, candidateOf(state))) return
+    this.#candidate = { generation: active, sinceMs: this.#clock.monotonicMs() }
+    for (const { history } of this.#served.values()) history.startCandidate(secondOf(this.#candidate.sinceMs))
+    for (const instance of this.#instances.values()) {
+      instance.isExcused = instance.pollsWithoutCounts >= SILENT_AFTER_POLLS
+      instance.unansweredPolls = 0
+    }
+  }
+
+  #add(registration: Registration): void {
+    this.#remove(registration)
+    if (registration.requests !== true) return
+    this.#instances.set(instanceKey(registration), {
+      process: registration.process,
+      firstSecond: this.#second,
+      nextSecond: this.#second,
+      aliveMs: -Infinity,
+      pollsWithoutCounts: 0,
+      unansweredPolls: 0,
+      isExcused: false,
+    })
+    this.#ask([instanceKey(registration)])
+  }
+
+  #remove(registration: Registration): void {
+    this.#instances.delete(instanceKey(registration))
+    this.#askedMs.delete(instanceKey(registration))
+    const served = this.#served.get(registration.process)
+    if (served !== undefined) served.leftMs = this.#clock.monotonicMs()
+  }
+
+  #ask(keys: readonly string[]): void {
+    for (const key of keys) this.#askedMs.set(key, this.#clock.monotonicMs())
+    this.#host.notify({ event: 'count', group: this.#host.group }, keys)
+  }
+
+  /** Polls at the start of each second, so that an answer covers one bucket of the history. */
+  #schedule(): void {
+    if (this.#status !== 'on' || this.#cancelTimer !== undefined) return
+    if (this.#instances.size === 0 && this.#host.state.bake === null) return
+    const nowMs = this.#clock.monotonicMs()
+    this.#cancelTimer = this.#clock.startTimer(Math.ceil(POLL_MS - (nowMs % POLL_MS)), () => {
+      this.#cancelTimer = undefined
+      if (this.#second > secondOf(nowMs)) this.#poll()
+      this.#schedule()
+    })
+  }
+
+  #poll(): void {
+    const { programs, record } = this.#host.state
+    for (const [key, instance] of this.#instances) {
+      instance.pollsWithoutCounts++
+      // Until the acknowledgement, the apply timeout limits a slow reload.
+      const hasAcknowledged = programs.connected.get(key)?.answered === record.active?.activation
+      if (hasAcknowledged && this.#askedMs.has(key)) instance.unansweredPolls++
+    }
+    this.#reportLiveness()
+    this.#ask([...this.#instances.keys()].filter(key => !this.#askedMs.has(key)))
+  }
+
+  /** The least responsive instance represents its process. */
+  #reportLiveness(): void {
+    const rules = this.#host.state.bake?.rules
+    if (rules?.watchRequests !== true) return
+    const countedAtMs = (this.#candidate?.sinceMs ?? -Infinity) + Math.min(rules.bakeMs, RECOUNT_MS)
+    const processes = new Map<string, Liveness>()
+    for (const {
+      process,
+      aliveMs,
+      pollsWithoutCounts,
+      unansweredPolls,
+      isExcused,
+    } of this.#instances.values()) {
+      if (isExcused) continue
+      const others = processes.get(process) ?? { aliveMs: Infinity, isSilent: false, isHung: false }
+      const hasServed = this.#served.has(process)
+      processes.set(process, {
+        aliveMs: aliveMs < countedAtMs ? -Infinity : Math.min(others.aliveMs, aliveMs),
+        isSilent: others.isSilent || (hasServed && pollsWithoutCounts >= SILENT_AFTER_POLLS),
+        isHung: others.isHung || (hasServed && unansweredPolls >= HUNG_AFTER_POLLS),
+      })
+    }
+    this.#host.dispatch({ type: 'POLLED', processes })
+  }
+
+  #count(instance: PolledInstance, count: CountedRequests['counts'][number]): void {
+    if (count.total === 0 || count.revision === 0 || this.#rolledBack.includes(count.revision)) return
+    const history = this.#served.get(instance.process)?.history ?? this.#openHistory(instance)
+    history?.advanceTo(this.#second)
+    if (count.revision === this.#candidate?.generation.revision)
+      history?.add(count, Math.max(instance.nextSecond, secondOf(this.#candidate.sinceMs)), true)
+    else history?.add(count, instance.nextSecond, false)
+  }
+
+  /** At the limit, the name that left first makes room. Returns undefined if all names are still connected. */
+  #openHistory({ process, firstSecond }: PolledInstance): RequestHistory | undefined {
+    if (this.#served.size >= REQUEST_PROCESSES_MAX) {
+      const gone = [...this.#served]
+        .sort(([, one], [, other]) => one.leftMs - other.leftMs)
+        .find(([name]) => this.#instancesOf(name).length === 0)
+      if (gone === undefined) return undefined
+      this.#served.delete(gone[0])
+    }
+    const history = new RequestHistory(firstSecond)
+    if (this.#candidate !== undefined) history.startCandidate(secondOf(this.#candidate.sinceMs))
+    this.#served.set(process, { history, leftMs: 0 })
+    return history
+  }
+}
+
+function secondOf(monotonicMs: number): number {
+  return Math.floor(monotonicMs / POLL_MS)
+}

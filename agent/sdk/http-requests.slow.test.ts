@@ -1,0 +1,89 @@
+import { hasSubscribers } from 'node:diagnostics_channel'
+import { EventEmitter, once } from 'node:events'
+import { connect as connectHttp2 } from 'node:http2'
+import test, { type ExecutionContext } from 'ava'
+import Fastify from 'fastify'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { serveCounting } from '../socket/serve-groups.test.kit.ts'
+import { connect, type ConnectOptions } from './connect.ts'
+import { createTestClient } from './test-client.ts'
+
+async function startShop(t: ExecutionContext, options: Partial<ConnectOptions> = {}) {
+  const agent = await serveCounting(t)
+  const konor = await connect({ group: 'g', socket: agent.path, ...options })
+  t.teardown(() => konor.close())
+  const app = Fastify({ forceCloseConnections: true })
+  const held = new EventEmitter()
+  app.get('/throws', () => Promise.reject(new Error('no database')))
+  app.get('/held', (_, reply) => void held.emit('response', reply.hijack().raw))
+  const url = await app.listen({ host: '127.0.0.1', port: 0 })
+  t.teardown(() => app.close())
+  const get = (path: string, init?: RequestInit) =>
+    fetch(url + path, init)
+      .then(one => one.text())
+      .catch(String)
+  await agent.ask()
+  return { ...agent, konor, get, held }
+}
+
+test.serial('the SDK counts the requests of a Fastify server, except probes', async t => {
+  const { get, ask } = await startShop(t, { ignorePaths: ['/a.b/'] })
+  for (const path of ['/healthz?full', '/actuator/health', '/ping', '/a.b', '/a.b/c']) await get(path)
+  await get('/throws', { headers: { 'user-agent': 'kube-probe/1.30' } })
+  t.deepEqual(await ask(), [])
+  for (const path of ['/throws', '/healthy-food', '/live/scores', '/axb']) await get(path)
+  t.deepEqual(await ask(), [{ revision: 1, total: 4, failed: 1 }])
+})
+
+for (const [name, isStreaming, isClientLeaving, failed] of [
+  ['a reset fails', false, false, 1],
+  ['an abandoned request fails', false, true, 1],
+  ['a stream that the server breaks fails', true, false, 1],
+  ['a stream that the client leaves succeeds', true, true, 0],
+] as const)
+  test.serial(`${name}, under the revision at its start`, async t => {
+    const { get, ask, held, groups, konor } = await startShop(t)
+    const client = new AbortController()
+    void get('/held', { signal: client.signal })
+    const [response] = await once(held, 'response')
+    if (isStreaming) response.write('data')
+    // A listener that never returns must not delay the answers.
+    konor.onChange(() => new Promise(() => undefined))
+    groups.activate('g', { a: 2 })
+    await ask()
+    if (isClientLeaving) client.abort()
+    else response.socket.destroy()
+    await once(response, 'close')
+    t.deepEqual([konor.snapshot.revision, await ask()], [2, [{ revision: 1, total: 1, failed }]])
+  })
+
+test.serial('HTTP/2 requests count where Node.js publishes them', async t => {
+  const { ask } = await startShop(t)
+  const app = Fastify({ http2: true }).get('/throws', () => Promise.reject(new Error('no database')))
+  const session = connectHttp2(await app.listen({ host: '127.0.0.1', port: 0 }))
+  for (const path of ['/', '/throws', '/health'])
+    await once(session.request({ ':path': path }).resume(), 'close')
+  session.close()
+  await app.close()
+  t.deepEqual(await ask(), process.version.startsWith('v20.') ? [] : [{ revision: 1, total: 2, failed: 1 }])
+})
+
+test.serial('countRequest works without automatic counting, and in a test client', async t => {
+  const { get, ask, konor } = await startShop(t, { countRequests: false })
+  const fake = createTestClient()
+  await get('/throws')
+  for (const client of [konor, fake]) for (const ok of [true, true, false]) client.countRequest(ok)
+  t.deepEqual(await ask(), [{ revision: 1, total: 3, failed: 1 }])
+  t.deepEqual(fake.requests, { total: 3, failed: 1 })
+})
+
+test.serial('a stop or a lost connection ends the counting', async t => {
+  const { get, ask, stopCounting, server } = await startShop(t)
+  const unsubscribed = () => pollUntil('counting ends', () => !hasSubscribers('http.server.request.start'))
+  await get('/throws')
+  stopCounting()
+  await unsubscribed()
+  t.deepEqual(await ask(), [])
+  await server.close()
+  await unsubscribed()
+})
