@@ -1,7 +1,6 @@
 import { spawn } from 'node:child_process'
-import type { IncomingMessage } from 'node:http'
-import type { LookupFunction } from 'node:net'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import { failureText, getLoopback } from './loopback-get.ts'
 import type { OutputMask } from './output-mask.ts'
 import { maskSecrets } from '../sdk/secret-mask.ts'
 import { LastLines } from './process-output.ts'
@@ -33,13 +32,6 @@ const DRAIN_MS = 250
 
 /** Runs one attempt, until `signal` aborts. Resolves with the reason for a failure, or undefined. */
 export type HealthProbe = (environment: NodeJS.ProcessEnv, signal: AbortSignal) => Promise<string | undefined>
-
-/** Resolves `localhost` without the resolver, which could name another machine. */
-const lookup: LookupFunction = (_name, _options, done) =>
-  process.nextTick(done, null, [
-    { address: '127.0.0.1', family: 4 },
-    { address: '::1', family: 6 },
-  ])
 
 /** Returns undefined without `--health`. Throws `KONOR_RUN_USAGE`. */
 export function createHealthMonitor(options: HealthOptions): HealthMonitor | undefined {
@@ -81,7 +73,10 @@ export class HealthMonitor {
     const aborted = new Promise<undefined>(resolve =>
       attempt.signal.addEventListener('abort', () => resolve(undefined)),
     )
-    const result = await Promise.race([this.#probe(environment(), attempt.signal).catch(describe), aborted])
+    const result = await Promise.race([
+      this.#probe(environment(), attempt.signal).catch(failureText),
+      aborted,
+    ])
     if (isCancelled) return
     cancelTimer()
     const failure = attempt.signal.aborted ? `did not finish within ${PROBE_TIMEOUT_MS / 1_000} s` : result
@@ -103,11 +98,6 @@ export class HealthMonitor {
     const reported = this.#failure?.reason
     report(reported && (outputMask?.reportable(reported) ?? reported))
   }
-}
-
-/** A failure to connect to both addresses of `localhost` has a code, but no message. */
-function describe({ code, message }: NodeJS.ErrnoException): string {
-  return `failed: ${message || code}`
 }
 
 /** Parses the argument of `--health`. Throws `KONOR_RUN_USAGE`. */
@@ -143,13 +133,8 @@ function probeCommand(script: string, env: NodeJS.ProcessEnv, signal: AbortSigna
   })
 }
 
-/** Follows no redirect and uses no proxy. A certificate is not verified, because it rarely names the loopback. */
 async function probeUrl(url: URL, signal: AbortSignal): ReturnType<HealthProbe> {
-  const { get } = url.protocol === 'https:' ? await import('node:https') : await import('node:http')
-  const options = { signal, agent: false, lookup, autoSelectFamily: true, rejectUnauthorized: false }
-  const response = await new Promise<IncomingMessage>((resolve, reject) =>
-    get(url, options, resolve).on('error', reject),
-  )
+  const response = await getLoopback(url, signal)
   const { statusCode = 0 } = response
   if (statusCode < 400) {
     response.destroy()

@@ -42,6 +42,8 @@ export interface RunCommandOptions {
   readonly verify?: string
   /** A shell command or a loopback URL that is probed for the program's whole life. */
   readonly health?: string
+  /** The loopback URL of the program's Prometheus metrics, from which its requests are counted. */
+  readonly scrape?: string
   /** The signal that stops the command, such as `QUIT`. Default: SIGTERM, or the signal that `konor run` received. */
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */
@@ -151,13 +153,17 @@ export const LOOPBACK = /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])$/
 
 /** Returns the URL of `--health`, or undefined for a shell command. Throws `KONOR_RUN_USAGE`. */
 export function healthUrlOf(text: string): URL | undefined {
-  if (!HAS_SCHEME.test(text.trim())) return undefined
+  return HAS_SCHEME.test(text.trim()) ? loopbackUrlOf('--health', text) : undefined
+}
+
+/** Parses a flag's URL. Throws `KONOR_RUN_USAGE` unless it names this machine. */
+export function loopbackUrlOf(flag: string, text: string): URL {
   const url = URL.canParse(text) ? new URL(text) : undefined
   if (url !== undefined && /^https?:$/.test(url.protocol) && LOOPBACK.test(url.hostname)) return url
   // Do not echo the URL, because it may contain a password.
   throw new KonorError(
     'KONOR_RUN_USAGE',
-    '--health accepts only an http or https URL of this machine: localhost, 127.0.0.1 or [::1]',
+    `${flag} accepts only an http or https URL of this machine: localhost, 127.0.0.1 or [::1]`,
   )
 }
 

@@ -14,6 +14,7 @@ import { cleanEnvironment } from './entries-as-environment.ts'
 import { recoverFiles } from './recover-files.ts'
 import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
 import { openReportFile, type ReportFile } from './report-file.ts'
+import { scrapedRequests } from './request-scraper.ts'
 import { createHealthMonitor } from './health-monitor.ts'
 import { isHookNotRunnable } from './hook-command.ts'
 import { processSignals } from './run-signals.ts'
@@ -58,6 +59,7 @@ class CommandRun {
   readonly #print: (line: string) => void
   readonly #command: SupervisedCommand
   readonly #reports: ReportFile | undefined
+  readonly #requests: ConnectInternals['requests']
   readonly #relay: SignalRelay
   readonly #restarts: RestartBudget
   #client: SocketClient | undefined
@@ -91,6 +93,12 @@ class CommandRun {
     const report = (metric: string, value: number): void => this.#client?.report(metric, value)
     if (options.report === true)
       this.#reports = openReportFile({ clock: this.#clock, report, warn: this.#print })
+    this.#requests = scrapedRequests({
+      scrape: options.scrape,
+      clock: this.#clock,
+      revision: () => this.#delivered?.revision ?? 0,
+      warn: this.#print,
+    })
     const ours = options.environment ?? process.env
     const environment = options.cleanEnvironment === true ? cleanEnvironment(ours) : ours
     this.#command = new SupervisedCommand({
@@ -219,6 +227,7 @@ class CommandRun {
         onStoreWait: () => (this.#hasWaitedForStore = true),
         signal: this.#shutdown.signal,
         hasLastValues,
+        requests: this.#requests,
         restartsOnChange: this.#delivery.onChange.does === 'restart',
       },
     )

@@ -12,6 +12,7 @@ import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } f
 import { type FileSpec, fileSpecsOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
 import { templateText } from './templates/template-spec.ts'
+import { scrapedRequests } from './request-scraper.ts'
 import { type SecretOptions, withSecrets } from './with-secrets.ts'
 
 /** Group-readable, because the files are for another process that often runs as another user. */
@@ -26,7 +27,7 @@ type FileOptions = 'template' | 'fileMode' | 'fileOwner' | 'onDrift'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
-  Shared | FileOptions | 'health' | 'environment' | 'clock' | SecretOptions
+  Shared | FileOptions | 'health' | 'scrape' | 'environment' | 'clock' | SecretOptions
 > {
   /** The arguments of `--file`. */
   readonly files: readonly string[]
@@ -68,6 +69,7 @@ class FileSync {
   readonly #shutdown = new AbortController()
   #client: SocketClient | undefined
   #hasApplied = false
+  #appliedRevision = 0
   /** The revision that the process has loaded. Undefined after a failed reload or verification. */
   #loaded: RenderedRevision | undefined
   #work: Promise<unknown> = Promise.resolve()
@@ -111,7 +113,16 @@ class FileSync {
   }
 
   async run(): Promise<void> {
-    const { group, socket, signal, secrets, outputMask, process = 'files' } = this.#options
+    const {
+      group,
+      socket,
+      signal,
+      secrets,
+      outputMask,
+      scrape,
+      clock = nodeClock,
+      process = 'files',
+    } = this.#options
     const ended = new Promise<unknown>(resolve => (this.#end = resolve))
     signal.addEventListener('abort', () => this.#end(), { once: true })
     await recoverFiles(this.#files, this.#print)
@@ -121,6 +132,12 @@ class FileSync {
       {
         warn: this.#print,
         onStart: async next => this.#onRevision(await connecting, next),
+        requests: scrapedRequests({
+          scrape,
+          clock,
+          revision: () => this.#appliedRevision,
+          warn: this.#print,
+        }),
         onSealed: value => outputMask?.add(value),
         signal,
         secrets,
@@ -171,6 +188,7 @@ class FileSync {
       try {
         await this.#applier.apply(snapshot, this.#target())
         this.#hasApplied = true
+        this.#appliedRevision = snapshot.revision
       } catch (thrown) {
         if (isHookFailure(thrown)) this.#loaded = undefined
         // The files still contain this revision. The process may still be starting, for example after a reboot.

@@ -19,7 +19,7 @@ export interface ServedGroups {
 }
 
 /** Returns a socket path in a temporary folder that is removed after the test. */
-export async function socketPath(t: ExecutionContext): Promise<string> {
+export async function socketPath(t: Pick<ExecutionContext, 'teardown'>): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'konor-socket-'))
   t.teardown(() => rm(folder, { recursive: true, force: true }))
   return join(folder, 'agent.sock')
@@ -27,7 +27,7 @@ export async function socketPath(t: ExecutionContext): Promise<string> {
 
 /** Starts a real server on a real socket, backed by in-memory groups. */
 export async function serveGroups(
-  t: ExecutionContext,
+  t: Pick<ExecutionContext, 'teardown'>,
   options: Partial<SocketServerOptions> = {},
 ): Promise<ServedGroups> {
   const path = options.path ?? (await socketPath(t))
@@ -49,11 +49,13 @@ export async function serveGroups(
 }
 
 /** Serves one revision of the group `g`. `ask` polls the last process that offered request counts. */
-export async function serveCounting(t: ExecutionContext) {
+export async function serveCounting(t: Pick<ExecutionContext, 'teardown'>) {
   const served = await serveGroups(t)
   const service: GroupService = served.groups
   const register = service.register.bind(service)
-  let push: (event: GroupEvent) => void = () => t.fail('no process offered request counts')
+  let push: (event: GroupEvent) => void = () => {
+    throw new Error('no process offered request counts')
+  }
   service.register = (registration, held, notify) => {
     if (registration.requests) push = notify
     return register(registration, held, notify)

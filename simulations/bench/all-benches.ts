@@ -19,6 +19,7 @@ import { logBytesBench } from './benches/log-bytes.ts'
 import { mapBench } from './benches/map.ts'
 import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
+import { requestCountingBench } from './benches/request-counting.ts'
 import { requestVerdictsBench } from './benches/request-verdicts.ts'
 import { sameJobBench } from './benches/same-job.ts'
 import { simulatorBench } from './benches/simulator.ts'
@@ -58,6 +59,7 @@ export const allBenches: readonly Bench[] = [
   gossipUdpBench,
   simulatorBench,
   rehearsalBench,
+  requestCountingBench,
   requestVerdictsBench,
   inspectorBench,
   mapBench,

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { parseDuration } from '../../../actors/domain/duration.ts'
 import { openSession } from '../session.ts'
-import { healthUrlOf, parseOnChange } from '../../../agent/run/run-command-options.ts'
+import { healthUrlOf, loopbackUrlOf, parseOnChange } from '../../../agent/run/run-command-options.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, usageError } from '../arguments.ts'
@@ -28,6 +28,7 @@ interface RunOptions {
   readonly reload?: string
   readonly verify?: string
   readonly health?: string
+  readonly scrape?: string
   readonly stopSignal?: string
   readonly report?: true
   readonly socket?: string
@@ -70,6 +71,10 @@ export function declareRun(program: CliCommand): void {
     .option(
       '--health <probe>',
       'shell command or localhost URL that is probed continuously; a change is applied only once it succeeds',
+    )
+    .option(
+      '--scrape <url>',
+      "localhost URL of the program's Prometheus metrics; a guarded policy judges changes by its failed requests",
     )
     .option(
       '--settle <time>',
@@ -172,6 +177,7 @@ function settingsOf(line: readonly string[], command: Command) {
   parseOnChange(options.onChange)
   refuseUnusable(line, options, command)
   if (options.health !== undefined) healthUrlOf(options.health)
+  if (options.scrape !== undefined) loopbackUrlOf('--scrape', options.scrape)
   const { spread, settle, grace, cleanEnv } = options
   return {
     ...options,
@@ -219,7 +225,8 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
   if (options.file === undefined && options.template === undefined)
     refuse(['fileMode', 'fileOwner', 'onDrift'], 'needs --file or --template')
   if (options.once) refuse(['onDrift'], 'cannot be combined with --once, which does not watch the files')
-  if (options.once) refuse(['health'], 'cannot be combined with --once, which does not keep probing')
+  if (options.once)
+    refuse(['health', 'scrape'], 'cannot be combined with --once, which does not keep probing')
   if (options.reload !== undefined)
     refuse(['onChange'], 'cannot be combined with --reload, which defines what a change does')
   if (line.length > 0 && options.once)
