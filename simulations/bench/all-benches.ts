@@ -17,6 +17,7 @@ import { languagesBench } from './benches/languages.ts'
 import { logBench } from './benches/log.ts'
 import { logBytesBench } from './benches/log-bytes.ts'
 import { mapBench } from './benches/map.ts'
+import { outagesBench } from './benches/outages.ts'
 import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
 import { requestCountingBench } from './benches/request-counting.ts'
@@ -61,6 +62,7 @@ export const allBenches: readonly Bench[] = [
   rehearsalBench,
   requestCountingBench,
   requestVerdictsBench,
+  outagesBench,
   inspectorBench,
   mapBench,
   deploymentsBench,
