@@ -29,6 +29,7 @@ const TESTS = [
   ['kube-sync', 'agent/kube-sync/kube-sync'],
   ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
+  ['guarded', 'simulations/end-to-end/failed-requests'],
   ['terraform', 'agent/engines/terraform/terraform'],
   ['environments', 'simulations/end-to-end/environments'],
   ['environments', 'simulations/end-to-end/stopping'],

@@ -52,6 +52,8 @@ export class TestCore {
   readonly leader: RunningLeader
   /** The verdict that checks return. */
   verdict = 'passed'
+  /** Further fields of their `CHECKED` event. */
+  checkFields = {}
   /** Called whenever the leader pauses a large fold. */
   betweenSlices = (): void => {}
   readonly #runner: StepRunner
@@ -97,7 +99,7 @@ export class TestCore {
           class: 'pure',
           perform: () =>
             Promise.resolve(() => ({
-              event: { type: 'CHECKED', verdict: this.verdict, findings: ['as told'] },
+              event: { type: 'CHECKED', verdict: this.verdict, findings: ['as told'], ...this.checkFields },
             })),
           failed: () => ({ type: 'CHECKED', verdict: 'unknown', findings: [] }),
         },

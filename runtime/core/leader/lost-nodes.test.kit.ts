@@ -193,4 +193,27 @@ export async function recordLostNodes(core: TestCore): Promise<void> {
   await fleet.finish()
   for (let write = 0; write < 6; write++) await fleet.write()
   await fleet.finish()
+  await recordGuarded(fleet)
+}
+
+/** Adds a skipped wave, a pause for unclear requests, and a rollback for failed ones. */
+async function recordGuarded(fleet: TestFleet): Promise<void> {
+  const { core } = fleet
+  const spec = { uses: 'guarded', with: { waves: [1, 1, '100%'], bake: '1m', progressTimeout: '1m' } }
+  await core.apply(
+    JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'fleet' }, spec }),
+  )
+  const count = { total: 50, failed: 1 }
+  core.checkFields = {
+    requests: { latest: { changed: count, unchanged: count }, finding: 'as told', isUnjudged: false },
+  }
+  await fleet.write({ supersede: true })
+  for (const verdict of ['passed', 'unknown']) {
+    core.verdict = verdict
+    await fleet.bake()
+  }
+  await fleet.wait(MINUTE_MS)
+  core.verdict = 'failed'
+  await fleet.control('resume')
+  Object.assign(core, { verdict: 'passed', checkFields: {} })
 }
