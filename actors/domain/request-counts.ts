@@ -1,5 +1,7 @@
 // The request counts that agents keep, and by which central judges a wave.
 
+import type { Revision } from './revision.ts'
+
 /** The length of one slot of a process's history. */
 export const REQUEST_SLOT_MS = 5_000
 /** Maximum number of slots in a baseline, and in the recent history. Each covers three minutes. */
@@ -13,6 +15,13 @@ export interface RequestCount {
   readonly total: number
   /** At most `total`. */
   readonly failed: number
+}
+
+/** The answer to the socket's `count` event: an instance's requests since its last answer. */
+export interface CountedRequests {
+  readonly counts: readonly (RequestCount & { readonly revision: Revision })[]
+  /** The instance counts for another program, and cannot reach it. That program may be starting. */
+  readonly unreachable?: true
 }
 
 /** The requests of all instances of one process name on one node. Both lists have their newest slot first. */

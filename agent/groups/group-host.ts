@@ -3,7 +3,7 @@ import type { CommandOrder } from '../../actors/domain/command-order.ts'
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupReport, ProcessReport } from '../../actors/domain/report.ts'
-import type { NodeRequests } from '../../actors/domain/request-counts.ts'
+import type { CountedRequests, NodeRequests } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
@@ -16,7 +16,6 @@ import type { GroupAction, WriteCause } from './group-input.ts'
 import { type CommittedProof, type GroupRecord } from '../store/group-record.ts'
 import type {
   Acknowledgement,
-  CountedRequests,
   GroupEvent,
   GroupService,
   PendingAck,

@@ -1,5 +1,5 @@
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
-import type { RequestCount } from '../../actors/domain/request-counts.ts'
+import type { CountedRequests } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 
 /** A group's state as a process sees it: the socket protocol's STATE without the values. */
@@ -32,13 +32,6 @@ export interface Registration {
   readonly restartsOnChange?: true
   /** It answers `count` events. */
   readonly requests?: true
-}
-
-/** The answer to a `count` event: an instance's requests since its last answer. */
-export interface CountedRequests {
-  readonly counts: readonly (RequestCount & { readonly revision: Revision })[]
-  /** The instance counts for another program, and cannot reach it. That program may be starting. */
-  readonly unreachable?: true
 }
 
 export interface Acknowledgement {

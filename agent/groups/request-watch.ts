@@ -1,10 +1,14 @@
-import { type NodeRequests, REQUEST_PROCESSES_MAX } from '../../actors/domain/request-counts.ts'
+import {
+  type CountedRequests,
+  type NodeRequests,
+  REQUEST_PROCESSES_MAX,
+} from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import { type ActiveGeneration, sameGeneration } from '../store/group-record.ts'
 import { HUNG_AFTER_POLLS } from './bake.ts'
 import type { GroupInput, Liveness } from './group-input.ts'
-import type { CountedRequests, GroupEvent, Registration } from './group-service.ts'
+import type { GroupEvent, Registration } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState, instanceKey } from './group-state.ts'
 import { RequestHistory } from './request-history.ts'
 
@@ -38,7 +42,7 @@ interface PolledInstance {
   isExcused: boolean
 }
 
-/** Polls a group's processes for their request counts, keeps their history, and reports to the bake which ones answer. */
+/** Polls a group's processes for request counts, keeps the history, and reports to the bake which ones answer. */
 export class RequestWatch {
   readonly #host: WatchedGroup
   readonly #clock: Clock

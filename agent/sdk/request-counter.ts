@@ -1,5 +1,4 @@
-import { REQUESTS_PER_SLOT_MAX } from '../../actors/domain/request-counts.ts'
-import type { CountedRequests } from '../groups/group-service.ts'
+import { type CountedRequests, REQUESTS_PER_SLOT_MAX } from '../../actors/domain/request-counts.ts'
 import { COUNTED_REVISIONS_MAX } from '../socket/socket-limits.ts'
 
 /** Finds a process's requests, and adds them to its counter. */

@@ -2,8 +2,8 @@ import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { DRIFTED_FILES_MAX, DRIFTED_PATH_LENGTH_MAX } from '../../actors/domain/report.ts'
-import { REQUESTS_PER_SLOT_MAX } from '../../actors/domain/request-counts.ts'
-import type { CountedRequests, ProgramStatus } from '../groups/group-service.ts'
+import { type CountedRequests, REQUESTS_PER_SLOT_MAX } from '../../actors/domain/request-counts.ts'
+import type { ProgramStatus } from '../groups/group-service.ts'
 import { COUNTED_REVISIONS_MAX, REASON_LENGTH_MAX } from './socket-limits.ts'
 
 /** The socket protocol version that this agent supports. */
