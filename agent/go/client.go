@@ -28,6 +28,8 @@ type Client struct {
 type transport interface {
 	report(revision int64, metric string, value float64)
 	reportHealth(reason string)
+	isCounting() bool
+	countRequest(revision int64, ok bool)
 	// flush waits briefly until the agent has received every acknowledgement.
 	flush()
 	close()

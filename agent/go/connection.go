@@ -45,6 +45,7 @@ type frame struct {
 	Groups map[string]*state `cbor:"groups"`
 	Bytes  []byte            `cbor:"bytes"`
 	Last   bool              `cbor:"last"`
+	Stop   bool              `cbor:"stop"`
 }
 
 type request map[string]any

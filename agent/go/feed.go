@@ -31,6 +31,7 @@ const (
 // feed keeps a core supplied from the agent, and reconnects after every failure.
 type feed struct {
 	settings
+	requestCounts
 	core    *core
 	secrets *secrets
 	metrics metrics
@@ -131,6 +132,7 @@ func (f *feed) attend(ctx context.Context) error {
 	}
 	defer conn.close()
 	defer f.current.Store(nil)
+	defer f.takeCounts(false)
 	ticker := time.NewTicker(reportInterval)
 	defer ticker.Stop()
 	for err = f.hello(ctx, conn); err == nil; {
@@ -140,6 +142,9 @@ func (f *feed) attend(ctx context.Context) error {
 		return err
 	}
 	f.metrics.flush()
+	if counts := f.takeCounts(false); len(counts) > 0 {
+		f.tell(request{"op": "requests", "counts": counts})
+	}
 	byeCtx, cancel := context.WithTimeout(context.Background(), byeTimeout)
 	defer cancel()
 	_, err = conn.ask(byeCtx, request{"op": "bye"})
@@ -153,7 +158,7 @@ func (f *feed) hello(ctx context.Context, conn *connection) error {
 	}
 	response, err := conn.ask(ctx, request{
 		"op": "hello", "protocol": []int{1, 1}, "process": f.process, "instance": f.instance,
-		"pid": os.Getpid(), "prepare": true, "deltas": true, "groups": []request{group},
+		"pid": os.Getpid(), "prepare": true, "deltas": true, "requests": true, "groups": []request{group},
 	})
 	if err != nil {
 		return err
@@ -176,6 +181,10 @@ func (f *feed) step(ctx context.Context, conn *connection, tick <-chan time.Time
 		case event.Group != f.group:
 		case event.Event == "stale", event.Event == "fresh":
 			f.core.setStale(event.Event == "stale")
+		case event.Event == "count":
+			if counts := f.takeCounts(!event.Stop); !event.Stop {
+				f.tell(request{"op": "requests", "counts": counts})
+			}
 		case event.Event == "prepare", event.Event == "change":
 			return f.take(ctx, conn, event.Event, &event.state)
 		}

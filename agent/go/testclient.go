@@ -56,6 +56,13 @@ func (t *TestClient) Reported() []Measurement {
 	return slices.Clone(t.recorder.measurements)
 }
 
+// Requests returns whether each counted request succeeded, oldest first.
+func (t *TestClient) Requests() []bool {
+	t.recorder.mu.Lock()
+	defer t.recorder.mu.Unlock()
+	return slices.Clone(t.recorder.requests)
+}
+
 // Unhealthy returns the message of the last [Client.ReportHealth]. It is empty while the program is healthy.
 func (t *TestClient) Unhealthy() string {
 	t.recorder.mu.Lock()
@@ -125,6 +132,7 @@ type recorder struct {
 	mu           sync.Mutex
 	measurements []Measurement
 	unhealthy    string
+	requests     []bool
 }
 
 func (r *recorder) report(_ int64, metric string, value float64) {
@@ -139,6 +147,14 @@ func (r *recorder) reportHealth(reason string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.unhealthy = reason
+}
+
+func (*recorder) isCounting() bool { return true }
+
+func (r *recorder) countRequest(_ int64, ok bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.requests = append(r.requests, ok)
 }
 
 func (*recorder) flush() {}

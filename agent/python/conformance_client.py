@@ -64,6 +64,9 @@ def answer(konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argu
     if command == "health":
         konor.report_health(argument == "ok", argument)
         return "done"
+    if command == "request":
+        konor.count_request(argument == "ok")
+        return "done"
     if command == "add":
         if argument == "binding":
             konor.bind(make_dataclass("Shape", []))

@@ -129,6 +129,9 @@ func respond(konor *konorkestra.Client, command, argument string) any {
 		}
 		konor.ReportHealth(problem)
 		return "done"
+	case "request":
+		konor.CountRequest(argument == "ok")
+		return "done"
 	case "add":
 		addValidator(konor, argument)
 		return "done"

@@ -18,6 +18,7 @@ from ._feed import BYE_S, Address, Feed
 from ._health import unhealthy_reason
 from ._fork_safety import is_master_without_threads
 from ._lives import new_mark, watch_life, why_threads_sleep
+from ._requests import RequestCounts
 from ._secrets import RESOLVE_S, UNRESOLVED, Secrets
 from ._snapshot import Change, Nothing, Snapshot, aged, now
 from ._threads import Bell, new_lock
@@ -88,6 +89,7 @@ class Client:
         self._older = Snapshot(group), Snapshot(group)
         """A snapshot that nobody keeps fresh, and the same one that says so."""
         self._awaited: Bell | None = None
+        self._requests = RequestCounts()
         self._core: Core
         self._feed: Feed | None = None
 
@@ -208,6 +210,20 @@ class Client:
         if self._feed is not None and not self._closed:
             self._feed.report_health(unhealthy_reason(healthy, reason))
 
+    def count_request(self, ok: bool) -> None:
+        """Counts one request, for a policy that watches requests. Never raises, and never waits for the agent."""
+        if (revision := self._counted_revision()) is not None:
+            self._count_request(revision, ok)
+
+    def _counted_revision(self) -> int | None:
+        """The revision of a request that starts now, or None while requests are not counted."""
+        if not self._here[0]:
+            self._join()
+        return self._snapshot.revision if self._requests.is_counting else None
+
+    def _count_request(self, revision: int, ok: bool) -> None:
+        self._requests.add(revision, ok)
+
     def remove(self, listener: Callable[..., Any]) -> None:
         """Ends what `on_prepare`, `on_change` or `on_stale` began."""
         if listener in self._stale_listeners:
@@ -262,7 +278,7 @@ class Client:
         self, options: Options, host: Host, parted: Callable[[KonorError | None], None], slept: Callable[[], None]
     ) -> None:
         self._core = Core(self._snapshot, options.settle, host)
-        self._feed = Feed(options.address, self._core, self._is_preparing, parted, slept, options.secrets)
+        self._feed = Feed(options.address, self._core, self._is_preparing, parted, slept, self._requests, options.secrets)
         watch_life(self)
 
     def _acknowledge(self, outcome: Outcome) -> None:
@@ -317,6 +333,8 @@ class Client:
             return
         self._pid = os.getpid()
         self._here = b"\0"
+        # The parent sends its own counts. The child counts from its first request, before it has connected.
+        self._requests = RequestCounts(self._requests.is_counting)
         self._feed.forget()
         self._snapshot = aged(self._snapshot, self._snapshot.stale_since or now())
         self._told_asleep = False

@@ -21,6 +21,7 @@ from ._layered import LayeredValues
 from ._lives import has_idle_threads
 from ._measured import Measurements
 from ._order import in_written_order
+from ._requests import RequestCounts
 from ._secrets import Secrets
 from ._snapshot import Snapshot, moment, now
 from ._threads import Gate, new_lock, start_thread
@@ -58,6 +59,7 @@ class Feed:
         preparing: Callable[[], bool],
         parted: Callable[[KonorError | None], None],
         slept: Callable[[], None],
+        requests: RequestCounts,
         secrets: Secrets | None = None,
     ) -> None:
         self.pid = os.getpid()
@@ -70,6 +72,7 @@ class Feed:
         self.is_resolving = False
         """Whether the agent has sent values that go through the resolver."""
         self._secrets = secrets
+        self._requests = requests
         self._address = address
         self._core = core
         self._preparing = preparing
@@ -182,6 +185,8 @@ class Feed:
         self._ended.open()
         connection = self._connection
         if connection is not None:
+            if connection is self._greeted and (counts := self._requests.take(keep_counting=False)):
+                connection.send("requests", group=self._address.group, counts=counts)
             connection.send("bye")
 
     def break_off(self) -> None:
@@ -221,6 +226,7 @@ class Feed:
         self._parted(self.problem)
 
     def _let_go(self) -> None:
+        self._requests.take(keep_counting=False)
         self.connected = False
         connection, self._connection = self._connection, None
         if connection is not None:
@@ -268,6 +274,7 @@ class Feed:
             pid=os.getpid(),
             prepare=True,
             deltas=True,
+            requests=True,
             groups=[item],
         )
         self._greeted = connection
@@ -292,6 +299,10 @@ class Feed:
             return
         if name in ("stale", "fresh"):
             self._core.set_stale(moment(event.get("since")) if name == "stale" else None)
+        elif name == "count" and event.get("stop") is True:
+            self._requests.take(keep_counting=False)
+        elif name == "count":
+            connection.send("requests", group=self._address.group, counts=self._requests.take(keep_counting=True))
         elif name == "change":
             snapshot = self._resolved(self._snapshot_of(connection, event), "applied")
             # What hello told of was replaced before it was fetched: then this is the first that the program meets.

@@ -49,6 +49,8 @@ class TestKonor(sync.Konor):
         """What the program measured, oldest first, without what the agent would refuse."""
         self.unhealthy: str | None = None
         """The reason of the last `report_health(False, …)`, or None while the program is healthy."""
+        self.requests: list[bool] = []
+        """Whether each counted request succeeded, oldest first."""
 
     def push(self, values: Mapping[str, Any]) -> str | None:
         """Activates these values, all of them, as the agent would. Returns why they were rejected, or None."""
@@ -66,6 +68,9 @@ class TestKonor(sync.Konor):
 
     def report_health(self, healthy: bool, reason: str = "") -> None:
         self.unhealthy = unhealthy_reason(healthy, reason)
+
+    def _count_request(self, revision: int, ok: bool) -> None:
+        self.requests.append(ok)
 
     def set_stale(self, stale: bool) -> None:
         """As when central goes away and comes back."""
@@ -90,6 +95,8 @@ class AsyncTestKonor(_aio.Konor):
         """What the program measured, oldest first, without what the agent would refuse."""
         self.unhealthy: str | None = None
         """The reason of the last `report_health(False, …)`, or None while the program is healthy."""
+        self.requests: list[bool] = []
+        """Whether each counted request succeeded, oldest first."""
 
     async def __aenter__(self) -> AsyncTestKonor:
         return self
@@ -114,6 +121,9 @@ class AsyncTestKonor(_aio.Konor):
     def report_health(self, healthy: bool, reason: str = "") -> None:
         self.unhealthy = unhealthy_reason(healthy, reason)
 
+    def _count_request(self, revision: int, ok: bool) -> None:
+        self.requests.append(ok)
+
     def set_stale(self, stale: bool) -> None:
         """As when central goes away and comes back."""
         self._core.set_stale(now() if stale else None)
@@ -137,6 +147,7 @@ def _play(konor: Client, values: Mapping[str, Any]) -> list[Outcome]:
     konor._core = Core(konor._snapshot, 0, Host(outcomes.append, show, lambda: None))
     konor._core.meet(_next(konor._core, values), owed=False)
     konor._core.give_out()
+    konor._requests.is_counting = True
     return outcomes
 
 

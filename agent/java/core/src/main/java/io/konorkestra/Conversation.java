@@ -116,7 +116,8 @@ final class Conversation implements Closeable {
     socket.close();
   }
 
-  private long send(String op, Map<String, Object> fields) throws IOException {
+  /** Sends a request without expecting a response. Only the thread that asks may call it. */
+  long send(String op, Map<String, Object> fields) throws IOException {
     long id = nextId++;
     Map<String, Object> request = new HashMap<>(fields);
     request.put("id", id);

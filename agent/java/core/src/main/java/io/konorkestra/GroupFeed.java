@@ -35,6 +35,7 @@ final class GroupFeed {
   /** How long close waits for the agent to hear the last word. */
   private static final long CLOSE_MS = 5_000;
 
+  final RequestCounts requests = new RequestCounts();
   private final KonorOptions options;
   private final ClientCore core;
   private final Measurements measurements;
@@ -225,6 +226,7 @@ final class GroupFeed {
       return new KonorException("KONOR_SOCKET_DISCONNECTED", message, broken);
     } finally {
       current = null;
+      requests.take(false);
     }
   }
 
@@ -244,6 +246,8 @@ final class GroupFeed {
       // Ended while it waited for an answer: the farewell is due all the same.
     }
     measurements.flush();
+    List<Map<String, Long>> counts = requests.take(false);
+    if (!counts.isEmpty()) conversation.send("requests", Map.of("group", options.group(), "counts", counts));
     conversation.ask("bye", Map.of());
   }
 
@@ -253,7 +257,7 @@ final class GroupFeed {
     if (activation > 0) group.put("activation", activation);
     Map<String, Object> answer = conversation.ask("hello", Map.of(
         "protocol", List.of(1, 1), "process", options.process(), "instance", instance,
-        "pid", ProcessHandle.current().pid(), "prepare", true, "deltas", true, "groups", List.of(group)));
+        "pid", ProcessHandle.current().pid(), "prepare", true, "deltas", true, "requests", true, "groups", List.of(group)));
     if (!(answer.get("groups") instanceof Map<?, ?> groups)) throw new IOException("the hello response has no groups");
     if (unhealthy() != null) sendHealth();
     meet(conversation, groups.get(options.group()), false);
@@ -277,6 +281,10 @@ final class GroupFeed {
     if (!options.group().equals(push.get("group"))) return;
     switch (event) {
       case "stale", "fresh" -> core.setStale(event.equals("stale"));
+      case "count" -> {
+        if (Boolean.TRUE.equals(push.get("stop"))) requests.take(false);
+        else conversation.send("requests", Map.of("group", options.group(), "counts", requests.take(true)));
+      }
       case "change" -> {
         // What hello told of was replaced before it was fetched: this is the first that the program meets.
         if (isAwaited) meet(conversation, push, true);

@@ -127,6 +127,24 @@ public interface Konor extends AutoCloseable {
    */
   default void reportHealth(boolean healthy, String reason) {}
 
+  /**
+   * Counts one request of the current revision, for a policy that watches requests. Never throws, and never waits for the
+   * agent.
+   *
+   * @param ok whether the request succeeded
+   */
+  default void countRequest(boolean ok) {
+    countRequest(ok, snapshot().revision());
+  }
+
+  /**
+   * Counts a request that may have started before the last change.
+   *
+   * @param ok whether the request succeeded
+   * @param revision the {@link Snapshot#revision} at the start of the request
+   */
+  default void countRequest(boolean ok, long revision) {}
+
   /** Tells the agent that the process ends in good order, and lets go of threads and socket. Values stay readable. */
   @Override
   void close();

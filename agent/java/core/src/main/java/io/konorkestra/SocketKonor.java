@@ -104,6 +104,11 @@ final class SocketKonor extends CoreKonor {
   }
 
   @Override
+  public void countRequest(boolean ok, long revision) {
+    feed.requests.add(revision, ok);
+  }
+
+  @Override
   public void close() {
     isClosed = true;
     core.close();

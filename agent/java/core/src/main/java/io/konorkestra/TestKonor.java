@@ -1,6 +1,8 @@
 package io.konorkestra;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -42,6 +44,7 @@ public final class TestKonor extends CoreKonor {
   private volatile boolean isClosed;
   private volatile String unhealthy;
   private final List<Measurement> reported = new CopyOnWriteArrayList<>();
+  private final List<Boolean> requests = Collections.synchronizedList(new ArrayList<>());
   private final ClientCore core =
       new ClientCore(GROUP, Duration.ZERO, CompletableFuture.completedStage(null), this::answer);
 
@@ -111,6 +114,20 @@ public final class TestKonor extends CoreKonor {
   @Override
   public void reportHealth(boolean healthy, String reason) {
     unhealthy = Outcome.unhealthyReason(healthy, reason);
+  }
+
+  /**
+   * The calls of {@link Konor#countRequest}, oldest first.
+   *
+   * @return whether each request succeeded
+   */
+  public List<Boolean> requests() {
+    return List.copyOf(requests);
+  }
+
+  @Override
+  public void countRequest(boolean ok, long revision) {
+    requests.add(ok);
   }
 
   @Override

@@ -88,6 +88,10 @@ public final class ConformanceClient {
         konor.reportHealth(command[1].equals("ok"), command[1]);
         yield "done";
       }
+      case "request" -> {
+        konor.countRequest(command[1].equals("ok"));
+        yield "done";
+      }
       case "add" -> {
         addValidator(konor, command[1]);
         yield "done";

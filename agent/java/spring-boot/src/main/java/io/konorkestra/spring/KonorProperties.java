@@ -1,6 +1,7 @@
 package io.konorkestra.spring;
 
 import java.time.Duration;
+import java.util.List;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -17,12 +18,15 @@ import org.springframework.core.env.Environment;
  * @param require Whether to stop the start when there is no agent.
  * @param test For tests: a TestKonor in place of an agent.
  * @param health What the health endpoint makes of it.
+ * @param countRequests Whether to count the HTTP requests of Spring MVC and WebFlux, for a policy that watches requests.
+ * @param ignorePaths Further paths that are not counted, each with the paths below it. They omit the context path.
  */
 @ConfigurationProperties("konorkestra")
 record KonorProperties(
     @DefaultValue("") String group, @DefaultValue("") String process, @DefaultValue("") String prefix,
     @DefaultValue("") String socket, @DefaultValue("2s") Duration connectTimeout, @DefaultValue("false") boolean require,
-    @DefaultValue("false") boolean test, @DefaultValue Health health) {
+    @DefaultValue("false") boolean test, @DefaultValue Health health, @DefaultValue("true") boolean countRequests,
+    @DefaultValue List<String> ignorePaths) {
 
   /**
    * What the health endpoint makes of it.

@@ -7,6 +7,8 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
@@ -15,7 +17,7 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
-/** Health and meters of the client, where the application has Actuator and Micrometer. */
+/** Adds health, meters and request counting, if the application has Actuator, Micrometer or a web server. */
 @AutoConfiguration
 @ConditionalOnBean(Konor.class)
 public class KonorkestraAutoConfiguration {
@@ -54,6 +56,26 @@ public class KonorkestraAutoConfiguration {
     @ConditionalOnMissingBean
     KonorkestraMetrics konorkestraMetrics(Konor konor) {
       return new KonorkestraMetrics(konor);
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+  @ConditionalOnProperty(name = "konorkestra.count-requests", matchIfMissing = true)
+  static class ServletRequests {
+    @Bean
+    ServletRequestCounter konorkestraRequestCounter(Konor konor, Environment environment) {
+      return new ServletRequestCounter(konor, new IgnoredRequests(environment));
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
+  @ConditionalOnProperty(name = "konorkestra.count-requests", matchIfMissing = true)
+  static class ReactiveRequests {
+    @Bean
+    ReactiveRequestCounter konorkestraRequestCounter(Konor konor, Environment environment) {
+      return new ReactiveRequestCounter(konor, new IgnoredRequests(environment));
     }
   }
 

@@ -1,0 +1,93 @@
+package konorkestra
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"testing/iotest"
+	"time"
+)
+
+type countedRequest struct {
+	revision int64
+	ok       bool
+}
+
+type countSpy struct {
+	recorder
+	counted chan countedRequest
+}
+
+func (s *countSpy) countRequest(revision int64, ok bool) { s.counted <- countedRequest{revision, ok} }
+
+func TestMiddlewareCountsEachRequestOnceForTheRevisionAtItsStart(t *testing.T) {
+	type writer = http.ResponseWriter
+	// hang makes the client leave, and blocks until the request is counted.
+	for name, test := range map[string]struct {
+		ok     bool
+		handle func(w writer, hang func())
+	}{
+		"empty":       {true, func(writer, func()) {}},
+		"404":         {true, func(w writer, _ func()) { w.WriteHeader(404) }},
+		"103 and 500": {false, func(w writer, _ func()) { w.WriteHeader(103); w.WriteHeader(500) }},
+		"panic":       {false, func(w writer, _ func()) { w.Write([]byte("a")); panic(http.ErrAbortHandler) }},
+		"hung":        {false, func(w writer, hang func()) { w.WriteHeader(200); hang() }},
+		"left stream": {true, func(w writer, hang func()) { w.(http.Flusher).Flush(); hang() }},
+		"left copy":   {true, func(w writer, hang func()) { io.CopyN(w, strings.NewReader("ab"), 2); hang() }},
+		"failed copy": {false, func(w writer, _ func()) {
+			io.Copy(w, iotest.ErrReader(io.ErrClosedPipe))
+			w.WriteHeader(502)
+		}},
+		"upgrade": {true, func(w writer, hang func()) {
+			conn, _, _ := w.(http.Hijacker).Hijack()
+			conn.Close()
+			hang()
+		}},
+		"controller": {true, func(w writer, _ func()) {
+			must(0, http.NewResponseController(w).SetWriteDeadline(time.Time{}))
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			konor, spy := NewTestClient(nil), &countSpy{counted: make(chan countedRequest, 2)}
+			defer konor.Close()
+			konor.transport = spy
+			ctx, leave := context.WithCancel(t.Context())
+			defer leave()
+			release := make(chan struct{})
+			server := httptest.NewServer(konor.Middleware(http.HandlerFunc(func(w writer, _ *http.Request) {
+				konor.Push(values{"n": 2})
+				test.handle(w, func() { leave(); <-release })
+			})))
+			if response, err := server.Client().Do(must(http.NewRequestWithContext(ctx, "GET", server.URL, nil))); err == nil {
+				response.Body.Close()
+			}
+			got := <-spy.counted
+			close(release)
+			server.Close()
+			if got != (countedRequest{1, test.ok}) || len(spy.counted) > 0 {
+				t.Errorf("counted %v and %d more", got, len(spy.counted))
+			}
+		})
+	}
+}
+
+func TestMiddlewareSkipsProbesAndIgnoredPaths(t *testing.T) {
+	for request, want := range map[string][]bool{
+		"/healthz?full": nil, "/ping": nil, "/internal": nil, "/internal/a": nil, "/": nil, "/a kube-probe/1.34": nil,
+		"/ping/a": {true}, "/internals": {true}, "/a curl/8": {true},
+	} {
+		konor := NewTestClient(nil)
+		path, agent, _ := strings.Cut(request, " ")
+		r := httptest.NewRequest("GET", path, nil)
+		r.Header.Set("User-Agent", agent)
+		konor.Middleware(http.NotFoundHandler(), "/internal/", "/").ServeHTTP(httptest.NewRecorder(), r)
+		if got := konor.Requests(); !slices.Equal(got, want) {
+			t.Errorf("%s: counted %v", request, got)
+		}
+		konor.Close()
+	}
+}

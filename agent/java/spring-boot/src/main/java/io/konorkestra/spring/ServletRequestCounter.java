@@ -1,0 +1,107 @@
+package io.konorkestra.spring;
+
+import io.konorkestra.Konor;
+import jakarta.servlet.AsyncEvent;
+import jakarta.servlet.AsyncListener;
+import jakarta.servlet.DispatcherType;
+import jakarta.servlet.FilterChain;
+import jakarta.servlet.ServletException;
+import jakarta.servlet.http.HttpServletRequest;
+import jakarta.servlet.http.HttpServletResponse;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.springframework.core.Ordered;
+import org.springframework.web.filter.OncePerRequestFilter;
+import org.springframework.web.util.DisconnectedClientHelper;
+
+/** Counts each servlet request once, however often the container dispatches it. */
+final class ServletRequestCounter extends OncePerRequestFilter implements Ordered {
+  private static final String ATTRIBUTE = Exchange.class.getName();
+
+  private final Konor konor;
+  private final IgnoredRequests ignored;
+
+  ServletRequestCounter(Konor konor, IgnoredRequests ignored) {
+    this.konor = konor;
+    this.ignored = ignored;
+  }
+
+  /** The outermost filter also sees the failures of the other filters. */
+  @Override
+  public int getOrder() {
+    return HIGHEST_PRECEDENCE;
+  }
+
+  @Override
+  protected boolean shouldNotFilterAsyncDispatch() {
+    return false;
+  }
+
+  @Override
+  protected void doFilterInternal(HttpServletRequest request, HttpServletResponse response, FilterChain chain)
+      throws ServletException, IOException {
+    Exchange started = null;
+    if (request.getDispatcherType() == DispatcherType.REQUEST && !isIgnored(request)) {
+      started = new Exchange(response);
+      request.setAttribute(ATTRIBUTE, started);
+    }
+    try {
+      chain.doFilter(request, response);
+    } catch (Throwable failure) {
+      if (request.getAttribute(ATTRIBUTE) instanceof Exchange exchange)
+        exchange.finish(response.isCommitted() && DisconnectedClientHelper.isClientDisconnectedException(failure));
+      throw failure;
+    }
+    if (started != null) started.finishWith(request);
+  }
+
+  private boolean isIgnored(HttpServletRequest request) {
+    String uri = request.getRequestURI();
+    String context = request.getContextPath();
+    return ignored.matches(uri.startsWith(context) ? uri.substring(context.length()) : uri, request.getHeader("User-Agent"));
+  }
+
+  private final class Exchange implements AsyncListener {
+    private final long revision = konor.snapshot().revision();
+    private final AtomicBoolean isCounted = new AtomicBoolean();
+    private final HttpServletResponse response;
+
+    Exchange(HttpServletResponse response) {
+      this.response = response;
+    }
+
+    void finishWith(HttpServletRequest request) {
+      try {
+        if (request.isAsyncStarted()) request.getAsyncContext().addListener(this);
+        else finish(true);
+      } catch (IllegalStateException alreadyCompleted) {
+        finish(true);
+      }
+    }
+
+    void finish(boolean hasResponded) {
+      if (!isCounted.getAndSet(true)) konor.countRequest(hasResponded && response.getStatus() < 500, revision);
+    }
+
+    @Override
+    public void onComplete(AsyncEvent event) {
+      finish(true);
+    }
+
+    @Override
+    public void onError(AsyncEvent event) {
+      finish(response.isCommitted() && event.getThrowable() instanceof IOException);
+    }
+
+    /** A stream may end by its timeout. Any other request still gets a status. */
+    @Override
+    public void onTimeout(AsyncEvent event) {
+      if (response.isCommitted()) finish(true);
+    }
+
+    @Override
+    public void onStartAsync(AsyncEvent event) {
+      event.getAsyncContext().addListener(this);
+    }
+  }
+}

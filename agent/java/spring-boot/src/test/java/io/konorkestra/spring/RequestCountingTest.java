@@ -1,0 +1,119 @@
+package io.konorkestra.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.konorkestra.TestKonor;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.http.ResponseEntity;
+import org.springframework.web.bind.annotation.GetMapping;
+import org.springframework.web.bind.annotation.PathVariable;
+import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.context.request.async.DeferredResult;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Sends requests to real servers. */
+@Timeout(180)
+class RequestCountingTest {
+  @EnableAutoConfiguration
+  @RestController
+  static class Application {
+    @GetMapping("/status/{code}")
+    ResponseEntity<String> status(@PathVariable("code") int code) {
+      return ResponseEntity.status(code).body("body");
+    }
+
+    @GetMapping("/async/{code}")
+    Mono<ResponseEntity<String>> async(@PathVariable("code") int code) {
+      return Mono.fromSupplier(() -> status(code));
+    }
+
+    @GetMapping("/timeout")
+    DeferredResult<String> timeout() {
+      return new DeferredResult<>(1L);
+    }
+
+    @GetMapping(path = "/stream", produces = "text/event-stream")
+    Flux<String> stream() {
+      return Flux.interval(Duration.ofMillis(10)).onBackpressureDrop().map(String::valueOf);
+    }
+
+    @GetMapping(path = "/broken-stream", produces = "text/event-stream")
+    Flux<String> brokenStream() {
+      return stream().take(3).concatWith(Mono.error(new IllegalStateException("broken")));
+    }
+  }
+
+  private final List<Boolean> expected = new ArrayList<>();
+
+  @Test
+  void springMvcCountsEachRequestOnce() throws Exception {
+    try (ConfigurableApplicationContext context = start("--server.servlet.context-path=/shop")) {
+      assertCounts(context, false, "/timeout");
+      assertCommonCases(context);
+    }
+  }
+
+  @Test
+  void webFluxCountsEachRequestOnce() throws Exception {
+    try (ConfigurableApplicationContext context =
+        start("--spring.main.web-application-type=reactive", "--spring.webflux.base-path=/shop")) {
+      assertCommonCases(context);
+    }
+  }
+
+  @Test
+  void aPropertyTurnsCountingOff() {
+    try (ConfigurableApplicationContext context = start("--konorkestra.countRequests=false")) {
+      assertFalse(context.containsBean("konorkestraRequestCounter"));
+    }
+  }
+
+  private void assertCommonCases(ConfigurableApplicationContext context) throws Exception {
+    for (String path : List.of("/healthz?full", "/ping", "/manage/info", "/internal", "/internal/a")) get(context, path, "test");
+    get(context, "/status/200", "kube-probe/1.34");
+    // The status 0 makes the controller throw.
+    assertCounts(context, false, "/status/500", "/status/0", "/async/503", "/async/0", "/broken-stream");
+    assertCounts(context, true, "/stream", "/status/200", "/async/200", "/status/text", "/internals", "/ping/a");
+  }
+
+  private void assertCounts(ConfigurableApplicationContext context, boolean ok, String... paths) throws Exception {
+    TestKonor konor = context.getBean(TestKonor.class);
+    for (String path : paths) {
+      get(context, path, "test");
+      expected.add(ok);
+      while (konor.requests().size() < expected.size() && !Thread.interrupted()) LockSupport.parkNanos(1_000_000);
+      assertEquals(expected, konor.requests(), path);
+    }
+  }
+
+  /** Leaves the endless stream after its first byte. */
+  private static void get(ConfigurableApplicationContext context, String path, String userAgent) throws IOException {
+    int port = context.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
+    try (Socket socket = new Socket("127.0.0.1", port)) {
+      String head = "GET /shop" + path + " HTTP/1.1\r\nHost: shop\r\nConnection: close\r\nUser-Agent: " + userAgent + "\r\n\r\n";
+      socket.setSoTimeout(60_000);
+      socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
+      socket.getInputStream().readNBytes(path.equals("/stream") ? 1 : Integer.MAX_VALUE);
+    }
+  }
+
+  private static ConfigurableApplicationContext start(String... arguments) {
+    return new SpringApplicationBuilder(Application.class).properties(
+        "spring.main.banner-mode=off", "logging.level.root=off", "konorkestra.test=true", "server.port=0",
+        "server.address=127.0.0.1", "server.shutdown=immediate", "konorkestra.ignore-paths=/internal/,/",
+        "management.endpoints.web.base-path=/manage").run(arguments);
+  }
+}
