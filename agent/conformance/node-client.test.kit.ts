@@ -60,6 +60,10 @@ async function respondTo(command: string | undefined, argument: string): Promise
     konor.reportHealth(argument === 'ok', argument)
     return 'done'
   }
+  if (command === 'request') {
+    konor.countRequest(argument === 'ok')
+    return 'done'
+  }
   if (command === 'add') {
     addPrepareListener()
     return 'done'

@@ -47,6 +47,7 @@ export const CONFORMANCE_SCENARIOS: Readonly<Record<string, ConformanceScenario>
   'fetches the bundle when a delta does not fit': survivesBadDeltas,
   'keeps its last good values across an agent restart, then catches up': survivesRestarts,
   'reports changes of its health, again after a reconnect, and tolerates an older agent': reportsHealth,
+  'counts requests by revision only while the agent asks, also behind a hung listener': countsRequests,
   'starts with defaults without an agent, then receives values': startsWithoutAgent,
   'follows an agent whose data was restored and then lost, regardless of its numbers':
     survivesActivationReset,
@@ -131,6 +132,56 @@ async function forgetsPassive(t: ExecutionContext, language: Language): Promise<
   session.push('prepare', GROUP, generation(2, 2, { 'refuse-before': 'no' }).state)
   t.like(await session.expectAnyAck(), { phase: 'prepare', activation: 2, outcome: 'rejected' })
   await end(t, { ...context, session })
+}
+
+async function countsRequests(t: ExecutionContext, language: Language): Promise<void> {
+  const { agent, program, hello, session: first } = await begin(t, language)
+  let session = first
+  let activation = 1
+  const counts = async (): Promise<Fields[]> => {
+    session.push('count', GROUP)
+    const answer = await session.expect('requests')
+    t.is(answer['group'], GROUP)
+    return answer['counts'] as Fields[]
+  }
+  const serve = async (revision: number, ...outcomes: string[]): Promise<void> => {
+    session.push('change', GROUP, generation(revision, ++activation, { revision }).state)
+    await session.expectAck()
+    for (const outcome of outcomes) await program.request(`request ${outcome}`)
+  }
+  t.is(hello['requests'], true)
+  await serve(2, 'failed')
+  t.deepEqual(await counts(), [], 'counting starts with the first event')
+  await serve(3, 'ok', 'failed', 'ok')
+  await serve(4, 'failed')
+  t.deepEqual(await counts(), [
+    { revision: 3, total: 3, failed: 1 },
+    { revision: 4, total: 1, failed: 1 },
+  ])
+  t.deepEqual(await counts(), [])
+
+  for (let revision = 5; revision <= 13; revision++) await serve(revision, 'ok')
+  t.deepEqual(
+    (await counts()).map(count => count['revision']),
+    [6, 7, 8, 9, 10, 11, 12, 13],
+  )
+
+  await program.request('request failed')
+  session.push('count', GROUP, { stop: true })
+  await serve(14, 'failed')
+  t.deepEqual(await counts(), [], 'a stop drops the counts')
+
+  await program.request('request failed')
+  session.destroy()
+  session = await agent.accept()
+  const { state } = generation(14, activation, { revision: 14 })
+  session.welcome(await session.expect('hello'), { ...state, owesAck: false })
+  t.deepEqual(await counts(), [], 'a lost connection drops the counts')
+
+  session.push('change', GROUP, generation(15, ++activation, { [PROCESS]: 'hang' }).state)
+  await until(program, 'state', `15 ${activation} fresh`)
+  await program.request('request ok')
+  t.deepEqual(await counts(), [{ revision: 15, total: 1, failed: 0 }])
 }
 
 async function readsFrames(t: ExecutionContext, language: Language): Promise<void> {
