@@ -195,3 +195,13 @@ test('a restarted agent counts for its stored bake before central returns', t =>
   shop.serve(5, 10, 1)
   t.deepEqual([slots(2, 'recent'), slots(2, 'baseline'), status()], ['5/50', '', 'baked'])
 })
+
+test('a process that leaves between two polls still delivers its last counts', t => {
+  const { runtime, shop, join, slots } = startNode()
+  const worker = join('shop', '2')
+  worker.serve(1)
+  runtime.requests.record(worker.registration, { counts: [{ revision: 1, total: 3, failed: 2 }] })
+  worker.leave()
+  shop.serve(1, 0)
+  t.is(slots(2, 'recent'), '2/13')
+})

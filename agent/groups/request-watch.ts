@@ -78,15 +78,16 @@ export class RequestWatch {
     this.#schedule()
   }
 
-  /** Records an answer. Ignores one that was not asked for. */
+  /** Records an answer, or the last counts of a process that leaves. Only an answer proves liveness. */
   record(registration: Registration, { counts, unreachable }: CountedRequests): void {
     const key = instanceKey(registration)
     const [instance, askedMs] = [this.#instances.get(key), this.#askedMs.get(key)]
-    if (instance === undefined || askedMs === undefined) return
+    if (instance === undefined) return
+    if (unreachable !== true) for (const count of counts) this.#count(instance, count)
+    if (askedMs === undefined) return
     this.#askedMs.delete(key)
     instance.unansweredPolls = 0
     if (unreachable !== true) {
-      for (const count of counts) this.#count(instance, count)
       instance.nextSecond = this.#second
       instance.aliveMs = askedMs
       instance.pollsWithoutCounts = 0
