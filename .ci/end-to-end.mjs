@@ -34,7 +34,6 @@ const TESTS = [
   ['environments', 'simulations/end-to-end/environments'],
   ['environments', 'simulations/end-to-end/stopping'],
   ['flags', 'agent/conformance/flags/flags'],
-  ['python', 'agent/python/middleware'],
   ['flags', 'simulations/end-to-end/flag-commands'],
   ['templates', 'simulations/end-to-end/nginx-and-postgresql'],
   ['browser', 'simulations/browser/pages'],

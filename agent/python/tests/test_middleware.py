@@ -1,0 +1,49 @@
+"""The middleware without a server. `middleware.long.test.ts` runs it under gunicorn and uvicorn."""
+
+import unittest
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any
+from unittest import mock
+
+from konorkestra import asgi, testing, wsgi
+
+OUTCOMES: dict[str, list[bool]] = {"/": [True], "/500": [False], "/raise": [False], "/health/db": []}
+
+
+class Counting(unittest.IsolatedAsyncioTestCase):
+    def test_wsgi_counts_a_stream_at_its_end(self) -> None:
+        def app(environ: Any, start: Any) -> Iterator[bytes]:
+            start("500 Error" if environ["PATH_INFO"] == "/500" else "200 OK", [])
+            yield b"a"
+            if environ["PATH_INFO"] == "/raise":
+                raise LookupError
+
+        for path, outcomes in OUTCOMES.items():
+            konor = testing.client()
+            with suppress(LookupError):
+                self.assertEqual(list(wsgi.Middleware(app, konor)({"PATH_INFO": path}, mock.Mock())), [b"a"])
+            self.assertEqual(konor.requests, outcomes, path)
+
+    async def test_asgi_counts_statuses_exceptions_and_disconnects(self) -> None:
+        async def app(scope: Any, receive: Any, send: Any) -> None:
+            if scope["path"] == "/left":
+                await receive()
+            await send({"type": "http.response.start", "status": 500 if scope["path"] == "/500" else 200})
+            if scope["path"] == "/raise":
+                raise LookupError
+            await send({"type": "http.response.body"})
+
+        receive = mock.AsyncMock(return_value={"type": "http.disconnect"})
+        for path, outcomes in (OUTCOMES | {"/left": [False]}).items():
+            konor = testing.async_client()
+            with suppress(LookupError):
+                await asgi.Middleware(app, konor)({"type": "http", "path": path}, receive, mock.AsyncMock())
+            self.assertEqual(konor.requests, outcomes, path)
+
+    async def test_asgi_passes_websockets_through(self) -> None:
+        konor, app, receive, send = testing.async_client(), mock.AsyncMock(), mock.AsyncMock(), mock.AsyncMock()
+        scope = {"type": "websocket", "path": "/"}
+        await asgi.Middleware(app, konor)(scope, receive, send)
+        app.assert_awaited_once_with(scope, receive, send)
+        self.assertEqual(konor.requests, [])
