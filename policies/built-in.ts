@@ -10,3 +10,8 @@ import type { PolicyDefinition } from './vocabulary/policy-definition.ts'
 export const builtInPolicies: ReadonlyMap<string, PolicyDefinition> = new Map(
   [strong, eventual, gradual, guarded, canary, constrained].map(policy => [policy.name, policy]),
 )
+
+/** The names that no Policy may have. Earlier releases allowed `guarded`, so a Policy with that name takes precedence. */
+export const RESERVED_POLICY_NAMES: readonly string[] = [...builtInPolicies.keys()].filter(
+  name => name !== guarded.name,
+)

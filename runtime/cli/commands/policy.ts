@@ -139,7 +139,7 @@ async function policiesOf(file: string): Promise<readonly PolicyDocument[]> {
 
 /** `own` is a name under which the statechart can be declared. The names of built-in policies are reserved. */
 async function machinesOf(file: string) {
-  const { builtInPolicies } = await import('../../../policies/built-in.ts')
+  const { builtInPolicies, RESERVED_POLICY_NAMES } = await import('../../../policies/built-in.ts')
   const policies: readonly Pick<PolicyDocument, 'name' | 'uses' | 'with' | 'machine'>[] = builtInPolicies.has(
     file,
   )
@@ -148,7 +148,7 @@ async function machinesOf(file: string) {
   return policies.flatMap(({ name, uses, with: given, machine: written }) => {
     const builtIn = builtInPolicies.get(uses)
     const machine = written ?? builtIn?.machine
-    const own = builtInPolicies.has(name) ? `my-${name}` : name
+    const own = builtInPolicies.has(file) || RESERVED_POLICY_NAMES.includes(name) ? `my-${name}` : name
     return machine === undefined ? [] : [{ name, own, machine, options: { ...builtIn?.defaults, ...given } }]
   })
 }

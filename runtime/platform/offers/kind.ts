@@ -1,7 +1,7 @@
 import { type EngineChoice, engineOf, type OfferSpec } from '../../../actors/deployment/offer.ts'
 import { DURATION_PATTERN, parseDuration } from '../../../actors/domain/duration.ts'
 import { CLUSTER_ENGINES, ENGINES, TERRAFORM_BINARIES } from '../../../actors/domain/engine-plan.ts'
-import { builtInPolicies } from '../../../policies/built-in.ts'
+import { RESERVED_POLICY_NAMES } from '../../../policies/built-in.ts'
 import { pointerOf, type Step } from '../../core/manifest/json-pointer.ts'
 import { array, closed, mapOf, oneOf, text, renamed } from '../../core/manifest/json-schema.ts'
 import type { Problem } from '../../core/manifest/problems.ts'
@@ -159,7 +159,7 @@ export const offer = plainKind<OfferSpec & Intervals>({
   references: [
     { at: 'engines.*.runners', kind: 'group', needs: 'control' },
     { at: 'engines.*.deliver.git', kind: 'source', needs: 'control' },
-    { at: 'upgrade.policy', kind: 'policy', needs: 'viewer', builtIn: [...builtInPolicies.keys()] },
+    { at: 'upgrade.policy', kind: 'policy', needs: 'viewer', builtIn: RESERVED_POLICY_NAMES },
   ],
   columns: [
     { title: 'ENGINES', cell: ({ engines }) => engines.map(one => engineOf(one).engine).join(',') },

@@ -1,4 +1,4 @@
-import { builtInPolicies } from '../../../../policies/built-in.ts'
+import { builtInPolicies, RESERVED_POLICY_NAMES } from '../../../../policies/built-in.ts'
 import { checkMachine } from '../../../../policies/kit/check-machine.ts'
 import type { PolicyMachine } from '../../../../policies/kit/policy-statechart.ts'
 import { plainMachine } from '../../../../policies/kit/plain-machine.ts'
@@ -122,7 +122,7 @@ function checkPolicy(
   checks: Checks,
 ): readonly Problem[] {
   const { name, uses, machine, with: options } = document
-  if (known.has(name)) {
+  if (RESERVED_POLICY_NAMES.includes(name)) {
     return [{ pointer: '/metadata/name', message: 'this name is reserved for a built-in policy' }]
   }
   if (machine !== undefined) return checkCustomMachine(document, machine, checks)

@@ -4,12 +4,14 @@
 import { type Address, addressNamed, documentAddress } from '../../../../actors/domain/address.ts'
 import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
+import { guarded } from '../../../../policies/guarded.ts'
+import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
 import { hasOwnership, isStrict, ownerOf } from '../../governance/access.ts'
 import { type User, userOf } from '../../governance/user.ts'
-import { contextAt } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, isDone } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
-import { declaredPolicy, usersOfPolicies } from '../state-queries.ts'
+import { declaredPolicy, groupsUsing, usersOfPolicies } from '../state-queries.ts'
 import { changesPolicy, type DocumentChange, type PolicyChange } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
 import { checkPaths, operatorsOnly } from './role-checks.ts'
@@ -34,11 +36,28 @@ export function checkNewOwner(view: StateView, person: User, owner: string | und
 
 export function checkPolicy(view: StateView, person: User, policy: PolicyChange): MaybeRefusal {
   if (!changesPolicy(view, policy)) return undefined
-  const isNewAndOwned = policy.namespace !== undefined && declaredPolicy(view, policy.name) === undefined
+  const isNew = declaredPolicy(view, policy.name) === undefined
+  const isNewAndOwned = isNew && policy.namespace !== undefined
   return (
+    (isNew && policy.name === guarded.name ? checkBuiltInUsers(view, person, policy.name) : undefined) ??
     (isNewAndOwned ? undefined : checkPolicyOwner(view, person, policy.name)) ??
     checkNewOwner(view, person, policy.namespace)
   )
+}
+
+/**
+ * A new Policy with a built-in name changes every group and policy that names the built-in one. Older journals have no
+ * such users, because a name had to be declared before its use.
+ */
+function checkBuiltInUsers(view: StateView, person: User, name: string): MaybeRefusal {
+  const chained = view
+    .list('policy')
+    .filter(one => !isDone(one) && referencedPolicies(contextOf(one).with).includes(name))
+  const refusal =
+    findMap(groupsUsing(view, name), group => checkGroup(view, person, group.name)) ??
+    findMap(chained, one => checkPolicyOwner(view, person, contextOf(one).name))
+  const message = `a Policy named ${name} would replace the built-in policy that other teams use: choose another name`
+  return refusal && { code: 'KONOR_ENGINE_DENIED', message, details: { needed: 'admin' } }
 }
 
 export function checkPolicyDeletion(

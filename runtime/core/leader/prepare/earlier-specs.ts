@@ -14,7 +14,7 @@ import type { PolicyChange } from '../commands/declare-body.ts'
 import { policySpec } from './declared-spec.ts'
 import type { Preparation } from '../preparation.ts'
 import { selectorOf } from '../selection.ts'
-import { declaredPolicy, groupNamed } from '../state-queries.ts'
+import { declaredPolicy, groupNamed, usersOfPolicies } from '../state-queries.ts'
 
 type Definition = Pick<PolicyChange, 'uses' | 'with' | 'machine' | 'unverified' | 'bounded'>
 
@@ -63,11 +63,12 @@ export function overwrittenBy(view: StateView, document: ManifestDocument): read
   ]
 }
 
-/** A new Policy with the name of a built-in one overwrites its defaults. */
+/** A new Policy with the name of a built-in one overwrites its defaults, if a group uses them. */
 function overwrittenPolicy(view: StateView, document: PolicyDocument): readonly EarlierSpec[] {
   const { name } = document
   const before = declaredPolicy(view, name)
-  if (before === undefined && !builtInPolicies.has(name)) return []
+  const isBuiltInUsed = builtInPolicies.has(name) && usersOfPolicies(view, [name]).groups.length > 0
+  if (before === undefined && !isBuiltInUsed) return []
   const { uses = name, with: options = {}, machine, unverified, bounded } = before ?? {}
   const definition = {
     uses,

@@ -142,6 +142,7 @@ function useLastValidDraft(read: ParsedDraft | { readonly errors: readonly strin
   const chart = read.machine ?? (base.data?.builtIn === true ? (base.data.machine as StateConfig) : undefined)
   if (chart !== undefined)
     last.current = { name: read.name, chart, options: { ...base.data?.with, ...read.options } }
-  const isUnknown = base.problem?.status === 404 || base.data?.builtIn === false
+  // `uses: guarded` is the built-in policy, even if a stored Policy has that name.
+  const isUnknown = base.problem?.status === 404 || (base.data?.builtIn === false && uses !== 'guarded')
   return { drawn: last.current, errors: isUnknown ? [`uses: built-in policy ${uses} not found`] : [] }
 }
