@@ -1,17 +1,19 @@
 /**
  * A sample checkout service that reads its limits from Konorkestra. It connects to the agent, reads values
- * synchronously, rejects invalid revisions, applies changes, and closes the connection at shutdown.
+ * synchronously, rejects invalid revisions, applies changes, serves HTTP, and closes the connection at shutdown.
  *
  * Run it on a node with an agent: `node build/docs/examples/checkout/checkout.js GROUP NAME`. Set KONOR_SOCKET
  * if the agent's socket is not at the default path. The service prints one JSON line for each event.
  */
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import process from 'node:process'
 import { connect } from '../../../agent/sdk/index.ts'
 
 const [, , group = 'checkout', name = 'checkout'] = process.argv
 
 const konor = await connect({ group, process: name })
-logEvent('started')
 
 // Validates a revision before the agent activates it. The `strong` policy waits for this on every node.
 konor.onPrepare(({ next }) => {
@@ -30,6 +32,13 @@ konor.onChange(async ({ changes }) => {
   }
   logEvent('applied', { keys: changes.map(({ key }) => key) })
 })
+
+// The SDK counts the requests of this server. An unknown provider crashes nothing, but every payment fails.
+const server = createServer((_, response) => {
+  response.writeHead(konor.get('payment-provider', 'acme') === 'acme' ? 200 : 502).end()
+})
+await once(server.listen(0, '127.0.0.1'), 'listening')
+logEvent('started', { port: (server.address() as AddressInfo).port })
 
 for (const signal of ['SIGTERM', 'SIGINT'] as const) {
   process.once(signal, () => {

@@ -14,6 +14,7 @@ import { type Client, createClient } from '../client/client.ts'
 import { sleep } from '../sleep.ts'
 import { demoOffer } from './demo-offer.ts'
 import { type DemoProcess, startDemoProcess } from './demo-process.ts'
+import { sendTraffic } from './demo-traffic.ts'
 
 export const DEMO_GROUP = 'checkout'
 const AGENTS = ['node-a', 'node-b', 'node-c'] as const
@@ -23,6 +24,7 @@ const HTTP_PORT = 7600
 const LINK_PORT = 7601
 const READY_TRIES_MAX = 300
 const READY_POLL_MS = 100
+const HISTORY_MAX = 200
 const GRACE_MS = 5_000
 
 /** The latest report of a sample process. */
@@ -34,6 +36,8 @@ export interface ProcessSample {
   readonly stale: boolean
   readonly values: Readonly<Record<string, unknown>>
   readonly reason?: string
+  /** The port of its HTTP server, in the event `started`. */
+  readonly port?: number
 }
 
 export interface DemoCluster {
@@ -44,8 +48,8 @@ export interface DemoCluster {
   readonly socket: string
   /** Latest reading by `NODE/PROCESS`. */
   readonly readings: ReadonlyMap<string, ProcessSample>
-  /** All rejections so far. */
-  readonly refusals: readonly ProcessSample[]
+  /** The first readings, which include those of the scripted steps. */
+  readonly history: readonly ProcessSample[]
   /** Throws if a process exited unexpectedly. */
   check(): void
   stop(): Promise<void>
@@ -67,7 +71,7 @@ export async function startDemoCluster(onReading: () => void): Promise<DemoClust
 
 class DemoHost implements DemoCluster {
   readonly readings = new Map<string, ProcessSample>()
-  readonly refusals: ProcessSample[] = []
+  readonly history: ProcessSample[] = []
   readonly #directory: DemoDirectory
   readonly #onSample: () => void
   readonly #processes: DemoProcess[] = []
@@ -97,6 +101,7 @@ class DemoHost implements DemoCluster {
   }
 
   check(): void {
+    if (this.#processes.length === 0) throw new KonorError('KONOR_CLI_DEMO_FAILED', 'the demo has stopped')
     const gone = this.#processes.find(one => !one.running)
     if (gone === undefined) return
     throw new KonorError(
@@ -162,7 +167,7 @@ class DemoHost implements DemoCluster {
   }
 
   #sample(node: string, name: string): DemoProcess {
-    return startDemoProcess({
+    const sample: DemoProcess = startDemoProcess({
       name: `${name} on ${node}`,
       args: [programFile('../../../docs/examples/checkout/checkout.js'), DEMO_GROUP, name],
       env: { KONOR_SOCKET: this.#socketOf(node) },
@@ -170,10 +175,13 @@ class DemoHost implements DemoCluster {
       onLine: line => {
         const reading: ProcessSample = { ...(JSON.parse(line) as Omit<ProcessSample, 'node'>), node }
         this.readings.set(`${node}/${name}`, reading)
-        if (reading.event === 'refused') this.refusals.push(reading)
+        if (this.history.length < HISTORY_MAX) this.history.push(reading)
+        if (name === PROCESSES[0] && reading.port !== undefined)
+          void sendTraffic(reading.port, () => sample.running)
         this.#onSample()
       },
     })
+    return sample
   }
 
   async #until(what: string, check: () => boolean | Promise<boolean>): Promise<void> {
@@ -202,7 +210,7 @@ function demoManifests(values: Readonly<Record<string, unknown>>): string {
     {
       kind: 'Policy',
       metadata: { name: 'careful' },
-      spec: { uses: 'gradual', with: { waves: [1, '100%'], bake: '2s' } },
+      spec: { uses: 'guarded', with: { waves: [1, '100%'], bake: '2s' } },
     },
     {
       kind: 'Group',

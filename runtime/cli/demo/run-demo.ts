@@ -17,6 +17,8 @@ import { DEMO_ADDRESS, DEMO_DEPLOYMENT, DEMO_OFFER } from './demo-offer.ts'
 
 const SETTLE_TRIES_MAX = 200
 const SETTLE_POLL_MS = 50
+const JOB_TRIES_MAX = 600
+const JOB_POLL_MS = 200
 const WAIT_SECONDS = 30
 
 export interface DemoOptions {
@@ -28,8 +30,8 @@ export interface DemoOptions {
 }
 
 /**
- * Runs the introductory demo: a change that rolls out to one node and then all three, a bad change that the first node
- * rejects before it reaches the others, and a deployment whose address reaches every process. Throws
+ * Runs the introductory demo: a change that rolls out to one node and then all three, one that fails requests on
+ * the first node, one that the first node rejects, and a deployment whose address reaches every process. Throws
  * `KONOR_CLI_DEMO_FAILED` if a step has another outcome.
  */
 export async function runDemo({ io, once, interrupted }: DemoOptions): Promise<void> {
@@ -85,17 +87,49 @@ async function runScenario(cluster: DemoCluster, io: CliIo): Promise<void> {
   show(cluster, io)
   expect(good.state === 'succeeded', 'the good change should have succeeded')
 
+  await failRequests(cluster, io)
+  await rejectChange(cluster, io)
+  await deployDatabase(cluster, io)
+}
+
+async function failRequests(cluster: DemoCluster, io: CliIo): Promise<void> {
+  const title = io.paint('bold', '3. Roll out a typo that crashes nothing.')
+  printLine(io, `\n${title}  konor config set /teams/payments payment-provider=acne`)
   printLine(
     io,
-    `\n${io.paint('bold', '3. Roll out a bad change.')}  konor config set /teams/payments payment-provider=broken`,
+    '   The processes accept it, but their HTTP requests fail. The policy `guarded` has no health check or threshold.',
+  )
+  printLine(
+    io,
+    '   It compares the nodes for 30 seconds, to rule out a short burst. The web UI plots the failure rates …',
+  )
+  const job = await put(cluster, 'payment-provider', 'acne')
+  printLine(io, `   job ${job.id} ${job.state}: ${job.reason ?? ''}`)
+  const reached = new Set(
+    cluster.history.filter(({ values }) => values['payment-provider'] === 'acne').map(({ node }) => node),
+  )
+  expect(job.state === 'failed' && reached.size === 1, 'the typo should have stopped at one node')
+  await settled(cluster, values => values['payment-provider'] === 'acme')
+  printLine(io, `   Only ${[...reached].join()} ran the typo. Central rolled it back automatically:`)
+  show(cluster, io)
+}
+
+async function rejectChange(cluster: DemoCluster, io: CliIo): Promise<void> {
+  printLine(
+    io,
+    `\n${io.paint('bold', '4. Roll out a value that a process rejects.')}  konor config set /teams/payments payment-provider=broken`,
   )
   const bad = await put(cluster, 'payment-provider', 'broken')
   await settled(cluster, values => values['payment-provider'] === 'acme')
   printLine(io, `   job ${bad.id} ${bad.state}: ${bad.reason ?? ''}`)
   const group = await cluster.client.get<GroupView>(`/api/v1/groups/${DEMO_GROUP}`)
-  for (const { node, process, reason } of cluster.refusals)
-    printLine(io, `   ${io.paint('red', 'x')} ${node}/${process} rejected revision 3: ${reason ?? ''}`)
-  const refusing = new Set(cluster.refusals.map(({ node }) => node))
+  const refusals = cluster.history.filter(({ event }) => event === 'refused')
+  for (const { node, process, revision, reason } of refusals)
+    printLine(
+      io,
+      `   ${io.paint('red', 'x')} ${node}/${process} rejected revision ${revision}: ${reason ?? ''}`,
+    )
+  const refusing = new Set(refusals.map(({ node }) => node))
   printLine(io, `   Only ${[...refusing].join(' and ')} received the bad change.`)
   printLine(
     io,
@@ -104,13 +138,11 @@ async function runScenario(cluster: DemoCluster, io: CliIo): Promise<void> {
   show(cluster, io)
   for (const held of group.held) printLine(io, `   ${heldText(held)}`)
   expect(bad.state === 'failed', 'the bad change should have failed')
-
-  await deployDatabase(cluster, io)
 }
 
 async function deployDatabase(cluster: DemoCluster, io: CliIo): Promise<void> {
   const line = `konor deploy ${DEMO_OFFER} ${DEMO_DEPLOYMENT} size=small --for ${DEMO_GROUP}`
-  printLine(io, `\n${io.paint('bold', '4. Deploy a database.')}  ${line}`)
+  printLine(io, `\n${io.paint('bold', '5. Deploy a database.')}  ${line}`)
   const wanted = { path: DEMO_DEPLOYMENT, uses: DEMO_OFFER, with: { size: 'small' }, for: [DEMO_GROUP] }
   const job = await cluster.client.write<JobView>('POST', '/api/v1/apply', {
     body: jsonBody(deploymentDocument(wanted)),
@@ -127,17 +159,14 @@ async function deployDatabase(cluster: DemoCluster, io: CliIo): Promise<void> {
 
 async function put(cluster: DemoCluster, key: string, value: string | number): Promise<JobView> {
   const path = `/api/v1/config/teams/payments/${key}`
-  try {
-    return await cluster.client.write<JobView>('PUT', path, {
-      body: jsonBody({ value }),
-      headers: { prefer: `wait=${WAIT_SECONDS}` },
-    })
-  } catch (thrown) {
-    // A failed job returns a problem response. The job itself has the reason.
-    const [latest] = await cluster.client.list<JobView>('/api/v1/jobs')
-    if (latest?.state === 'failed') return latest
-    throw thrown
+  const { id } = await cluster.client.write<JobView>('PUT', path, { body: jsonBody({ value }) })
+  for (let tries = 0; tries < JOB_TRIES_MAX; tries++) {
+    cluster.check()
+    const job = await cluster.client.get<JobView>(`/api/v1/jobs/${id}`)
+    if (job.finishedAt !== undefined) return job
+    await sleep(JOB_POLL_MS)
   }
+  throw new KonorError('KONOR_CLI_DEMO_FAILED', `timed out waiting for job ${id}`)
 }
 
 /** Waits until the values of every process satisfy `holds`. */

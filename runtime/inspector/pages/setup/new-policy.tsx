@@ -15,8 +15,6 @@ interface Draft {
   readonly typed: Readonly<Record<string, string>>
 }
 
-const EMPTY: Draft = { name: '', uses: 'gradual', typed: {} }
-
 export function NewPolicy() {
   const policies = useAll<PolicyView>('/policies')
   return (
@@ -25,7 +23,9 @@ export function NewPolicy() {
 }
 
 function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
-  const [draft = EMPTY, keep] = useStoredDraft<Draft>('new/policy')
+  // A stored Policy named `guarded` hides the built-in one.
+  const recommended = builtIn.some(one => one.name === 'guarded') ? 'guarded' : 'gradual'
+  const [draft = { name: '', uses: recommended, typed: {} }, keep] = useStoredDraft<Draft>('new/policy')
   const change = (part: Partial<Draft>): void => {
     const next = { ...draft, ...part }
     const typed = Object.fromEntries(
