@@ -39,8 +39,9 @@ export async function followRollout(
     () => untilSettled(session, client, { name, route, follow: follow || watch, watch }),
   )
   await session.print(printableItem(group, groupColumns, `group/${name}`))
-  const { policy, unproved } = group.rollout ?? {}
+  const { policy, unproved, requestFinding } = group.rollout ?? {}
   if (group.rollout !== undefined) io.note(progressText(group))
+  if (requestFinding !== undefined) io.note(requestFinding)
   if (unproved !== undefined)
     io.note(`${name}: policy ${policy} has not passed a full policy check: ${unproved}`)
   if (group.frozen !== undefined && group.frozen !== group.rollout?.waitsFor)
@@ -124,8 +125,9 @@ async function untilSettled(
     if (watch) {
       const nodes = await client.list<GroupNodeView>(`${route}/nodes`)
       const lines = rolloutTree(group, nodes, io.paint)
-      if (io.watched) io.frame(lines)
+      if (io.watched) io.frame(lines.concat(group.rollout?.requestFinding ?? []))
       else if (lines.join('\n') !== printed) io.note(lines.join('\n'))
+      if (!io.watched) progress.logRates(group)
       printed = lines.join('\n')
     } else await progress.show(group.rollout === undefined ? [] : [group], statusLines(group))
     await sleep(POLL_MS)

@@ -1400,6 +1400,8 @@ export interface Rollout {
   readonly waitCause?: Cause
   /** a sentence that describes what the rollout is waiting for, omitted if it is not waiting */
   readonly waitsFor?: string
+  /** a sentence that compares the failure rates with and without the change in this wave */
+  readonly requestFinding?: string
   /** why the policy is not verified: its check reached a limit, or it is marked as unverified */
   readonly unproved?: string
   /** true if the rollout continues only after a resume, a promote or a thaw */
@@ -2329,6 +2331,23 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
   }>
   /** why the timeline is missing or incomplete */
   readonly unknown?: string
+  /** samples of the counted requests, oldest first. Omitted if the caller may not read reasons */
+  readonly requests?: ReadonlyArray<{
+    /** ISO 8601, UTC */
+    readonly at: string
+    readonly seq: number
+    readonly wave: number
+    /** the requests of the nodes that the wave added */
+    readonly changed: {
+      readonly total: number
+      readonly failed: number
+    }
+    /** the requests of the nodes without the change */
+    readonly unchanged: {
+      readonly total: number
+      readonly failed: number
+    }
+  }>
   /** true if central is still reading the journal. Repeat the request for the rest */
   readonly isPartial?: boolean
   /** ISO 8601, UTC */
@@ -2403,6 +2422,23 @@ export interface GetGroupsNameRevisionsRevisionCourseAnswer {
   }>
   /** why the timeline is missing or incomplete */
   readonly unknown?: string
+  /** samples of the counted requests, oldest first. Omitted if the caller may not read reasons */
+  readonly requests?: ReadonlyArray<{
+    /** ISO 8601, UTC */
+    readonly at: string
+    readonly seq: number
+    readonly wave: number
+    /** the requests of the nodes that the wave added */
+    readonly changed: {
+      readonly total: number
+      readonly failed: number
+    }
+    /** the requests of the nodes without the change */
+    readonly unchanged: {
+      readonly total: number
+      readonly failed: number
+    }
+  }>
   /** true if central is still reading the journal. Repeat the request for the rest */
   readonly isPartial?: boolean
   /** ISO 8601, UTC */

@@ -1,6 +1,8 @@
 // Regenerates the screenshots in the README and the guides, from a real central with simulated nodes:
 //
 //   npm run pictures [-- FOLDER WIDTH light|dark]
+//
+// `inspector-requests.png` needs real traffic. It shows the timeline of revision 3 in `npm start`.
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'

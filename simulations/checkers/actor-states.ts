@@ -27,7 +27,18 @@ import { nodesIn } from './policy-terms.ts'
 import { violatedRules, hasSameItems, type Rules } from './rules.ts'
 
 /** The states in which a policy waits for a bake, the calendar or a person. */
-const PROMOTABLE = ['baking', 'watching', 'rebaking', 'asking', 'closed', 'undecided', 'waiting']
+const PROMOTABLE = [
+  'baking',
+  'watching',
+  'guarding',
+  'rebaking',
+  'confirming',
+  'overtime',
+  'asking',
+  'closed',
+  'undecided',
+  'waiting',
+]
 
 /**
  * Guarantee 21, between any two records: each actor has the fields that the comment of its context lists for its
@@ -194,7 +205,10 @@ function policyRules(view: StateView, record: ActorRecord<'policy-run'>): Rules 
   const wave = cohort?.members ? cohort : rollout
   return {
     'is paused together with its rollout':
-      isInState(record, 'paused') === rollout.paused && (pauseReason ?? null) === rollout.reason,
+      isInState(record, 'paused') === rollout.paused &&
+      (pauseReason === 'requests-unclear'
+        ? rollout.reason?.startsWith(pauseReason) === true
+        : (pauseReason ?? null) === rollout.reason),
     'knows the progress of all nodes':
       isSelecting || isDeepStrictEqual(known, [rollout.counts, rollout.programs]),
     'has restarted its silence timeout for each node that made progress':

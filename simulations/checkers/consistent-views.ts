@@ -85,7 +85,7 @@ function progressRules(
     'counts only the acknowledgements of processes':
       rollout.by === 'agents' || Number(counts['applied']) <= Number(counts['programs']),
     'bakes only what a node has received':
-      !/^(?:baking|watching)/.test(phase) ||
+      !/^(?:baking|watching|guarding)/.test(phase) ||
       wave?.has !== 0 ||
       wave.failed > 0 ||
       !history.isSteady(name, { fromMs: step.start.atMs, toMs: atMs }),

@@ -10,6 +10,7 @@ const TEXT_FIELDS: ReadonlySet<string> = new Set([
   'waitsFor',
   'held',
   'findings',
+  'requestFinding',
   'summary',
   'message',
   'detail',

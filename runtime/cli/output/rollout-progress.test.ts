@@ -100,3 +100,17 @@ test('a long progress line wraps at spaces, so that a command at its end stays v
   ])
   t.is(wrapLine('x'.repeat(50), 24).join('').replaceAll(' ', ''), 'x'.repeat(50))
 })
+
+test('a log gets the failure rates once per phase, and a terminal always has the latest', async t => {
+  const [log, terminal] = [setUp(false), setUp(true)]
+  for (const [index, phase] of [
+    'guarding.resting',
+    'guarding.checking',
+    'confirming.resting',
+    'confirming.resting',
+  ].entries())
+    for (const { progress } of [log, terminal])
+      await progress.show([group(1, 10, { phase, requestFinding: `rates ${index}` })])
+  t.deepEqual(log.notes.slice(1), ['rates 0', 'rates 2'])
+  t.is(terminal.frames.at(-1)?.at(-1), 'rates 3')
+})

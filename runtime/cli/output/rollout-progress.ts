@@ -1,3 +1,4 @@
+import { isCountingRequests } from '../../core/contract/bake-phases.ts'
 import { hasLostNodes } from '../../core/contract/cause.ts'
 import type { GroupView, RolloutView, WaveView } from '../../core/contract/views.ts'
 import { countedNodes, revisionProgressOf } from '../../core/kinds/group/revision-progress.ts'
@@ -8,6 +9,8 @@ import { type AwaitedNodes, awaitedNodes, timeOfDay } from './waiting-text.ts'
 
 /** Large rollouts poll the node list less often: this many milliseconds apart per 100 nodes. */
 const READ_MS_PER_100_NODES = 100
+/** Failure rates change every five seconds. Within one phase, a log gets them only this often. */
+const RATES_EVERY_MS = 60_000
 
 /** Shows the progress of rollouts, one line per wave. A terminal updates the line, and a log gets each change. */
 export class RolloutProgress {
@@ -16,6 +19,7 @@ export class RolloutProgress {
   readonly #hasGroupNames: boolean
   readonly #rollouts = new Map<string, RolloutView | undefined>()
   readonly #awaited = new Map<string, AwaitedNodes>()
+  readonly #loggedRates = new Map<string, { readonly phase: string; readonly atMs: number }>()
   #readAtMs = nodeClock.monotonicMs()
   #printed: ReadonlySet<string> = new Set()
 
@@ -38,9 +42,26 @@ export class RolloutProgress {
       ...status,
       ...groups.map(group => this.#labeled(group.name, progressText(group, this.#awaited.get(group.name)))),
     ]
-    if (this.#io.watched) return this.#io.frame(lines)
+    if (this.#io.watched)
+      return this.#io.frame([
+        ...lines,
+        ...groups.flatMap(({ name, rollout }) =>
+          rollout?.requestFinding === undefined ? [] : this.#labeled(name, rollout.requestFinding),
+        ),
+      ])
     for (const line of lines) if (!this.#printed.has(line)) this.#io.note(line)
     this.#printed = new Set(lines)
+    for (const group of groups) this.logRates(group)
+  }
+
+  /** Prints the failure rates of a bake, unless it did so recently. */
+  logRates({ name, rollout }: GroupView): void {
+    if (rollout?.requestFinding === undefined || !isCountingRequests(rollout.phase)) return
+    const phase = `${rollout.revision} ${rollout.wave?.index} ${rollout.phase.split('.')[0]}`
+    const [last, atMs] = [this.#loggedRates.get(name), nodeClock.monotonicMs()]
+    if (last?.phase === phase && atMs - last.atMs < RATES_EVERY_MS) return
+    this.#loggedRates.set(name, { phase, atMs })
+    this.#io.note(this.#labeled(name, rollout.requestFinding))
   }
 
   /** Prints the last wave of a group as complete if that revision was committed. */

@@ -1,9 +1,7 @@
+import { isBaking } from '../../core/contract/bake-phases.ts'
 import type { GroupView } from '../../core/contract/views.ts'
 import type { Client } from '../client/client.ts'
 import { groupRoute } from '../client/routes.ts'
-
-/** The states in which `gradual` and `canary` wait for a bake. */
-const BAKING = /^(baking|watching|rebaking)\b/
 
 /**
  * Returns the warning for a promote that would skip a bake. Undefined if no bake is running or the group cannot be
@@ -15,7 +13,7 @@ export async function skippedBakeWarning(
 ): Promise<string | undefined> {
   const route = groupRoute(name)
   const rollout = (await client.get<GroupView>(route).catch(() => undefined))?.rollout
-  if (rollout === undefined || !BAKING.test(rollout.phase)) return undefined
+  if (rollout === undefined || !isBaking(rollout.phase)) return undefined
   const wave = rollout.wave === undefined ? '' : ` of wave ${rollout.wave.index}`
   return `warning: ${name}: promote skipped the rest of the bake${wave}`
 }

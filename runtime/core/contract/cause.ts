@@ -11,6 +11,7 @@ export const STORED_CODES = [
   'stage-timeout',
   'check-failed',
   'inconclusive',
+  'requests-unclear',
   'aborted',
   'cancelled',
   'rolled-back',

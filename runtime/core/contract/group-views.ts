@@ -95,6 +95,9 @@ export const rolloutSchema = object(
     cause,
     waitCause: cause,
     waitsFor: text('a sentence that describes what the rollout is waiting for, omitted if it is not waiting'),
+    requestFinding: text(
+      'a sentence that compares the failure rates with and without the change in this wave',
+    ),
     unproved: text(
       'why the policy is not verified: its check reached a limit, or it is marked as unverified',
     ),

@@ -68,6 +68,16 @@ export interface TimelinePhase extends Infer<typeof phase> {}
 const check = object({ ...recorded, verdict: text(), findings: array(text()) })
 export interface TimelineCheck extends Infer<typeof check> {}
 
+const requestCount = object({ total: integer, failed: integer })
+const requestSample = object({
+  ...recorded,
+  wave: integer,
+  changed: { ...requestCount, description: 'the requests of the nodes that the wave added' },
+  unchanged: { ...requestCount, description: 'the requests of the nodes without the change' },
+})
+/** The requests of five seconds that end at `at`. In a long rollout, a sample covers more time. */
+export interface TimelineRequests extends Infer<typeof requestSample> {}
+
 const decision = object(
   {
     ...recorded,
@@ -94,6 +104,11 @@ export const rolloutTimelineSchema = object(
   },
   {
     unknown: text('why the timeline is missing or incomplete'),
+    requests: {
+      ...array(requestSample),
+      description:
+        'samples of the counted requests, oldest first. Omitted if the caller may not read reasons',
+    },
     isPartial: flag('true if central is still reading the journal. Repeat the request for the rest'),
     /** The time up to which the timeline is known. */
     upTo: time,

@@ -4,6 +4,7 @@ import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/
 import { stopCommand } from '../../core/contract/stop-command.ts'
 import { awaitsRefill, awaitsUser } from '../../core/leader/awaits-user.ts'
 import { explainLosses } from '../../core/leader/explain-losses.ts'
+import { unclearRequestsAdvice } from '../../core/leader/explain-unclear-requests.ts'
 import { isWaitPaused, missingEvidence, pausedWaitText } from '../../core/leader/stalled-waits.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
@@ -114,11 +115,13 @@ function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[
   const { findings = [] } = contextOf(run)
   const why = reason === null ? findings : [reason]
   const because = why.length === 0 ? '' : ` (${bounded(why.join('; '))})`
+  const advice =
+    parseCause(reason)?.code === 'requests-unclear' ? `. First ${unclearRequestsAdvice(name)}` : ''
   const continueCommand = `konor rollout ${reason === null && !awaitsRefill(run) ? 'promote' : 'resume'} ${name}`
   return [
     {
       ...about,
-      summary: `revision ${revision} of ${name} needs manual action${because}: run ${continueCommand} or ${stopCommand(name, candidate)}`,
+      summary: `revision ${revision} of ${name} needs manual action${because}: run ${continueCommand} or ${stopCommand(name, candidate)}${advice}`,
       evidence: { group: name, revision, job, reasons: why.map(bounded) },
     },
   ]

@@ -51,7 +51,7 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
     ...(waiting && !reader.mayReadText(groupAddress(name)) && { waiting: redactFields(waiting, 'reason') }),
     ...(rollout &&
       !reader.mayReadText(groupAddress(name)) && {
-        rollout: redactFields(rollout, 'reason', 'waitsFor', 'unproved'),
+        rollout: redactFields(rollout, 'reason', 'waitsFor', 'requestFinding', 'unproved'),
       }),
   }
 }
@@ -153,8 +153,9 @@ export function redactTimeline(reader: Reader, timeline: RolloutTimelineView): R
     ...way,
     steps: way.steps.map(one => redactFields(one, 'reason')),
   })
+  const { requests: _requests, ...visible } = timeline
   return {
-    ...timeline,
+    ...visible,
     waves: timeline.waves.map(wave => ({ ...wave, ways: wave.ways.map(redactSteps) })),
     checks: timeline.checks.map(check => ({ ...check, findings: [] })),
     decisions: timeline.decisions.map(({ detail: _detail, ...decision }) => decision),

@@ -181,6 +181,13 @@ function nodesOfWithoutNodes({ nodes, nodesOf }: GroupDocument): readonly Proble
 }
 
 function reasonsOf({ reason, rollout, waiting, frozen }: GroupView): readonly { readonly reason: string }[] {
-  const reasons = new Set([reason, rollout?.reason, rollout?.waitsFor, waiting?.reason, frozen])
+  const reasons = new Set([
+    reason,
+    rollout?.reason,
+    rollout?.waitsFor,
+    rollout?.requestFinding,
+    waiting?.reason,
+    frozen,
+  ])
   return [...reasons].flatMap(one => (one === undefined || one === '' ? [] : [{ reason: one }]))
 }

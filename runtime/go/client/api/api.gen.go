@@ -3923,6 +3923,26 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 		Until    *time.Time                                                `json:"until,omitempty"`
 		WaitsFor *GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor `json:"waitsFor,omitempty"`
 	} `json:"phases"`
+
+	// Requests samples of the counted requests, oldest first. Omitted if the caller may not read reasons
+	Requests []struct {
+		// At ISO 8601, UTC
+		At time.Time `json:"at"`
+
+		// Changed the requests of the nodes that the wave added
+		Changed struct {
+			Failed int64 `json:"failed"`
+			Total  int64 `json:"total"`
+		} `json:"changed"`
+		Seq int64 `json:"seq"`
+
+		// Unchanged the requests of the nodes without the change
+		Unchanged struct {
+			Failed int64 `json:"failed"`
+			Total  int64 `json:"total"`
+		} `json:"unchanged"`
+		Wave int64 `json:"wave"`
+	} `json:"requests,omitempty"`
 	Revision int64 `json:"revision"`
 
 	// Unknown why the timeline is missing or incomplete
@@ -4019,6 +4039,26 @@ type GetGroupsNameRevisionsRevisionTimelineAnswer struct {
 		Until    *time.Time                                                  `json:"until,omitempty"`
 		WaitsFor *GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor `json:"waitsFor,omitempty"`
 	} `json:"phases"`
+
+	// Requests samples of the counted requests, oldest first. Omitted if the caller may not read reasons
+	Requests []struct {
+		// At ISO 8601, UTC
+		At time.Time `json:"at"`
+
+		// Changed the requests of the nodes that the wave added
+		Changed struct {
+			Failed int64 `json:"failed"`
+			Total  int64 `json:"total"`
+		} `json:"changed"`
+		Seq int64 `json:"seq"`
+
+		// Unchanged the requests of the nodes without the change
+		Unchanged struct {
+			Failed int64 `json:"failed"`
+			Total  int64 `json:"total"`
+		} `json:"unchanged"`
+		Wave int64 `json:"wave"`
+	} `json:"requests,omitempty"`
 	Revision int64 `json:"revision"`
 
 	// Unknown why the timeline is missing or incomplete
@@ -6797,7 +6837,10 @@ type Rollout struct {
 	Phase       string  `json:"phase"`
 	Policy      string  `json:"policy"`
 	Reason      *string `json:"reason,omitempty"`
-	Revision    int64   `json:"revision"`
+
+	// RequestFinding a sentence that compares the failure rates with and without the change in this wave
+	RequestFinding *string `json:"requestFinding,omitempty"`
+	Revision       int64   `json:"revision"`
 
 	// StartedAt ISO 8601, UTC
 	StartedAt time.Time `json:"startedAt"`

@@ -58,6 +58,11 @@ export function RolloutCard({ group, hidesHeader = false }: RolloutCardProps) {
           {!hidesHeader && <ContinueRollout group={group} />}
         </p>
       )}
+      {rollout.requestFinding !== undefined && (
+        <p class="why">
+          <Reason text={rollout.requestFinding} />
+        </p>
+      )}
       {until !== undefined && <Countdown at={until} />}
     </article>
   )

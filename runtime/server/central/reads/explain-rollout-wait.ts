@@ -3,6 +3,8 @@ import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
 import type { StateConfig } from '../../../../actors/domain/statechart.ts'
 import { activeStates, awaitsPromotion, guardsOf } from '../../../core/leader/awaits-user.ts'
 import { explainLosses, explainRefill } from '../../../core/leader/explain-losses.ts'
+import { unclearRequestsAdvice } from '../../../core/leader/explain-unclear-requests.ts'
+import { REQUESTS_UNCLEAR } from '../../../../policies/vocabulary/intents.ts'
 import { type ActorRecord, contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
@@ -40,6 +42,7 @@ function explainState(
   absent: number,
 ): Explanation | undefined {
   const context = contextOf(run)
+  if (context.pauseReason === REQUESTS_UNCLEAR) return { text: unclearRequestsAdvice(context.group) }
   const states = activeStates(run)
   const guards = states.flatMap(guardsOf)
   const need = guards.map(guard => requirementOf(guard, context)).find(one => one !== undefined)

@@ -195,6 +195,7 @@ function timelineView(trace: TimelineTrace, { node, atSeq = Infinity }: Timeline
   const until = <Mark extends { readonly seq: number }>(marks: readonly Mark[]): Mark[] =>
     marks.filter(({ seq }) => seq <= atSeq)
   const waves = until(trace.waves)
+  const requests = until(trace.requests)
   const ended = trace.ended !== undefined && trace.ended.seq <= atSeq ? trace.ended : undefined
   const planned = ended === undefined ? (waves.at(-1)?.later ?? []) : []
   const steps = until(waves.map(({ nodes }) => nodes.get(node ?? '')).find(Boolean) ?? [])
@@ -209,6 +210,7 @@ function timelineView(trace: TimelineTrace, { node, atSeq = Infinity }: Timeline
     ],
     phases: until(trace.phases),
     checks: until(trace.checks),
+    ...(requests.length > 0 && { requests }),
     decisions: until(trace.decisions),
     ...(leftOut === 0 ? {} : { leftOut }),
     ...(node === undefined || steps.length === 0 ? {} : { way: nodeStepsView([node, steps]) }),

@@ -12,6 +12,7 @@ import { type ActorRecord, contextAt, contextOf, isDone } from '../../../core/ke
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { frozenGroup, explainRolloutWait } from './explain-rollout-wait.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
+import { requestFindingField } from './request-evidence.ts'
 import { stateText } from './lookup.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause } from '../../../core/leader/parse-cause.ts'
@@ -69,6 +70,7 @@ export function rolloutView(
     ...causeField(parseCause(rollout.reason, rollout.refusals)),
     ...(rollout.cohort === undefined ? {} : { wave: waveView(rollout, rollout.cohort) }),
     ...(waiting === undefined ? {} : { waitsFor: waiting.text }),
+    ...(running && requestFindingField(contextOf(running))),
     ...(waiting?.cause && { waitCause: waiting.cause }),
     ...(group.candidate !== null &&
     (freezeOf(view) !== null || rollout.awaitsResume || (run !== undefined && awaitsUser(run)))
@@ -130,8 +132,8 @@ export function reachText(to: WaveSize, noun = 'node'): string {
     .join(',')
 }
 
-/** Timers that only poll canary checks or the calendar. They are not rollout deadlines. */
-const POLL_TIMERS = /^xstate\.after\.(checkEvery|calendar)\./
+/** Timers that only poll checks, requests or the calendar. They are not rollout deadlines. */
+const POLL_TIMERS = /^xstate\.after\.((checkEvery|calendar)\.|.*\.(guarding|confirming|overtime)\.resting$)/
 
 function firstDueMs(records: readonly ActorRecord[]): number | undefined {
   const due = records

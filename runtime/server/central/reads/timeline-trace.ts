@@ -8,7 +8,13 @@ import {
   rolloutAddress,
 } from '../../../../actors/domain/addresses.ts'
 import { isOffered, type WaveSize } from '../../../../actors/domain/cohort.ts'
-import type { TimelineCheck, TimelineDecision, TimelinePhase } from '../../../core/contract/timeline-views.ts'
+import type {
+  TimelineCheck,
+  TimelineDecision,
+  TimelinePhase,
+  TimelineRequests,
+} from '../../../core/contract/timeline-views.ts'
+import { isCountingRequests } from '../../../core/contract/bake-phases.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import type { FoldedStep } from '../../../core/leader/leader.ts'
@@ -52,6 +58,7 @@ export interface TracedWave extends RecordTime {
   /** The policy's offer number. Undefined if the revision went to all remaining nodes. */
   readonly offer: number | undefined
   readonly target: string
+  readonly isSkipped?: true
   /** Targets of the waves that the policy plans after this one. */
   readonly later: readonly string[]
   readonly nodes: Map<string, TracedStep[]>
@@ -65,6 +72,7 @@ export class TimelineTrace {
   readonly phases: TimelinePhase[] = []
   readonly checks: TimelineCheck[] = []
   readonly decisions: TimelineDecision[] = []
+  requests: readonly TimelineRequests[] = []
   leftOut = 0
   /** The last processed record, and the record in which the rollout ended. */
   last: RecordTime | undefined
@@ -77,6 +85,8 @@ export class TimelineTrace {
   #rollout: RolloutContext | undefined
   #phase = ''
   #isChecking = false
+  /** The request verdicts that are already listed, as `WAVE VERDICT`. */
+  readonly #listedVerdicts = new Set<string>()
 
   constructor(group: string, revision: number) {
     this.group = group
@@ -100,7 +110,7 @@ export class TimelineTrace {
     if (this.ended === undefined) this.#recordOffers(now, view, rollout, subs)
     for (const sub of subs) this.#recordNode(now, view, sub)
     if (this.ended === undefined) {
-      this.#recordChecks(record)
+      this.#recordChecks(record, view)
       this.#recordDecisions(step, view, actor, this.waves.slice(wavesBefore))
       this.#recordPhase(record, view, rollout)
       if (isDone(actor) || isInState(actor, 'tracked'))
@@ -143,6 +153,17 @@ export class TimelineTrace {
     if (last !== undefined && last.offer === cohort?.offer) return last
     const planned = policy?.options['waves'] as readonly WaveSize[] | undefined
     const isPlanned = cohort !== undefined && Array.isArray(planned) && planned.length === cohort.of
+    // A skipped wave starts and ends within one record, so no state shows it.
+    if (isPlanned && policy?.options['skipEmptyWaves'] === true)
+      for (const to of planned.slice(-(last?.later.length ?? 0), cohort.wave - 1))
+        this.waves.push({
+          ...now,
+          offer: undefined,
+          target: reachText(to),
+          isSkipped: true,
+          later: [],
+          nodes: new Map(),
+        })
     const wave = {
       ...now,
       offer: cohort?.offer,
@@ -168,18 +189,40 @@ export class TimelineTrace {
   }
 
   /** Reads verdicts from the input, because a policy may discard a verdict in the same record that delivers it. */
-  #recordChecks({ seq, wallMs, payload }: FoldedStep['record']): void {
+  #recordChecks({ seq, wallMs, payload }: FoldedStep['record'], view: StateView): void {
     if (!this.#isChecking) return
+    const run = view.get(policyRunAddress(this.group, this.revision))
     const prefix = `${policyRunAddress(this.group, this.revision)}#check.`
     for (const { route, body } of decodeInputs(payload)) {
       if (route !== 'effect') continue
       const { key, event } = body as unknown as {
         key: string
-        event: Pick<TimelineCheck, 'verdict' | 'findings'>
+        event: Pick<TimelineCheck, 'verdict' | 'findings'> & { type: string; requests?: unknown }
       }
-      if (!key.startsWith(prefix)) continue
+      if (!key.startsWith(prefix) || event.type !== 'CHECKED') continue
+      if (run !== undefined && event.requests !== undefined) {
+        this.#recordRequests(seq, run)
+        if (!this.#admitRequestVerdict(run, event.verdict)) continue
+      }
       this.#keep(this.checks, { seq, at: isoTime(wallMs), verdict: event.verdict, findings: event.findings })
     }
+  }
+
+  #recordRequests(seq: number, run: ActorRecord<'policy-run'>): void {
+    const seqs = new Map(this.requests.map(one => [one.at, one.seq]))
+    this.requests = (contextOf(run).requests?.samples ?? []).map(({ atMs, ...sample }) => {
+      const at = isoTime(atMs)
+      return { ...sample, at, seq: seqs.get(at) ?? seq }
+    })
+  }
+
+  /** Requests are judged every five seconds. A wave lists only its first suspicions, and the verdict that ends its bake. */
+  #admitRequestVerdict(run: ActorRecord<'policy-run'>, verdict: string): boolean {
+    if (!isCountingRequests(stateText(run))) return true
+    const key = `${contextOf(run).wave} ${verdict}`
+    const isNew = verdict !== 'passed' && !this.#listedVerdicts.has(key)
+    this.#listedVerdicts.add(key)
+    return isNew
   }
 
   #recordDecisions(
@@ -204,7 +247,7 @@ export class TimelineTrace {
     const by = `policy/${(before?.policy ?? policy).name}`
     const why = reason === null ? {} : { detail: reason }
     if (committed && before?.committed !== true) decide({ action: 'commit', by })
-    for (const { target } of begun) decide({ action: 'offer', by, detail: target })
+    for (const { target, isSkipped } of begun) if (!isSkipped) decide({ action: 'offer', by, detail: target })
     if (asked.length > 0) return
     if (paused && before?.paused !== true) decide({ action: 'pause', by, ...why })
     // A policy that failed the rollout has a finished actor. An overridden policy is stopped and has none.

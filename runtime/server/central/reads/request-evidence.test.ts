@@ -1,0 +1,78 @@
+import test, { type ExecutionContext } from 'ava'
+import { TestFleet } from '../../../core/leader/lost-nodes.test.kit.ts'
+import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
+import { REGISTRY } from '../../../modules.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import { redactTimeline } from '../../api/redact.ts'
+import { createReads } from './create-reads.ts'
+import { jobView } from './job-view.ts'
+import { rolloutView } from './rollout-view.ts'
+
+const latest = { changed: { total: 50, failed: 5 }, unchanged: { total: 150, failed: 0 } }
+const finding = 'app failed 10% of 50 requests with the change, against 0% on nodes without it'
+
+async function guarding(t: ExecutionContext, verdict: string, isUnjudged = false) {
+  const fleet = await TestFleet.start({ uses: 'guarded', with: { bake: '1m', progressTimeout: '2m' } })
+  const { core } = fleet
+  const { leader, journal } = core
+  t.teardown(() => core.stop())
+  core.verdict = verdict
+  core.checkFields = { requests: { latest, finding, isUnjudged } }
+  await fleet.load(await fleet.write())
+  const reads = createReads({
+    registry: REGISTRY,
+    leader,
+    journal,
+    clock: new VirtualClock(),
+    clusterId: 'c1',
+    version: '1',
+  })
+  const { job } = fleet.rollout
+  return {
+    fleet,
+    rollout: () => rolloutView(leader.view, core.group('fleet'), { timeMs: 0, wallMs: 0 }, 0),
+    timeline: (atSeq?: number) => reads.rolloutTimeline('fleet', 2, { atSeq }),
+    note: () => jobView(leader, core.record(jobAddress(job))).note,
+  }
+}
+
+test('a repeated request check adds a sample, but no event and no new deadline', async t => {
+  const { fleet, rollout, timeline } = await guarding(t, 'inconclusive')
+  const [first, firstSeq] = [rollout(), fleet.core.leader.position.seq]
+  for (let check = 0; check < 4; check++) await fleet.wait(5_000)
+  t.is(first?.requestFinding, finding)
+  t.deepEqual(rollout(), first)
+  fleet.core.verdict = 'failed'
+  await fleet.wait(5_000)
+  const ended = await timeline()
+  t.deepEqual(
+    ended.checks.map(({ verdict }) => verdict),
+    ['inconclusive', 'failed'],
+  )
+  t.like(ended.requests?.[5], { wave: 1, ...latest })
+  t.is((await timeline(firstSeq)).requests?.length, 1)
+  t.is(redactTimeline({ mayReadText: () => false } as never, ended).requests, undefined)
+})
+
+test('an extended bake shows the rates, and its pause has a cause, an alert and advice', async t => {
+  const { fleet, rollout } = await guarding(t, 'unknown')
+  await fleet.bake()
+  t.like(rollout(), { phase: 'confirming.resting', requestFinding: finding })
+  await fleet.wait(180_000)
+  t.like(rollout(), { state: 'paused', cause: { code: 'requests-unclear' } })
+  t.regex(rollout()?.waitsFor ?? '', /A resume repeats the bake/)
+  t.regex(fleet.alerts, /10% of 50 .* 0% on nodes without it.*rollout resume fleet.*check the traffic/)
+  await fleet.control('resume')
+  t.is(rollout()?.requestFinding, finding)
+})
+
+test('the job names the waves that uptime decided, and a skipped wave keeps its number', async t => {
+  const { fleet, rollout, timeline, note } = await guarding(t, 'passed', true)
+  t.deepEqual([note(), rollout()?.requestFinding], [undefined, undefined])
+  t.is(await fleet.finish(), 'committed')
+  t.regex(note() ?? '', /^uptime decided in fleet \(waves 1, 3, 4\)/)
+  t.deepEqual(
+    (await timeline()).waves.map(({ nodes }) => nodes),
+    [1, 0, 1, 2],
+  )
+})
