@@ -1,6 +1,6 @@
 import test from 'ava'
 import { configMapCopy, dataOf, secretCopy } from './copies.ts'
-import { referencesIn } from './workloads.ts'
+import { referencesIn } from './references.ts'
 
 const BINDING = { group: 'shop', namespace: 'shop', configMap: 'config' }
 const source = (fields: object, uid = 'a') => ({

@@ -1,6 +1,5 @@
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { notReadyReason } from '../engines/kubernetes/readiness.ts'
-import type { SourceKind } from './copies.ts'
 
 /** A container that fails again after this many restarts is in a crash loop. */
 const CRASH_LOOP_RESTARTS = 2
@@ -8,24 +7,6 @@ const CRASH_LOOP_RESTARTS = 2
 const START_MS = 600_000
 /** A Deployment briefly keeps the exceeded deadline of its previous update, which must not reject the rollback. */
 const STALE_CONDITION_MS = 10_000
-
-/** The fields of `env`, `envFrom`, volumes and projected volumes that name a ConfigMap or Secret. */
-const REFERENCE_FIELDS: ReadonlyMap<string, SourceKind> = new Map([
-  ['configMap/name', 'ConfigMap'],
-  ['configMapRef/name', 'ConfigMap'],
-  ['configMapKeyRef/name', 'ConfigMap'],
-  ['secret/name', 'Secret'],
-  ['secret/secretName', 'Secret'],
-  ['secretRef/name', 'Secret'],
-  ['secretKeyRef/name', 'Secret'],
-])
-
-export interface Reference {
-  readonly kind: SourceKind
-  readonly name: string
-  /** The JSON pointer of the name. */
-  readonly path: string
-}
 
 /** Why a revision is not applied yet. */
 export interface Blocker {
@@ -50,16 +31,6 @@ export interface Container {
   readonly restartCount: number
   readonly state?: ContainerState
   readonly lastState?: ContainerState
-}
-
-/** Finds the references anywhere in a pod, a workload or a stored revision of one. */
-export function referencesIn(value: unknown, path = '', parent = ''): readonly Reference[] {
-  if (typeof value !== 'object' || value === null || parent === 'metadata' || parent === 'status') return []
-  return Object.entries(value).flatMap(([field, member]) => {
-    if (typeof member !== 'string') return referencesIn(member, `${path}/${field}`, field)
-    const kind = REFERENCE_FIELDS.get(`${parent}/${field}`)
-    return kind === undefined ? [] : [{ kind, name: member, path: `${path}/${field}` }]
-  })
 }
 
 export function labelOf({ kind, metadata }: KubeObject): string {

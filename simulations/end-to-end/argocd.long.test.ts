@@ -14,7 +14,7 @@ import { errorOf } from '../../agent/engines/deliver/deliver.test.kit.ts'
 import { teamRepository } from '../../agent/engines/deliver/repository.test.kit.ts'
 import { finishJob } from '../../agent/engines/kubernetes/engines.test.kit.ts'
 import { bindNamespace, CONTROLLERS, deployment } from '../../agent/kube-sync/bound-cluster.test.kit.ts'
-import { referencesIn } from '../../agent/kube-sync/workloads.ts'
+import { referencesIn } from '../../agent/kube-sync/references.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
 const GUIDE = new URL('../../../docs/guides/operate/kubernetes-workloads.md', import.meta.url)

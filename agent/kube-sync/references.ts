@@ -1,0 +1,54 @@
+// Finds the ConfigMaps and Secrets that pods and their templates refer to.
+
+import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { type Copy, originalName, type SourceKind } from './copies.ts'
+
+/** The fields of `env`, `envFrom`, volumes and projected volumes that name a ConfigMap or Secret. */
+const REFERENCE_FIELDS: ReadonlyMap<string, SourceKind> = new Map([
+  ['configMap/name', 'ConfigMap'],
+  ['configMapRef/name', 'ConfigMap'],
+  ['configMapKeyRef/name', 'ConfigMap'],
+  ['secret/name', 'Secret'],
+  ['secret/secretName', 'Secret'],
+  ['secretRef/name', 'Secret'],
+  ['secretKeyRef/name', 'Secret'],
+])
+
+export interface Reference {
+  readonly kind: SourceKind
+  readonly name: string
+  /** The JSON pointer of the name. */
+  readonly path: string
+}
+
+/** Finds the references anywhere in a pod, a workload or a stored revision of one. */
+export function referencesIn(value: unknown, path = '', parent = ''): readonly Reference[] {
+  if (typeof value !== 'object' || value === null || parent === 'metadata' || parent === 'status') return []
+  return Object.entries(value).flatMap(([field, member]) => {
+    if (typeof member !== 'string') return referencesIn(member, `${path}/${field}`, field)
+    const kind = REFERENCE_FIELDS.get(`${parent}/${field}`)
+    return kind === undefined ? [] : [{ kind, name: member, path: `${path}/${field}` }]
+  })
+}
+
+export function uses(object: KubeObject, copy: Copy): boolean {
+  return referencesIn(object).some(
+    ({ kind, name }) => kind === copy.kind && originalName(name) === copy.original,
+  )
+}
+
+/** Returns the references to an original or to an earlier copy that has other values. */
+export function outdatedIn(
+  object: KubeObject,
+  copies: readonly Copy[],
+): readonly { path: string; copy: Copy }[] {
+  return referencesIn(object).flatMap(({ kind, name, path }) => {
+    const copy = copies.find(one => one.kind === kind && one.original === originalName(name))
+    if (copy === undefined || name === copy.name) return []
+    return name === copy.original && copy.equalsOriginal ? [] : [{ path, copy }]
+  })
+}
+
+export function namesIn(objects: readonly KubeObject[]): ReadonlySet<string> {
+  return new Set(referencesIn(objects).map(({ name }) => name))
+}
