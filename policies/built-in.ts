@@ -11,7 +11,7 @@ export const builtInPolicies: ReadonlyMap<string, PolicyDefinition> = new Map(
   [strong, eventual, gradual, guarded, canary, constrained].map(policy => [policy.name, policy]),
 )
 
-/** The names that no Policy may have. Earlier releases allowed `guarded`, so a Policy with that name takes precedence. */
+/** The names that no Policy may have. Earlier releases allowed `guarded`, so such a Policy takes precedence. */
 export const RESERVED_POLICY_NAMES: readonly string[] = [...builtInPolicies.keys()].filter(
   name => name !== guarded.name,
 )

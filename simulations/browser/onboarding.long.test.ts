@@ -35,7 +35,10 @@ const createsFirstResources: Scenario = async (t, { ben, person, page }) => {
   t.deepEqual(await person.accessibilityViolations(), [])
   await page.getByLabel('bake', { exact: true }).fill('1s')
   await reviewAndApply(page, 'careful')
-  t.like((await ben('GET', 'policies/careful')).body, { with: { waves: [1, '50%', '100%'], bake: '1s' } })
+  t.like((await ben('GET', 'policies/careful')).body, {
+    uses: 'guarded',
+    with: { waves: [1, '50%', '100%'], bake: '1s' },
+  })
 
   await person.goTo('/begin/group')
   await page.getByLabel('Name', { exact: true }).fill('shop')

@@ -66,7 +66,7 @@ function advancesOf({ topology, records }: Evidence): Advance[] {
 
 function bakingPolicy(policy: GroupPlan['policy'] | undefined): GroupPlan['policy'] | undefined {
   const first = policy && policyChain(policy).find(({ uses }) => uses !== 'constrained')
-  const bakes = first?.uses === 'gradual' || first?.uses === 'canary'
+  const bakes = first?.uses === 'gradual' || first?.uses === 'guarded' || first?.uses === 'canary'
   return bakes && first.with['bake'] !== undefined ? first : undefined
 }
 

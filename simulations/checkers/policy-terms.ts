@@ -14,7 +14,7 @@ export function reachOf({ policy, wave }: Step): Reach {
 }
 
 export function isLastWave({ policy, wave }: Step): boolean {
-  return policy.uses === 'gradual' && wave === (policy.with['waves'] as readonly unknown[]).length
+  return isGradual(policy) && wave === (policy.with['waves'] as readonly unknown[]).length
 }
 
 /** Returns how many of `total` nodes a number or a percentage selects. */
@@ -25,7 +25,7 @@ export function nodesIn(amount: Amount, total: number, round = Math.ceil): numbe
 /** Returns how many nodes may reject the candidate without a rollback. */
 export function toleratedIn(history: RolloutHistory, step: Step): number {
   const { uses, with: options } = step.policy
-  const { failureBudget = uses === 'gradual' ? '10%' : 0, quorum = 'majority' } = options as Record<
+  const { failureBudget = isGradual({ uses }) ? '10%' : 0, quorum = 'majority' } = options as Record<
     string,
     Amount
   >
@@ -70,4 +70,9 @@ export function failsAt(step: Step, { behaviour, phase, atMs }: Reaction): numbe
   const allowsNoCrash = step.policy.with['maxRestarts'] === 0 && atMs >= step.from.atMs
   if (behaviour === 'crash-loop' || (behaviour === 'crash' && allowsNoCrash)) return atMs + NOTICE_MS
   return behaviour === 'hang' ? atMs + optionMs(step, 'applyTimeout') : undefined
+}
+
+/** Whether a policy runs the statechart of `gradual`. */
+function isGradual({ uses }: { readonly uses: string }): boolean {
+  return uses === 'gradual' || uses === 'guarded'
 }

@@ -194,7 +194,7 @@ export class RolloutHistory extends ChangeHistory {
 }
 
 export function hasWaves({ uses }: PolicyPlan): boolean {
-  return uses === 'gradual' || uses === 'canary'
+  return uses === 'gradual' || uses === 'guarded' || uses === 'canary'
 }
 
 /** Returns whether an event lets the candidate go further. */

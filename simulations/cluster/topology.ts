@@ -23,7 +23,7 @@ export interface GroupPlan {
 }
 
 export interface PolicyPlan {
-  readonly uses: 'strong' | 'eventual' | 'gradual' | 'canary' | 'constrained' | 'custom'
+  readonly uses: 'strong' | 'eventual' | 'gradual' | 'guarded' | 'canary' | 'constrained' | 'custom'
   readonly with: Readonly<Record<string, unknown>>
   /** The statechart of a `custom` policy. */
   readonly machine?: object

@@ -1,3 +1,4 @@
+import { guarded } from '../../policies/guarded.ts'
 import type { GroupContext } from '../../actors/group/context.ts'
 import type { NodeContext } from '../../actors/node/statechart.ts'
 import type { SubscriptionContext } from '../../actors/subscription/statechart.ts'
@@ -57,7 +58,9 @@ function groupOf(state: KernelState, { name, sets, policy }: GroupContext): Grou
   const record = state.get(policyAddress(policy))
   const declared = record === undefined ? undefined : contextOf(record)
   const uses = (declared?.uses ?? policy) as GroupPlan['policy']['uses']
-  return { name, sets, policy: { uses, with: declared?.with ?? {} } }
+  // The checkers assume the defaults of `gradual`.
+  const defaults = uses === 'guarded' ? guarded.defaults : {}
+  return { name, sets, policy: { uses, with: { ...defaults, ...declared?.with } } }
 }
 
 function nodeOf(state: KernelState, context: NodeContext, stateName: string): ForkedNode {

@@ -1,5 +1,6 @@
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/domain/canonical/digest.ts'
+import { builtInPolicies } from '../../../policies/built-in.ts'
 import type { RehearsalLimits } from './rehearsal-limits.ts'
 import { type RehearsalIdentity, type RehearsalReport, rehearsedScopeOf } from './rehearsal-report.ts'
 import type { PolicyShape, RehearsalSpec } from './rehearsal-spec.ts'
@@ -37,7 +38,7 @@ function identityOf(spec: RehearsalSpec, seeds: readonly number[], version: stri
   }
 }
 
-/** Lists the assumptions about what a rehearsal cannot simulate: the calendar and manual promotions. */
+/** Lists the assumptions about what a rehearsal cannot simulate: requests, the calendar and manual promotions. */
 export function assumptionNotes({
   topology,
   change,
@@ -45,7 +46,19 @@ export function assumptionNotes({
   const policies = [...topology.policies, ...change.policies].flatMap(policyChain)
   const usesCalendar = policies.some(({ uses }) => uses === 'constrained')
   const needsManualPromotion = policies.some(({ with: options }) => options['promote'] === 'manual')
+  const declared = new Set([...topology.policies, ...change.policies].map(({ name }) => name))
+  const builtIn = [
+    ...[...topology.groups, ...change.groups].map(({ policy }) => policy),
+    ...policies.map(one => one.with['then']),
+  ].flatMap((name): Described[] =>
+    typeof name === 'string' && !declared.has(name) ? [{ uses: name, with: {} }] : [],
+  )
+  const watchesRequests = [...policies, ...builtIn].some(
+    ({ uses, with: options }) =>
+      (options['watchRequests'] ?? builtInPolicies.get(uses)?.defaults['watchRequests']) === true,
+  )
   return [
+    ...(watchesRequests ? ['the rehearsal assumes that no request fails'] : []),
     ...(usesCalendar ? ['the rehearsal assumes that the calendar is open'] : []),
     ...(needsManualPromotion ? ['the rehearsal assumes that manual promotions happen immediately'] : []),
   ]

@@ -39,9 +39,9 @@ async function guarding(t: ExecutionContext, verdict: string, isUnjudged = false
 test('a repeated request check adds a sample, but no event and no new deadline', async t => {
   const { fleet, rollout, timeline } = await guarding(t, 'inconclusive')
   const [first, firstSeq] = [rollout(), fleet.core.leader.position.seq]
+  t.deepEqual([first?.requestFinding, (await timeline()).checks], [undefined, []])
   for (let check = 0; check < 4; check++) await fleet.wait(5_000)
-  t.is(first?.requestFinding, finding)
-  t.deepEqual(rollout(), first)
+  t.deepEqual(rollout(), { ...first, requestFinding: finding })
   fleet.core.verdict = 'failed'
   await fleet.wait(5_000)
   const ended = await timeline()
@@ -67,8 +67,8 @@ test('an extended bake shows the rates, and its pause has a cause, an alert and 
 })
 
 test('the job names the waves that uptime decided, and a skipped wave keeps its number', async t => {
-  const { fleet, rollout, timeline, note } = await guarding(t, 'passed', true)
-  t.deepEqual([note(), rollout()?.requestFinding], [undefined, undefined])
+  const { fleet, timeline, note } = await guarding(t, 'passed', true)
+  t.is(note(), undefined)
   t.is(await fleet.finish(), 'committed')
   t.regex(note() ?? '', /^uptime decided in fleet \(waves 1, 3, 4\)/)
   t.deepEqual(

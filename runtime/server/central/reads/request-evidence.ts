@@ -8,9 +8,6 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 
-/** Even a busy wave has too few requests in its first samples. */
-const EARLY_SAMPLES = 2
-
 /** Returns the last finding of the current wave. A paused policy does not count, so it has none. */
 export function requestFindingField({
   requests,
@@ -18,8 +15,8 @@ export function requestFindingField({
   pauseReason,
 }: PolicyContext): Pick<RolloutView, 'requestFinding'> {
   if (requests === undefined || pauseReason !== undefined) return {}
-  const samples = requests.samples.filter(one => one.wave === wave).length
-  const isKnown = samples > (requests.unjudgedWaves.includes(wave) ? EARLY_SAMPLES : 0)
+  // The first check runs as the bake starts, when even a busy wave has served no requests.
+  const isKnown = requests.samples.at(-2)?.wave === wave
   return isKnown ? { requestFinding: requests.finding } : {}
 }
 

@@ -33,6 +33,7 @@ import { isoTime } from '../../../lib/text/iso-time.ts'
 import { AUDIT_OUTPUT } from './folded-feed.ts'
 import { statusFacts } from './group-reads.ts'
 import { stateText } from './lookup.ts'
+import { requestFindingField } from './request-evidence.ts'
 import { reachText } from './rollout-view.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 
@@ -216,9 +217,10 @@ export class TimelineTrace {
     })
   }
 
-  /** Requests are judged every five seconds. A wave lists only its first suspicions, and the verdict that ends its bake. */
+  /** Requests are judged every five seconds. A wave lists only its first suspicions and its last verdict. */
   #admitRequestVerdict(run: ActorRecord<'policy-run'>, verdict: string): boolean {
     if (!isCountingRequests(stateText(run))) return true
+    if (requestFindingField(contextOf(run)).requestFinding === undefined) return false
     const key = `${contextOf(run).wave} ${verdict}`
     const isNew = verdict !== 'passed' && !this.#listedVerdicts.has(key)
     this.#listedVerdicts.add(key)
