@@ -19,7 +19,7 @@ import {
 import { type GroupFeedOptions, GroupFeed } from './group-feed.ts'
 import { countHttpRequests } from './http-requests.ts'
 import { ignoredPathPattern } from './ignored-requests.ts'
-import type { KonorClient, SecretResolver } from './konor-client.ts'
+import type { CountingClient, SecretResolver } from './konor-client.ts'
 import { MeasurementBuffer } from './measurement-buffer.ts'
 import type { ProgramStatus } from './process-status.ts'
 import type { OpenRequestSource } from './request-counter.ts'
@@ -102,7 +102,7 @@ export interface ConnectInternals {
 }
 
 /** A client that can also disconnect without `bye`, as a crashed process does. */
-export interface SocketClient extends KonorClient {
+export interface SocketClient extends CountingClient {
   /** Returns this instance's restart delay for the last change, if all instances restart within `spreadMs`. */
   staggerDelayMs(spreadMs: number): number
   /** The agent's timeout for the last change, measured from its notification. Undefined before the first change. */
@@ -133,7 +133,7 @@ export interface SocketClient extends KonorClient {
  * Rejects immediately if the agent returns a permanent error, and after the timeout for `KONOR_SOCKET_GROUP_UNKNOWN`.
  * With `require`, it also rejects if the agent is unreachable.
  */
-export async function connect<Config = unknown>(options: ConnectOptions): Promise<KonorClient<Config>> {
+export async function connect<Config = unknown>(options: ConnectOptions): Promise<CountingClient<Config>> {
   const { resolveSecret: resolver, countRequests = true } = options
   const ignoredPaths = ignoredPathPattern(options.ignorePaths)
   const secrets =
@@ -150,7 +150,7 @@ export async function connect<Config = unknown>(options: ConnectOptions): Promis
     onClose: () => unwatchExit(client),
   })
   watchExit(client)
-  return client as unknown as KonorClient<Config>
+  return client as unknown as CountingClient<Config>
 }
 
 /** `connect` with the package-internal options. */

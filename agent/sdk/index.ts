@@ -5,6 +5,7 @@ export type { Change, KeyChange } from './snapshot.ts'
 export { type ConnectOptions, connect } from './connect.ts'
 export type {
   ChangeListener,
+  CountingClient,
   Getter,
   KonorClient,
   PrepareListener,

@@ -84,11 +84,17 @@ export interface KonorClient<Config = unknown> extends AsyncDisposable {
    * client sends only a changed result, and sends it again after a reconnect.
    */
   reportHealth(healthy: boolean, reason?: string): void
+  /** Optional, so that a program's own implementation need not have it. See `CountingClient`. */
+  countRequest?(ok: boolean): void
+  /** Sends `bye` and closes the socket. The last snapshot stays readable. Safe to call more than once. */
+  close(): Promise<void>
+}
+
+/** The client that `connect` and `createTestClient` return. */
+export interface CountingClient<Config = unknown> extends KonorClient<Config> {
   /**
    * Counts one unit of work, such as a queue message, for a policy with `watchRequests`. HTTP requests are counted
    * automatically. Never throws.
    */
   countRequest(ok: boolean): void
-  /** Sends `bye` and closes the socket. The last snapshot stays readable. Safe to call more than once. */
-  close(): Promise<void>
 }

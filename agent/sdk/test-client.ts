@@ -3,7 +3,7 @@ import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { ClientCore, type ProcessOutcome } from './client-core.ts'
 import { coreMembers, unhealthyReason, warnOfReport, warnOfType } from './core-client.ts'
-import type { KonorClient } from './konor-client.ts'
+import type { CountingClient } from './konor-client.ts'
 import { whyInvalidMeasurement } from './measurement-buffer.ts'
 import type { Snapshot, ValuesOf } from './snapshot.ts'
 
@@ -20,7 +20,7 @@ export interface TestMeasurement {
   readonly value: number
 }
 
-export interface TestClient<Config = unknown> extends KonorClient<Config> {
+export interface TestClient<Config = unknown> extends CountingClient<Config> {
   /** Replaces all values, as an activation by the agent would. Resolves with the outcome of the change listeners. */
   push(values: ValuesOf<Config>): Promise<TestOutcome>
   /** Offers these values as a candidate without activating them. Resolves with the outcome of the prepare listeners. */
