@@ -93,3 +93,7 @@ test('the sample of a large wave is bounded, spans it, and has its rare process'
   t.is(sample.length, SAMPLED_NODES_MAX + 1)
   t.true(sample.includes('7') && sample.some(node => Number(node) > 1_200))
 })
+
+test('a canary whose agent has just restarted does not pass', t => {
+  t.is(judge({ candidateMs: 900, processes: [] }).verdict, 'inconclusive')
+})

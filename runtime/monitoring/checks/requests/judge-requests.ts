@@ -95,7 +95,15 @@ export function judgeRequests({ bakeMs, wave, controls }: RequestEvidence): Requ
   const newest = (side: 'recent' | 'controls'): RequestCount =>
     sumOfRequests(processes.flatMap(one => one[side].slice(0, 1)))
   const latest = { changed: newest('recent'), unchanged: newest('controls') }
-  return { ...result, latest, isUnjudged: isUnjudged && result.verdict === 'passed' }
+  const hasPassed = result.verdict === 'passed'
+  const verdict = hasPassed && isTooEarly(changed, bakeMs) ? 'inconclusive' : result.verdict
+  return { ...result, verdict, latest, isUnjudged: isUnjudged && hasPassed }
+}
+
+/** An agent restart loses the counts, also in an extended bake. That must not clear a suspicion. */
+function isTooEarly(changed: readonly NodeRequests[], bakeMs: number): boolean {
+  const neededMs = Math.min(bakeMs, HALF_MINUTE * REQUEST_SLOT_MS)
+  return changed.length > 0 && changed.every(({ candidateMs }) => (candidateMs ?? 0) < neededMs)
 }
 
 function answersIn(answers: readonly NodeAnswer[]): readonly NodeRequests[] {
