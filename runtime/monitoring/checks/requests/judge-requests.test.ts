@@ -1,7 +1,7 @@
 import test from 'ava'
 import type { RequestCount } from '../../../../actors/domain/request-counts.ts'
 import { judgeRequests, type NodeAnswer, type RequestEvidence } from './judge-requests.ts'
-import { SAMPLED_NODES_MAX, sampleOf } from './sample-nodes.ts'
+import { SAMPLED_NODES_MAX, sampleNodes, sampleOf } from './sample-nodes.ts'
 
 /** Slots for `seconds`, in each of which `failed` of `total` requests fail. */
 const slots = (seconds: number, failed: number, total = 50): RequestCount[] =>
@@ -96,4 +96,14 @@ test('the sample of a large wave is bounded, spans it, and has its rare process'
 
 test('a canary whose agent has just restarted does not pass', t => {
   t.is(judge({ candidateMs: 900, processes: [] }).verdict, 'inconclusive')
+})
+
+test('a canary that goes offline in an extended bake is asked until its place is vacant', t => {
+  const waveOf = (state: string, passed: readonly string[] = []): readonly string[] => {
+    const roster = { passed, places: [{ node: 'n1', state, isBaked: true, needsProcess: true }] }
+    const view = { get: () => ({ snapshot: { context: { roster } } }), listBelow: () => [] }
+    return sampleNodes(view as never, 'web', 2).wave
+  }
+  t.deepEqual([waveOf('left'), waveOf('lost')], [['n1'], ['n1']])
+  t.deepEqual([waveOf('vacant'), waveOf('lost', ['n1'])], [[], []])
 })

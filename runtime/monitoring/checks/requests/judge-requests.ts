@@ -22,7 +22,7 @@ import {
 import { type CheckResult, type Finding, worstOf } from '../evaluate-checks.ts'
 import { isElevated, isWorse } from './compare-rates.ts'
 
-/** `unsupported` is an older agent. `silent` is an online node that did not answer. */
+/** `unsupported` is an older agent. `silent` is a node that did not answer. */
 export type NodeAnswer = NodeRequests | 'unsupported' | 'silent'
 
 export interface RequestEvidence {

@@ -29,7 +29,16 @@ export function sampleNodes(view: StateView, group: string, revision: Revision):
   const passed = rollout.roster?.passed ?? []
   const added = changed.filter(({ node }) => !includesSorted(passed, node))
   const unchanged = nodes.filter(one => one.active !== revision && phaseFor(one, rollout) !== 'rejected')
-  return { wave: sampleOf(added.length > 0 ? added : changed), controls: sampleOf(unchanged) }
+  // No other rule waits for a node that goes offline in an extended bake. Its absence must not clear a suspicion.
+  const absent = (rollout.roster?.places ?? [])
+    .filter(
+      ({ state, isBaked, needsProcess }) => isBaked && needsProcess && (state === 'left' || state === 'lost'),
+    )
+    .map(({ node }) => node)
+    .filter(node => rollout.roster?.passed !== null && !includesSorted(passed, node))
+  const standIns = (): readonly string[] =>
+    absent.length > 0 ? absent.slice(0, SAMPLED_NODES_MAX) : sampleOf(changed)
+  return { wave: added.length > 0 ? sampleOf(added) : standIns(), controls: sampleOf(unchanged) }
 }
 
 /** Spreads the sample evenly over the nodes of each process name, so that a rare process is not left out. */
