@@ -28,8 +28,8 @@ export interface CountedRequests {
 export interface ProcessRequests {
   readonly process: string
   /**
-   * The slots that end now. On a node with the candidate, they have only the candidate's requests, and reach back to its
-   * activation. The oldest one may therefore be partial.
+   * The slots that end now. On a node with the candidate, they have only the candidate's requests, and reach back to
+   * its activation. The oldest one may therefore be partial.
    */
   readonly recent: readonly RequestCount[]
   /** The slots that end at the candidate's activation. Empty on a node without the candidate. */

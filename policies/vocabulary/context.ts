@@ -40,7 +40,7 @@ export interface PolicyContext {
   /** When `check-requests` next runs the option `checks` too. */
   readonly checksDueMs?: number | undefined
   readonly requests?: RequestRecord
-  /** What the current wave's selection found. Only a policy with `skipEmptyWaves` is told. */
+  /** What the current wave's selection found. Only a policy with `skipEmptyWaves` receives it. */
   readonly reach?: WaveReach | undefined
   /** The number of waves before the first one that had a node. */
   readonly emptyFirstWaves?: number

@@ -311,8 +311,9 @@ export class DesiredStateFeed {
     const isVariant = share.committed !== null && groupState.varying.has(share.committed.revision)
     // An older agent cannot verify the signature of a variant.
     const isUnsigned = isVariant && accepts.variants !== true
-    const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${share.applyTimeoutMs}${groupState.watchRequests === true ? ' watched' : ''}`
-    const key = `${timeline} ${share.removed} ${content}${isUnsigned ? ' unsigned' : ''}`
+    const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${share.applyTimeoutMs}`
+    const watched = groupState.watchRequests === true ? ' watched' : ''
+    const key = `${timeline} ${share.removed} ${content}${watched}${isUnsigned ? ' unsigned' : ''}`
     const known = offers.get(key)
     if (known !== undefined) return known
     const desiredState = desiredStateFrom(groupState, share, { ...this.#leader.position, timeline, epoch })
