@@ -260,10 +260,7 @@ function notifyActivation(draft: Draft, before: GroupRecord): void {
   const { state, now } = draft
   const { active } = state.record
   if (active === null) return
-  const candidate = state.desire?.candidate ?? null
-  const isCandidate = sameGeneration(candidate, active)
-  const timeoutMs = isCandidate ? candidate?.applyTimeoutMs : state.desire?.applyTimeoutMs
-  const applyTimeoutMs = timeoutMs ?? APPLY_TIMEOUT_DEFAULT_MS
+  const applyTimeoutMs = activeTimeoutMs(draft)
   const pinned = [...state.registrations].map(([key, { process }]) => [key, process] as const)
   const deadlineMs = now.monotonicMs + applyTimeoutMs
   const inherited = inheritedAcksFor(before, state)
@@ -272,6 +269,12 @@ function notifyActivation(draft: Draft, before: GroupRecord): void {
   change(draft, { applying, guard: newBootLoopGuard(now.monotonicMs), inherited: new Map() })
   if (sameGeneration(state.prepared?.candidate ?? null, active)) change(draft, { prepared: null })
   pushChange(draft, applyTimeoutMs)
+}
+
+/** Returns how long processes may take to apply the active generation. */
+export function activeTimeoutMs({ state: { desire, record } }: Draft): number {
+  const source = sameGeneration(desire?.candidate ?? null, record.active) ? desire?.candidate : desire
+  return source?.applyTimeoutMs ?? APPLY_TIMEOUT_DEFAULT_MS
 }
 
 function pushChange(draft: Draft, deadlineMs: number): void {

@@ -393,3 +393,21 @@ for (const [ending, reason] of [
     driver.pass(1)
     t.like(driver.report.progress, { phase: reason === undefined ? 'applied' : 'rejected', reason })
   })
+
+for (const phase of ['before', 'after'])
+  test(`a process that is blocked ${phase} its acknowledgement has no deadline, and then gets a new one`, t => {
+    const driver = new GroupDriver()
+    driver.desire({ committed: one })
+    start(driver, shop(1))
+    driver.desire(wanted())
+    if (phase === 'after') driver.acknowledge(shop(1))
+    const status = { state: 'running', said: undefined, unhealthy: 'no API', blocked: true } as const
+    driver.send({ type: 'STATUS', registration: shop(1), status })
+    driver.pass(2 * BAKE_MS)
+    t.false(isBaked(driver))
+    health(driver, shop(1), 'no database')
+    driver.pass(APPLY_TIMEOUT_MS - 1)
+    t.not(driver.report.progress?.phase, 'rejected')
+    driver.pass(1)
+    t.is(driver.report.progress?.phase, 'rejected')
+  })

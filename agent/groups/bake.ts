@@ -161,9 +161,15 @@ export function withHandover(bake: Bake, process: string, now: Now): Bake {
 
 /**
  * Stops the uptime of each process that has an unhealthy instance, and resumes that of the others. A process may stay
- * unhealthy for one bake time, and at most for the apply timeout. Returns the same object if nothing changes.
+ * unhealthy for one bake time, and at most for the apply timeout. A blocked process has no deadline, and gets a new one
+ * afterwards. Returns the same object if nothing changes.
  */
-export function withHealth(bake: Bake, unhealthy: ReadonlyMap<string, string>, now: Now): Bake {
+export function withHealth(
+  bake: Bake,
+  unhealthy: ReadonlyMap<string, string>,
+  blocked: ReadonlySet<string>,
+  now: Now,
+): Bake {
   const { bakeMs, applyTimeoutMs } = bake.rules
   const dueMs = now.monotonicMs + Math.min(applyTimeoutMs, Math.max(bakeMs, UNHEALTHY_MIN_MS))
   let next = bake
@@ -172,6 +178,11 @@ export function withHealth(bake: Bake, unhealthy: ReadonlyMap<string, string>, n
     if (!unhealthy.has(process)) run = resumeRun(run, now)
     else if (run.is === 'baking' || run.is === 'baked')
       run = { is: 'unhealthy', upMs: now.monotonicMs - run.upSinceMs, dueMs }
+    if (run.is === 'unhealthy' || (run.is === 'starting' && known.isService)) {
+      const isStopped = run.dueMs === Infinity
+      const newDueMs = run.is === 'starting' ? startingRun(bake, now).dueMs : dueMs
+      if (blocked.has(process) !== isStopped) run = { ...run, dueMs: isStopped ? newDueMs : Infinity }
+    }
     if (run !== known.run) next = withProcess(next, process, { ...known, run })
   }
   return next

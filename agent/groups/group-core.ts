@@ -29,6 +29,7 @@ import {
   type ProcessTable,
   processesDueAtMs,
   rejectionReason,
+  blockedProcesses,
   unhealthyProcesses,
   withTime,
 } from './process-table.ts'
@@ -37,7 +38,7 @@ import { isolationDueAtMs, withIsolationTime } from './lease.ts'
 import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './ack-round.ts'
-import { applyInput } from './apply-input.ts'
+import { activeTimeoutMs, applyInput } from './apply-input.ts'
 
 export interface GroupStep {
   readonly state: GroupState
@@ -56,6 +57,7 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   watchCrashes(draft)
   watchExposure(draft)
   watchBake(draft, state.bake)
+  watchBlocked(draft)
   watchIsolation(draft)
   if (!isInterimAcknowledgement(draft.state, input)) {
     reconcile(draft)
@@ -243,11 +245,30 @@ function latestExposure(state: GroupState): Exposure | null {
   return differs(exposure.rules, rules) ? { ...exposure, rules } : exposure
 }
 
+/** A round has no deadline while it waits only for blocked processes. Afterwards it gets a whole new one. */
+function watchBlocked(draft: Draft): void {
+  const { applying, programs } = draft.state
+  if (applying === null || applying.isLate || applying.result !== null) return
+  let isBlocked = applying.pending.size > 0
+  for (const key of applying.pending.keys()) {
+    isBlocked = programs.connected.get(key)?.status?.blocked === true
+    if (!isBlocked) break
+  }
+  if (isBlocked === (applying.deadlineMs === Infinity)) return
+  const deadlineMs = isBlocked ? Infinity : draft.now.monotonicMs + activeTimeoutMs(draft)
+  change(draft, { applying: { ...applying, deadlineMs } })
+}
+
 /** Starts, advances or ends the bake, and schedules a write if it changed. */
 function watchBake(draft: Draft, before: Bake | null): void {
   const { state, now } = draft
   const wanted = wantedBake(draft)
-  const bake = wanted && withBakeTime(withHealth(wanted, unhealthyProcesses(state.programs), now), now)
+  const bake =
+    wanted &&
+    withBakeTime(
+      withHealth(wanted, unhealthyProcesses(state.programs), blockedProcesses(state.programs), now),
+      now,
+    )
   if (bake !== state.bake) change(draft, { bake })
   const exposure = bake && state.exposure && withCrashesOf(state.exposure, bake)
   if (exposure !== null && exposure !== state.exposure) change(draft, { exposure })

@@ -276,7 +276,7 @@ export class GroupHost implements GroupService {
     })
   }
 
-  status(registration: Registration, { state, said, unhealthy, drifted }: ProgramStatus): void {
+  status(registration: Registration, { state, said, unhealthy, drifted, blocked }: ProgramStatus): void {
     const status = {
       state,
       said: said && this.#runtimes.withoutSecrets(said),
@@ -284,6 +284,7 @@ export class GroupHost implements GroupService {
         unhealthy: this.#runtimes.withoutSecrets(unhealthy) || 'no reason given',
       }),
       ...(drifted && { drifted }),
+      ...(blocked && { blocked }),
     }
     this.#runtimes.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
   }

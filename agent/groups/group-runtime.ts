@@ -107,7 +107,7 @@ export class GroupRuntime {
     const isSettled = programs.connected.get(key)?.answered === record.active?.activation
     if (record.active === null || isSettled) return { owesAck: false }
     const isAwaited = applying !== null && applying.result === null && applying.pending.has(key)
-    if (!isAwaited || applying.isLate) return { owesAck: true }
+    if (!isAwaited || applying.deadlineMs === Infinity) return { owesAck: true }
     return { owesAck: true, deadlineMs: Math.max(0, applying.deadlineMs - this.#clock.monotonicMs()) }
   }
 

@@ -53,6 +53,8 @@ export interface ProgramStatus {
   readonly said: string | undefined
   /** Why the instance is unhealthy. Absent while it is healthy. */
   readonly unhealthy?: string | undefined
+  /** It waits for something other than its configuration, so a missed deadline would prove nothing. */
+  readonly blocked?: true
   /** The paths of its managed files that another writer changed. Never empty. */
   readonly drifted?: readonly string[] | undefined
 }

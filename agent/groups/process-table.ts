@@ -135,6 +135,15 @@ export function unhealthyProcesses({ connected }: ProcessTable): ReadonlyMap<str
   return reasons
 }
 
+/** Returns the names of the processes whose instances are all blocked. */
+export function blockedProcesses({ connected }: ProcessTable): ReadonlySet<string> {
+  const names = new Set<string>()
+  for (const { process, status } of connected.values()) if (status?.blocked) names.add(process)
+  if (names.size > 0)
+    for (const { process, status } of connected.values()) if (!status?.blocked) names.delete(process)
+  return names
+}
+
 /** Returns the last message or output of a missing process. */
 export function lastOutputOf({ missed }: ProcessTable, process: string): string | undefined {
   return missed.get(process)?.said

@@ -5,17 +5,24 @@ import type { Fields } from './agent-connection.ts'
 export interface ProgramStatus {
   readonly state: 'running' | 'stale' | 'failed'
   readonly said?: string
+  /** The process waits for something other than its configuration, so the agent's deadlines stop. */
+  readonly blocked?: true
 }
 
 /** Returns the fields of a `status` request. `unhealthy` must already be masked, because it is cut here. */
 export function statusFields(
-  { state, said }: { readonly state: string; readonly said?: string | undefined },
+  {
+    state,
+    said,
+    blocked,
+  }: { readonly state: string; readonly said?: string | undefined; readonly blocked?: true },
   unhealthy: string | undefined,
   drifted: readonly string[],
 ): Fields {
   return {
     state,
     said: said ?? null,
+    ...(blocked && { blocked }),
     ...(unhealthy !== undefined && { unhealthy: unhealthy.slice(0, REASON_LENGTH_MAX).toWellFormed() }),
     ...(drifted.length > 0 && { drifted: [...drifted] }),
   }

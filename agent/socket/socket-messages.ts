@@ -76,6 +76,7 @@ export type SocketRequest =
       readonly state: ProgramStatus['state']
       readonly said: string | undefined
       readonly unhealthy?: string
+      readonly blocked?: true
       readonly drifted?: readonly string[]
     }
   | ({ readonly op: 'requests'; readonly id: RequestId; readonly group: string } & CountedRequests)
@@ -127,6 +128,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         state: readOneOf(fields, 'state', ['running', 'stale', 'failed']),
         said: optional(fields, 'said', readReason),
         ...optional(fields, 'unhealthy', (all, name) => ({ unhealthy: readReason(all, name) })),
+        ...(optional(fields, 'blocked', readFlag) ? { blocked: true } : {}),
         ...optional(fields, 'drifted', readDrifted),
       }
     case 'snapshot':
