@@ -1,19 +1,24 @@
+import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { NO_ACK } from '../sdk/client-core.ts'
 import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Verdict as Response } from '../sdk/konor-client.ts'
+import type { ProgramStatus } from '../sdk/process-status.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { BindingSync, type SyncResult } from './binding-sync.ts'
 import type { Binding } from './copies.ts'
 import type { KubeApi } from './kube-api.ts'
 import type { SyncPorts } from './namespace-api.ts'
-import { type Blocker, type Container, exitText } from './workloads.ts'
+import { type Blocker } from './workloads.ts'
 
 const PROCESS = 'kube-sync'
 /** The pause between two passes while a revision is being applied, and otherwise. */
 const PAUSE_MS = { applying: 1_000, idle: 3_000 }
 /** A container without a readiness probe is available as soon as it starts, even if it then crashes. */
 const SETTLE_MS = 3_000
+/** A bake must not continue while no pod is being observed. */
+const SLOW_PASS_MS = 10_000
+const SLOW_API: Blocker = { why: 'Kubernetes: the API is slow to answer', isFinal: false, isExternal: true }
 
 export interface KubeSyncOptions extends SyncPorts {
   readonly bindings: readonly Binding[]
@@ -64,14 +69,13 @@ class GroupSync {
   #client: SocketClient | undefined
   #isDisconnecting = false
   #goal: Goal | undefined
-  #restarts = new Map<string, number>()
-  #status: string | undefined
+  #status: ProgramStatus | undefined
 
   constructor(group: string, options: KubeSyncOptions) {
     this.#group = group
     this.#options = options
     const bindings = options.bindings.filter(one => one.group === group)
-    this.#syncs = bindings.map(binding => new BindingSync(binding, options))
+    this.#syncs = bindings.map(binding => new BindingSync(binding, options, bindings))
   }
 
   get isApplying(): boolean {
@@ -86,11 +90,13 @@ class GroupSync {
     if (this.isApplying && client.snapshot.activation !== goal.snapshot.activation)
       return this.#respond(NO_ACK)
     const nowMs = this.#options.clock.monotonicMs()
+    const cancel = this.#options.clock.startTimer(SLOW_PASS_MS, () => this.#report(SLOW_API, []))
     const verdicts = await Promise.all(this.#syncs.map(sync => sync.pass(goal.snapshot)))
+    cancel()
     if (goal !== this.#goal) return
     const blocker = blockerAmong(verdicts, goal.isApplied === true)
-    const restarted = this.#restartedAmong(verdicts.flatMap(({ containers }) => containers))
-    if (restarted !== undefined && goal.isApplied === true) await this.#reportCrash(exitText(restarted))
+    const restarted = verdicts.flatMap(({ crashes }) => crashes)[0]
+    if (restarted !== undefined && goal.isApplied === true) await this.#reportCrash(restarted)
     if (goal !== this.#goal) return
     if (blocker !== undefined || restarted !== undefined) goal.availableSinceMs = undefined
     else goal.availableSinceMs ??= nowMs
@@ -139,7 +145,7 @@ class GroupSync {
       this.#client.onChange(({ next }) => this.#setGoal(next))
     } catch (thrown) {
       if (!isKonorError(thrown) || !thrown.spec.retryable) throw thrown
-      this.#setStatus(`waiting for the agent: ${thrown.message}`)
+      this.#setStatus({ state: 'running', said: `waiting for the agent: ${thrown.message}` })
     }
     return this.#client
   }
@@ -157,25 +163,27 @@ class GroupSync {
 
   /** A blocker is progress while a rollout waits for the update, and a health problem at any other time. */
   #report(blocker: Blocker | undefined, notes: readonly string[]): void {
-    const untilMs = (this.#goal?.sinceMs ?? 0) + (this.#client?.deadlineMs ?? 0)
-    const isAwaited = this.isApplying && this.#options.clock.monotonicMs() < untilMs
+    const waitedMs = this.#options.clock.monotonicMs() - (this.#goal?.sinceMs ?? 0)
+    const isAwaited = this.isApplying && waitedMs < (this.#client?.deadlineMs ?? 0)
     const isProgress = isAwaited && blocker?.isFinal === false
+    // Every update briefly waits for Kubernetes. Reporting that would restart the agent's deadline again and again.
+    const blocked =
+      blocker?.isExternal === true && !(isAwaited && 2 * waitedMs < (this.#client?.deadlineMs ?? 0))
+    const said = isProgress ? `waiting for ${blocker.why}` : (blocker?.why ?? notes.join('; '))
+    // At its timeout, a policy takes a running process without an acknowledgement for hung, and rolls back.
+    this.#setStatus({
+      state: blocked && this.isApplying ? 'stale' : 'running',
+      ...(said !== '' && { said }),
+      ...(blocked && { blocked }),
+    })
     this.#client?.reportHealth(blocker === undefined || isProgress, blocker?.why)
-    this.#setStatus(isProgress ? `waiting for ${blocker.why}` : (blocker?.why ?? notes.join('; ')))
   }
 
-  #setStatus(status: string): void {
-    if (status === this.#status) return
+  #setStatus(status: ProgramStatus): void {
+    if (isDeepStrictEqual(status, this.#status)) return
+    if (status.said !== undefined && status.said !== this.#status?.said) this.#options.print(status.said)
     this.#status = status
-    if (status !== '') this.#options.print(status)
-    this.#client?.status({ state: 'running', ...(status !== '' && { said: status }) })
-  }
-
-  #restartedAmong(containers: readonly Container[]): Container | undefined {
-    const before = this.#restarts
-    // A failed pass has no containers, and must not hide a restart from the next one.
-    if (containers.length > 0) this.#restarts = new Map(containers.map(one => [one.label, one.restartCount]))
-    return containers.find(({ label, restartCount }) => restartCount > (before.get(label) ?? restartCount))
+    this.#client?.status(status)
   }
 
   /** The agent counts a new instance after a lost connection as a crash, in bakes and in soaks. */
@@ -194,7 +202,9 @@ function blockerAmong(verdicts: readonly SyncResult[], isApplied: boolean): Bloc
     .flatMap(verdict => verdict.blockers)
     .filter(({ isRoutine }) => !isApplied || isRoutine !== true)
   if (blockers.length > 0 || verdicts.some(({ hasEvidence }) => hasEvidence))
-    return blockers.find(({ isFinal }) => isFinal) ?? blockers[0]
+    return (
+      blockers.find(({ isFinal }) => isFinal) ?? blockers.find(({ isExternal }) => !isExternal) ?? blockers[0]
+    )
   const notes = verdicts.flatMap(verdict => verdict.notes)
   return { why: `workloads: none runs the values: ${notes.join('; ')}`, isFinal: false }
 }

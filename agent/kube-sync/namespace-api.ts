@@ -40,7 +40,7 @@ export class NamespaceApi {
   }
 
   path(kind: string, name?: string): string {
-    const root = ['ConfigMap', 'Secret', 'Pod'].includes(kind) ? '/api/v1' : '/apis/apps/v1'
+    const root = ['ConfigMap', 'Secret', 'Pod', 'Event'].includes(kind) ? '/api/v1' : '/apis/apps/v1'
     return `${root}/namespaces/${this.#name}/${kind.toLowerCase()}s${name ? `/${name}` : ''}`
   }
 }

@@ -1,55 +1,197 @@
 import test from 'ava'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import { blockerOf, whyIdle } from './workloads.ts'
+import { referencesIn } from './references.ts'
+import { stuckPodOf } from './stuck-pods.ts'
+import { WorkloadWatch } from './workload-watch.ts'
+import { whyIdle } from './workloads.ts'
 
-function statefulSet(updateStrategy: object, updatedReplicas: number, availableReplicas = 3): KubeObject {
-  const status = { observedGeneration: 1, replicas: 3, updatedReplicas, availableReplicas }
-  const metadata = { name: 'db', namespace: 'shop', generation: 1 }
+const NEW = 'config-konor-0123456789'
+const UNREADY = { ready: false, state: { running: {} } }
+const LOOPING = { ready: false, restartCount: 2, state: { waiting: { reason: 'CrashLoopBackOff' } } }
+const FULL = { reason: 'Evicted', message: 'Usage of EmptyDir volume "logs" exceeds the limit "1Mi". ' }
+
+const specOf = (values = NEW, image = 'shop:1', other = 'flags') => ({
+  containers: [{ name: 'app', image, envFrom: [values, other].map(name => ({ configMapRef: { name } })) }],
+})
+const [OLD_SPEC, NEW_SPEC] = [specOf('config'), specOf()]
+const isCurrent = (object: KubeObject): boolean => referencesIn(object).some(({ name }) => name === NEW)
+
+function workload(spec: object, available: number, more: object = {}, status: object = {}): KubeObject {
   return {
     apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata,
-    spec: { replicas: 3, updateStrategy },
-    status,
+    kind: 'updateStrategy' in more ? 'StatefulSet' : 'Deployment',
+    metadata: { name: 'db', namespace: 'shop', generation: 1 },
+    spec: { replicas: 2, progressDeadlineSeconds: 60, template: { spec }, ...more },
+    status: {
+      observedGeneration: 1,
+      replicas: 2,
+      updatedReplicas: 2,
+      availableReplicas: available,
+      ...status,
+    },
   }
 }
 
-function pod(name: string, status: string, containerStatuses: readonly object[] = []): KubeObject {
+function pod(index: number, spec: object, container: object = {}, status: object = {}): KubeObject {
+  const own = { name: 'app', ready: true, restartCount: 0, ...container }
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name },
-    status: { conditions: [{ type: 'Ready', status }], containerStatuses },
+    metadata: { name: `db-${index}`, uid: String(index) },
+    spec: { ...spec, nodeName: `node-${index}` },
+    status: {
+      conditions: [{ type: 'Ready', status: own.ready ? 'True' : 'False' }],
+      containerStatuses: [own],
+      ...status,
+    },
   }
 }
 
-const always = (): boolean => true
+/** Returns a function that makes one pass, a minute after the last. `before` are the pods before the change. */
+function watching(before: readonly KubeObject[] | null = [pod(8, OLD_SPEC), pod(9, OLD_SPEC)]) {
+  const watch = new WorkloadWatch(new Set(['config']), false)
+  let nowMs = 0
+  const pass = (one: KubeObject, pods: readonly KubeObject[], evictions: object[] = []) =>
+    watch.judge({
+      workload: one,
+      pods,
+      evictions: evictions as never,
+      isCurrent,
+      activation: 1,
+      nowMs: (nowMs += 60_000),
+    })
+  if (before !== null) pass(workload(OLD_SPEC, 2), before)
+  return pass
+}
+
+const OTHER_GROUP = specOf(NEW, 'shop:1', 'flags-konor-0123456789')
+const NEW_IMAGE = specOf(NEW, 'shop:2')
+const NO_IMAGE = { ready: false, state: { waiting: { reason: 'ImagePullBackOff' } } }
+const NO_NODE = { conditions: [{ type: 'PodScheduled', status: 'False' }], containerStatuses: [] }
+
+for (const [situation, isEvidence, spec, pods, before] of [
+  ['a crash loop', true, NEW_SPEC, [pod(0, NEW_SPEC, LOOPING)]],
+  [
+    'a crash loop after a restart of kube-sync',
+    true,
+    NEW_SPEC,
+    [pod(9, OLD_SPEC), pod(0, NEW_SPEC, LOOPING)],
+    null,
+  ],
+  [
+    'an unready pod beside one without a node',
+    true,
+    NEW_SPEC,
+    [pod(0, NEW_SPEC, {}, NO_NODE), pod(1, NEW_SPEC, UNREADY)],
+  ],
+  ['a crash loop of the old image during a deploy', true, NEW_IMAGE, [pod(0, NEW_SPEC, LOOPING)]],
+  ['a crash loop of a new image', false, NEW_IMAGE, [pod(0, NEW_IMAGE, LOOPING)]],
+  [
+    'a new image after a restart of kube-sync',
+    false,
+    NEW_IMAGE,
+    [pod(9, NEW_SPEC), pod(0, NEW_IMAGE, LOOPING)],
+    null,
+  ],
+  ["another group's value", false, OTHER_GROUP, [pod(0, OTHER_GROUP, UNREADY)]],
+  ["another group's rolled-back value", false, NEW_SPEC, [pod(9, NEW_SPEC), pod(0, OTHER_GROUP, LOOPING)]],
+  [
+    'an earlier failure',
+    false,
+    NEW_SPEC,
+    [pod(0, NEW_SPEC, LOOPING)],
+    [pod(8, OLD_SPEC), pod(9, OLD_SPEC, LOOPING)],
+  ],
+  ['a missing image', false, NEW_SPEC, [pod(0, NEW_SPEC, NO_IMAGE)]],
+  ['a pod without a node', false, NEW_SPEC, [pod(0, NEW_SPEC, {}, NO_NODE)]],
+] as const)
+  test(`${situation} is ${isEvidence ? '' : 'no '}evidence against the values`, t => {
+    const pass = watching(before)
+    pass(workload(spec, 1), pods)
+    t.like(pass(workload(spec, 1), pods).blocker, { isFinal: isEvidence, isExternal: !isEvidence })
+  })
+
+test('a quota is named', t => {
+  const conditions = [{ type: 'ReplicaFailure', status: 'True', message: 'exceeded quota: pods' }]
+  t.regex(watching()(workload(NEW_SPEC, 1, {}, { conditions }), []).blocker?.why ?? '', /exceeded quota/)
+})
+
+test('a restart with another possible cause is no crash, but the bake waits while that pod runs', t => {
+  const pass = watching()
+  const next = (index: number, restartCount: number) =>
+    pass(workload(NEW_IMAGE, 2), [pod(index, NEW_IMAGE, { restartCount })])
+  t.is(next(0, 0).blocker, undefined)
+  t.is(next(0, 1).crash, undefined)
+  t.true(next(0, 1).blocker?.isExternal)
+  t.is(next(1, 0).blocker, undefined)
+})
+
+test("an eviction for the pod's own usage is one crash, and the third is a crash loop", t => {
+  const pass = watching()
+  const available = workload(NEW_SPEC, 2)
+  const evicted = (index: number, why = FULL) => [pod(index, NEW_SPEC, UNREADY, { phase: 'Failed', ...why })]
+  t.is(
+    pass(available, evicted(0, { ...FULL, message: 'The node had condition: [DiskPressure]. ' })).crash,
+    undefined,
+  )
+  t.regex(pass(available, evicted(1)).crash ?? '', /db-1 was evicted: Usage/)
+  t.is(pass(available, [...evicted(1), pod(2, NEW_SPEC)]).crash, undefined)
+  t.like(pass(available, [], [{ ...FULL, involvedObject: { uid: '2' } }]), {
+    crash: `pod db-2 was evicted: ${FULL.message.trim()}`,
+    blocker: undefined,
+  })
+  t.true(pass(available, evicted(3)).blocker?.isFinal)
+})
 
 test('a StatefulSet is no evidence until the pods that it replaces automatically are updated', t => {
-  t.regex(whyIdle(statefulSet({ type: 'OnDelete' }, 1)) ?? '', /does not replace/)
+  const set = (updateStrategy: object, updatedReplicas: number) =>
+    workload(NEW_SPEC, 2, { updateStrategy }, { updatedReplicas })
+  t.regex(whyIdle(set({ type: 'OnDelete' }, 1)) ?? '', /does not replace/)
   const blocker = (updated: number) =>
-    blockerOf(statefulSet({ rollingUpdate: { partition: 1 } }, updated), [], always, 0, always)
-  t.like(blocker(1), { isFinal: false })
-  t.is(blocker(2), undefined)
+    watching()(set({ rollingUpdate: { partition: 1 } }, updated), []).blocker
+  t.like(blocker(0), { isFinal: false })
+  t.is(blocker(1), undefined)
 })
 
 test('a pod that starts is routine, but not one that lost its readiness or never gets it', t => {
-  const pods = [pod('db-0', 'True'), pod('db-1', 'False')]
-  const isRoutine = (stalledMs: number, wasReady: boolean) =>
-    blockerOf(statefulSet({}, 3, 1), pods, always, stalledMs, () => wasReady)?.isRoutine
-  t.deepEqual([isRoutine(0, false), isRoutine(0, true), isRoutine(700_000, false)], [true, false, false])
+  const isRoutine = (...earlier: object[]) => {
+    const pass = watching()
+    return [...earlier, UNREADY]
+      .map(one =>
+        pass(workload(NEW_SPEC, one === UNREADY ? 1 : 2), [pod(0, NEW_SPEC), pod(1, NEW_SPEC, one)]),
+      )
+      .at(-1)?.blocker?.isRoutine
+  }
+  t.deepEqual([isRoutine(), isRoutine({}), isRoutine(UNREADY)], [true, false, false])
 })
 
 test('restarts from long ago do not make one exit a crash loop', t => {
   const exitAt = (time: string) => ({ terminated: { exitCode: 1, finishedAt: `2026-01-01T${time}:00Z` } })
   const isFinal = (earlier: string) => {
-    const container = { name: 'db', restartCount: 5, state: exitAt('12:00'), lastState: exitAt(earlier) }
-    return blockerOf(statefulSet({}, 3, 2), [pod('db-0', 'False', [container])], always, 0, always)?.isFinal
+    const container = { ready: false, restartCount: 5, state: exitAt('12:00'), lastState: exitAt(earlier) }
+    return watching()(workload(NEW_SPEC, 1), [pod(0, NEW_SPEC, container)]).blocker?.isFinal
   }
   t.deepEqual([isFinal('11:59'), isFinal('03:00')], [true, false])
 })
 
-test('the unready pod that blocks the rollback of a StatefulSet is named', t => {
-  const blocker = blockerOf(statefulSet({}, 2, 2), [pod('db-2', 'False')], () => false, 0, always)
-  t.regex(blocker?.why ?? '', /pod db-2 .*delete it/)
+test('one stuck pod of a StatefulSet is deleted at a time, and any other unready pod is named', t => {
+  const stuck = (pods: KubeObject[], updateStrategy = {}, isRolledBack = false) =>
+    stuckPodOf({ workload: workload(NEW_SPEC, 0, { updateStrategy }), pods, isCurrent }, () => isRolledBack)
+      ?.metadata.name
+  const [first, second, slow] = [
+    pod(0, OLD_SPEC, LOOPING),
+    pod(1, OLD_SPEC, LOOPING),
+    pod(0, OLD_SPEC, UNREADY),
+  ]
+  t.is(stuck([second, first]), 'db-0')
+  t.is(stuck([second]), undefined)
+  t.is(stuck([pod(0, NEW_SPEC, UNREADY), second]), undefined)
+  t.is(stuck([pod(0, NEW_SPEC), second]), 'db-1')
+  t.is(stuck([first], { type: 'OnDelete' }), undefined)
+  t.is(stuck([first], { rollingUpdate: { partition: 1 } }), undefined)
+  t.deepEqual([stuck([slow]), stuck([slow], {}, true)], [undefined, 'db-0'])
+  t.regex(
+    watching()(workload(NEW_SPEC, 0, { updateStrategy: {} }), [slow]).blocker?.why ?? '',
+    /pod db-0 .*delete it/,
+  )
 })

@@ -1,10 +1,7 @@
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { notReadyReason } from '../engines/kubernetes/readiness.ts'
+import { containersOf, failureOf, isReady, START_MS, waitsForCluster, whyUnready } from './pod-failures.ts'
 
-/** A container that fails again after this many restarts is in a crash loop. */
-const CRASH_LOOP_RESTARTS = 2
-/** The default progress deadline of Kubernetes. It is also the time after which the kubelet forgets a failure. */
-const START_MS = 600_000
 /** A Deployment briefly keeps the exceeded deadline of its previous update, which must not reject the rollback. */
 const STALE_CONDITION_MS = 10_000
 
@@ -15,22 +12,8 @@ export interface Blocker {
   readonly isFinal: boolean
   /** Pods only start or stop, as when a workload scales. That is no health problem. */
   readonly isRoutine?: boolean
-}
-
-interface ContainerState {
-  readonly waiting?: { readonly reason?: string; readonly message?: string }
-  readonly terminated?: { readonly reason?: string; readonly exitCode: number; readonly finishedAt?: string }
-  readonly running?: object
-}
-
-export interface Container {
-  /** Names the pod and the container. */
-  readonly label: string
-  readonly name: string
-  readonly ready?: boolean
-  readonly restartCount: number
-  readonly state?: ContainerState
-  readonly lastState?: ContainerState
+  /** The problem is no evidence against the values. The rollout waits, and does not roll back. */
+  readonly isExternal?: boolean
 }
 
 export function labelOf({ kind, metadata }: KubeObject): string {
@@ -77,73 +60,78 @@ export function progressOf({ metadata, status = {} }: KubeObject): string {
   return JSON.stringify([metadata.generation, counts])
 }
 
-/** Judges a workload whose template is up to date. `stalledMs` is the time since `progressOf` last changed. */
+/** What earlier passes have shown about a workload. */
+export interface WorkloadHistory {
+  readonly isCurrent: (pod: KubeObject) => boolean
+  /** The time since `progressOf` last changed. */
+  readonly stalledMs: number
+  readonly wasReady: (pod: KubeObject) => boolean
+  /** Returns what other than the values may have caused the failure of a pod, or of the whole workload. */
+  readonly otherCause: (pod?: KubeObject) => string | undefined
+}
+
+/** Judges a workload whose template is up to date, by its live pods. */
 export function blockerOf(
   workload: KubeObject,
   pods: readonly KubeObject[],
-  isCurrent: (pod: KubeObject) => boolean,
-  stalledMs: number,
-  wasReady: (pod: KubeObject) => boolean,
+  history: WorkloadHistory,
 ): Blocker | undefined {
+  const { isCurrent, stalledMs, wasReady, otherCause } = history
   const current = pods.filter(isCurrent)
-  const failure = current.flatMap(containersOf).map(failureOf).find(Boolean)
-  if (failure !== undefined) return { why: `${labelOf(workload)}: ${failure}`, isFinal: true }
+  const failures = current.flatMap(pod =>
+    containersOf(pod)
+      .flatMap(one => failureOf(one) ?? [])
+      .map(why => failureBlocker(workload, why, otherCause(pod))),
+  )
+  if (failures.length > 0) return failures.find(({ isFinal }) => isFinal) ?? failures[0]
   const { updated, automatic } = countsOf(workload)
   const isBehind = updated < automatic || (current.length === 0 && pods.length > 0)
   const wait = notReadyReason(workload, []) ?? (isBehind ? BEHIND : undefined)
   if (wait === undefined) return undefined
   // The Deployment controller does not report every stalled update, so the deadline is also measured here.
   const deadlineMs = 1_000 * Number(workload.spec?.['progressDeadlineSeconds'] ?? Infinity)
-  const isFinal = stalledMs >= (wait.isFinal === true ? STALE_CONDITION_MS : deadlineMs)
-  const stuck = pods.find(pod => workload.kind === 'StatefulSet' && !isCurrent(pod) && whyUnready(pod))
-  const detail = stuck
-    ? `pod ${stuck.metadata.name} is unready with other values: delete it if it does not recover`
-    : current.map(whyUnready).find(Boolean)
+  const isLate = stalledMs >= (wait.isFinal === true ? STALE_CONDITION_MS : deadlineMs)
+  const { why, isExternal } = delayOf(workload, pods, history, wait.why)
   const isServing = current.some(isReady) && current.filter(wasReady).every(isReady)
   return {
-    why: `${labelOf(workload)}${isFinal ? ' exceeded its progress deadline' : ''}: ${detail ?? wait.why}`,
-    isFinal,
-    isRoutine: !isFinal && stalledMs < START_MS && isServing,
+    why: `${labelOf(workload)}${isLate ? ' exceeded its progress deadline' : ''}: ${why}`,
+    isFinal: isLate && !isExternal,
+    isRoutine: !isLate && stalledMs < START_MS && isServing,
+    isExternal,
   }
+}
+
+export function failureBlocker(workload: KubeObject, why: string, otherCause: string | undefined): Blocker {
+  const isExternal = otherCause !== undefined
+  return { why: `${labelOf(workload)}: ${withCause(why, otherCause)}`, isFinal: !isExternal, isExternal }
+}
+
+function withCause(why: string, otherCause: string | undefined): string {
+  return otherCause === undefined ? why : `${why}, but ${otherCause}`
+}
+
+/** Returns why an update has not finished. One unready pod without another cause is evidence against the values. */
+function delayOf(
+  workload: KubeObject,
+  pods: readonly KubeObject[],
+  { isCurrent, otherCause }: WorkloadHistory,
+  progress: string,
+): { readonly why: string; readonly isExternal: boolean } {
+  const unready = pods.filter(pod => !isReady(pod))
+  const delays = unready.filter(isCurrent).map(pod => ({
+    why: withCause(whyUnready(pod) ?? progress, otherCause(pod)),
+    isExternal: waitsForCluster(pod) || otherCause(pod) !== undefined,
+  }))
+  const delay = delays.find(({ isExternal }) => !isExternal) ?? delays[0]
+  if (delay !== undefined) return delay
+  const [stuck] = workload.kind === 'Deployment' ? [] : unready
+  const cause = stuck
+    ? `pod ${stuck.metadata.name} is unready with other values: delete it if it does not recover`
+    : workload.status?.conditions?.find(({ type, status }) => type === 'ReplicaFailure' && status === 'True')
+        ?.message
+  // Every pod with the values is ready. Only `minReadySeconds` can hide one that keeps losing its readiness.
+  const mayFlap = Number(workload.spec?.['minReadySeconds']) > 0 && pods.some(isCurrent) && !otherCause()
+  return { why: cause ?? progress, isExternal: cause !== undefined || !mayFlap }
 }
 
 const BEHIND = { why: 'some pods still have other values', isFinal: false }
-
-export function isReady({ status }: KubeObject): boolean {
-  return status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True'
-}
-
-export function containersOf({ metadata, status = {} }: KubeObject): readonly Container[] {
-  const all = [status['initContainerStatuses'] ?? [], status['containerStatuses'] ?? []].flat() as Container[]
-  return all.map(one => ({ ...one, label: `container ${one.name} of pod ${metadata.name}` }))
-}
-
-/** Omits the termination message, because a program may print a secret. */
-export function exitText({ label, state, lastState }: Container): string {
-  const exit = state?.terminated ?? lastState?.terminated
-  return `${label} ${exit ? `exited ${exit.exitCode} (${exit.reason ?? 'no reason'})` : 'restarted'}`
-}
-
-function failureOf(container: Container): string | undefined {
-  const { label, restartCount, lastState, state: { waiting, terminated } = {} } = container
-  if (waiting?.reason === 'CreateContainerConfigError' && waiting.message?.includes('find key') === true)
-    return `${label} cannot start: ${waiting.message}`
-  const betweenExitsMs =
-    Date.parse(terminated?.finishedAt ?? '') - Date.parse(lastState?.terminated?.finishedAt ?? '')
-  const isDown =
-    waiting?.reason === 'CrashLoopBackOff' || (terminated?.exitCode !== 0 && betweenExitsMs < START_MS)
-  return isDown && restartCount >= CRASH_LOOP_RESTARTS
-    ? `CrashLoopBackOff: ${exitText(container)}`
-    : undefined
-}
-
-function whyUnready(pod: KubeObject): string | undefined {
-  const container = containersOf(pod).find(({ ready }) => ready !== true)
-  if (container === undefined) {
-    const unmet = pod.status?.conditions?.find(({ status }) => status === 'False')
-    return unmet && `pod ${pod.metadata.name} is not ready: ${unmet.message ?? unmet.type}`
-  }
-  const { label, state: { waiting, running } = {} } = container
-  if (running !== undefined) return `${label} has not passed its readiness probe`
-  return waiting === undefined ? exitText(container) : `${label} is in ${waiting.reason}`
-}

@@ -30,7 +30,7 @@ metadata:
 rules:
   - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list, patch] }
   - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
-  - { apiGroups: [""], resources: [pods], verbs: [list] }
+  - { apiGroups: [""], resources: [pods, events], verbs: [list] }
   # RBAC cannot limit these verbs to the names of the copies.
   - { apiGroups: [""], resources: [configmaps], verbs: [list, create, delete] }
   - { apiGroups: [""], resources: [configmaps], verbs: [get], resourceNames: {{ toJson $configMaps }} }

@@ -1,0 +1,98 @@
+// A failure is evidence against a change only if the workload worked before it, and nothing else has changed since.
+
+import { isDeepStrictEqual } from 'node:util'
+import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { notReadyReason } from '../engines/kubernetes/readiness.ts'
+import { originalName } from './copies.ts'
+import { containersOf, isReady } from './pod-failures.ts'
+import { referencesIn } from './references.ts'
+
+/** A pod spec, apart from the group's values. */
+interface Shape {
+  readonly containers?: readonly { readonly image?: string }[]
+}
+
+const CHANGED = 'its pod template or the values of another group changed too'
+
+/** Remembers the last template with which one workload worked. */
+export class Blame {
+  readonly #originals: ReadonlySet<string>
+  #worked: { readonly shape: Shape; readonly values: string } | undefined
+  #isFailing = false
+  /** The state before the current change. Undefined if this process started after the change had begun. */
+  #before: { readonly shape: Shape | undefined; readonly wasFailing: boolean } | undefined
+
+  /** @param originals The ConfigMaps and Secrets that the group supplies in this namespace. */
+  constructor(originals: ReadonlySet<string>) {
+    this.#originals = originals
+  }
+
+  observe(workload: KubeObject, pods: readonly KubeObject[], wasReady: (pod: KubeObject) => boolean): void {
+    const spec = podSpecOf(workload)
+    const isAvailable = notReadyReason(workload, []) === undefined && workload.spec?.['paused'] !== true
+    if (pods.some(pod => isReady(pod) && (isAvailable || contains(pod.spec, spec))))
+      this.#worked = { shape: this.#shapeOf(spec), values: this.#valuesOf(spec) }
+    this.#isFailing = pods
+      .filter(pod => !isReady(pod) && !this.hasUntriedValues(pod))
+      .some(pod => wasReady(pod) || containersOf(pod).some(({ restartCount }) => restartCount > 0))
+  }
+
+  /** Makes the last observation the state that later failures are compared with. */
+  markBaseline(): void {
+    this.#before = { shape: this.#worked?.shape, wasFailing: this.#isFailing }
+  }
+
+  /** Whether a pod has other values than those with which the workload last worked. */
+  hasUntriedValues(pod: KubeObject): boolean {
+    return this.#worked !== undefined && this.#valuesOf(pod.spec) !== this.#worked.values
+  }
+
+  otherCause(workload: KubeObject, pods: readonly KubeObject[], pod?: KubeObject): string | undefined {
+    if (this.#before === undefined) return pod && this.#differsFromReadyPods(pod, pods) ? CHANGED : undefined
+    const { shape, wasFailing } = this.#before
+    if (shape === undefined || wasFailing) return 'the workload did not work before the change'
+    const now = this.#shapeOf(podSpecOf(workload))
+    if (pod === undefined) return isDeepStrictEqual(now, shape) ? undefined : CHANGED
+    const own = this.#shapeOf(pod.spec)
+    if (!isDeepStrictEqual(now, shape))
+      return contains(own, shape) && !contains(own, now) ? undefined : CHANGED
+    // The pod may be left over from another change that was just rolled back.
+    return !contains(own, shape) && this.#differsFromReadyPods(pod, pods) ? CHANGED : undefined
+  }
+
+  /** Admission gives each pod fields of its own, so only images and references can be compared. */
+  #differsFromReadyPods(pod: KubeObject, pods: readonly KubeObject[]): boolean {
+    const inputsOf = ({ spec }: KubeObject): string => {
+      const shape = this.#shapeOf(spec)
+      return JSON.stringify([shape.containers?.map(({ image }) => image), referencesIn(shape)])
+    }
+    const [own, ready] = [inputsOf(pod), pods.filter(isReady)]
+    return ready.length > 0 && ready.every(one => inputsOf(one) !== own)
+  }
+
+  #shapeOf(spec: unknown): Shape {
+    return JSON.parse(JSON.stringify(spec ?? {}), (_, value: unknown) =>
+      typeof value === 'string' && this.#originals.has(originalName(value)) ? originalName(value) : value,
+    ) as Shape
+  }
+
+  #valuesOf(spec: unknown): string {
+    const names = new Set(referencesIn(spec).map(({ name }) => name))
+    return [...names]
+      .filter(name => this.#originals.has(originalName(name)))
+      .sort()
+      .join()
+  }
+}
+
+function podSpecOf({ spec }: KubeObject): unknown {
+  return Object(spec?.['template']).spec
+}
+
+/** A pod has every field of its template, and also those that controllers and admission add. */
+function contains(whole: unknown, part: unknown): boolean {
+  if (Array.isArray(part))
+    return Array.isArray(whole) && part.every(item => whole.some(one => contains(one, item)))
+  if (typeof part !== 'object' || part === null) return whole === part
+  return Object.entries(part).every(([field, value]) => contains(Object(whole)[field], value))
+}

@@ -1,0 +1,109 @@
+import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
+import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { originalName } from './copies.ts'
+import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
+import { referencesIn } from './references.ts'
+import { stuckPodOf } from './stuck-pods.ts'
+import { type KubeEvent, type Sighting, type WorkloadVerdict, WorkloadWatch } from './workload-watch.ts'
+import { isPodOf } from './workloads.ts'
+
+/** How long a refused deletion of a pod is not tried again. */
+const REFUSAL_PAUSE_MS = 60_000
+
+export interface PassState extends Pick<Sighting, 'pods' | 'isCurrent' | 'activation'> {
+  readonly workloads: readonly KubeObject[]
+  /** The copies in the cluster. */
+  readonly stored: readonly KubeObject[]
+}
+
+/** Judges the workloads of one binding, and deletes the pods that keep a StatefulSet from recovering. */
+export class WorkloadVerdicts {
+  readonly #originals: ReadonlySet<string>
+  readonly #namespace: NamespaceApi
+  readonly #ports: SyncPorts
+  #watches: ReadonlyMap<string | undefined, WorkloadWatch> | undefined
+  #mayDeleteAtMs = 0
+
+  constructor(originals: ReadonlySet<string>, namespace: NamespaceApi, ports: SyncPorts) {
+    this.#originals = originals
+    this.#namespace = namespace
+    this.#ports = ports
+  }
+
+  async judge({ workloads, stored, ...pass }: PassState): Promise<readonly WorkloadVerdict[]> {
+    const known = this.#watches
+    const watched = workloads.map(workload => ({
+      ...pass,
+      workload,
+      pods: pass.pods.filter(pod => isPodOf(workload, pod)),
+      watch: known?.get(workload.metadata.uid) ?? new WorkloadWatch(this.#originals, known !== undefined),
+    }))
+    this.#watches = new Map(watched.map(({ workload, watch }) => [workload.metadata.uid, watch]))
+    const hasLostPods = watched.some(
+      ({ workload, watch, pods }) => workload.kind !== 'Deployment' && watch.hasLostPods(pods),
+    )
+    const evictions = hasLostPods ? await this.#events('reason=Evicted') : []
+    const nowMs = this.#ports.clock.monotonicMs()
+    const verdicts: WorkloadVerdict[] = []
+    for (const { watch, ...one } of watched) {
+      const stuck = stuckPodOf(
+        one,
+        pod => watch.blame.hasUntriedValues(pod) || hasNewerCopy(pod, one.workload, stored),
+      )
+      if (stuck !== undefined && nowMs >= this.#mayDeleteAtMs) await this.#delete(stuck)
+      verdicts.push(await this.#withCreationFailure(one, watch.judge({ ...one, evictions, nowMs })))
+    }
+    return verdicts
+  }
+
+  /** Only a Deployment has the refusal of a quota in its status. */
+  async #withCreationFailure(
+    { workload, pods }: Pick<Sighting, 'workload' | 'pods'>,
+    verdict: WorkloadVerdict,
+  ): Promise<WorkloadVerdict> {
+    const { kind, metadata, spec, status } = workload
+    const isShort = pods.length < Number(spec?.['replicas'] ?? status?.['desiredNumberScheduled'])
+    if (kind === 'Deployment' || !isShort || verdict.blocker?.isExternal !== true) return verdict
+    const message = (await this.#events(`reason=FailedCreate,involvedObject.uid=${metadata.uid}`)).at(
+      -1,
+    )?.message
+    return message === undefined
+      ? verdict
+      : { ...verdict, blocker: { ...verdict.blocker, why: `${verdict.blocker.why}: ${message}` } }
+  }
+
+  /** A Role from an older chart may not list events. */
+  #events(fields: string): Promise<readonly KubeEvent[]> {
+    return this.#namespace.list(['Event'], `?fieldSelector=${encodeURIComponent(fields)}`).catch(() => [])
+  }
+
+  async #delete({ metadata: { name, uid, resourceVersion } }: KubeObject): Promise<void> {
+    const { api, clock, print } = this.#ports
+    try {
+      const deleted = await api('DELETE', this.#namespace.path('Pod', name), {
+        preconditions: { uid, resourceVersion },
+      })
+      if (deleted !== undefined) print(`deleted pod ${name}, which was stuck with outdated values`)
+    } catch (thrown) {
+      const isRefused = isKonorError(thrown, 'KONOR_KUBE_REFUSED')
+      if (isRefused) this.#mayDeleteAtMs = clock.monotonicMs() + REFUSAL_PAUSE_MS
+      print(
+        `cannot delete the stuck pod ${name}${isRefused ? ' without sync.replaceStuckPods' : ''}: ${(thrown as Error).message}`,
+      )
+    }
+  }
+}
+
+/** A template that has returned to an older copy, or to the original, was rolled back. */
+function hasNewerCopy(pod: KubeObject, workload: KubeObject, stored: readonly KubeObject[]): boolean {
+  const createdAt = (name: string): string =>
+    Object(stored.find(one => one.metadata.name === name)?.metadata).creationTimestamp ?? ''
+  return referencesIn(pod).some(own =>
+    referencesIn(workload).some(
+      ({ kind, name }) =>
+        kind === own.kind &&
+        originalName(name) === originalName(own.name) &&
+        createdAt(own.name) > createdAt(name),
+    ),
+  )
+}
