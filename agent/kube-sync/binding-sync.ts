@@ -66,7 +66,7 @@ export class BindingSync {
     const workloads = all.filter(
       one => !one.metadata.deletionTimestamp && copies.some(copy => uses(one, copy)),
     )
-    const pods = await this.#namespace.list(['Pod'])
+    const pods = await this.#namespace.selectedBy('Pod', workloads)
     const isCurrent = (object: KubeObject): boolean => outdatedIn(object, copies).length === 0
     const active = workloads.filter(one => whyIdle(one) === undefined)
     const verdicts = await this.#verdicts.judge({

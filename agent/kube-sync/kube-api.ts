@@ -6,7 +6,9 @@ import { request as requestOverTls } from 'node:https'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { RequestPacing } from './request-pacing.ts'
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount'
 const REQUEST_TIMEOUT_MS = 15_000
@@ -23,31 +25,32 @@ wait $proxy; rm -r "$1"`
 export const MANAGER = 'konor-kube-sync'
 
 export interface KubeResponse extends KubeObject {
+  readonly metadata: KubeObject['metadata'] & { readonly continue?: string }
   readonly items?: readonly KubeObject[]
 }
 
 /**
  * Calls the API. `PATCH` takes a JSON patch. Resolves with undefined if the object is missing, already exists or has
- * changed meanwhile. Throws `KONOR_KUBE_REFUSED` and `KONOR_KUBE_UNAVAILABLE`.
+ * changed meanwhile. Throws `KONOR_KUBE_REFUSED` and `KONOR_KUBE_UNAVAILABLE`, with the HTTP `status` in the details.
  */
 export type KubeApi = (method: string, path: string, body?: object) => Promise<KubeResponse | undefined>
 
 type Transport = (options: RequestOptions) => ClientRequest
 
 /** Uses the pod's service account. Elsewhere it uses `kubectl proxy`, which supports every kind of kubeconfig. */
-export async function openKubeApi(signal: AbortSignal): Promise<KubeApi> {
+export async function openKubeApi(signal: AbortSignal, clock: Clock): Promise<KubeApi> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, KUBECONFIG } = process.env
   if (!KUBECONFIG && host && existsSync(`${SERVICE_ACCOUNT}/token`)) {
     // The kubelet rotates these files.
     const read = (name: string): string => readFileSync(join(SERVICE_ACCOUNT, name), 'utf8')
-    return apiOver(options => {
+    return apiOver(clock, options => {
       const headers = { ...(options.headers as object), authorization: `Bearer ${read('token').trim()}` }
       return requestOverTls({ ...options, host, port, headers, ca: read('ca.crt') })
     })
   }
   let socketPath = await startProxy(signal)
   let restarting: Promise<string> | undefined
-  const api = apiOver(options => request({ ...options, socketPath }))
+  const api = apiOver(clock, options => request({ ...options, socketPath }))
   return async (method, path, body) => {
     if (!existsSync(socketPath) && !signal.aborted)
       socketPath = await (restarting ??= startProxy(signal).finally(() => (restarting = undefined)))
@@ -70,12 +73,21 @@ async function startProxy(signal: AbortSignal): Promise<string> {
   })
 }
 
-function apiOver(transport: Transport): KubeApi {
+export function apiOver(clock: Clock, transport: Transport): KubeApi {
+  const pacing = new RequestPacing(clock)
   return async (method, path, body) => {
+    pacing.throwIfPaused()
     const what = `${method} ${path.replace(/^.*?\/namespaces\/|\?.*/g, '')}`
-    const { status, text } = await exchange(transport, method, path, body).catch((cause: Error) => {
-      throw new KonorError('KONOR_KUBE_UNAVAILABLE', `${what} failed: ${cause.message}`, { cause })
-    })
+    // A write can fail in the webhook of one namespace, which must not pause the others.
+    const isRead = method === 'GET'
+    const { status, text, retryAfter } = await exchange(transport, method, path, body).catch(
+      (cause: Error) => {
+        const error = new KonorError('KONOR_KUBE_UNAVAILABLE', `${what} failed: ${cause.message}`, { cause })
+        if (isRead) pacing.recordFailure(error)
+        throw error
+      },
+    )
+    if (status < 300) pacing.recordSuccess()
     const response = parsed(text)
     // A quota can also make a creation conflict.
     if (method === 'POST' ? response?.reason === 'AlreadyExists' : status === 404 || status === 409)
@@ -83,10 +95,14 @@ function apiOver(transport: Transport): KubeApi {
     if (status < 300 && response !== undefined) return response
     // An admission webhook may quote the Secret that it denies.
     const why = path.endsWith('/secrets') ? response?.reason : response?.message
-    throw new KonorError(
-      method !== 'GET' && REFUSALS.has(status) ? 'KONOR_KUBE_REFUSED' : 'KONOR_KUBE_UNAVAILABLE',
+    const error = new KonorError(
+      !isRead && REFUSALS.has(status) ? 'KONOR_KUBE_REFUSED' : 'KONOR_KUBE_UNAVAILABLE',
       `${what} failed: ${why ?? `HTTP status ${status}`}`,
+      { details: { status } },
     )
+    if (status === 429 || (status >= 500 && (isRead || retryAfter !== undefined)))
+      pacing.recordFailure(error, retryAfter)
+    throw error
   }
 }
 
@@ -104,14 +120,14 @@ async function exchange(
   method: string,
   path: string,
   body: object | undefined,
-): Promise<{ status: number; text: string }> {
+): Promise<{ status: number; text: string; retryAfter: string | undefined }> {
   const json = body === undefined ? '' : JSON.stringify(body)
   const headers = {
     'user-agent': MANAGER,
     'content-type': method === 'PATCH' ? 'application/json-patch+json' : 'application/json',
     'content-length': Buffer.byteLength(json),
     // Only the names of the copies are needed, and each can have 1 MiB of data.
-    accept: `application/json${path.includes('/configmaps?') ? ';as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' : ''}`,
+    accept: `application/json${path.includes('/configmaps?labelSelector=') ? ';as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' : ''}`,
   }
   const sent = transport({ method, path, headers, signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS) })
   const [response] = (await once(sent.end(json), 'response')) as [IncomingMessage]
@@ -123,5 +139,9 @@ async function exchange(
     if (sizeBytes > RESPONSE_BYTES_MAX) throw new Error(`the response exceeds ${RESPONSE_BYTES_MAX} bytes`)
     chunks.push(chunk)
   }
-  return { status: response.statusCode ?? 500, text: Buffer.concat(chunks).toString() }
+  return {
+    status: response.statusCode ?? 500,
+    text: Buffer.concat(chunks).toString(),
+    retryAfter: response.headers['retry-after'],
+  }
 }

@@ -31,7 +31,8 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
   const { bindings, clock, signal } = options
   const reads = new Map<string, ReturnType<KubeApi>>()
   const api: KubeApi = (method, path, body) => {
-    if (method !== 'GET') return options.api(method, path, body)
+    // Keeping later pages would hold a whole scan in memory.
+    if (method !== 'GET' || path.includes('&continue=')) return options.api(method, path, body)
     const response = reads.get(path) ?? options.api(method, path)
     reads.set(path, response)
     return response

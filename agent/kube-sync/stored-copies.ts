@@ -12,6 +12,7 @@ import {
   secretCopy,
   type Source,
 } from './copies.ts'
+import { CopyHolders } from './copy-holders.ts'
 import { MANAGER } from './kube-api.ts'
 import { labelOf } from './workloads.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
@@ -31,12 +32,14 @@ export class StoredCopies {
   readonly #binding: Binding
   readonly #namespace: NamespaceApi
   readonly #ports: SyncPorts
+  readonly #holders: CopyHolders
   #pruneAtMs = 0
 
   constructor(binding: Binding, namespace: NamespaceApi, ports: SyncPorts) {
     this.#binding = binding
     this.#namespace = namespace
     this.#ports = ports
+    this.#holders = new CopyHolders(namespace)
   }
 
   async list(): Promise<readonly KubeObject[]> {
@@ -161,12 +164,12 @@ export class StoredCopies {
     if (old.length === 0 || clock.monotonicMs() < this.#pruneAtMs) return
     this.#pruneAtMs = clock.monotonicMs() + PRUNE_EVERY_MS
     try {
-      const used = namesIn([
-        ...workloads,
-        ...(await this.#namespace.list(['ReplicaSet', 'ControllerRevision', 'Pod'])),
-      ])
+      const bound = workloads.filter(one => copies.some(copy => uses(one, copy)))
+      const used = namesIn(workloads)
+      const names = old.map(({ metadata }) => metadata.name).filter(name => !used.has(name))
+      const unused = await this.#holders.unusedAmong(names, bound)
       for (const { name, uid } of old.map(({ metadata }) => metadata))
-        if (!used.has(name))
+        if (unused.has(name))
           await api('DELETE', this.#namespace.path('ConfigMap', name), { preconditions: { uid } })
     } catch (thrown) {
       print(`cannot remove old copies: ${(thrown as Error).message}`)

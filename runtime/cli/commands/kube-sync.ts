@@ -24,7 +24,7 @@ export function declareKubeSync(program: CliCommand): void {
       const { runKubeSync } = await import('../../../agent/kube-sync/kube-sync.ts')
       const [stopped, ended] = [new AbortController(), new AbortController()]
       try {
-        const api = await openKubeApi(ended.signal)
+        const api = await openKubeApi(ended.signal, nodeClock)
         for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stopped.abort())
         const print = (line: string): void => io.note(line)
         await runKubeSync({ ...flags, bindings, api, print, clock: nodeClock, signal: stopped.signal })
