@@ -16,6 +16,8 @@ export interface SyncResult {
   readonly hasEvidence: boolean
   /** Facts that users should see although they block nothing. */
   readonly notes: readonly string[]
+  /** Values that reach no pod. The writer of a change sees these too. */
+  readonly warnings?: readonly string[]
   /** The crashes since the last pass that are evidence against these values. */
   readonly crashes: readonly string[]
 }
@@ -62,7 +64,7 @@ export class BindingSync {
     const { namespace } = this.#binding
     const all = await this.#namespace.list(['Deployment', 'StatefulSet', 'DaemonSet'])
     const stored = await this.#copies.list()
-    const { copies, notes } = await this.#copies.copiesOf(snapshot, stored, all)
+    const { copies, warnings } = await this.#copies.copiesOf(snapshot, stored, all, snapshot.revision)
     const workloads = all.filter(
       one => !one.metadata.deletionTimestamp && copies.some(copy => uses(one, copy)),
     )
@@ -83,7 +85,7 @@ export class BindingSync {
     blockers.unshift(...(await this.#updates.pointAtCopies(workloads, copies, targets)))
     if (blockers.length === 0) await this.#copies.prune(stored, copies, all)
 
-    notes.unshift(...workloads.flatMap(one => whyIdle(one) ?? []))
+    const notes = workloads.flatMap(one => whyIdle(one) ?? [])
     for (const copy of copies.filter(one => !workloads.some(workload => uses(workload, one)))) {
       const why = `${copy.kind} ${namespace}/${copy.original}: no workload uses it`
       if (copy.equalsOriginal) notes.push(why)
@@ -94,6 +96,6 @@ export class BindingSync {
     // A workload that only shares the Secret is no evidence for the ConfigMap, and the other way round.
     const changed = copies.filter(({ equalsOriginal }) => !equalsOriginal)
     const hasEvidence = active.length > 0 && changed.every(copy => active.some(one => uses(one, copy)))
-    return { blockers, hasEvidence, notes, crashes: this.#crashes.splice(0) }
+    return { blockers, hasEvidence, notes, warnings, crashes: this.#crashes.splice(0) }
   }
 }

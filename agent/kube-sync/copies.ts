@@ -57,6 +57,10 @@ export function baselineName(kind: SourceKind, original: string): string {
   return nameOf(original, { baseline: { kind } })
 }
 
+export function historyName(original: string, sequence: string): string {
+  return nameOf(original, { history: { sequence } })
+}
+
 /** Splits a revision into the texts for the ConfigMap and for the Secret. Throws if Kubernetes cannot hold them. */
 export function dataOf(
   { secret, env = false }: Binding,
@@ -85,7 +89,7 @@ export function dataOf(
   return { plain: part(false), sealed: part(true) }
 }
 
-/** The copy has exactly the group's keys. The values of `binaryKeys` are base64. */
+/** The copy has exactly the keys of `plain`. The values of `binaryKeys` are base64. */
 export function configMapCopy(
   { configMap, env }: Binding,
   plain: Data,

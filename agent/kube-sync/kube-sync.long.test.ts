@@ -134,7 +134,7 @@ withKubernetes('takes no evidence from idle workloads, and restores what Helm an
   await call('POST', 'deployments', deployment('paused', { paused: true }))
   await call('PATCH', 'configmaps/config', { data: { EXTRA: '1' } })
   const sync = start()
-  await sync.waitForOutput(/the group lacks EXTRA .*import every key first/, LONG_POLL_OPTIONS)
+  await sync.waitForOutput(/none runs the values/, LONG_POLL_OPTIONS)
   t.is(configMapOf(await call('GET', 'deployments/none')), 'config')
 
   const changing = set('MODE=second', 'EXTRA=1')

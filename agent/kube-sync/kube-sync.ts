@@ -102,10 +102,7 @@ class GroupSync {
     if (blocker !== undefined || restarted !== undefined) goal.availableSinceMs = undefined
     else goal.availableSinceMs ??= nowMs
     const isSettled = nowMs - (goal.availableSinceMs ?? Infinity) >= SETTLE_MS
-    this.#report(
-      blocker,
-      verdicts.flatMap(({ notes }) => notes),
-    )
+    this.#report(blocker, notesAmong(verdicts))
     if (blocker?.isFinal === true) this.#respond({ reject: blocker.why })
     else if (isSettled && goal.isApplied !== true) {
       goal.isApplied = true
@@ -196,6 +193,12 @@ class GroupSync {
     // The acknowledgement must precede a report of bad health, or the agent would hold it back.
     await new Promise<void>(resolve => this.#options.clock.startTimer(0, resolve))
   }
+}
+
+/** The CLI shows a status that starts with `warning: ` after `--wait`. */
+function notesAmong(verdicts: readonly SyncResult[]): readonly string[] {
+  const warnings = verdicts.flatMap(verdict => verdict.warnings ?? []).join('; ')
+  return [...(warnings === '' ? [] : [`warning: ${warnings}`]), ...verdicts.flatMap(({ notes }) => notes)]
 }
 
 function blockerAmong(verdicts: readonly SyncResult[], isApplied: boolean): Blocker | undefined {

@@ -1,5 +1,5 @@
 import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
-import { reservedKeys } from '../run/entries-as-environment.ts'
+import { reservedKeys, withoutKeys } from '../run/entries-as-environment.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import {
   baselineName,
@@ -11,17 +11,20 @@ import {
   refusal,
   secretCopy,
   type Source,
+  type SourceKind,
 } from './copies.ts'
 import { CopyHolders } from './copy-holders.ts'
+import { withRequiredLabels } from './copy-labels.ts'
+import { KeyHistory, recordsAmong } from './key-history.ts'
+import { KeyPlan } from './key-plan.ts'
 import { MANAGER } from './kube-api.ts'
-import { labelOf } from './workloads.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { namesIn, uses } from './references.ts'
 
 const MANAGED_BY = 'app.kubernetes.io/managed-by'
 /** Names the ConfigMap of the binding that created a copy. */
 const BINDING = 'konorkestra/binding'
-/** On a baseline: the name of the copy that the original equalled, or empty. */
+/** On a baseline: the name of the copy that the original equalled, or empty. It also prevents pruning. */
 const BASELINE = 'konorkestra/baseline'
 /** On a baseline, so that the original may be deleted. */
 const BINARY_KEYS = 'konorkestra/binary-keys'
@@ -33,12 +36,18 @@ export class StoredCopies {
   readonly #namespace: NamespaceApi
   readonly #ports: SyncPorts
   readonly #holders: CopyHolders
+  readonly #history: KeyHistory
+  /** The labels of the originals. */
+  #labels: Partial<Record<SourceKind, KubeObject['metadata']['labels']>> = {}
+  /** The last revision that was not refused, and the one before it. */
+  #accepted: { revision: number; plan: KeyPlan; previous: KeyPlan | undefined } | undefined
   #pruneAtMs = 0
 
   constructor(binding: Binding, namespace: NamespaceApi, ports: SyncPorts) {
     this.#binding = binding
     this.#namespace = namespace
     this.#ports = ports
+    this.#history = new KeyHistory(binding.configMap, namespace, ports.api)
     this.#holders = new CopyHolders(namespace)
   }
 
@@ -50,66 +59,109 @@ export class StoredCopies {
     )
   }
 
+  /** Throws if the revision would take a key from a container. Only a committed revision enters the key history. */
   async copiesOf(
     snapshot: Snapshot,
     stored: readonly KubeObject[],
     workloads: readonly KubeObject[],
-  ): Promise<{ copies: readonly Copy[]; notes: string[] }> {
+    committedRevision?: number,
+  ): Promise<{ copies: readonly Copy[]; warnings: readonly string[] }> {
     const { namespace, configMap, secret, env } = this.#binding
     const { plain, sealed } = dataOf(this.#binding, snapshot)
-    const original: Source | undefined = await this.#ports.api(
-      'GET',
-      this.#namespace.path('ConfigMap', configMap),
-    )
+    const [original, originalSecret] = await this.#originals(stored)
+    const history = await this.#history.read(stored)
     const baseline = stored.find(({ metadata }) => metadata.name === baselineName('ConfigMap', configMap))
-    const moved = Object.keys({ ...original?.data, ...original?.binaryData }).filter(
-      key => !Object.hasOwn(plain, key),
-    )
-    const missingKeys = moved.filter(key => !Object.hasOwn(sealed, key))
-    const problem = `the group lacks ${listText(missingKeys)} of the ConfigMap ${namespace}/${configMap}`
-    if (baseline === undefined && missingKeys.length > 0) throw refusal(`${problem}: import every key first`)
-    const notes = missingKeys.length > 0 ? [problem] : []
-    const reserved = env === true ? reservedKeys(snapshot.values) : []
-    if (reserved.length > 0)
-      notes.push(`the system reserves the variable of ${listText(reserved)}: rename the key`)
     const binaryKeys = original
       ? Object.keys(original.binaryData ?? {})
-      : baseline?.metadata.annotations?.[BINARY_KEYS]?.split(',')
+      : (history?.binaryKeys ?? baseline?.metadata.annotations?.[BINARY_KEYS]?.split(','))
     if (binaryKeys === undefined) throw refusal(`the ConfigMap ${namespace}/${configMap} does not exist`)
-    const map = await this.#withBaseline(configMapCopy(this.#binding, plain, original, binaryKeys), stored)
+    const { data = {}, binaryData = {} } = original ?? history?.rest ?? {}
 
-    const found =
-      secret === undefined ? undefined : await this.#ports.api('GET', this.#namespace.path('Secret', secret))
-    const copy = found && secretCopy(this.#binding, sealed, found)
-    const users = workloads.filter(one => copy !== undefined && uses(one, copy))
-    if (Object.keys(sealed).length === 0) return { copies: copy ? [map, copy] : [map], notes }
-    const need = `sealed values go to the Secret ${namespace}/${secret}`
-    if (copy === undefined) throw refusal(`${need}, which does not exist`)
-    if (users.length === 0) throw refusal(`${need}, which no workload uses`)
-    const others = workloads.filter(one => uses(one, map) && !users.includes(one)).map(labelOf)
-    const unused = `${need}, which ${listText(others)} does not use`
-    // Sealing a key of the original ConfigMap would take it away from these workloads.
-    if (others.length > 0 && moved.length > missingKeys.length) throw refusal(unused)
-    if (others.length > 0) notes.push(unused)
-    return { copies: [map, await this.#withBaseline(copy, stored)], notes }
+    const consumers = workloads.filter(one => !one.metadata.deletionTimestamp)
+    const copy = originalSecret && secretCopy(this.#binding, sealed, originalSecret)
+    const hasSealed = Object.keys(sealed).length > 0
+    if (hasSealed && !consumers.some(one => copy !== undefined && uses(one, copy)))
+      throw refusal(
+        `sealed values go to the Secret ${namespace}/${secret}, which ${copy ? 'no workload uses' : 'does not exist'}`,
+      )
+
+    const plan = new KeyPlan(this.#binding, { plain, sealed }, { data, binaryData }, originalSecret)
+    const isNew = this.#accepted?.revision !== snapshot.revision
+    const previous = isNew ? this.#accepted?.plan : this.#accepted?.previous
+    const recorded = history === undefined && baseline ? plan.assumedHistory() : new Map(history?.keys)
+    // A queued change can start between two passes, and so hide the commit of its predecessor.
+    const before =
+      isNew && previous && this.#accepted?.revision === committedRevision
+        ? previous.after(recorded)
+        : recorded
+    const after = plan.after(before)
+    // Nobody can edit the template of a Job, so it causes only a warning.
+    const editable = consumers.filter(({ kind }) => kind !== 'Job')
+    const [loss] = plan.losses(before, after, editable)
+    const known = snapshot.revision === committedRevision && loss === undefined ? after : before
+    const owned = [...known.keys()]
+    const rest = { data: withoutKeys(data, owned), binaryData: withoutKeys(binaryData, owned) }
+    // The history precedes the baseline, because a baseline alone marks an installation of 0.4.0.
+    await this.#history.write({ keys: [...known], rest, binaryKeys }, stored, (name, annotations, content) =>
+      this.create('ConfigMap', this.#metadataFor(name, { ...annotations, [BASELINE]: '' }), content),
+    )
+    if (loss !== undefined) throw refusal(loss)
+    this.#accepted = { revision: snapshot.revision, plan, previous }
+
+    const passed = withoutKeys({ ...rest.data, ...rest.binaryData }, [...after.keys()])
+    const map = await this.#withBaseline(
+      configMapCopy(this.#binding, { ...passed, ...plain }, original, binaryKeys),
+      stored,
+      // A chart's own keys are no reason to leave the original.
+      configMapCopy(this.#binding, plain, original, binaryKeys).name,
+    )
+    const warnings = [...plan.warnings(after, consumers, previous)]
+    const reserved = env === true ? reservedKeys(snapshot.values) : []
+    if (reserved.length > 0)
+      warnings.push(`the system reserves the variable of ${listText(reserved)}: rename the key`)
+    if (copy === undefined) return { copies: [map], warnings }
+    return { copies: [map, hasSealed ? await this.#withBaseline(copy, stored) : copy], warnings }
+  }
+
+  async #originals(stored: readonly KubeObject[]): Promise<readonly (Source | undefined)[]> {
+    const read = (kind: SourceKind, name?: string) =>
+      name === undefined ? undefined : this.#ports.api('GET', this.#namespace.path(kind, name))
+    const map = await read('ConfigMap', this.#binding.configMap)
+    const secret = await read('Secret', this.#binding.secret)
+    this.#labels = {
+      ConfigMap: (map ?? recordsAmong(stored)[0])?.metadata.labels,
+      Secret: secret?.metadata.labels,
+    }
+    return [map, secret]
+  }
+
+  /** Creates an object with the labels of its original that the cluster requires. */
+  create(
+    kind: SourceKind,
+    metadata: KubeObject['metadata'],
+    content: object = {},
+  ): Promise<KubeObject | undefined> {
+    return withRequiredLabels(this.#labels[kind] ?? {}, labels =>
+      this.#ports.api('POST', this.#namespace.path(kind), {
+        ...content,
+        metadata: { ...metadata, labels: { ...labels, ...metadata.labels } },
+      }),
+    )
   }
 
   /**
    * Pods read their variables only at the start. An original that was edited later therefore does not show what they
    * run, and only its first content can replace a copy.
    */
-  async #withBaseline(copy: Copy, stored: readonly KubeObject[]): Promise<Copy> {
+  async #withBaseline(copy: Copy, stored: readonly KubeObject[], identity = copy.name): Promise<Copy> {
     const name = baselineName(copy.kind, copy.original)
     const metadata = this.#metadataFor(name, {
-      [BASELINE]: copy.equalsOriginal ? copy.name : '',
+      [BASELINE]: copy.equalsOriginal ? identity : '',
       [BINARY_KEYS]: Object.keys(copy.content.binaryData ?? {}).join(),
     })
     const baseline =
-      stored.find(one => one.metadata.name === name) ??
-      (await this.#ports.api('POST', this.#namespace.path('ConfigMap'), { metadata }))
-    return baseline?.metadata.annotations?.[BASELINE] === copy.name
-      ? copy
-      : { ...copy, equalsOriginal: false }
+      stored.find(one => one.metadata.name === name) ?? (await this.create('ConfigMap', metadata))
+    return baseline?.metadata.annotations?.[BASELINE] === identity ? copy : { ...copy, equalsOriginal: false }
   }
 
   #metadataFor(name: string, annotations: Readonly<Record<string, string>> = {}): KubeObject['metadata'] {
@@ -127,7 +179,6 @@ export class StoredCopies {
     workloads: readonly KubeObject[],
     isUpdating: boolean,
   ): Promise<readonly Copy[]> {
-    const { api } = this.#ports
     const { namespace } = this.#binding
     const used = namesIn(workloads)
     const ownerOf = ({ name }: Copy): KubeObject | undefined => stored.find(one => one.metadata.name === name)
@@ -135,17 +186,13 @@ export class StoredCopies {
     for (const copy of workloads.length > 0 ? needed : []) {
       const { kind, name, content } = copy
       const metadata = this.#metadataFor(name)
-      const map = { metadata, immutable: true, ...(kind === 'ConfigMap' && content) }
-      const owner = ownerOf(copy) ?? (await api('POST', this.#namespace.path('ConfigMap'), map))
+      const map = { immutable: true, ...(kind === 'ConfigMap' && content) }
+      const owner = ownerOf(copy) ?? (await this.create('ConfigMap', metadata, map))
       if (owner === undefined) throw refusal(`the ConfigMap ${namespace}/${name} exists, but is not our copy`)
       // The Role cannot read a copy of a Secret, so create it whenever a pod may be waiting for it.
       if (kind !== 'Secret' || (!isUpdating && ownerOf(copy) !== undefined)) continue
       const ownerReferences = [{ apiVersion: 'v1', kind: 'ConfigMap', name, uid: owner.metadata.uid }]
-      await api('POST', this.#namespace.path(kind), {
-        ...map,
-        ...content,
-        metadata: { ...metadata, ownerReferences },
-      })
+      await this.create(kind, { ...metadata, ownerReferences }, { ...map, ...content })
     }
     return needed
   }

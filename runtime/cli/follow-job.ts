@@ -10,6 +10,7 @@ import { RemoteError } from '../client/remote-error.ts'
 import { jobColumns } from './output/columns.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import { printableItem } from './output/print.ts'
+import { printProcessWarnings } from './output/process-warnings.ts'
 import { RolloutProgress } from './output/rollout-progress.ts'
 import { hintOf, isFrozen } from './output/waiting-text.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
@@ -42,6 +43,7 @@ export async function followJob(
   if (job.state === 'succeeded') {
     // Even in a successful job, a process may have rejected the revision or crashed.
     for (const outcome of job.groups) if (outcome.reason !== undefined) io.note(outcomeText(outcome))
+    await printProcessWarnings(io, client, job)
     for (const [index, { path, rollout }] of (job.deployments ?? []).entries()) {
       if (index < DEPLOYMENTS_PRINTED_MAX) await printPlanNotes(session, client, path, job.id)
       if (rollout !== undefined)

@@ -49,11 +49,7 @@ export function readConfigMaps(
     else if (sets.has(below)) map.refuse(['metadata'], `duplicate ConfigMap ${below.slice(1)}: remove one`)
     else sets.set(below, valuesOf(map, findings, options))
   }
-  return [...sets].flatMap(([below, values]) => {
-    if (Object.keys(values).length > 0) return [{ below, values }]
-    findings.warn(below.slice(1), 'skipped, because it has no data')
-    return []
-  })
+  return [...sets].map(([below, values]) => ({ below, values }))
 }
 
 function objectsIn(text: string, findings: FileFindings): readonly KubernetesObject[] {

@@ -47,6 +47,11 @@ test('each ConfigMap becomes a ConfigSet, below its namespace if there are sever
   t.deepEqual(Object.keys(spread.sets), ['/edge/proxy', '/web/mail'])
 })
 
+test('an empty ConfigMap becomes an empty ConfigSet', async t => {
+  const { sets } = await imported(t, 'configmap', '{ kind: ConfigMap, metadata: { name: empty } }')
+  t.deepEqual(sets, { '/empty': {} })
+})
+
 test('a faulty export is rejected with its line', async t => {
   const cases: readonly (readonly [string, string, RegExp])[] = [
     ['consul', '[]', /contains no keys/],

@@ -39,7 +39,18 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
   { title: 'SINCE', age: 'SINCE', cell: node => node.since },
   { title: 'PROCESSES', cell: ({ processes }) => processesText(processes) },
   { title: 'JOINED-VIA', cell: node => node.via },
+  {
+    title: 'WARNING',
+    cell: ({ processes }) => processWarnings(processes).join('; ') || undefined,
+    sparse: true,
+  },
 ]
+
+/** A running process reports a warning by starting its status with `warning: `. */
+export function processWarnings(processes: readonly ProcessView[] = []): readonly string[] {
+  const running = processes.filter(({ state }) => state === 'running')
+  return [...new Set(running.flatMap(one => /^warning: (.+)/.exec(one.said ?? '')?.[1] ?? []))]
+}
 
 function processStateOf(one: ProcessView): string {
   if (isUnhealthy(one)) return 'unhealthy'
