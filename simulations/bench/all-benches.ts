@@ -13,6 +13,7 @@ import { gossipUdpBench } from './benches/gossip-udp.ts'
 import { growthBench, wideChangeBench } from './benches/growth.ts'
 import { inspectorBench } from './benches/inspector.ts'
 import { kernelBench } from './benches/kernel.ts'
+import { kubeSyncBench } from './benches/kube-sync.ts'
 import { languagesBench } from './benches/languages.ts'
 import { logBench } from './benches/log.ts'
 import { logBytesBench } from './benches/log-bytes.ts'
@@ -36,6 +37,7 @@ export const allBenches: readonly Bench[] = [
   startBench,
   cliBench,
   footprintBench,
+  kubeSyncBench,
   decodeBench,
   writesBench,
   logBench,
