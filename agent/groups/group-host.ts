@@ -23,7 +23,7 @@ import type {
   Registration,
   ServedState,
 } from './group-service.ts'
-import { candidateOf, REGISTRATIONS_MAX, instanceKey } from './group-state.ts'
+import { candidateOf, committedOf, REGISTRATIONS_MAX, instanceKey } from './group-state.ts'
 import { readProof, verifyProof } from './group-proofs.ts'
 import {
   digestOfActivation,
@@ -211,6 +211,10 @@ export class GroupHost implements GroupService {
     const runtime = this.#runtimes.get(group)
     const state = runtime && servedState(runtime.state)
     return state && runtime.withDecryptedDigest(state)
+  }
+
+  committedRevision(group: string): number {
+    return committedOf(this.#member(group).state)?.revision ?? 0
   }
 
   bundle(group: string, activation?: number): Uint8Array | undefined {

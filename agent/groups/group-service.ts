@@ -104,6 +104,8 @@ export interface GroupService {
   bundle(group: string, activation?: number): Uint8Array | undefined
   /** Returns the active generation's entries, decoded once per activation. */
   values(group: string): ReadonlyMap<string, unknown> | undefined
+  /** Returns 0 before the first commit. A service without rollouts omits this. */
+  committedRevision?(group: string): number
   /** Whether the node belongs to the group, even if it holds no generation yet. */
   isMember(group: string): boolean
   /**

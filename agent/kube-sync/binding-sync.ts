@@ -1,14 +1,19 @@
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
+import { Admission } from './admission.ts'
 import { type Binding } from './copies.ts'
 import { type Blocker, whyIdle } from './workloads.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
 import { isLive } from './pod-failures.ts'
 import { outdatedIn, uses } from './references.ts'
 import { StoredCopies } from './stored-copies.ts'
+import { UndoHistory } from './undo-history.ts'
 import { WorkloadUpdates } from './workload-updates.ts'
 import { WorkloadVerdicts } from './workload-verdicts.ts'
+
+const NO_POLICY =
+  'no admission policy: deploys and Jobs start pods with the original values (see sync.admission)'
 
 export interface SyncResult {
   readonly blockers: readonly Blocker[]
@@ -27,6 +32,8 @@ export class BindingSync {
   readonly #binding: Binding
   readonly #namespace: NamespaceApi
   readonly #copies: StoredCopies
+  readonly #admission: Admission
+  readonly #history: UndoHistory
   readonly #updates: WorkloadUpdates
   readonly #verdicts: WorkloadVerdicts
   /** A pass that fails after its verdict must not lose them. */
@@ -41,13 +48,15 @@ export class BindingSync {
       .filter(one => one.namespace === binding.namespace)
       .flatMap(one => [one.configMap, one.secret ?? []].flat())
     this.#verdicts = new WorkloadVerdicts(new Set(originals), this.#namespace, ports)
+    this.#admission = new Admission(binding, this.#namespace, ports)
+    this.#history = new UndoHistory(this.#namespace, ports)
     this.#updates = new WorkloadUpdates(this.#namespace, ports)
   }
 
   /** Makes one pass. Never throws. */
-  async pass(snapshot: Snapshot): Promise<SyncResult> {
+  async pass(snapshot: Snapshot, committedRevision?: number): Promise<SyncResult> {
     try {
-      return await this.#pass(snapshot)
+      return await this.#pass(snapshot, committedRevision)
     } catch (thrown) {
       const isFinal = isKonorError(thrown) && !thrown.spec.retryable
       const why = `${isFinal ? '' : 'Kubernetes: '}${(thrown as Error).message}`
@@ -60,11 +69,14 @@ export class BindingSync {
     }
   }
 
-  async #pass(snapshot: Snapshot): Promise<SyncResult> {
+  async #pass(snapshot: Snapshot, committedRevision: number | undefined): Promise<SyncResult> {
     const { namespace } = this.#binding
+    const admission = this.#admission
+    await admission.read(snapshot.activation)
     const all = await this.#namespace.list(['Deployment', 'StatefulSet', 'DaemonSet'])
     const stored = await this.#copies.list()
-    const { copies, warnings } = await this.#copies.copiesOf(snapshot, stored, all, snapshot.revision)
+    const consumers = [...all, ...admission.jobs]
+    const { copies, warnings } = await this.#copies.copiesOf(snapshot, stored, consumers, committedRevision)
     const workloads = all.filter(
       one => !one.metadata.deletionTimestamp && copies.some(copy => uses(one, copy)),
     )
@@ -81,21 +93,34 @@ export class BindingSync {
     this.#crashes.push(...verdicts.flatMap(({ crash }) => crash ?? []))
     const blockers = verdicts.flatMap(({ blocker }) => blocker ?? [])
 
-    const targets = await this.#copies.store(copies, stored, workloads, blockers.length > 0)
-    blockers.unshift(...(await this.#updates.pointAtCopies(workloads, copies, targets)))
-    if (blockers.length === 0) await this.#copies.prune(stored, copies, all)
+    const users = [...workloads, ...admission.jobs.filter(job => copies.some(copy => uses(job, copy)))]
+    const hasPolicy = admission.state !== 'absent'
+    const isUnpublished = hasPolicy && copies.some(one => !one.equalsOriginal && !admission.names(one.name))
+    const targets = await this.#copies.store(copies, stored, users, blockers.length > 0 || isUnpublished)
+    // The policy's cache may still have the names from before this pass.
+    const unnamed = stored.filter(({ metadata }) => !admission.names(metadata.name))
+    await admission.publish({ revision: snapshot.revision, committedRevision, copies, targets, workloads })
+    blockers.unshift(...(await this.#updates.pointAtCopies(workloads, copies, targets, admission.state)))
+    if (hasPolicy) await this.#history.trim(workloads.filter(isCurrent), pods)
+    if (blockers.length === 0) await this.#copies.prune(unnamed, copies, all)
 
     const notes = workloads.flatMap(one => whyIdle(one) ?? [])
-    for (const copy of copies.filter(one => !workloads.some(workload => uses(workload, one)))) {
-      const why = `${copy.kind} ${namespace}/${copy.original}: no workload uses it`
-      if (copy.equalsOriginal) notes.push(why)
+    const unused = copies.filter(copy => !workloads.some(one => uses(one, copy)))
+    const forJobs = unused.filter(copy => users.some(one => uses(one, copy)))
+    for (const copy of unused) {
+      const label = `${copy.kind} ${namespace}/${copy.original}`
+      const why = `${label}: no workload uses it`
+      if (forJobs.includes(copy)) notes.push(`${label}: only Jobs use it, so no pod tests a change`)
+      else if (copy.equalsOriginal) notes.push(why)
       else blockers.push({ why, isFinal: false })
     }
     const behind = pods.filter(pod => isLive(pod) && !isCurrent(pod)).map(({ metadata }) => metadata.name)
     if (blockers.length === 0 && behind.length > 0) notes.push(`pods with other values: ${listText(behind)}`)
+    if (!hasPolicy) notes.push(NO_POLICY)
     // A workload that only shares the Secret is no evidence for the ConfigMap, and the other way round.
-    const changed = copies.filter(({ equalsOriginal }) => !equalsOriginal)
-    const hasEvidence = active.length > 0 && changed.every(copy => active.some(one => uses(one, copy)))
+    const changed = copies.filter(copy => !copy.equalsOriginal && !forJobs.includes(copy))
+    const isUsed = workloads.length > 0 ? active.length > 0 : forJobs.length > 0
+    const hasEvidence = isUsed && changed.every(copy => active.some(one => uses(one, copy)))
     return { blockers, hasEvidence, notes, warnings, crashes: this.#crashes.splice(0) }
   }
 }

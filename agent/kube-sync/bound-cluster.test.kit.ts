@@ -1,12 +1,17 @@
 // A real API server with its Deployment controller, a central, an agent and kube-sync. Only the kubelet is imitated.
+import { execFile } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
 import { CrashCluster, manifest } from '../../simulations/crash/crash-cluster.ts'
 import type { KubernetesApi } from '../../simulations/kit/kubernetes-api.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import type { TeardownContext } from '../../simulations/kit/teardown-context.test.kit.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
+
+const CHART = fileURLToPath(new URL('../../../docs/install/helm/konorkestra', import.meta.url))
 
 export const CONTROLLERS = ['deployment', 'replicaset', 'serviceaccount']
 export const LONG_POLL_OPTIONS = { timeoutMs: 120_000, intervalMs: 1_000 }
@@ -20,6 +25,22 @@ export function deployment(name: string, spec: object = {}) {
   const template = { metadata: { labels }, spec: { containers: [{ name: 'app', image: 'app', envFrom }] } }
   const own = { replicas: 1, selector: { matchLabels: labels }, template, ...spec }
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name }, spec: own }
+}
+
+/** Installs or upgrades the chart in `namespace`, with the admission policy. Its pod never starts. */
+export async function installPolicy(
+  { kubeconfig }: KubernetesApi,
+  namespace: string,
+  originals: readonly object[] = [{ configMap: 'config', secret: 'secrets' }],
+): Promise<void> {
+  const bindings = originals.map(one => ({ group: 'shop', namespace, ...one }))
+  await promisify(execFile)('helm', [
+    ...`upgrade --install konor --namespace ${namespace} --disable-openapi-validation`.split(' '),
+    CHART,
+    `--kubeconfig=${kubeconfig}`,
+    '--set=central.enabled=false,sync.tokenSecret=token,sync.admission=true',
+    `--set-json=sync.bindings=${JSON.stringify(bindings)}`,
+  ])
 }
 
 /** Binds the group `shop` to the ConfigMap `config` and the Secret `secrets` in a new namespace. */

@@ -14,6 +14,8 @@ import { type Blocker } from './workloads.ts'
 const PROCESS = 'kube-sync'
 /** The pause between two passes while a revision is being applied, and otherwise. */
 const PAUSE_MS = { applying: 1_000, idle: 3_000 }
+/** A deploy may follow a commit at once, and its Jobs need the committed values. */
+const COMMIT_POLL_MS = 100
 /** A container without a readiness probe is available as soon as it starts, even if it then crashes. */
 const SETTLE_MS = 3_000
 /** A bake must not continue while no pod is being observed. */
@@ -45,7 +47,13 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
       reads.clear()
       await Promise.all(groups.map(group => group.pass()))
       const pauseMs = groups.some(({ isApplying }) => isApplying) ? PAUSE_MS.applying : PAUSE_MS.idle
-      await new Promise<void>(resolve => clock.startTimer(pauseMs, resolve))
+      const awaiting = groups.filter(({ awaitsCommit }) => awaitsCommit)
+      const stepMs = awaiting.length > 0 ? COMMIT_POLL_MS : pauseMs
+      const untilMs = clock.monotonicMs() + pauseMs
+      while (clock.monotonicMs() + stepMs / 2 < untilMs && awaiting.every(group => group.awaitsCommit)) {
+        await new Promise<void>(resolve => clock.startTimer(stepMs, resolve))
+        await Promise.all(awaiting.map(group => group.readCommit()))
+      }
     }
   } finally {
     await Promise.all(groups.map(group => group.disconnect()))
@@ -70,6 +78,7 @@ class GroupSync {
   #client: SocketClient | undefined
   #isDisconnecting = false
   #goal: Goal | undefined
+  #committedRevision: number | undefined
   #status: ProgramStatus | undefined
 
   constructor(group: string, options: KubeSyncOptions) {
@@ -83,8 +92,24 @@ class GroupSync {
     return this.#goal?.respond !== undefined
   }
 
+  get awaitsCommit(): boolean {
+    return this.#goal?.isApplied === true && this.#goal.snapshot.revision !== this.#committedRevision
+  }
+
+  /** An older agent does not report commits, so an applied revision then counts as committed. */
+  async readCommit(): Promise<void> {
+    try {
+      this.#committedRevision = (await this.#client?.committedRevision()) ?? this.#committedRevision
+    } catch (thrown) {
+      // After any other error, the client reconnects and the next pass asks again.
+      if (isKonorError(thrown, 'KONOR_SOCKET_OP_UNKNOWN') && this.#goal?.isApplied === true)
+        this.#committedRevision = this.#goal.snapshot.revision
+    }
+  }
+
   async pass(): Promise<void> {
     const client = this.#client ?? (await this.#connect())
+    await this.readCommit()
     const goal = this.#goal
     if (client === undefined || goal === undefined) return
     // The SDK runs one listener at a time, so a rollback has to end the wait for the revision that it replaces.
@@ -92,7 +117,9 @@ class GroupSync {
       return this.#respond(NO_ACK)
     const nowMs = this.#options.clock.monotonicMs()
     const cancel = this.#options.clock.startTimer(SLOW_PASS_MS, () => this.#report(SLOW_API, []))
-    const verdicts = await Promise.all(this.#syncs.map(sync => sync.pass(goal.snapshot)))
+    const verdicts = await Promise.all(
+      this.#syncs.map(sync => sync.pass(goal.snapshot, this.#committedRevision)),
+    )
     cancel()
     if (goal !== this.#goal) return
     const blocker = blockerAmong(verdicts, goal.isApplied === true)
@@ -167,7 +194,7 @@ class GroupSync {
     // Every update briefly waits for Kubernetes. Reporting that would restart the agent's deadline again and again.
     const blocked =
       blocker?.isExternal === true && !(isAwaited && 2 * waitedMs < (this.#client?.deadlineMs ?? 0))
-    const said = isProgress ? `waiting for ${blocker.why}` : (blocker?.why ?? notes.join('; '))
+    const said = isProgress ? `waiting for ${blocker.why}` : (blocker?.why ?? [...new Set(notes)].join('; '))
     // At its timeout, a policy takes a running process without an acknowledgement for hung, and rolls back.
     this.#setStatus({
       state: blocked && this.isApplying ? 'stale' : 'running',

@@ -21,7 +21,7 @@ import { MANAGER } from './kube-api.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { namesIn, uses } from './references.ts'
 
-const MANAGED_BY = 'app.kubernetes.io/managed-by'
+export const MANAGED_BY = 'app.kubernetes.io/managed-by'
 /** Names the ConfigMap of the binding that created a copy. */
 const BINDING = 'konorkestra/binding'
 /** On a baseline: the name of the copy that the original equalled, or empty. It also prevents pruning. */
@@ -183,7 +183,7 @@ export class StoredCopies {
     const used = namesIn(workloads)
     const ownerOf = ({ name }: Copy): KubeObject | undefined => stored.find(one => one.metadata.name === name)
     const needed = copies.filter(one => !one.equalsOriginal || used.has(one.name) || ownerOf(one))
-    for (const copy of workloads.length > 0 ? needed : []) {
+    for (const copy of needed) {
       const { kind, name, content } = copy
       const metadata = this.#metadataFor(name)
       const map = { immutable: true, ...(kind === 'ConfigMap' && content) }

@@ -120,6 +120,8 @@ export interface SocketClient extends CountingClient {
   status(status: ProgramStatus): void
   /** Reports the managed files that another writer changed. */
   drifted(paths: readonly string[]): void
+  /** Asks the agent. Undefined while disconnected. An older agent causes `KONOR_SOCKET_OP_UNKNOWN`. */
+  committedRevision(): Promise<number | undefined>
   /** Resolves when no listener is running. */
   idle(): Promise<void>
   /** Waits for running listeners so that the agent receives their outcome, then disconnects without `bye`. */
@@ -321,6 +323,7 @@ function clientOf(
     },
     status: status => feed.status(status),
     drifted: paths => feed.drifted(paths),
+    committedRevision: () => feed.committedRevision(),
     idle: () => core.idle(),
     abandon: async () => {
       await core.idle()

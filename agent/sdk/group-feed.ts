@@ -178,6 +178,11 @@ export class GroupFeed {
     this.#connection?.request('status', { group, ...fields }).catch(() => undefined)
   }
 
+  async committedRevision(): Promise<number | undefined> {
+    const response = await this.#connection?.request('committed', { group: this.#options.group })
+    return response && Number(response['revision'])
+  }
+
   /** Sends measurements if connected. Older agents do not accept them. */
   sendMeasurements({ revision, metrics }: MeasuredMeans): void {
     const connection = this.#connection

@@ -1,4 +1,4 @@
-// Responses to `get`, `snapshot` and `report`, and their errors.
+// Responses to `get`, `committed`, `snapshot` and `report`, and their errors.
 
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { encodeAsWritten, encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
@@ -33,6 +33,17 @@ export function handleGet(context: SessionContext, { id, group, key }: GetReques
     'KONOR_SOCKET_VALUE_TOO_LARGE',
     `the value of ${JSON.stringify(key)} is too large: fetch it with snapshot`,
   )
+}
+
+/** Responds with the number of the committed revision. Throws `KONOR_SOCKET_GROUP_UNKNOWN`. */
+export function handleCommitted(
+  context: SessionContext,
+  { id, group }: Extract<SocketRequest, { op: 'committed' }>,
+): Uint8Array {
+  assertMember(context, group)
+  const { service } = context
+  const revision = service.committedRevision?.(group) ?? service.state(group)?.revision ?? 0
+  return encodeCanonical({ id, ok: true, revision })
 }
 
 type SnapshotRequest = Extract<SocketRequest, { op: 'snapshot' }>

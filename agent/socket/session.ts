@@ -3,6 +3,7 @@ import type { ErrorCode } from '../../actors/domain/errors/index.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupEvent, PendingAck, Registration } from '../groups/group-service.ts'
 import {
+  handleCommitted,
   handleGet,
   errorBody,
   assertMember,
@@ -200,6 +201,8 @@ export class ProcessSession implements RegistrationHolder {
     switch (request.op) {
       case 'get':
         return this.#send(handleGet(this.#context, request))
+      case 'committed':
+        return this.#send(handleCommitted(this.#context, request))
       case 'snapshot':
         return this.#send(this.#snapshots.handle(request))
       case 'ack':

@@ -40,6 +40,7 @@ export type SocketRequest =
       readonly restartsOnChange?: true
       readonly requests?: true
     }
+  | { readonly op: 'committed'; readonly id: RequestId; readonly group: string }
   | { readonly op: 'get'; readonly id: RequestId; readonly group: string; readonly key: string }
   | {
       readonly op: 'snapshot'
@@ -103,6 +104,8 @@ export function parseRequest(body: Uint8Array): SocketRequest {
 function requestOf(fields: Fields, id: RequestId): SocketRequest {
   const op = fields['op']
   switch (op) {
+    case 'committed':
+      return { op, id, group: readName(fields, 'group') }
     case 'get':
       return { op, id, group: readName(fields, 'group'), key: readText(fields, 'key') }
     case 'ping':

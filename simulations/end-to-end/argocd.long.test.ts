@@ -1,6 +1,6 @@
 // GitOps delivery and kube-sync against one real Argo CD.
 import { readFileSync } from 'node:fs'
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
 import {
   type Application,
@@ -13,7 +13,12 @@ import { APPLICATIONS, argoTests, LONG } from '../../agent/engines/deliver/argo.
 import { errorOf } from '../../agent/engines/deliver/deliver.test.kit.ts'
 import { teamRepository } from '../../agent/engines/deliver/repository.test.kit.ts'
 import { finishJob } from '../../agent/engines/kubernetes/engines.test.kit.ts'
-import { bindNamespace, CONTROLLERS, deployment } from '../../agent/kube-sync/bound-cluster.test.kit.ts'
+import {
+  bindNamespace,
+  CONTROLLERS,
+  deployment,
+  installPolicy,
+} from '../../agent/kube-sync/bound-cluster.test.kit.ts'
 import { referencesIn } from '../../agent/kube-sync/references.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 
@@ -126,56 +131,97 @@ withArgo('a deployment with a misspelled project can be deleted', async t => {
   await remove()
 })
 
+/** Deploys `web` through an Application with self-heal and the guide's snippet that starts with `section`. */
+async function boundApplication(t: ExecutionContext, namespace: string, section: string) {
+  const yaml =
+    readFileSync(GUIDE, 'utf8')
+      .split(/```(?:yaml\n)?/)
+      .find(text => text.startsWith(section)) ?? ''
+  const { metadata, spec: setting = {} } = parse(yaml.replaceAll('shop-', ''))
+  const { call, set, start } = await bindNamespace(t, argo, namespace)
+  const repository = teamRepository(t)
+  const application = `${APPLICATIONS}/${namespace}`
+  const web = deployment('web')
+  const references = async () => referencesIn(await call('GET', 'deployments/web')).map(({ name }) => name)
+  const from = (name: string) => ({
+    name: name.toUpperCase(),
+    valueFrom: { configMapKeyRef: { name, key: 'MODE' } },
+  })
+  const commit = (container: object, other = 'other'): void => {
+    const containers = [{ ...web.spec.template.spec.containers[0], env: [from('config')], ...container }]
+    const volumes = [
+      { name: 'a', configMap: { name: other } },
+      { name: 'b', secret: { secretName: 'secrets' } },
+    ]
+    const template = { ...web.spec.template, spec: { containers, volumes } }
+    repository.edit({ 'shop/web.json': JSON.stringify(deployment('web', { template })) })
+  }
+  const untilCompared = async (expected: string): Promise<void> => {
+    const head = repository.head()
+    let seen: Application | undefined
+    const holds = async (): Promise<boolean> => {
+      seen = await argo.call<Application>('GET', application)
+      const { history, sync } = seen?.status ?? {}
+      const isIdle = !seen?.operation && !seen?.metadata.annotations?.[REFRESH_ANNOTATION]
+      return isIdle && history?.at(-1)?.revision === head && sync?.status === expected
+    }
+    await argo.call('PATCH', application, { metadata: { annotations: { [REFRESH_ANNOTATION]: 'normal' } } })
+    await pollUntil(`it is ${expected}`, holds, { ...LONG, onTimeout: () => JSON.stringify(seen?.status) })
+  }
+  commit({})
+  await argo.call('POST', APPLICATIONS, {
+    apiVersion: 'argoproj.io/v1alpha1',
+    kind: 'Application',
+    metadata: { name: namespace, ...metadata },
+    spec: {
+      ...setting,
+      project: 'default',
+      source: { repoURL: `file://${repository.url}`, path: 'shop', targetRevision: 'main' },
+      destination: { server: OWN_CLUSTER, namespace },
+      syncPolicy: { ...setting.syncPolicy, automated: { selfHeal: true, prune: true } },
+    },
+  })
+  await untilCompared('Synced')
+  return { call, set, start, application, setting, web, references, from, commit, untilCompared }
+}
+
+withArgo('with the admission policy, an Application stays Synced, and a commit keeps the copies', async t => {
+  const { call, set, start, references, commit, untilCompared } = await boundApplication(
+    t,
+    'admitted',
+    'metadata:',
+  )
+  await installPolicy(argo, 'admitted')
+  const sync = start()
+  await sync.waitForOutput(/policy serves/, LONG)
+  t.like(await set('MODE=second'), { code: 0 })
+  t.like(await set('PASSWORD=horse', '--seal'), { code: 0 })
+  await sync.stop()
+  await untilCompared('Synced')
+  t.is((await argo.syncsOf('admitted')).length, 1)
+  const application = await argo.call('GET', `${APPLICATIONS}/admitted`)
+  t.notRegex(JSON.stringify(application), /autoHealAttemptsCount/)
+
+  commit({
+    image: 'app:2',
+    envFrom: [{ secretRef: { name: 'added' } }, { configMapRef: { name: 'config' } }],
+  })
+  await untilCompared('Synced')
+  await call('PATCH', 'deployments/web', { spec: { replicas: 0 } })
+  await pollUntil(
+    'self-heal has run',
+    async () => (await call('GET', 'deployments/web'))?.spec?.['replicas'] === 1,
+    LONG,
+  )
+  await untilCompared('Synced')
+  t.deepEqual((await references()).filter(name => !name.includes('-konor-')).sort(), ['added', 'other'])
+})
+
 withArgo(
-  "with the guide's setting, the references of kube-sync survive self-heal and new commits",
+  "without the policy, the guide's setting keeps the references through self-heal and new commits",
   async t => {
-    const [, yaml = ''] =
-      /```yaml\n(spec:\n +ignoreDifferences:[^`]+)/.exec(readFileSync(GUIDE, 'utf8')) ?? []
-    const { spec: setting } = parse(yaml.replaceAll('shop-', ''))
-    const { call, set, start } = await bindNamespace(t, argo, 'shop')
-    const repository = teamRepository(t)
-    const application = `${APPLICATIONS}/shop`
-    const web = deployment('web')
-    const references = async () => referencesIn(await call('GET', 'deployments/web')).map(({ name }) => name)
-    const from = (name: string) => ({
-      name: name.toUpperCase(),
-      valueFrom: { configMapKeyRef: { name, key: 'MODE' } },
-    })
-    const commit = (container: object, other = 'other'): void => {
-      const containers = [{ ...web.spec.template.spec.containers[0], env: [from('config')], ...container }]
-      const volumes = [
-        { name: 'a', configMap: { name: other } },
-        { name: 'b', secret: { secretName: 'secrets' } },
-      ]
-      const template = { ...web.spec.template, spec: { containers, volumes } }
-      repository.edit({ 'shop/web.json': JSON.stringify(deployment('web', { template })) })
-    }
-    const untilCompared = async (expected: string): Promise<void> => {
-      const head = repository.head()
-      let seen: Application | undefined
-      const holds = async (): Promise<boolean> => {
-        seen = await argo.call<Application>('GET', application)
-        const { history, sync } = seen?.status ?? {}
-        const isIdle = !seen?.operation && !seen?.metadata.annotations?.[REFRESH_ANNOTATION]
-        return isIdle && history?.at(-1)?.revision === head && sync?.status === expected
-      }
-      await argo.call('PATCH', application, { metadata: { annotations: { [REFRESH_ANNOTATION]: 'normal' } } })
-      await pollUntil(`it is ${expected}`, holds, { ...LONG, onTimeout: () => JSON.stringify(seen?.status) })
-    }
-    commit({})
-    await argo.call('POST', APPLICATIONS, {
-      apiVersion: 'argoproj.io/v1alpha1',
-      kind: 'Application',
-      metadata: { name: 'shop' },
-      spec: {
-        ...setting,
-        project: 'default',
-        source: { repoURL: `file://${repository.url}`, path: 'shop', targetRevision: 'main' },
-        destination: { server: OWN_CLUSTER, namespace: 'shop' },
-        syncPolicy: { ...setting.syncPolicy, automated: { selfHeal: true, prune: true } },
-      },
-    })
-    await untilCompared('Synced')
+    const { call, set, start, application, setting, web, references, from, commit, untilCompared } =
+      await boundApplication(t, 'shop', 'spec:')
     const sync = start()
     await sync.waitForOutput(/applied revision/, LONG)
     t.like(await set('MODE=second'), { code: 0 })

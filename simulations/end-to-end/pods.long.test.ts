@@ -217,3 +217,126 @@ withPods(
     t.is(Math.min(...(await ready).split(',').slice(0, -1).map(Number)), 3)
   },
 )
+
+/** Each pod prints its version and password. The hook and version 3 need keys that their own release adds. */
+const SHOP_CHART = `
+{{- define "pod" }}
+      terminationGracePeriodSeconds: 1
+      volumes: [{ name: secrets, secret: { secretName: secrets } }]
+      containers:
+        - name: app
+          image: busybox:1.37
+          envFrom: [{ configMapRef: { name: config } }, { secretRef: { name: secrets } }]
+          env: [{ name: NEW, valueFrom: { configMapKeyRef: { name: config, key: KEY{{ .key }} } } }]
+          volumeMounts: [{ name: secrets, mountPath: /secrets }]
+          command: [sh, -c, 'echo {{ .name }} $PASSWORD $(cat /secrets/PASSWORD); exec sleep {{ .seconds }}']
+{{- end }}
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: config }
+data: { KEY1: a {{- if eq .Values.version 3 }}, KEY3: b {{- end }} }
+---
+apiVersion: v1
+kind: Secret
+metadata: { name: secrets }
+stringData: { PASSWORD: revoked }
+---
+{{- $key := eq .Values.version 3 | ternary 3 1 }}
+apiVersion: apps/v1
+kind: Deployment
+metadata: { name: web }
+spec:
+  selector: { matchLabels: { app: web } }
+  template:
+    metadata: { labels: { app: web } }
+    spec: {{ include "pod" (dict "name" (print "v" .Values.version) "key" $key "seconds" "inf") }}
+---
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: { name: db }
+spec:
+  selector: { matchLabels: { app: db } }
+  template:
+    metadata: { labels: { app: db } }
+    spec: {{ include "pod" (dict "name" "db" "key" 1 "seconds" "inf") }}
+---
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: migrate
+  annotations: { helm.sh/hook: {{ eq $key 3 | ternary "post" "pre" }}-upgrade }
+spec:
+  template:
+    spec: {{ include "pod" (dict "name" "hook" "key" $key "seconds" 0) }}
+      restartPolicy: Never
+`
+
+withPods(
+  'with the admission policy, no deploy, undo or rollback starts a pod with a revoked password',
+  async t => {
+    t.timeout(TEST_TIMEOUT_MS)
+    const { shell, until } = await installIn(t, 'deploys')
+    const upgrade = (values: string) =>
+      shell(`helm upgrade konor ${CHART} --reuse-values --wait ${WAIT} ${values}`)
+    const untilRuns = (version: string, password = 'rotated') =>
+      until(`[ "$(kubectl logs -l app=web 2>&1)" = '${version} ${password} ${password}' ]`)
+    const uids = (apps: string) =>
+      shell(`kubectl get pods -l 'app in (${apps})' -o jsonpath='{.items[*].metadata.uid}'`)
+    const rotate = (password: string) =>
+      shell(`konor config set /app PASSWORD=${password} --seal --wait --timeout 5m`)
+    await shell(
+      `mkdir -p app/templates; cat > app/templates/all.yaml
+    echo '{ apiVersion: v2, name: app, version: 1.0.0 }' > app/Chart.yaml
+    helm install app ./app --set version=1 --wait ${WAIT}`,
+      SHOP_CHART,
+    )
+    const spec = { sets: ['/app'], policy: 'eventual', nodes: { cluster: 'prod' }, processes: ['kube-sync'] }
+    await shell('konor config set /app KEY1=a')
+    await shell(
+      'konor apply --wait -f -',
+      JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'Group', metadata: { name: 'app' }, spec }),
+    )
+    await shell(`konor token create --label cluster=prod |
+    kubectl create secret generic sync --from-file=token=/dev/stdin`)
+    const bindings = [{ group: 'app', namespace: 'deploys', configMap: 'config', secret: 'secrets' }]
+    await upgrade(`--set sync.tokenSecret=sync --set-json 'sync.bindings=${JSON.stringify(bindings)}'`)
+    await until('konor describe group app | grep "no admission policy"')
+    await rotate('earlier')
+    await untilRuns('v1', 'earlier')
+    const before = await uids('web,db')
+    await upgrade('--set sync.admission=true')
+    await until('kubectl logs konor-sync-0 -c sync | grep "policy serves"')
+    t.is(await uids('web,db'), before, 'the switch restarts nothing')
+
+    await rotate('rotated')
+    const secrets = shell(`timeout 15m kubectl --namespace deploys get pods -l app --watch \
+    -o jsonpath='{.status.phase} {..secretRef.name},' & until [ -e deployed ]; do sleep 1; done; kill $!`)
+    const db = await uids('db')
+    await shell(`helm upgrade app ./app --set version=2 --wait ${WAIT}`)
+    t.is(await shell('kubectl logs job/migrate'), 'hook rotated rotated\n')
+    await untilRuns('v2')
+    await shell('kubectl rollout undo deployment/web')
+    await untilRuns('v1')
+    await shell(`helm rollback app 1 --wait ${WAIT}`)
+    await untilRuns('v1')
+    t.is(await uids('db'), db, 'an unchanged StatefulSet keeps its pod')
+
+    // The undo has made kubectl an owner of the command, as it does without kube-sync.
+    await shell(`helm upgrade app ./app --set version=3 --force-conflicts --timeout=5m`)
+    t.is(await shell('kubectl logs job/migrate'), 'hook rotated rotated\n')
+    await until(`[ "$(kubectl exec db-0 -- printenv KEY3)" = b ] &&
+    [ $(kubectl get replicasets -l app=web -o jsonpath='{..key}' | grep -o KEY3 | wc -l) = 1 ]`)
+    await untilRuns('v3')
+    await shell('kubectl rollout undo deployment/web')
+    await untilRuns('v1')
+    await shell('touch deployed')
+    const current = await shell("kubectl get pod db-0 -o jsonpath='{..secretRef.name}'")
+    t.deepEqual([...new Set((await secrets).match(/(?<=Pending )[^,]+/g))], [current])
+    t.notRegex(await shell('kubectl logs konor-sync-0 -c sync'), /forbidden|reset it/)
+
+    await shell('helm uninstall konor --wait')
+    await until('! kubectl get serviceaccount config-konor-current')
+    await shell(`helm upgrade app ./app --set version=4 --force-conflicts --wait ${WAIT}`)
+    await untilRuns('v4', 'revoked')
+  },
+)

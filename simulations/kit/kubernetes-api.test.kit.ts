@@ -98,6 +98,8 @@ export async function startApiServer(
     'service-account-issuer': 'konor-test',
     'service-account-key-file': key,
     'service-account-signing-key-file': key,
+    'feature-gates': 'MutatingAdmissionPolicy=true',
+    'runtime-config': 'admissionregistration.k8s.io/v1beta1=true',
     ...flags,
     'token-auth-file': file('tokens.csv', `${token},admin,admin,system:masters\n`),
   })

@@ -27,6 +27,7 @@ export interface FieldSet {
 export interface ManagedFields {
   readonly manager: string
   readonly operation: 'Apply' | 'Update'
+  readonly subresource?: string
   readonly fieldsV1?: FieldSet
 }
 

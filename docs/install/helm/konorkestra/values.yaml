@@ -82,6 +82,11 @@ sync:
   # Example: [{ group: shop-prod, namespace: shop, configMap: shop-config, secret: shop-secrets }]
   # The chart creates a Role in each of these namespaces. Without bindings, it runs nothing.
   bindings: []
+  # Installs a MutatingAdmissionPolicy, so that deploys and Jobs get the group's values. This needs cluster rights.
+  # Without it, each deploy first starts pods with the values of the original.
+  admission: false
+  # Lets kube-sync delete pods, so that a StatefulSet recovers after a rollback.
+  replaceStuckPods: false
   # Name of a Secret whose key token holds a join token.
   tokenSecret: ''
   # The name of this cluster's node in Konorkestra. Each cluster needs its own. Defaults to RELEASE-sync.

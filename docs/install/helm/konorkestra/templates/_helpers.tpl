@@ -16,6 +16,11 @@ app.kubernetes.io/version: {{ (index . 0).Chart.AppVersion | quote }}
 app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 {{- end -}}
 
+{{/* The object in which kube-sync names the copies for the admission policy. Argument: a binding. */}}
+{{- define "konor.parameter" -}}
+{{- .configMap }}-konor-current
+{{- end -}}
+
 {{- define "konor.scheme" -}}
 {{- if .Values.central.tlsSecret }}https{{ else }}http{{ end -}}
 {{- end -}}

@@ -16,7 +16,9 @@ metadata:
 {{- range $namespace, $bindings := $namespaces }}
 {{- $configMaps := list }}
 {{- $secrets := list }}
+{{- $parameters := list }}
 {{- range $bindings }}
+{{- $parameters = append $parameters (include "konor.parameter" .) }}
 {{- $configMaps = append $configMaps .configMap }}
 {{- with .secret }}{{ $secrets = append $secrets . }}{{ end }}
 {{- end }}
@@ -31,6 +33,14 @@ rules:
   - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list, patch] }
   - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
   - { apiGroups: [""], resources: [pods, events], verbs: [list] }
+  {{- if $sync.replaceStuckPods }}
+  - { apiGroups: [""], resources: [pods], verbs: [delete] }
+  {{- end }}
+  {{- if $sync.admission }}
+  - { apiGroups: [batch], resources: [jobs, cronjobs], verbs: [list] }
+  - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [delete] }
+  {{- end }}
+  - { apiGroups: [""], resources: [serviceaccounts], verbs: [patch], resourceNames: {{ toJson $parameters }} }
   # RBAC cannot limit these verbs to the names of the copies.
   - { apiGroups: [""], resources: [configmaps], verbs: [list, create, delete] }
   - { apiGroups: [""], resources: [configmaps], verbs: [get], resourceNames: {{ toJson $configMaps }} }
@@ -47,6 +57,17 @@ metadata:
   labels: {{- $labels | nindent 4 }}
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
 subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote $.Release.Namespace }} }]
+{{- end }}
+{{- range $sync.bindings }}
+---
+# The parameter of the admission policy. It has no permissions, and kube-sync writes its annotations.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: {{ include "konor.parameter" . | quote }}
+  namespace: {{ quote .namespace }}
+  labels: {{- $labels | nindent 4 }}
+automountServiceAccountToken: false
 {{- end }}
 ---
 apiVersion: v1

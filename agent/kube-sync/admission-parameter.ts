@@ -1,0 +1,59 @@
+// The annotations through which kube-sync directs the chart's admission policy. README.md lists them.
+
+import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import type { Copy, Source } from './copies.ts'
+import { referencesIn } from './references.ts'
+
+const CURRENT = 'konorkestra/current.'
+const COMMITTED = 'konorkestra/committed.'
+/** A parameter has four lists of keys, and Kubernetes allows 256 KiB of annotations. */
+const KEYS_LENGTH_MAX = 32_768
+
+export type Settings = Readonly<Record<string, string>>
+
+/** Describes one copy. `isStored` is false if the original takes its place. */
+export function settingsOf(
+  copy: Copy,
+  isStored: boolean,
+  original: Source | undefined,
+  workloads: readonly KubeObject[],
+): Settings {
+  const { kind, content } = copy
+  if (!isStored) return { [kind]: copy.original }
+  const referencesTo = (name: string, object: unknown) =>
+    referencesIn(object).filter(one => one.kind === kind && one.name === name)
+  const copied = new Set(Object.keys({ ...content.data, ...content.binaryData }))
+  const removed = Object.keys({ ...original?.data, ...original?.binaryData }).filter(key => !copied.has(key))
+  const keys = [...copied, ...removed].sort().join()
+  const except = workloads
+    .filter(one => copy.equalsOriginal && referencesTo(copy.original, one).length > 0)
+    .map(one => `${one.kind}/${one.metadata.name}`)
+  return {
+    [kind]: copy.name,
+    ...(keys.length <= KEYS_LENGTH_MAX && { [`${kind}.keys`]: keys }),
+    ...(removed.length === 0 && { [`${kind}.complete`]: 'true' }),
+    ...(except.length > 0 && { [`${kind}.except`]: except.join() }),
+  }
+}
+
+/** Returns the next annotations. Jobs stay on their settings until a revision that has been current is committed. */
+export function annotationsOf(
+  before: Settings,
+  current: Settings,
+  committedRevision: number | undefined,
+): Settings {
+  const entries = Object.entries(before)
+  const stored = (prefix: string): Settings =>
+    Object.fromEntries(
+      entries.flatMap(([key, text]) => (key.startsWith(prefix) ? [[key.slice(prefix.length), text]] : [])),
+    )
+  // A queued change can replace a revision before a pass has seen its commit.
+  const committed =
+    [current, stored(CURRENT)].find(({ revision }) => revision === String(committedRevision)) ??
+    stored(COMMITTED)
+  return Object.fromEntries([
+    ...entries.filter(([key]) => !key.startsWith(CURRENT) && !key.startsWith(COMMITTED)),
+    ...Object.entries(current).map(([key, text]) => [CURRENT + key, text]),
+    ...Object.entries(committed).map(([key, text]) => [COMMITTED + key, text]),
+  ])
+}

@@ -1,0 +1,248 @@
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import test from 'ava'
+import {
+  type KubernetesApi,
+  missingForKubernetes,
+  startKubernetes,
+} from '../../simulations/kit/kubernetes-api.test.kit.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
+import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import {
+  bindNamespace,
+  CONTROLLERS,
+  deployment,
+  installPolicy,
+  LONG_POLL_OPTIONS,
+} from './bound-cluster.test.kit.ts'
+import { referencesIn } from './references.ts'
+
+const missing = missingForKubernetes()
+const withKubernetes = missing === undefined ? test : testWithout(missing)
+const alone = missing === undefined ? test.serial : testWithout(missing)
+const teardowns: (() => void | Promise<void>)[] = []
+const SUFFIX = '-konor-0123456789'
+let kube: KubernetesApi
+
+test.before(async () => {
+  if (missing === undefined)
+    kube = await startKubernetes({ teardown: one => void teardowns.unshift(one) }, [], CONTROLLERS)
+})
+test.after.always(async () => {
+  for (const one of teardowns) await one()
+})
+
+const until = (what: string, holds: () => Promise<unknown>) => pollUntil(what, holds, LONG_POLL_OPTIONS)
+const namesOf = (object: unknown) => referencesIn(object).map(({ name }) => name)
+const web = (spec: object) => deployment('web', { template: { metadata: { labels: { app: 'web' } }, spec } })
+const podWith = (container: object, volumes: object[] = []) => ({
+  containers: [{ name: 'app', image: 'app', ...container }],
+  volumes,
+})
+
+function everyReference(map: string, secret: string) {
+  const container = {
+    envFrom: [{ configMapRef: { name: map } }, { secretRef: { name: secret } }],
+    env: [
+      { name: 'A', valueFrom: { configMapKeyRef: { name: map, key: 'MODE' } } },
+      { name: 'B', valueFrom: { secretKeyRef: { name: secret, key: 'OTHER' } } },
+      { name: 'C', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
+      { name: 'D', value: map },
+    ],
+  }
+  const volumes = [
+    { name: 'a', configMap: { name: map } },
+    { name: 'b', secret: { secretName: secret } },
+    { name: 'c', projected: { sources: [{ configMap: { name: map } }, { secret: { name: secret } }] } },
+    { name: 'd', flexVolume: { driver: 'a/b', secretRef: { name: secret } } },
+    { name: 'e', emptyDir: {} },
+  ]
+  return { ...podWith(container, volumes), initContainers: [{ name: 'init', image: 'app', ...container }] }
+}
+
+function admitPod(namespace: string, spec: object, kind = 'Job') {
+  const metadata = {
+    name: 'pod',
+    ownerReferences: [{ apiVersion: 'batch/v1', kind, name: 'owner', uid: '1' }],
+  }
+  return kube.call<KubeObject>('POST', `/api/v1/namespaces/${namespace}/pods?dryRun=All`, { metadata, spec })
+}
+
+async function admittedNames(namespace: string, map: string, secret: string): Promise<string> {
+  const path = `/apis/apps/v1/namespaces/${namespace}/deployments?dryRun=All`
+  return [...new Set(namesOf(await kube.call('POST', path, web(everyReference(map, secret)))))].join()
+}
+
+function putParameter(namespace: string, map: string, settings: Record<string, string>) {
+  const entries = Object.entries(settings).flatMap(([key, text]) =>
+    ['current', 'committed'].map(role => [`konorkestra/${role}.${key}`, text]),
+  )
+  const metadata = { annotations: Object.fromEntries(entries) }
+  return kube.call('PATCH', `/api/v1/namespaces/${namespace}/serviceaccounts/${map}-konor-current`, {
+    metadata,
+  })
+}
+
+alone('the policy works again after it was removed and installed again', async t => {
+  await kube.call('POST', '/api/v1/namespaces', { metadata: { name: 'again' } })
+  const untilNames = (name: string) =>
+    until(`deploys get ${name}`, async () => (await admittedNames('again', 'config', 's')) === `${name},s`)
+  for (const copy of [`config${SUFFIX}`, 'config-konor-aaaaaaaaaa']) {
+    await installPolicy(kube, 'again')
+    await putParameter('again', 'config', { ConfigMap: copy })
+    await t.notThrowsAsync(untilNames(copy))
+    await installPolicy(kube, 'again', [])
+    await untilNames('config')
+  }
+})
+
+withKubernetes(
+  'the policy rewrites every kind of reference, but only bound names in bound namespaces',
+  async t => {
+    const [map, secret] = ['a.b-konor-c', 'secrets']
+    for (const name of ['names', 'unbound'])
+      await kube.call('POST', '/api/v1/namespaces', { metadata: { name } })
+    await kube.call('POST', '/api/v1/namespaces/unbound/serviceaccounts', {
+      metadata: { name: `${map}-konor-current` },
+    })
+    const others = ['second', 'wrong', 'new'].map(configMap => ({ configMap }))
+    await installPolicy(kube, 'names', [{ configMap: map, secret }, ...others])
+    await putParameter('names', 'wrong', { ConfigMap: `other${SUFFIX}`, Secret: `other${SUFFIX}` })
+    for (const name of ['names', 'unbound'])
+      await putParameter(name, map, { ConfigMap: map + SUFFIX, Secret: secret + SUFFIX })
+    await putParameter('names', 'second', { ConfigMap: `second${SUFFIX}` })
+    await until(
+      'two bindings apply',
+      async () => (await admittedNames('names', 'second', secret)) === `second${SUFFIX},${secret}${SUFFIX}`,
+    )
+    for (const given of [map, `${map}-konor-ffffffffff`])
+      t.is(await admittedNames('names', given, secret), `${map}${SUFFIX},${secret}${SUFFIX}`)
+    for (const given of ['a.b', 'axb-konor-c', `${map}-konor-x`, `x${map}`, secret, 'wrong', 'new'])
+      t.is(await admittedNames('names', given, 'other'), `${given},other`)
+    t.is(await admittedNames('unbound', map, secret), `${map},${secret}`)
+
+    const env = Array.from({ length: 600 }, (_, at) => ({
+      name: `A${at}`,
+      valueFrom: { configMapKeyRef: { name: map, key: 'A' } },
+    }))
+    await until('the service account exists', () => admitPod('names', podWith({})))
+    t.false(namesOf(await admitPod('names', podWith({ env }))).includes(map))
+    t.false(namesOf(await admitPod('names', podWith({ env }), 'ReplicaSet')).includes(map + SUFFIX))
+  },
+)
+
+withKubernetes('a pod reads only the keys that the copy cannot have yet from the original', async t => {
+  const copy = `config${SUFFIX}`
+  await kube.call('POST', '/api/v1/namespaces', { metadata: { name: 'keys' } })
+  await installPolicy(kube, 'keys')
+  await putParameter('keys', 'config', {
+    ConfigMap: copy,
+    'ConfigMap.keys': 'old',
+    'ConfigMap.complete': 'true',
+  })
+  const items = ['old', 'new'].map(key => ({ key, path: key }))
+  const envOf = (...names: string[]) =>
+    items.map(({ key }, at) => ({ name: key, valueFrom: { configMapKeyRef: { name: names[at], key } } }))
+  const specOf = (name: string) =>
+    podWith({ envFrom: [{ prefix: 'P', configMapRef: { name } }], env: envOf(name, name) }, [
+      { name: 'a', configMap: { name, items, defaultMode: 256 } },
+      { name: 'b', projected: { sources: [{ configMap: { name, items } }] } },
+      { name: 'c', configMap: { name } },
+    ])
+  await until('the policy applies', async () =>
+    namesOf(await admitPod('keys', specOf('config'))).includes(copy),
+  )
+  const sources = [
+    { configMap: { name: 'config', items: [items[1], undefined] } },
+    { configMap: { name: copy, items: [items[0], undefined] } },
+  ]
+  const volumes = [{ projected: { defaultMode: 256, sources } }, { projected: { sources } }]
+  const both = [{ name: 'config', optional: true }, { name: copy }]
+  const env = envOf(copy, 'config')
+  t.like((await admitPod('keys', specOf('config')))?.spec, {
+    containers: [{ env, envFrom: both.map(configMapRef => ({ prefix: 'P', configMapRef })) }],
+    volumes: [...volumes, { projected: { sources: both.map(configMap => ({ configMap })) } }],
+  })
+  t.like((await admitPod('keys', specOf(copy), 'StatefulSet'))?.spec, {
+    containers: [{ env, envFrom: [{ configMapRef: { name: copy } }] }],
+    volumes: [...volumes, { configMap: { name: copy } }],
+  })
+})
+
+withKubernetes(
+  'Jobs get the committed values during a bake, after a restart and after a rollback',
+  async t => {
+    const policy = { uses: 'gradual', with: { waves: ['100%'], bake: '10m', maxRestarts: 5 } }
+    const { cluster, call, set, start, untilPods } = await bindNamespace(t, kube, 'jobs', policy)
+    await installPolicy(kube, 'jobs')
+    await call('POST', 'deployments', web(podWith({ envFrom: [{ configMapRef: { name: 'config' } }] })))
+    const spec = {
+      ...deployment('job').spec.template.spec,
+      restartPolicy: 'Never',
+      automountServiceAccountToken: false,
+    }
+    await kube.call('POST', '/apis/batch/v1/namespaces/jobs/cronjobs', {
+      metadata: { name: 'backup' },
+      spec: { schedule: '@daily', jobTemplate: { spec: { template: { spec } } } },
+    })
+    const valuesOfJob = async () => {
+      const [map, secret] = namesOf(await admitPod('jobs', spec)).slice(-2)
+      const password = (await call('GET', `secrets/${secret}`))?.data?.['PASSWORD'] ?? ''
+      return `${(await call('GET', `configmaps/${map}`))?.data?.['MODE']} ${atob(password)}`
+    }
+    const first = start()
+    await first.waitForOutput(/policy serves/, LONG_POLL_OPTIONS)
+    t.like(await set('MODE=second', '--urgent', '--message=now'), { code: 0 })
+    t.like(await set('PASSWORD=horse', '--seal', '--urgent', '--message=now'), { code: 0 })
+    await until('Jobs have the commit', async () => (await valuesOfJob()) === 'second horse')
+    await cluster.konor('config', 'set', '/shop', 'MODE=baking')
+    await untilPods('baking')
+    await first.kill()
+    await start().waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
+    t.is(await valuesOfJob(), 'second horse')
+    await cluster.konor('rollout', 'abort', 'shop')
+    await untilPods('second')
+    t.is(await valuesOfJob(), 'second horse')
+  },
+)
+
+withKubernetes('without the policy, a server-side apply can reset and replace every reference', async t => {
+  const { call, set, start } = await bindNamespace(t, kube, 'owners')
+  const apply = (spec: object) => {
+    const running = promisify(execFile)('kubectl', [
+      `--kubeconfig=${kube.kubeconfig}`,
+      ...'apply -n owners --server-side --field-manager=helm -f -'.split(' '),
+    ])
+    running.child.stdin?.end(JSON.stringify(web(spec)))
+    return running
+  }
+  const owners = async () => (await call('GET', 'deployments/web'))?.metadata.managedFields ?? []
+  await apply(everyReference('config', 'secrets'))
+  const [helm] = await owners()
+  // Version 0.4.0 left the references without an owner.
+  await call(
+    'PATCH',
+    'deployments/web',
+    JSON.parse(
+      JSON.stringify(web(everyReference('config', 'secrets'))).replaceAll(
+        '"name":"config"',
+        `"name":"config${SUFFIX}"`,
+      ),
+    ),
+  )
+  await call('PATCH', 'deployments/web', { metadata: { managedFields: (await owners()).slice(0, 1) } })
+  t.notDeepEqual((await owners())[0], helm)
+  await start().waitForOutput(/no admission policy/, LONG_POLL_OPTIONS)
+  t.deepEqual((await owners())[0], helm)
+  t.like(await set('MODE=second'), { code: 0 })
+  t.like(await set('PASSWORD=horse', '--seal'), { code: 0 })
+  t.deepEqual((await owners())[0], helm)
+  await apply(
+    podWith({ env: [{ name: 'A', value: '1' }] }, [
+      { name: 'a', emptyDir: {} },
+      { name: 'b', secret: { secretName: 'secrets' } },
+    ]),
+  )
+  t.is(namesOf(await call('GET', 'deployments/web')).length, 1)
+})

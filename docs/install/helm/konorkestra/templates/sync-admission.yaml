@@ -1,0 +1,167 @@
+{{- /* agent/kube-sync/README.md describes the parameter that this policy reads. */}}
+{{- if and (.Values.sync).bindings (.Values.sync).admission }}
+{{- $apiVersion := "" }}
+{{- range list "v1alpha1" "v1beta1" "v1" }}
+{{- if $.Capabilities.APIVersions.Has (printf "admissionregistration.k8s.io/%s/MutatingAdmissionPolicy" .) }}
+{{- $apiVersion = printf "admissionregistration.k8s.io/%s" . }}
+{{- end }}
+{{- end }}
+{{- if not $apiVersion }}
+{{- fail "sync.admission needs MutatingAdmissionPolicy, which this cluster does not serve: use Kubernetes 1.36, enable its feature gate and API, or set sync.admission=false. With helm template, add --api-versions admissionregistration.k8s.io/v1/MutatingAdmissionPolicy" }}
+{{- end }}
+{{- $name := printf "%s-sync.%s" (include "konor.name" .) .Release.Namespace }}
+{{- $labels := include "konor.labels" (list . "sync") }}
+{{- $bound := dict }}
+{{- $parameters := list }}
+{{- range .Values.sync.bindings }}
+{{- $originals := dict "ConfigMap" .configMap }}
+{{- with .secret }}{{ $_ := set $originals "Secret" . }}{{ end }}
+{{- $_ := set $bound (printf "%s/%s" .namespace (include "konor.parameter" .)) $originals }}
+{{- $parameters = append $parameters (include "konor.parameter" .) }}
+{{- end }}
+apiVersion: {{ $apiVersion }}
+kind: MutatingAdmissionPolicy
+metadata:
+  name: {{ $name }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  paramKind: { apiVersion: v1, kind: ServiceAccount }
+  failurePolicy: Ignore
+  reinvocationPolicy: Never
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [apps], apiVersions: [v1], operations: [CREATE, UPDATE], resources: [deployments, statefulsets, daemonsets] }
+      # A Job's template is immutable, so a second apply of a rewritten Job would fail.
+      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+      - { apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [serviceaccounts], resourceNames: {{ uniq $parameters | toJson }} }
+  variables:
+    # The bound names come from the chart, so the parameter cannot add any.
+    - name: originals
+      expression: {{ printf "%s[params.metadata.namespace + '/' + params.metadata.name]" (toJson $bound) | quote }}
+    - { name: isPod, expression: "request.kind.kind == 'Pod'" }
+    - name: isJob
+      expression: >-
+        variables.isPod && object.metadata.?ownerReferences.orValue([]).exists(o, o.kind == 'Job' && o.apiVersion == 'batch/v1')
+    - name: prefix
+      expression: "variables.isJob ? 'konorkestra/committed.' : 'konorkestra/current.'"
+    - name: settings
+      expression: >-
+        params.metadata.?annotations.orValue({}).transformMapEntry(key, text, key.startsWith(variables.prefix),
+          {key.substring(size(variables.prefix)): text.split(',')})
+    # By kind: matches the original and its copies.
+    - name: patterns
+      expression: >-
+        variables.originals.transformMap(kind, name, '^' + name.replace('.', '[.]') + '(-konor-[0-9a-f]{10})?$')
+    - name: targets
+      expression: >-
+        variables.patterns.transformMap(kind, pattern,
+          kind in variables.settings && variables.settings[kind][0].matches(pattern), variables.settings[kind][0])
+    - { name: pod, expression: "variables.isPod ? object.spec : object.spec.template.spec" }
+    - { name: root, expression: "variables.isPod ? '/spec/' : '/spec/template/spec/'" }
+    # The following maps have JSON pointers as keys.
+    - name: containers
+      expression: >-
+        ['containers', 'initContainers'].transformMapEntry(n, field,
+          variables.pod[?field].orValue([]).transformMapEntry(i, c, {variables.root + field + '/' + string(i): c}))
+    - name: volumes
+      expression: >-
+        variables.pod.?volumes.orValue([]).transformMapEntry(i, v, {variables.root + 'volumes/' + string(i): v})
+    # Every object that can contain a reference. The last entry is for the secretRef of a volume driver.
+    - name: holders
+      expression: >-
+        [
+          dyn(variables.containers.transformMapEntry(at, c,
+            c.?envFrom.orValue([]).transformMapEntry(i, e, {at + '/envFrom/' + string(i): e}))),
+          dyn(variables.containers.transformMapEntry(at, c,
+            c.?env.orValue([]).transformMapEntry(i, e, has(e.valueFrom), {at + '/env/' + string(i) + '/valueFrom': e.valueFrom}))),
+          dyn(variables.volumes),
+          dyn(variables.volumes.transformMapEntry(at, v,
+            v.?projected.?sources.orValue([]).transformMapEntry(i, s, {at + '/projected/sources/' + string(i): s}))),
+          dyn(variables.volumes.transformMapEntry(at, v,
+            v.transformMapEntry(field, driver, field != 'name' && has(driver.secretRef), {at + '/' + string(field): driver})))
+        ].transformMapEntry(n, part, part.transformMap(at, holder, holder))
+    - name: kinds
+      expression: >-
+        {'configMap': 'ConfigMap', 'configMapRef': 'ConfigMap', 'configMapKeyRef': 'ConfigMap',
+         'secret': 'Secret', 'secretRef': 'Secret', 'secretKeyRef': 'Secret'}
+    - name: references
+      expression: >-
+        variables.holders.transformMapEntry(at, holder, holder.transformMapEntry(field, source,
+          field in variables.kinds && variables.kinds[field] in variables.targets,
+          {string(at) + '/' + string(field) + (has(source.secretName) ? '/secretName' : '/name'): {
+            'at': dyn(at), 'field': dyn(field), 'source': dyn(source), 'kind': dyn(variables.kinds[field]),
+            'name': dyn(source.?secretName.orValue(source.?name.orValue(''))),
+            'keys': dyn(has(source.key) ? [source.key] : source.?items.orValue([]).map(item, item.key))}}))
+    # A pod of a workload keeps the copy of its own template.
+    - name: bound
+      expression: >-
+        variables.references.transformMap(path, r,
+          variables.isPod && !variables.isJob
+            ? r.name == variables.targets[r.kind] && !r.source.?optional.orValue(false)
+            : r.name.matches(variables.patterns[r.kind]) && !(r.name == variables.originals[r.kind] &&
+                request.kind.kind + '/' + object.metadata.?name.orValue('') in variables.settings[?(r.kind + '.except')].orValue([])),
+          r)
+    # A deploy can add a key and start a pod before kube-sync has copied that key. The pod reads it from the original.
+    - name: newKeys
+      expression: >-
+        variables.bound.transformMap(path, r, r.keys.filter(key,
+          variables.isPod && !(key in variables.settings[?(r.kind + '.keys')].orValue([key]))))
+    # The references that need both the copy and the original.
+    - name: split
+      expression: >-
+        variables.bound.transformMap(path, r, variables.targets[r.kind] != variables.originals[r.kind] &&
+          (size(r.keys) == 0
+            ? variables.isJob && r.kind + '.complete' in variables.settings
+            : size(variables.newKeys[path]) > 0 && size(variables.newKeys[path]) < size(r.keys)),
+          r)
+    - name: fallbacks
+      expression: >-
+        variables.split.transformMap(path, r, {string(r.field): size(r.keys) == 0
+          ? {'name': dyn(variables.originals[r.kind]), 'optional': dyn(true)}
+          : {'name': dyn(variables.originals[r.kind]), 'optional': dyn(r.source.?optional.orValue(false)),
+             'items': dyn(r.source.items.filter(item, item.key in variables.newKeys[path]))}})
+    - name: copiedFiles
+      expression: >-
+        variables.split.transformMap(path, r, r.field in ['configMap', 'secret'], {string(r.field):
+          {'name': dyn(variables.targets[r.kind]), 'optional': dyn(r.source.?optional.orValue(false)),
+           'items': dyn(r.source.?items.orValue([]).filter(item, !(item.key in variables.newKeys[path])))}})
+  mutations:
+    # Insertions come last, because they shift the indexes. The first entry of a list has the lowest precedence.
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          request.kind.kind == 'ServiceAccount' ? [] :
+          variables.bound.transformList(path, r, JSONPatch{op: 'replace', path: path,
+            value: size(variables.newKeys[path]) > 0 ? variables.originals[r.kind] : variables.targets[r.kind]})
+          + variables.split.transformList(path, r, r.at in variables.volumes, JSONPatch{op: 'replace', path: r.at,
+            value: {'name': dyn(variables.volumes[r.at].name), 'projected': dyn({
+              'defaultMode': dyn(r.source.?defaultMode.orValue(420)),
+              'sources': dyn([variables.fallbacks[path], variables.copiedFiles[path]])})}})
+          + variables.split.transformList(path, r, r.at.contains('/sources/'),
+            JSONPatch{op: 'replace', path: r.at, value: variables.copiedFiles[path]})
+          + variables.split.transformList(path, r, r.at.contains('/sources/'),
+            JSONPatch{op: 'add', path: r.at.find('.*/') + '0', value: variables.fallbacks[path]})
+          + variables.split.transformList(path, r, r.at.contains('/envFrom/'),
+            JSONPatch{op: 'add', path: r.at.find('.*/') + '0', value: {
+              'prefix': dyn(variables.holders[r.at].?prefix.orValue('')), string(r.field): dyn(variables.fallbacks[path][r.field])}})
+    # A dry run on the parameter shows kube-sync which version of it the API server has cached.
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          request.kind.kind == 'ServiceAccount' && request.dryRun && request.name == params.metadata.name
+            ? [JSONPatch{op: 'add', path: '/metadata/labels/konorkestra~1cached', value: params.metadata.resourceVersion}]
+            : []
+{{- range .Values.sync.bindings }}
+---
+apiVersion: {{ $apiVersion }}
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}.{{ .namespace }}.{{ sha256sum .configMap | trunc 10 }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  policyName: {{ $name }}
+  paramRef: { name: {{ include "konor.parameter" . | quote }}, namespace: {{ quote .namespace }}, parameterNotFoundAction: Allow }
+  matchResources:
+    namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote .namespace }} } }
+{{- end }}
+{{- end }}
