@@ -1,8 +1,8 @@
 // The annotations through which kube-sync directs the chart's admission policy. README.md lists them.
 
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import type { Copy, Source } from './copies.ts'
-import { referencesIn } from './references.ts'
+import type { Binding, Copy, Source } from './copies.ts'
+import { referencesIn, uses } from './references.ts'
 
 const CURRENT = 'konorkestra/current.'
 const COMMITTED = 'konorkestra/committed.'
@@ -56,4 +56,23 @@ export function annotationsOf(
     ...Object.entries(current).map(([key, text]) => [CURRENT + key, text]),
     ...Object.entries(committed).map(([key, text]) => [COMMITTED + key, text]),
   ])
+}
+
+/** A hook's Job may be deleted between two deploys. Returns a placeholder for each original that only such Jobs use. */
+export function deletedJobs(
+  { namespace, configMap, secret = '' }: Binding,
+  annotations: Settings,
+  jobs: readonly KubeObject[],
+): readonly KubeObject[] {
+  const sources = [
+    { kind: 'ConfigMap', original: configMap, field: 'configMapRef' },
+    { kind: 'Secret', original: secret, field: 'secretRef' },
+  ] as const
+  return sources
+    .filter(one => `${CURRENT}${one.kind}.onlyJobs` in annotations && !jobs.some(job => uses(job, one)))
+    .map(({ original, field }) => {
+      const containers = [{ name: '(unknown)', envFrom: [{ [field]: { name: original } }] }]
+      const metadata = { namespace, name: '(deleted)' }
+      return { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: { template: { spec: { containers } } } }
+    })
 }

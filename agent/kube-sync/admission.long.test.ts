@@ -199,6 +199,7 @@ withKubernetes(
     await cluster.konor('config', 'set', '/shop', 'MODE=baking')
     await untilPods('baking')
     await first.kill()
+    await kube.call('DELETE', '/apis/batch/v1/namespaces/jobs/cronjobs/backup')
     await start().waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
     t.is(await valuesOfJob(), 'second horse')
     await cluster.konor('rollout', 'abort', 'shop')

@@ -1,10 +1,11 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import { annotationsOf, settingsOf } from './admission-parameter.ts'
+import { annotationsOf, deletedJobs, settingsOf } from './admission-parameter.ts'
 import type { Binding, Copy } from './copies.ts'
 import { MANAGER } from './kube-api.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
+import { uses } from './references.ts'
 import { MANAGED_BY } from './stored-copies.ts'
 
 const POLICY_BINDINGS = 'mutatingadmissionpolicybindings?labelSelector=app.kubernetes.io/name%3Dkonorkestra'
@@ -57,17 +58,21 @@ export class Admission {
     await this.#probe(false)
     if (this.#parameter === undefined && (await this.#create().catch(ignoreRefusal))) await this.#probe(true)
     const jobs = this.state === 'absent' ? [] : await this.#namespace.list(['CronJob', 'Job'])
-    this.jobs = jobs.filter(({ metadata }) => metadata.ownerReferences?.[0]?.kind !== 'CronJob')
+    const own = jobs.filter(({ metadata }) => metadata.ownerReferences?.[0]?.kind !== 'CronJob')
+    const { annotations = {} } = this.#parameter?.metadata ?? {}
+    this.jobs = this.state === 'absent' ? [] : [...own, ...deletedJobs(this.#binding, annotations, own)]
     this.#refreshed = { activation, atMs }
   }
 
   /** Also writes the parameter without a policy, so that a new policy starts with the right names. */
   async publish({ revision, committedRevision, copies, targets, workloads }: Publication): Promise<void> {
     if (this.#parameter === undefined) return
-    const current = { revision: String(revision) }
+    const current: Record<string, string> = { revision: String(revision) }
     for (const copy of copies) {
       const original = await this.#ports.api('GET', this.#namespace.path(copy.kind, copy.original))
       Object.assign(current, settingsOf(copy, targets.includes(copy), original, workloads))
+      if (this.jobs.some(one => uses(one, copy)) && !workloads.some(one => uses(one, copy)))
+        current[`${copy.kind}.onlyJobs`] = 'true'
     }
     const { annotations = {} } = this.#parameter.metadata
     const value = annotationsOf(annotations, current, committedRevision)

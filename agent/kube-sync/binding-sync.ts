@@ -76,7 +76,7 @@ export class BindingSync {
     const all = await this.#namespace.list(['Deployment', 'StatefulSet', 'DaemonSet'])
     const stored = await this.#copies.list()
     const consumers = [...all, ...admission.jobs]
-    const { copies, warnings } = await this.#copies.copiesOf(snapshot, stored, consumers, committedRevision)
+    const { copies, ...derived } = await this.#copies.copiesOf(snapshot, stored, consumers, committedRevision)
     const workloads = all.filter(
       one => !one.metadata.deletionTimestamp && copies.some(copy => uses(one, copy)),
     )
@@ -116,7 +116,10 @@ export class BindingSync {
     }
     const behind = pods.filter(pod => isLive(pod) && !isCurrent(pod)).map(({ metadata }) => metadata.name)
     if (blockers.length === 0 && behind.length > 0) notes.push(`pods with other values: ${listText(behind)}`)
-    if (!hasPolicy) notes.push(NO_POLICY)
+    const warnings = [...derived.warnings]
+    // The original values do harm only after the group has replaced some.
+    const findings = copies.every(({ equalsOriginal }) => equalsOriginal) ? notes : warnings
+    if (!hasPolicy) findings.push(NO_POLICY)
     // A workload that only shares the Secret is no evidence for the ConfigMap, and the other way round.
     const changed = copies.filter(copy => !copy.equalsOriginal && !forJobs.includes(copy))
     const isUsed = workloads.length > 0 ? active.length > 0 : forJobs.length > 0

@@ -224,7 +224,7 @@ class GroupSync {
 
 /** The CLI shows a status that starts with `warning: ` after `--wait`. */
 function notesAmong(verdicts: readonly SyncResult[]): readonly string[] {
-  const warnings = verdicts.flatMap(verdict => verdict.warnings ?? []).join('; ')
+  const warnings = [...new Set(verdicts.flatMap(verdict => verdict.warnings ?? []))].join('; ')
   return [...(warnings === '' ? [] : [`warning: ${warnings}`]), ...verdicts.flatMap(({ notes }) => notes)]
 }
 

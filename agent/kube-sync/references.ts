@@ -31,7 +31,7 @@ export function referencesIn(value: unknown, path = '', parent = ''): readonly R
   })
 }
 
-export function uses(object: KubeObject, copy: Copy): boolean {
+export function uses(object: KubeObject, copy: Pick<Copy, 'kind' | 'original'>): boolean {
   return referencesIn(object).some(
     ({ kind, name }) => kind === copy.kind && originalName(name) === copy.original,
   )

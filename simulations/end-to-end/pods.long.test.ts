@@ -300,8 +300,9 @@ withPods(
     kubectl create secret generic sync --from-file=token=/dev/stdin`)
     const bindings = [{ group: 'app', namespace: 'deploys', configMap: 'config', secret: 'secrets' }]
     await upgrade(`--set sync.tokenSecret=sync --set-json 'sync.bindings=${JSON.stringify(bindings)}'`)
-    await until('konor describe group app | grep "no admission policy"')
+    await until('kubectl logs konor-sync-0 -c sync | grep "applied revision"')
     await rotate('earlier')
+    await until('konor describe group app | grep "no admission policy"')
     await untilRuns('v1', 'earlier')
     const before = await uids('web,db')
     await upgrade('--set sync.admission=true')
