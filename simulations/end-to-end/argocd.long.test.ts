@@ -199,8 +199,8 @@ withArgo('with the admission policy, an Application stays Synced, and a commit k
   await sync.stop()
   await untilCompared('Synced')
   t.is((await argo.syncsOf('admitted')).length, 1)
-  const application = await argo.call('GET', `${APPLICATIONS}/admitted`)
-  t.notRegex(JSON.stringify(application), /autoHealAttemptsCount/)
+  const { annotations } = (await call('GET', 'deployments/web'))?.metadata ?? {}
+  t.is(annotations?.['deployment.kubernetes.io/revision'], '3', 'each change causes one update')
 
   commit({
     image: 'app:2',
