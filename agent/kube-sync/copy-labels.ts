@@ -9,7 +9,7 @@ const DESCRIPTIVE = /(^|\/)(team|owner|department|cost[-_]?cent(er|re)|env|envir
 const ACTIVE =
   /^app\.kubernetes\.io\/(instance|managed-by)$|argoproj|fluxcd|k14s|applyset|addonmanager|cattle\.io|gke\.io|external-secrets|grafana|prometheus|loki|dashboard|datasource|jenkins/i
 
-/** Calls `create` with the descriptive labels. After a refusal, it adds the labels that the refusal names, or else all. */
+/** Calls `create` with the descriptive labels. After a refusal, it adds those that the refusal names, or else all. */
 export async function withRequiredLabels<Created>(
   original: Labels,
   create: (labels: Labels) => Promise<Created>,

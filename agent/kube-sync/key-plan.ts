@@ -78,7 +78,7 @@ export class KeyPlan {
     )
   }
 
-  /** Names the values of the group and of the originals that reach no pod. Keys that differ from `previous` come first. */
+  /** Names the values that reach no pod. Keys that differ from `previous` come first. */
   warnings(after: Known, workloads: readonly KubeObject[], previous: KeyPlan = this): readonly string[] {
     const { namespace, configMap, secret, env } = this.#binding
     const uses = [...keyUses(this.#binding, workloads, this.#keysUnder(after)).values()]

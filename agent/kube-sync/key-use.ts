@@ -51,7 +51,7 @@ export interface KeyUse {
   readonly isRequired: boolean
 }
 
-/** Returns the key behind each variable and file, by a text such as `the variable A in container b of Deployment c/d`. */
+/** Returns the key behind each variable and file, by texts like `the variable A in container b of Deployment c/d`. */
 export function keyUses(
   binding: Binding,
   workloads: readonly KubeObject[],

@@ -180,7 +180,10 @@ withKubernetes(
     await second.stop()
     statuses.set('second', UNREADY)
     await start().waitForOutput(/readiness probe/, LONG_POLL_OPTIONS)
-    t.like(await set('MODE=third'), { code: 0 })
+    await call('PATCH', 'configmaps/config', { data: { MODE: 'chart' } })
+    const fixed = await set('MODE=third')
+    t.is(fixed.code, 0)
+    t.regex(fixed.stderr, /warning: shop: the group overrides the new value of MODE/)
     await untilPods('third')
   },
 )

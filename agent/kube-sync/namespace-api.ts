@@ -47,7 +47,7 @@ export class NamespaceApi {
     return (await Promise.all(lists)).flat()
   }
 
-  /** An expired token throws, so nobody acts on a partial list. The next pass starts at the first page. */
+  /** An expired token throws, so no caller acts on a partial list. The next pass starts at the first page. */
   async *pages(kind: string, query = ''): AsyncGenerator<readonly KubeObject[]> {
     const first = `${this.path(kind)}${query}${query ? '&' : '?'}limit=${PAGE.items}`
     let path = first

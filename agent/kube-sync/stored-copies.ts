@@ -95,7 +95,7 @@ export class StoredCopies {
         ? previous.after(recorded)
         : recorded
     const after = plan.after(before)
-    // Nobody can edit the template of a Job, so it causes only a warning.
+    // The template of a Job is immutable, so it causes only a warning.
     const editable = consumers.filter(({ kind }) => kind !== 'Job')
     const [loss] = plan.losses(before, after, editable)
     const known = snapshot.revision === committedRevision && loss === undefined ? after : before

@@ -14,10 +14,10 @@ export async function printProcessWarnings(io: CliIo, client: Client, job: JobVi
   for (const { group, revision } of committed.slice(0, READ_MAX.groups)) {
     // The job has succeeded, even if its writer may not read the nodes.
     const page = await client
-      .get<{ items?: readonly GroupNodeView[] }>(`${groupRoute(group)}/nodes?limit=${READ_MAX.nodes}`)
+      .get<{ items?: readonly GroupNodeView[] }>(`${groupRoute(group)}/nodes`, { limit: READ_MAX.nodes })
       .catch(() => undefined)
-    const processes = (page?.items ?? []).flatMap(node => node.processes ?? [])
-    for (const warning of processWarnings(processes.filter(one => one.revision === revision)))
+    const nodes = (page?.items ?? []).filter(({ active }) => active === revision)
+    for (const warning of processWarnings(nodes.flatMap(node => node.processes ?? [])))
       io.note(visibleText(`warning: ${group}: ${warning}`))
   }
 }

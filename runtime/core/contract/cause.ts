@@ -37,7 +37,15 @@ export type Cause =
       readonly processes: readonly { readonly node: string; readonly process: string }[]
       readonly lost?: readonly string[]
     }
-  | { readonly code: 'upstream-failed' | 'frozen' | 'paused-by-user' | 'process-waiting' | 'needs-flag' }
+  | {
+      readonly code:
+        | 'upstream-failed'
+        | 'frozen'
+        | 'paused-by-user'
+        | 'process-waiting'
+        | 'process-warning'
+        | 'needs-flag'
+    }
 
 export const causeSchema = narrow<Cause>(
   object(

@@ -70,8 +70,9 @@ export function rejectionCode(reason = ''): RejectionCode {
 
 /** Returns the cause of a process's status message. The message of an unhealthy process comes from its probe. */
 export function processCause({ state, said, unhealthy }: ProcessReport): Cause | undefined {
-  const isWaiting = state === 'running' && unhealthy !== true && said?.startsWith('waiting for ') === true
-  return isWaiting ? { code: 'process-waiting' } : undefined
+  if (state !== 'running' || unhealthy === true) return undefined
+  if (said?.startsWith('warning: ') === true) return { code: 'process-warning' }
+  return said?.startsWith('waiting for ') === true ? { code: 'process-waiting' } : undefined
 }
 
 /**

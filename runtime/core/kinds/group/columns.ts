@@ -46,10 +46,10 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
   },
 ]
 
-/** A running process reports a warning by starting its status with `warning: `. */
+/** Returns the distinct warnings of running processes. */
 export function processWarnings(processes: readonly ProcessView[] = []): readonly string[] {
-  const running = processes.filter(({ state }) => state === 'running')
-  return [...new Set(running.flatMap(one => /^warning: (.+)/.exec(one.said ?? '')?.[1] ?? []))]
+  const warning = processes.filter(({ cause }) => cause?.code === 'process-warning')
+  return [...new Set(warning.flatMap(one => one.said?.replace(/^warning: /, '') ?? []))]
 }
 
 function processStateOf(one: ProcessView): string {
