@@ -309,6 +309,7 @@ withPods(
     await until('kubectl logs konor-sync-0 -c sync | grep "policy serves"')
     t.is(await uids('web,db'), before, 'the switch restarts nothing')
 
+    await shell('konor config set /app KEY1=changed --wait --timeout 5m')
     await rotate('rotated')
     const secrets = shell(`timeout 15m kubectl --namespace deploys get pods -l app --watch \
     -o jsonpath='{.status.phase} {..secretRef.name},' & until [ -e deployed ]; do sleep 1; done; kill $!`)
@@ -325,7 +326,7 @@ withPods(
     // The undo has made kubectl an owner of the command, as it does without kube-sync.
     await shell(`helm upgrade app ./app --set version=3 --force-conflicts --timeout=5m`)
     t.is(await shell('kubectl logs job/migrate'), 'hook rotated rotated\n')
-    await until(`[ "$(kubectl exec db-0 -- printenv KEY3)" = b ] &&
+    await until(`[ "$(kubectl exec db-0 -- sh -c 'echo $KEY3')" = b ] &&
     [ $(kubectl get replicasets -l app=web -o jsonpath='{..key}' | grep -o KEY3 | wc -l) = 1 ]`)
     await untilRuns('v3')
     await shell('kubectl rollout undo deployment/web')
