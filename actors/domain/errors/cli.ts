@@ -62,7 +62,7 @@ export const cliErrors = errorTable({
     exit: 8,
     retryable: false,
     title: 'The rollout did not commit',
-    help: 'Run `konor describe group NAME` to see which node rejected the revision and why. Fix the value and apply again, or run `konor rollout retry NAME`.',
+    help: 'Run `konor describe group NAME` to see why the revision was rolled back. Fix the value and apply again, or run `konor rollout retry NAME`.',
   },
   KONOR_CLI_UNEXPECTED_ANSWER: {
     status: 502,

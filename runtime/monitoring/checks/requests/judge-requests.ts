@@ -154,7 +154,7 @@ function usualOf(baseline: Slots): RequestCount {
 function failureOf(process: ProcessEvidence, shortest: number): ProcessFinding | undefined {
   const window = WINDOWS.find(one => one >= shortest && one <= process.slotCount && staysWorse(process, one))
   if (window === undefined) return undefined
-  const text = `${ratesText(process, window)}. If these failures are intended, repeat the change with --urgent`
+  const text = `${ratesText(process, window)}. If these failures are intended, skip the waves with --message TEXT --urgent`
   return { verdict: 'failed', text }
 }
 
