@@ -18,6 +18,8 @@ const CHANGED = 'its pod template or the values of another group changed too'
 export class Blame {
   readonly #originals: ReadonlySet<string>
   #worked: { readonly shape: Shape; readonly values: string } | undefined
+  /** The last working values that all pods had. */
+  #sharedValues: string | undefined
   #isFailing = false
   /** The state before the current change. Undefined if this process started after the change had begun. */
   #before: { readonly shape: Shape | undefined; readonly wasFailing: boolean } | undefined
@@ -32,8 +34,10 @@ export class Blame {
     const isAvailable = notReadyReason(workload, []) === undefined && workload.spec?.['paused'] !== true
     if (pods.some(pod => isReady(pod) && (isAvailable || contains(pod.spec, spec))))
       this.#worked = { shape: this.#shapeOf(spec), values: this.#valuesOf(spec) }
+    const values = new Set(pods.map(pod => this.#valuesOf(pod.spec)))
+    if (values.size === 1 && pods.some(isReady)) this.#sharedValues = [...values][0]
     this.#isFailing = pods
-      .filter(pod => !isReady(pod) && !this.hasUntriedValues(pod))
+      .filter(pod => !isReady(pod) && !this.#hasUntriedValues(pod))
       .some(pod => wasReady(pod) || containersOf(pod).some(({ restartCount }) => restartCount > 0))
   }
 
@@ -42,8 +46,14 @@ export class Blame {
     this.#before = { shape: this.#worked?.shape, wasFailing: this.#isFailing }
   }
 
+  /** Whether an outdated pod is left from an abandoned update. A pod that an update has yet to reach is not. */
+  hasAbandonedValues(pod: KubeObject): boolean {
+    const shared = this.#sharedValues
+    return shared !== undefined && this.#valuesOf(pod.spec) !== shared && this.#hasUntriedValues(pod)
+  }
+
   /** Whether a pod has other values than those with which the workload last worked. */
-  hasUntriedValues(pod: KubeObject): boolean {
+  #hasUntriedValues(pod: KubeObject): boolean {
     return this.#worked !== undefined && this.#valuesOf(pod.spec) !== this.#worked.values
   }
 

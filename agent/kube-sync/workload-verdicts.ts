@@ -48,7 +48,7 @@ export class WorkloadVerdicts {
     for (const { watch, ...one } of watched) {
       const stuck = stuckPodOf(
         one,
-        pod => watch.blame.hasUntriedValues(pod) || hasNewerCopy(pod, one.workload, stored),
+        pod => watch.blame.hasAbandonedValues(pod) || hasNewerCopy(pod, one.workload, stored),
       )
       if (stuck !== undefined && nowMs >= this.#mayDeleteAtMs) await this.#delete(stuck)
       verdicts.push(await this.#withCreationFailure(one, watch.judge({ ...one, evictions, nowMs })))

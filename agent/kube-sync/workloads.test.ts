@@ -1,7 +1,11 @@
 import test from 'ava'
+import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import type { KubeApi } from './kube-api.ts'
+import { NamespaceApi } from './namespace-api.ts'
 import { referencesIn } from './references.ts'
 import { stuckPodOf } from './stuck-pods.ts'
+import { WorkloadVerdicts } from './workload-verdicts.ts'
 import { WorkloadWatch } from './workload-watch.ts'
 import { whyIdle } from './workloads.ts'
 
@@ -37,7 +41,11 @@ function pod(index: number, spec: object, container: object = {}, status: object
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: `db-${index}`, uid: String(index) },
+    metadata: {
+      name: `db-${index}`,
+      uid: String(index),
+      ownerReferences: [{ kind: 'StatefulSet', name: 'db' }],
+    },
     spec: { ...spec, nodeName: `node-${index}` },
     status: {
       conditions: [{ type: 'Ready', status: own.ready ? 'True' : 'False' }],
@@ -194,4 +202,30 @@ test('one stuck pod of a StatefulSet is deleted at a time, and any other unready
     watching()(workload(NEW_SPEC, 0, { updateStrategy: {} }), [slow]).blocker?.why ?? '',
     /pod db-0 .*delete it/,
   )
+})
+
+const portsOf = (api: KubeApi) => ({ api, clock: new VirtualClock(), print: () => undefined })
+
+/** Returns a function that judges a StatefulSet with the template `spec`. */
+function judging(api: KubeApi) {
+  const verdicts = new WorkloadVerdicts(new Set(['config']), new NamespaceApi('shop', api), portsOf(api))
+  return async (spec: object, pods: readonly KubeObject[]) => {
+    const [verdict] = await verdicts.judge({
+      workloads: [workload(spec, 2, { updateStrategy: {} }, { readyReplicas: 2 })],
+      stored: [],
+      pods,
+      isCurrent: one => isCurrent(one) === (spec === NEW_SPEC),
+      activation: 1,
+    })
+    return verdict
+  }
+}
+
+test('an unready pod is deleted after a rollback, but not while it awaits an update', async t => {
+  const requests: string[] = []
+  const pass = judging(async (method, path) => void requests.push(`${method} ${path.split('/').at(-1)}`))
+  await pass(OLD_SPEC, [pod(0, OLD_SPEC), pod(1, OLD_SPEC)])
+  for (const first of [{}, UNREADY]) await pass(NEW_SPEC, [pod(0, OLD_SPEC, first), pod(1, NEW_SPEC)])
+  for (const second of [{}, UNREADY]) await pass(OLD_SPEC, [pod(0, OLD_SPEC), pod(1, NEW_SPEC, second)])
+  t.deepEqual(requests, ['DELETE db-1'])
 })
