@@ -78,12 +78,13 @@ export function apiOver(clock: Clock, transport: Transport): KubeApi {
   return async (method, path, body) => {
     pacing.throwIfPaused()
     const what = `${method} ${path.replace(/^.*?\/namespaces\/|\?.*/g, '')}`
-    // A write can fail in the webhook of one namespace, which must not pause the others.
     const isRead = method === 'GET'
+    // A write can fail in the webhook of one namespace, and events can have their own storage.
+    const pausesAll = isRead && !path.includes('/events?')
     const { status, text, retryAfter } = await exchange(transport, method, path, body).catch(
       (cause: Error) => {
         const error = new KonorError('KONOR_KUBE_UNAVAILABLE', `${what} failed: ${cause.message}`, { cause })
-        if (isRead) pacing.recordFailure(error)
+        if (pausesAll) pacing.recordFailure(error)
         throw error
       },
     )
@@ -100,7 +101,7 @@ export function apiOver(clock: Clock, transport: Transport): KubeApi {
       `${what} failed: ${why ?? `HTTP status ${status}`}`,
       { details: { status } },
     )
-    if (status === 429 || (status >= 500 && (isRead || retryAfter !== undefined)))
+    if (status === 429 || (status >= 500 && (pausesAll || retryAfter !== undefined)))
       pacing.recordFailure(error, retryAfter)
     throw error
   }

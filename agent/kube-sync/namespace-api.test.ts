@@ -80,3 +80,9 @@ test('a copy is unused only after a complete scan, which a known holder makes un
   last = [200]
   t.deepEqual([...(await holders.unusedAmong(['held'], []))], ['held'])
 })
+
+test('a server error for events does not pause other requests', async t => {
+  const { namespace } = await serve(t, url => [url.includes('/events') ? 500 : 200])
+  await t.throwsAsync(namespace.list(['Event']))
+  t.deepEqual(await namespace.list(['Pod']), [])
+})

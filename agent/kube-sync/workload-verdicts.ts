@@ -64,7 +64,7 @@ export class WorkloadVerdicts {
     const { kind, metadata, spec, status } = workload
     const isShort = pods.length < Number(spec?.['replicas'] ?? status?.['desiredNumberScheduled'])
     if (kind === 'Deployment' || !isShort || verdict.blocker?.isExternal !== true) return verdict
-    const message = (await this.#events(`reason=FailedCreate,involvedObject.uid=${metadata.uid}`)).at(
+    const message = (await this.#events(`reason=FailedCreate,involvedObject.uid=${metadata.uid}`))?.at(
       -1,
     )?.message
     return message === undefined
@@ -72,9 +72,13 @@ export class WorkloadVerdicts {
       : { ...verdict, blocker: { ...verdict.blocker, why: `${verdict.blocker.why}: ${message}` } }
   }
 
-  /** A Role from an older chart may not list events. */
-  #events(fields: string): Promise<readonly KubeEvent[]> {
-    return this.#namespace.list(['Event'], `?fieldSelector=${encodeURIComponent(fields)}`).catch(() => [])
+  /** Undefined if a later attempt may succeed. A Role from an older chart may not list events. */
+  #events(fields: string): Promise<readonly KubeEvent[] | undefined> {
+    return this.#namespace
+      .list(['Event'], `?fieldSelector=${encodeURIComponent(fields)}`)
+      .catch((thrown: unknown) =>
+        isKonorError(thrown) && thrown.details?.['status'] === 403 ? [] : undefined,
+      )
   }
 
   async #delete({ metadata: { name, uid, resourceVersion } }: KubeObject): Promise<void> {

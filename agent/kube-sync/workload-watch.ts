@@ -11,6 +11,14 @@ import {
 } from './pod-failures.ts'
 import { type Blocker, blockerOf, failureBlocker, labelOf, progressOf, whyIdle } from './workloads.ts'
 
+/** How many lost pods of one workload wait for their events. */
+const LOST_PODS_MAX = 100
+const NO_EVENTS: Blocker = {
+  why: 'Kubernetes: cannot list the events that show why a pod was deleted',
+  isFinal: false,
+  isExternal: true,
+}
+
 /** A Kubernetes event. */
 export interface KubeEvent extends KubeObject {
   readonly involvedObject?: { readonly uid?: string }
@@ -22,8 +30,8 @@ export interface Sighting {
   readonly workload: KubeObject
   /** Also its failed and terminating pods. */
   readonly pods: readonly KubeObject[]
-  /** Needed only if `hasLostPods`. */
-  readonly evictions: readonly KubeEvent[]
+  /** Needed only if `hasLostPods`. Undefined if the list failed. */
+  readonly evictions: readonly KubeEvent[] | undefined
   readonly isCurrent: (object: KubeObject) => boolean
   readonly activation: number
   readonly nowMs: number
@@ -49,6 +57,8 @@ export class WorkloadWatch {
   #activation: number | undefined
   /** The pods of the last pass. Undefined before the first. */
   #pods: ReadonlyMap<Uid, KubeObject> | undefined
+  /** The lost pods with these values whose events could not be read yet. */
+  #unjudged: readonly KubeObject[] = []
   #readyPods = new Set<Uid>()
   #progress = { key: '', sinceMs: 0 }
   #stableSinceMs = 0
@@ -70,6 +80,10 @@ export class WorkloadWatch {
     const { workload, isCurrent, nowMs } = sighting
     const pods = sighting.pods.filter(isLive)
     const crashes = this.#crashesIn(sighting).filter(({ pod }) => isCurrent(pod))
+    const lacksEvents = sighting.evictions === undefined && workload.kind !== 'Deployment'
+    this.#unjudged = lacksEvents
+      ? this.#lostPods(sighting.pods).filter(isCurrent).slice(0, LOST_PODS_MAX)
+      : []
     this.#remember(sighting, pods)
     if (!isCurrent(workload))
       return { blocker: { why: `${labelOf(workload)}: its update is starting`, isFinal: false } }
@@ -93,8 +107,8 @@ export class WorkloadWatch {
     }
     const found = loop ? failureBlocker(workload, loop.text, undefined) : blockerOf(workload, pods, history)
     if (found !== undefined || crashes.length > 0) this.#stableSinceMs = nowMs
-    const blocker =
-      found === undefined || found.isRoutine === true ? (this.#unexplained?.blocker ?? found) : found
+    const doubt = this.#unjudged.length > 0 ? NO_EVENTS : this.#unexplained?.blocker
+    const blocker = found === undefined || found.isRoutine === true ? (doubt ?? found) : found
     return { blocker, crash: own[0]?.text }
   }
 
@@ -136,7 +150,7 @@ export class WorkloadWatch {
     const lost = this.#lostPods(pods).flatMap(pod =>
       evicted(
         pod,
-        evictions.find(({ involvedObject }) => involvedObject?.uid === pod.metadata.uid),
+        evictions?.find(({ involvedObject }) => involvedObject?.uid === pod.metadata.uid),
       ),
     )
     return [...seen, ...lost]
@@ -145,6 +159,8 @@ export class WorkloadWatch {
   /** A StatefulSet or DaemonSet deletes an evicted pod at once, and only an event then has the cause. */
   #lostPods(pods: readonly KubeObject[]): readonly KubeObject[] {
     const present = new Set(pods.map(({ metadata }) => metadata.uid))
-    return [...(this.#pods?.values() ?? [])].filter(pod => isLive(pod) && !present.has(pod.metadata.uid))
+    return [...this.#unjudged, ...(this.#pods?.values() ?? [])].filter(
+      pod => isLive(pod) && !present.has(pod.metadata.uid),
+    )
   }
 }

@@ -1,4 +1,5 @@
 import test from 'ava'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import type { KubeApi } from './kube-api.ts'
@@ -228,4 +229,20 @@ test('an unready pod is deleted after a rollback, but not while it awaits an upd
   for (const first of [{}, UNREADY]) await pass(NEW_SPEC, [pod(0, OLD_SPEC, first), pod(1, NEW_SPEC)])
   for (const second of [{}, UNREADY]) await pass(OLD_SPEC, [pod(0, OLD_SPEC), pod(1, NEW_SPEC, second)])
   t.deepEqual(requests, ['DELETE db-1'])
+})
+
+test('a failed list of events delays the verdict on a lost pod, unless the Role forbids it', async t => {
+  for (const status of [429, 403]) {
+    let isFailing = true
+    const pass = judging(async () => {
+      if (isFailing) throw new KonorError('KONOR_KUBE_UNAVAILABLE', 'no events', { details: { status } })
+      return Object({ items: [{ ...FULL, involvedObject: { uid: '1' } }] })
+    })
+    const next = (index: number) => pass(NEW_SPEC, [pod(0, NEW_SPEC), pod(index, NEW_SPEC)])
+    await next(1)
+    t.is((await next(2))?.blocker?.isExternal === true, status === 429)
+    isFailing = false
+    t.is((await next(2))?.crash !== undefined, status === 429)
+    t.deepEqual(await next(2), { blocker: undefined, crash: undefined })
+  }
 })
