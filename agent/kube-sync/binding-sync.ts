@@ -91,7 +91,7 @@ export class BindingSync {
       activation: snapshot.activation,
     })
     this.#crashes.push(...verdicts.flatMap(({ crash }) => crash ?? []))
-    const blockers = verdicts.flatMap(({ blocker }) => blocker ?? [])
+    let blockers = verdicts.flatMap(({ blocker }) => blocker ?? [])
 
     const users = [...workloads, ...admission.jobs.filter(job => copies.some(copy => uses(job, copy)))]
     const hasPolicy = admission.state !== 'absent'
@@ -100,6 +100,9 @@ export class BindingSync {
     // The policy's cache may still have the names from before this pass.
     const unnamed = stored.filter(({ metadata }) => !admission.names(metadata.name))
     await admission.publish({ revision: snapshot.revision, committedRevision, copies, targets, workloads })
+    // No update can start until the policy has the new names, so that wait is no evidence against the values.
+    if (admission.state === 'lagging' && !workloads.every(isCurrent))
+      blockers = blockers.filter(({ isFinal }) => isFinal)
     blockers.unshift(...(await this.#updates.pointAtCopies(workloads, copies, targets, admission.state)))
     if (hasPolicy) await this.#history.trim(workloads.filter(isCurrent), pods)
     if (blockers.length === 0) await this.#copies.prune(unnamed, copies, all)

@@ -2,6 +2,8 @@ import test from 'ava'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { emptySnapshot } from '../sdk/snapshot.ts'
+import { BindingSync } from './binding-sync.ts'
 import type { KubeApi } from './kube-api.ts'
 import { NamespaceApi } from './namespace-api.ts'
 import { referencesIn } from './references.ts'
@@ -245,4 +247,25 @@ test('a failed list of events delays the verdict on a lost pod, unless the Role 
     t.is((await next(2))?.crash !== undefined, status === 429)
     t.deepEqual(await next(2), { blocker: undefined, crash: undefined })
   }
+})
+
+test('an update that waits for an outdated admission policy is no evidence against the values', async t => {
+  const api: KubeApi = async (_method, path, body) => {
+    if (path.includes('/serviceaccounts/'))
+      return Object({
+        kind: 'ServiceAccount',
+        metadata: { resourceVersion: '2', labels: { 'konorkestra/cached': '1' } },
+      })
+    const items = path.includes('/deployments') ? [workload(OLD_SPEC, 2)] : []
+    return Object(body ?? { apiVersion: 'apps/v1', metadata: {}, items })
+  }
+  const ports = portsOf(api)
+  ports.clock.startTimer = (_delayMs, fire) => {
+    fire()
+    return () => undefined
+  }
+  const sync = new BindingSync({ group: 'shop', namespace: 'shop', configMap: 'config' }, ports)
+  const { blockers } = await sync.pass({ ...emptySnapshot('shop'), values: { A: '1' } })
+  t.regex(blockers[0]?.why ?? '', /policy is outdated/)
+  t.true(blockers.every(({ isExternal }) => isExternal))
 })
