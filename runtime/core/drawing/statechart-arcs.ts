@@ -32,7 +32,7 @@ export interface Arc {
 export const RANKS = { plain: 0, byPerson: 1, trouble: 2, ruledOut: 3 } as const
 /** Statecharts do not mark failure paths, so this heuristic matches the names of events, guards, actions and states. */
 const FAILURE_PATTERN =
-  /abort|cancel|conflict|degrad|delet|discard|drain|expir|fail|frozen|gone|inconclusive|lost|no-nodes|offline|out-of-reach|paus|refus|reject|remov|restor|revok|roll.?back|rolled|supersed|suspect|undone|unknown|withdraw/i
+  /abort|cancel|conflict|degrad|delet|discard|drain|empty-wave|expir|fail|frozen|gone|inconclusive|lost|no-nodes|offline|out-of-reach|paus|refus|reject|remov|restor|revok|roll.?back|rolled|supersed|suspect|undone|unknown|withdraw/i
 
 /** Returns all arcs of a statechart in state order. Ignores targetless transitions. */
 export function arcsOf(state: StateConfig, options?: Options, path = ''): readonly Arc[] {
