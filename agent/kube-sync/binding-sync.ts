@@ -4,12 +4,15 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { Admission } from './admission.ts'
 import { type Binding } from './copies.ts'
 import { type Blocker, whyIdle } from './workloads.ts'
+import { CopyLineage } from './copy-lineage.ts'
+import { crashCountsOf } from './missed-crashes.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
 import { isLive } from './pod-failures.ts'
 import { outdatedIn, uses } from './references.ts'
+import { RolloutCheckpoint } from './rollout-checkpoint.ts'
 import { StoredCopies } from './stored-copies.ts'
 import { UndoHistory } from './undo-history.ts'
-import { WorkloadUpdates } from './workload-updates.ts'
+import { LAGGING, WorkloadUpdates } from './workload-updates.ts'
 import { WorkloadVerdicts } from './workload-verdicts.ts'
 
 const NO_POLICY =
@@ -25,6 +28,8 @@ export interface SyncResult {
   readonly warnings?: readonly string[]
   /** The crashes since the last pass that are evidence against these values. */
   readonly crashes: readonly string[]
+  /** Such crashes from the part of a bake during which kube-sync was down. */
+  readonly missed?: readonly string[]
 }
 
 /** Moves the workloads of one binding toward a revision. Every write can be repeated. */
@@ -38,16 +43,18 @@ export class BindingSync {
   readonly #verdicts: WorkloadVerdicts
   /** A pass that fails after its verdict must not lose them. */
   readonly #crashes: string[] = []
+  readonly #lineage = new CopyLineage()
+  readonly #checkpoint: RolloutCheckpoint
+  #hasResumed = false
 
-  /** @param siblings All bindings of the same group. */
-  constructor(binding: Binding, ports: SyncPorts, siblings: readonly Binding[] = [binding]) {
+  /** @param originals Shared by the group's bindings in this namespace. Each adds its own. */
+  constructor(binding: Binding, ports: SyncPorts, originals = new Map<string, CopyLineage>()) {
     this.#binding = binding
     this.#namespace = new NamespaceApi(binding.namespace, ports.api)
     this.#copies = new StoredCopies(binding, this.#namespace, ports)
-    const originals = siblings
-      .filter(one => one.namespace === binding.namespace)
-      .flatMap(one => [one.configMap, one.secret ?? []].flat())
-    this.#verdicts = new WorkloadVerdicts(new Set(originals), this.#namespace, ports)
+    this.#checkpoint = new RolloutCheckpoint(binding.configMap, this.#namespace, this.#copies, ports)
+    for (const name of [binding.configMap, binding.secret ?? []].flat()) originals.set(name, this.#lineage)
+    this.#verdicts = new WorkloadVerdicts(originals, this.#namespace, ports)
     this.#admission = new Admission(binding, this.#namespace, ports)
     this.#history = new UndoHistory(this.#namespace, ports)
     this.#updates = new WorkloadUpdates(this.#namespace, ports)
@@ -75,21 +82,19 @@ export class BindingSync {
     await admission.read(snapshot.activation)
     const all = await this.#namespace.list(['Deployment', 'StatefulSet', 'DaemonSet'])
     const stored = await this.#copies.list()
+    const checkpoint = await this.#checkpoint.read()
+    if (this.#lineage.steps.length === 0) this.#lineage.steps = checkpoint?.steps ?? []
     const consumers = [...all, ...admission.jobs]
     const { copies, ...derived } = await this.#copies.copiesOf(snapshot, stored, consumers, committedRevision)
+    this.#lineage.observe(snapshot.digest, copies)
     const workloads = all.filter(
       one => !one.metadata.deletionTimestamp && copies.some(copy => uses(one, copy)),
     )
     const pods = await this.#namespace.selectedBy('Pod', workloads)
     const isCurrent = (object: KubeObject): boolean => outdatedIn(object, copies).length === 0
     const active = workloads.filter(one => whyIdle(one) === undefined)
-    const verdicts = await this.#verdicts.judge({
-      workloads,
-      stored,
-      pods,
-      isCurrent,
-      activation: snapshot.activation,
-    })
+    const state = { workloads, stored, pods, isCurrent, activation: snapshot.activation }
+    const verdicts = await this.#verdicts.judge(state)
     this.#crashes.push(...verdicts.flatMap(({ crash }) => crash ?? []))
     let blockers = verdicts.flatMap(({ blocker }) => blocker ?? [])
 
@@ -105,7 +110,16 @@ export class BindingSync {
       blockers = blockers.filter(({ isFinal }) => isFinal)
     blockers.unshift(...(await this.#updates.pointAtCopies(workloads, copies, targets, admission.state)))
     if (hasPolicy) await this.#history.trim(workloads.filter(isCurrent), pods)
-    if (blockers.length === 0) await this.#copies.prune(unnamed, copies, all)
+    if (blockers.length === 0 && admission.state !== 'lagging') await this.#copies.prune(unnamed, copies, all)
+
+    const { revision } = snapshot
+    const isCandidate = revision !== committedRevision
+    const { counts, at = '' } = isCandidate && checkpoint?.revision === revision ? checkpoint : {}
+    const missed = counts && !this.#hasResumed ? await this.#verdicts.missedSince({ counts, at }, state) : []
+    this.#hasResumed = true
+    const isBaking = counts !== undefined || blockers.length === 0
+    const next = { revision, steps: this.#lineage.steps, counts: isBaking ? crashCountsOf(pods) : undefined }
+    await this.#checkpoint.write(isCandidate ? next : undefined, missed.length + this.#crashes.length > 0)
 
     const notes = workloads.flatMap(one => whyIdle(one) ?? [])
     const unused = copies.filter(copy => !workloads.some(one => uses(one, copy)))
@@ -120,6 +134,7 @@ export class BindingSync {
     const behind = pods.filter(pod => isLive(pod) && !isCurrent(pod)).map(({ metadata }) => metadata.name)
     if (blockers.length === 0 && behind.length > 0) notes.push(`pods with other values: ${listText(behind)}`)
     const warnings = [...derived.warnings]
+    if (admission.state === 'lagging') warnings.push(LAGGING.why)
     // The original values do harm only after the group has replaced some.
     const findings = copies.every(({ equalsOriginal }) => equalsOriginal) ? notes : warnings
     if (!hasPolicy) findings.push(NO_POLICY)
@@ -127,6 +142,6 @@ export class BindingSync {
     const changed = copies.filter(copy => !copy.equalsOriginal && !forJobs.includes(copy))
     const isUsed = workloads.length > 0 ? active.length > 0 : forJobs.length > 0
     const hasEvidence = isUsed && changed.every(copy => active.some(one => uses(one, copy)))
-    return { blockers, hasEvidence, notes, warnings, crashes: this.#crashes.splice(0) }
+    return { blockers, hasEvidence, notes, warnings, missed, crashes: this.#crashes.splice(0) }
   }
 }

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { notReadyReason } from '../engines/kubernetes/readiness.ts'
 import { originalName } from './copies.ts'
+import type { CopyLineage } from './copy-lineage.ts'
 import { containersOf, isReady } from './pod-failures.ts'
 import { referencesIn } from './references.ts'
 
@@ -12,30 +13,30 @@ interface Shape {
   readonly containers?: readonly { readonly image?: string }[]
 }
 
-const CHANGED = 'its pod template or the values of another group changed too'
+/** The ConfigMaps and Secrets that a group supplies in one namespace, by name. */
+export type Originals = ReadonlyMap<string, CopyLineage>
+
+const CHANGED = "its pod template, a chart's values or the values of another group changed too"
+/** With such an annotation, a chart replaces the pods after it has edited a ConfigMap or Secret. */
+const CHECKSUM = /checksum|hash/i
 
 /** Remembers the last template with which one workload worked. */
 export class Blame {
-  readonly #originals: ReadonlySet<string>
+  readonly #originals: Originals
   #worked: { readonly shape: Shape; readonly values: string } | undefined
-  /** The last working values that all pods had. */
-  #sharedValues: string | undefined
   #isFailing = false
   /** The state before the current change. Undefined if this process started after the change had begun. */
   #before: { readonly shape: Shape | undefined; readonly wasFailing: boolean } | undefined
 
-  /** @param originals The ConfigMaps and Secrets that the group supplies in this namespace. */
-  constructor(originals: ReadonlySet<string>) {
+  constructor(originals: Originals) {
     this.#originals = originals
   }
 
   observe(workload: KubeObject, pods: readonly KubeObject[], wasReady: (pod: KubeObject) => boolean): void {
     const spec = podSpecOf(workload)
     const isAvailable = notReadyReason(workload, []) === undefined && workload.spec?.['paused'] !== true
-    if (pods.some(pod => isReady(pod) && (isAvailable || contains(pod.spec, spec))))
+    if (pods.some(pod => isReady(pod) && (isAvailable || contains(specOf(pod), spec))))
       this.#worked = { shape: this.#shapeOf(spec), values: this.#valuesOf(spec) }
-    const values = new Set(pods.map(pod => this.#valuesOf(pod.spec)))
-    if (values.size === 1 && pods.some(isReady)) this.#sharedValues = [...values][0]
     this.#isFailing = pods
       .filter(pod => !isReady(pod) && !this.#hasUntriedValues(pod))
       .some(pod => wasReady(pod) || containersOf(pod).some(({ restartCount }) => restartCount > 0))
@@ -44,12 +45,6 @@ export class Blame {
   /** Makes the last observation the state that later failures are compared with. */
   markBaseline(): void {
     this.#before = { shape: this.#worked?.shape, wasFailing: this.#isFailing }
-  }
-
-  /** Whether an outdated pod is left from an abandoned update. A pod that an update has yet to reach is not. */
-  hasAbandonedValues(pod: KubeObject): boolean {
-    const shared = this.#sharedValues
-    return shared !== undefined && this.#valuesOf(pod.spec) !== shared && this.#hasUntriedValues(pod)
   }
 
   /** Whether a pod has other values than those with which the workload last worked. */
@@ -63,7 +58,7 @@ export class Blame {
     if (shape === undefined || wasFailing) return 'the workload did not work before the change'
     const now = this.#shapeOf(podSpecOf(workload))
     if (pod === undefined) return isDeepStrictEqual(now, shape) ? undefined : CHANGED
-    const own = this.#shapeOf(pod.spec)
+    const own = this.#shapeOf(specOf(pod))
     if (!isDeepStrictEqual(now, shape))
       return contains(own, shape) && !contains(own, now) ? undefined : CHANGED
     // The pod may be left over from another change that was just rolled back.
@@ -81,9 +76,11 @@ export class Blame {
   }
 
   #shapeOf(spec: unknown): Shape {
-    return JSON.parse(JSON.stringify(spec ?? {}), (_, value: unknown) =>
-      typeof value === 'string' && this.#originals.has(originalName(value)) ? originalName(value) : value,
-    ) as Shape
+    return JSON.parse(JSON.stringify(spec ?? {}), (_, value: unknown) => {
+      if (typeof value !== 'string') return value
+      const lineage = this.#originals.get(originalName(value))
+      return lineage === undefined ? value : originalName(value) + (lineage.editionOf(value) ?? '')
+    }) as Shape
   }
 
   #valuesOf(spec: unknown): string {
@@ -96,7 +93,12 @@ export class Blame {
 }
 
 function podSpecOf({ spec }: KubeObject): unknown {
-  return Object(spec?.['template']).spec
+  return specOf(Object(spec?.['template']))
+}
+
+function specOf({ metadata, spec }: Partial<KubeObject>): unknown {
+  const checksums = Object.entries(metadata?.annotations ?? {}).filter(([name]) => CHECKSUM.test(name))
+  return { ...spec, checksums: Object.fromEntries(checksums) }
 }
 
 /** A pod has every field of its template, and also those that controllers and admission add. */

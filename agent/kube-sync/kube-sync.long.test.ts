@@ -121,6 +121,28 @@ withKubernetes('counts restarts during a bake, and an abort overtakes an update'
   await untilPods('first')
 })
 
+withKubernetes('counts the restarts of a bake that happened while it was down', async t => {
+  const policy = { uses: 'gradual', with: { waves: ['100%'], bake: '10m', maxRestarts: 2 } }
+  const { call, list, statuses, set, start, untilPods } = await bindNamespace(t, kube, 'missed', policy)
+  const has = async (plural: string, text: string) => JSON.stringify(await list(plural)).includes(text)
+  await call('POST', 'deployments', deployment('web'))
+  const sync = start()
+  await sync.waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
+  const changing = set('MODE=leak')
+  await sync.waitForOutput(/pointed[^]*applied revision/, LONG_POLL_OPTIONS)
+  await sync.stop()
+  statuses.set('leak', { ...CRASHED, restartCount: 2 })
+  await pollUntil('the pod has restarted', () => has('pods', '"restartCount":2'), LONG_POLL_OPTIONS)
+  start()
+  t.regex((await changing).stderr, /rolled-back .*crash.*: container app of pod \S+ exited 3/)
+  await untilPods('first')
+  await pollUntil(
+    'the checkpoint is gone',
+    async () => !(await has('configmaps', 'checkpoint')),
+    LONG_POLL_OPTIONS,
+  )
+})
+
 withKubernetes('takes no evidence from idle workloads, and restores what Helm and kubectl reset', async t => {
   const { cluster, call, modeOf, set, start, untilPods } = await bindNamespace(t, kube, 'tools')
   const chart = tempDir(t)

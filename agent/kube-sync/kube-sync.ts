@@ -7,6 +7,7 @@ import type { ProgramStatus } from '../sdk/process-status.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { BindingSync, type SyncResult } from './binding-sync.ts'
 import type { Binding } from './copies.ts'
+import type { CopyLineage } from './copy-lineage.ts'
 import type { KubeApi } from './kube-api.ts'
 import type { SyncPorts } from './namespace-api.ts'
 import { type Blocker } from './workloads.ts'
@@ -68,6 +69,8 @@ interface Goal {
   respond?: ((response: Response | typeof NO_ACK) => void) | undefined
   availableSinceMs?: number | undefined
   isApplied?: boolean
+  /** The crashes from before this process started. Once the revision is applied, each pass reports one. */
+  readonly missed: string[]
 }
 
 /** Represents the workloads of one group as one process. */
@@ -85,7 +88,8 @@ class GroupSync {
     this.#group = group
     this.#options = options
     const bindings = options.bindings.filter(one => one.group === group)
-    this.#syncs = bindings.map(binding => new BindingSync(binding, options, bindings))
+    const originals = new Map(bindings.map(({ namespace }) => [namespace, new Map<string, CopyLineage>()]))
+    this.#syncs = bindings.map(binding => new BindingSync(binding, options, originals.get(binding.namespace)))
   }
 
   get isApplying(): boolean {
@@ -123,7 +127,12 @@ class GroupSync {
     cancel()
     if (goal !== this.#goal) return
     const blocker = blockerAmong(verdicts, goal.isApplied === true)
-    const restarted = verdicts.flatMap(({ crashes }) => crashes)[0]
+    // Two bindings can share a workload.
+    for (const { missed = [] } of verdicts)
+      goal.missed.push(...missed.filter(one => !goal.missed.includes(one)))
+    const restarted =
+      verdicts.flatMap(({ crashes }) => crashes)[0] ??
+      (goal.isApplied === true ? goal.missed.shift() : undefined)
     if (restarted !== undefined && goal.isApplied === true) await this.#reportCrash(restarted)
     if (goal !== this.#goal) return
     if (blocker !== undefined || restarted !== undefined) goal.availableSinceMs = undefined
@@ -178,7 +187,7 @@ class GroupSync {
   #setGoal(snapshot: Snapshot): unknown {
     if (this.#isDisconnecting) return NO_ACK
     const sinceMs = this.#options.clock.monotonicMs()
-    return new Promise(respond => (this.#goal = { snapshot, sinceMs, respond }))
+    return new Promise(respond => (this.#goal = { snapshot, sinceMs, respond, missed: [] }))
   }
 
   #respond(response: Response | typeof NO_ACK): void {

@@ -43,16 +43,22 @@ export function exitText({ label, state, lastState }: Container): string {
 }
 
 export function failureOf(container: Container): string | undefined {
-  const { label, restartCount, lastState, state: { waiting, terminated } = {} } = container
+  const { label, state: { waiting } = {} } = container
   if (waiting?.reason === 'CreateContainerConfigError' && waiting.message?.includes('find key') === true)
     return `${label} cannot start: ${waiting.message}`
+  return isCrashLooping(container) ? `CrashLoopBackOff: ${exitText(container)}` : undefined
+}
+
+export function isCrashLooping({
+  restartCount,
+  lastState,
+  state: { waiting, terminated } = {},
+}: Container): boolean {
   const betweenExitsMs =
     Date.parse(terminated?.finishedAt ?? '') - Date.parse(lastState?.terminated?.finishedAt ?? '')
   const isDown =
     waiting?.reason === 'CrashLoopBackOff' || (terminated?.exitCode !== 0 && betweenExitsMs < START_MS)
   return isDown && restartCount >= CRASH_LOOP_RESTARTS
-    ? `CrashLoopBackOff: ${exitText(container)}`
-    : undefined
 }
 
 export function whyUnready(pod: KubeObject): string | undefined {

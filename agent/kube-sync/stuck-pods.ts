@@ -1,7 +1,7 @@
 // A StatefulSet does not replace an unready pod, so neither a rollback nor a fix reaches that pod.
 
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import { containersOf, failureOf, isLive, isReady } from './pod-failures.ts'
+import { containersOf, isCrashLooping, isLive, isReady } from './pod-failures.ts'
 import type { Sighting } from './workload-watch.ts'
 
 /** Returns the one pod to delete now. Any other unready pod may be a database in recovery, and stays. */
@@ -23,5 +23,5 @@ export function stuckPodOf(
     .filter(
       (pod, index) => indexOf(pod) === index && index >= (rollingUpdate?.partition ?? 0) && !isReady(pod),
     )
-    .find(pod => containersOf(pod).some(failureOf) || isRolledBack(pod))
+    .find(pod => containersOf(pod).some(isCrashLooping) || isRolledBack(pod))
 }

@@ -10,7 +10,7 @@ import { outdatedIn, referencesIn } from './references.ts'
 
 /** A workload that is reset this often within the window has a controller that undoes each patch. */
 const RESETS = { max: 3, windowMs: 5 * 60_000 }
-const LAGGING: Blocker = {
+export const LAGGING: Blocker = {
   why: 'Kubernetes: the admission policy is outdated. If that lasts, restart the API server',
   isFinal: false,
   isExternal: true,
@@ -36,7 +36,11 @@ export class WorkloadUpdates {
     stored: readonly Copy[],
     policy: PolicyState,
   ): Promise<Blocker[]> {
-    if (policy === 'lagging') return [LAGGING]
+    // The policy would rewrite any patch to its outdated names. A rollback of an update that never started needs none.
+    if (policy === 'lagging')
+      return workloads.length > 0 && workloads.every(one => outdatedIn(one, copies).length === 0)
+        ? []
+        : [LAGGING]
     const { clock, print } = this.#ports
     const names = copies.map(({ name, equalsOriginal }) => `${name} ${equalsOriginal}`).join()
     if (names !== this.#names) this.#resetsMs = new Map()

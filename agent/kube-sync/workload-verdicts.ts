@@ -1,7 +1,10 @@
-import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import type { Originals } from './blame.ts'
 import { originalName } from './copies.ts'
+import { type Counted, lostEvictions, missedCrashes } from './missed-crashes.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
+import { isLive } from './pod-failures.ts'
 import { referencesIn } from './references.ts'
 import { stuckPodOf } from './stuck-pods.ts'
 import { type KubeEvent, type Sighting, type WorkloadVerdict, WorkloadWatch } from './workload-watch.ts'
@@ -18,13 +21,13 @@ export interface PassState extends Pick<Sighting, 'pods' | 'isCurrent' | 'activa
 
 /** Judges the workloads of one binding, and deletes the pods that keep a StatefulSet from recovering. */
 export class WorkloadVerdicts {
-  readonly #originals: ReadonlySet<string>
+  readonly #originals: Originals
   readonly #namespace: NamespaceApi
   readonly #ports: SyncPorts
   #watches: ReadonlyMap<string | undefined, WorkloadWatch> | undefined
   #mayDeleteAtMs = 0
 
-  constructor(originals: ReadonlySet<string>, namespace: NamespaceApi, ports: SyncPorts) {
+  constructor(originals: Originals, namespace: NamespaceApi, ports: SyncPorts) {
     this.#originals = originals
     this.#namespace = namespace
     this.#ports = ports
@@ -46,14 +49,37 @@ export class WorkloadVerdicts {
     const nowMs = this.#ports.clock.monotonicMs()
     const verdicts: WorkloadVerdict[] = []
     for (const { watch, ...one } of watched) {
-      const stuck = stuckPodOf(
-        one,
-        pod => watch.blame.hasAbandonedValues(pod) || hasNewerCopy(pod, one.workload, stored),
-      )
+      const stuck = stuckPodOf(one, pod => this.#isRolledBack(pod) || hasNewerCopy(pod, one.workload, stored))
       if (stuck !== undefined && nowMs >= this.#mayDeleteAtMs) await this.#delete(stuck)
       verdicts.push(await this.#withCreationFailure(one, watch.judge({ ...one, evictions, nowMs })))
     }
     return verdicts
+  }
+
+  /** Returns the crashes since `counted` that are evidence against the values. Call it after `judge`. */
+  async missedSince(
+    counted: Counted,
+    { workloads, isCurrent, ...pass }: PassState,
+  ): Promise<readonly string[]> {
+    const events = workloads.every(({ kind }) => kind === 'Deployment')
+      ? []
+      : await this.#events('reason=Evicted')
+    if (events === undefined)
+      throw new KonorError('KONOR_KUBE_UNAVAILABLE', 'cannot list the events of evictions')
+    const suspects = workloads.flatMap(workload => {
+      const pods = pass.pods.filter(pod => isPodOf(workload, pod))
+      const live = pods.filter(isLive)
+      const blame = this.#watches?.get(workload.metadata.uid)?.blame
+      const own = pods.filter(pod => isCurrent(pod) && blame?.otherCause(workload, live, pod) === undefined)
+      // An event does not show which values its pod had.
+      const isUniform = live.every(pod => own.includes(pod))
+      return [...own, ...(isUniform ? lostEvictions(workload, pods, events, counted) : [])]
+    })
+    return missedCrashes(suspects, counted)
+  }
+
+  #isRolledBack(pod: KubeObject): boolean {
+    return referencesIn(pod).some(({ name }) => this.#originals.get(originalName(name))?.isRolledBack(name))
   }
 
   /** Only a Deployment has the refusal of a quota in its status. */

@@ -1,5 +1,5 @@
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import { Blame } from './blame.ts'
+import { Blame, type Originals } from './blame.ts'
 import {
   containersOf,
   CRASH_LOOP_RESTARTS,
@@ -21,7 +21,7 @@ const NO_EVENTS: Blocker = {
 
 /** A Kubernetes event. */
 export interface KubeEvent extends KubeObject {
-  readonly involvedObject?: { readonly uid?: string }
+  readonly involvedObject?: { readonly uid?: string; readonly name?: string }
   readonly message?: string
 }
 
@@ -67,7 +67,7 @@ export class WorkloadWatch {
   #unexplained: { readonly uid: Uid; readonly blocker: Blocker; readonly untilMs: number } | undefined
 
   /** @param isNew The workload did not exist in the last pass, so it has never worked. */
-  constructor(originals: ReadonlySet<string>, isNew: boolean) {
+  constructor(originals: Originals, isNew: boolean) {
     this.blame = new Blame(originals)
     if (isNew) this.blame.markBaseline()
   }

@@ -4,7 +4,9 @@ import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { emptySnapshot } from '../sdk/snapshot.ts'
 import { BindingSync } from './binding-sync.ts'
+import { CopyLineage } from './copy-lineage.ts'
 import type { KubeApi } from './kube-api.ts'
+import { crashCountsOf, lostEvictions, missedCrashes } from './missed-crashes.ts'
 import { NamespaceApi } from './namespace-api.ts'
 import { referencesIn } from './references.ts'
 import { stuckPodOf } from './stuck-pods.ts'
@@ -59,8 +61,11 @@ function pod(index: number, spec: object, container: object = {}, status: object
 }
 
 /** Returns a function that makes one pass, a minute after the last. `before` are the pods before the change. */
-function watching(before: readonly KubeObject[] | null = [pod(8, OLD_SPEC), pod(9, OLD_SPEC)]) {
-  const watch = new WorkloadWatch(new Set(['config']), false)
+function watching(
+  before: readonly KubeObject[] | null = [pod(8, OLD_SPEC), pod(9, OLD_SPEC)],
+  lineage = new CopyLineage(),
+) {
+  const watch = new WorkloadWatch(new Map([['config', lineage]]), false)
   let nowMs = 0
   const pass = (one: KubeObject, pods: readonly KubeObject[], evictions: object[] = []) =>
     watch.judge({
@@ -121,6 +126,44 @@ for (const [situation, isEvidence, spec, pods, before] of [
     pass(workload(spec, 1), pods)
     t.like(pass(workload(spec, 1), pods).blocker, { isFinal: isEvidence, isExternal: !isEvidence })
   })
+
+test("a chart's value is no evidence against a change, unless the chart has reverted it", t => {
+  const isEvidence = (...steps: [digest: string, name: string][]) => {
+    const lineage = new CopyLineage()
+    for (const [digest, name] of [['old', 'first'] as const, ...steps])
+      lineage.observe(digest, [{ kind: 'ConfigMap', name, equalsOriginal: false }])
+    return watching(undefined, lineage)(workload(NEW_SPEC, 1), [pod(0, NEW_SPEC, LOOPING)]).blocker?.isFinal
+  }
+  t.false(isEvidence(['new', 'baking'], ['new', NEW]))
+  t.false(isEvidence(['old', 'chart'], ['new', NEW]))
+  t.true(isEvidence(['new', NEW], ['new', 'chart'], ['new', NEW]))
+})
+
+test("a chart's new checksum is another cause, but a manual restart is none", t => {
+  const isEvidence = (name: string) => {
+    const metadata = { name: 'db-0', annotations: { [name]: '1' } }
+    const deployed = workload(NEW_SPEC, 1, { template: { metadata, spec: NEW_SPEC } })
+    return watching()(deployed, [{ ...pod(0, NEW_SPEC, LOOPING), metadata }]).blocker?.isFinal
+  }
+  t.deepEqual(['checksum/secret', 'kubectl.kubernetes.io/restartedAt'].map(isEvidence), [false, true])
+})
+
+test('only the restarts and evictions after a checkpoint were missed', t => {
+  const evicted = (index: number) => pod(index, NEW_SPEC, UNREADY, { phase: 'Failed', ...FULL })
+  const counted = { counts: crashCountsOf([pod(0, NEW_SPEC, { restartCount: 1 }), evicted(1)]), at: '2026' }
+  const pods = [pod(0, NEW_SPEC, { restartCount: 3 }), evicted(1), evicted(2)]
+  const events = Object.entries({ 'db-3': '2025', 'db-4': '2027', 'db-cache-5': '2027' }).map(
+    ([name, creationTimestamp]) =>
+      Object({ ...FULL, metadata: { creationTimestamp }, involvedObject: { name, uid: name } }),
+  )
+  const lost = lostEvictions(workload(NEW_SPEC, 2, { updateStrategy: {} }), pods, events, counted)
+  t.deepEqual(
+    missedCrashes([...pods, ...lost], counted)
+      .join()
+      .match(/db-\S+/g),
+    ['db-0', 'db-0', 'db-2', 'db-4'],
+  )
+})
 
 test('a quota is named', t => {
   const conditions = [{ type: 'ReplicaFailure', status: 'True', message: 'exceeded quota: pods' }]
@@ -196,6 +239,8 @@ test('one stuck pod of a StatefulSet is deleted at a time, and any other unready
   ]
   t.is(stuck([second, first]), 'db-0')
   t.is(stuck([second]), undefined)
+  const waiting = { reason: 'CreateContainerConfigError', message: "couldn't find key A" }
+  t.is(stuck([pod(0, OLD_SPEC, { ready: false, state: { waiting } })]), undefined)
   t.is(stuck([pod(0, NEW_SPEC, UNREADY), second]), undefined)
   t.is(stuck([pod(0, NEW_SPEC), second]), 'db-1')
   t.is(stuck([first], { type: 'OnDelete' }), undefined)
@@ -211,13 +256,20 @@ const portsOf = (api: KubeApi) => ({ api, clock: new VirtualClock(), print: () =
 
 /** Returns a function that judges a StatefulSet with the template `spec`. */
 function judging(api: KubeApi) {
-  const verdicts = new WorkloadVerdicts(new Set(['config']), new NamespaceApi('shop', api), portsOf(api))
+  const lineage = new CopyLineage()
+  const verdicts = new WorkloadVerdicts(
+    new Map([['config', lineage]]),
+    new NamespaceApi('shop', api),
+    portsOf(api),
+  )
   return async (spec: object, pods: readonly KubeObject[]) => {
+    const name = referencesIn(spec)[0]?.name ?? ''
+    lineage.observe(name, [{ kind: 'ConfigMap', name, equalsOriginal: false }])
     const [verdict] = await verdicts.judge({
       workloads: [workload(spec, 2, { updateStrategy: {} }, { readyReplicas: 2 })],
       stored: [],
       pods,
-      isCurrent: one => isCurrent(one) === (spec === NEW_SPEC),
+      isCurrent: one => referencesIn(one)[0]?.name === name,
       activation: 1,
     })
     return verdict
@@ -229,6 +281,7 @@ test('an unready pod is deleted after a rollback, but not while it awaits an upd
   const pass = judging(async (method, path) => void requests.push(`${method} ${path.split('/').at(-1)}`))
   await pass(OLD_SPEC, [pod(0, OLD_SPEC), pod(1, OLD_SPEC)])
   for (const first of [{}, UNREADY]) await pass(NEW_SPEC, [pod(0, OLD_SPEC, first), pod(1, NEW_SPEC)])
+  await pass(specOf('config-konor-aaaaaaaaaa'), [pod(0, OLD_SPEC), pod(1, NEW_SPEC, UNREADY)])
   for (const second of [{}, UNREADY]) await pass(OLD_SPEC, [pod(0, OLD_SPEC), pod(1, NEW_SPEC, second)])
   t.deepEqual(requests, ['DELETE db-1'])
 })
@@ -268,4 +321,7 @@ test('an update that waits for an outdated admission policy is no evidence again
   const { blockers } = await sync.pass({ ...emptySnapshot('shop'), values: { A: '1' } })
   t.regex(blockers[0]?.why ?? '', /policy is outdated/)
   t.true(blockers.every(({ isExternal }) => isExternal))
+  const rollback = await sync.pass(emptySnapshot('shop'))
+  t.false(rollback.blockers.some(({ why }) => why.includes('policy')))
+  t.regex(String(rollback.warnings), /policy is outdated/)
 })
