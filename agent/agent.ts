@@ -171,7 +171,8 @@ class Agent implements RunningAgent {
     this.ended = new Promise(end => (this.#end = end))
     const bundles = this.#createBundles()
     const onReport = (group: string, updateKind: UpdateKind): void => this.#central.changed(group, updateKind)
-    this.groups = new GroupHost({ store, bundles, name, onReport, clock, logger, faults })
+    const formerKeys = (group: string, revision: number) => this.#central.formerKeys(group, revision)
+    this.groups = new GroupHost({ store, bundles, name, onReport, formerKeys, clock, logger, faults })
     const backoff = options.backoff === undefined ? {} : { backoff: options.backoff }
     const { startGossip } = options.host
     const platform = { ...options.host.platform(), ...options.platform }

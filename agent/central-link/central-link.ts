@@ -22,6 +22,7 @@ import { OutageLog } from './outage-log.ts'
 import type { UpdateKind } from '../groups/group-views.ts'
 import { Reporter } from './reporter.ts'
 import { ValueKeyRequests } from './value-key-requests.ts'
+import type { FormerKeysLookup } from '../../runtime/network/links/former-keys.ts'
 
 /** Reconnect backoff. A fleet reconnects within seconds, without a thundering herd. */
 export const CENTRAL_BACKOFF: Backoff = { minMs: 200, maxMs: 5_000 }
@@ -126,6 +127,10 @@ export class CentralLink {
   async requestValueKeys(group: string, ids: readonly string[]): Promise<readonly ValueKey[] | undefined> {
     const isAsked = this.#session?.requestValueKeys(group, ids.slice(0, LINK_VALUE_KEYS_MAX)) ?? false
     return isAsked ? this.#keyRequests.next() : undefined
+  }
+
+  formerKeys(group: string, revision: number): FormerKeysLookup {
+    return this.#session?.formerKeys?.lookUp(group, revision) ?? {}
   }
 
   /** Aborts a fetch, because the bundle arrived from another source. */

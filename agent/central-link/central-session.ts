@@ -33,6 +33,7 @@ import type { JournalPositionTracker } from './journal-position-tracker.ts'
 import { logIgnoredName, withCentrals, withTokensPending, withTokenSettled } from './joining.ts'
 import type { Reporter } from './reporter.ts'
 import type { ValueKeyRequests } from './value-key-requests.ts'
+import { FormerKeyRequests } from './former-key-requests.ts'
 
 /** The heartbeat interval until `welcome` sets one. */
 const HEARTBEAT_DEFAULT_MS = 5_000
@@ -72,6 +73,8 @@ export class CentralSession implements LinkHandler {
   #ended = false
   /** How long central had been silent, if that closed the link. */
   silentMs = 0
+  /** Set once a central that answers them has welcomed the node. */
+  formerKeys: FormerKeyRequests | undefined
 
   constructor(options: CentralSessionOptions) {
     this.#options = options
@@ -130,6 +133,7 @@ export class CentralSession implements LinkHandler {
 
   end(): void {
     this.#ended = true
+    this.formerKeys = undefined
     this.#heartbeat.stop()
   }
 
@@ -152,6 +156,8 @@ export class CentralSession implements LinkHandler {
         return reporter.recorded(message.seq)
       case 'chunk':
         return fetcher.onChunk(message)
+      case 'former-keys':
+        return this.formerKeys?.answered(message)
       case 'value-keys':
         return this.#options.keyRequests.answered(message)
       case 'piece':
@@ -214,6 +220,8 @@ export class CentralSession implements LinkHandler {
     await this.#options.advanceSeqPast(welcome.reportSeq ?? 0)
     if (this.#ended) return
     this.#isWelcomed = true
+    if (welcome.formerKeys === true)
+      this.formerKeys = new FormerKeyRequests(this.#options.clock, query => this.#send(query))
     membership.welcomed(welcome)
     onWelcomed()
     this.#options.runner?.linked(this.#longMessages)

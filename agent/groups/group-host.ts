@@ -34,6 +34,7 @@ import {
 } from './group-views.ts'
 import { listProcesses } from './process-table.ts'
 import { withRecord } from '../store/node-state.ts'
+import type { FormerKeysLookup } from '../../runtime/network/links/former-keys.ts'
 
 export interface GroupHostOptions {
   readonly store: AgentStore
@@ -42,6 +43,7 @@ export interface GroupHostOptions {
   readonly name: string
   /** Called when a group's report changed and must be sent to central. */
   readonly onReport: (group: string, kind: UpdateKind) => void
+  readonly formerKeys?: (group: string, revision: number) => FormerKeysLookup
   readonly clock: Clock
   readonly logger: Logger
   readonly faults: Faults
@@ -211,6 +213,10 @@ export class GroupHost implements GroupService {
     const runtime = this.#runtimes.get(group)
     const state = runtime && servedState(runtime.state)
     return state && runtime.withDecryptedDigest(state)
+  }
+
+  formerKeys(group: string, revision: number): FormerKeysLookup {
+    return this.#options.formerKeys?.(group, revision) ?? {}
   }
 
   committedRevision(group: string): number {

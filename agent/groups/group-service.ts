@@ -1,6 +1,7 @@
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { CountedRequests } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
+import type { FormerKeysLookup } from '../../runtime/network/links/former-keys.ts'
 
 /** A group's state as a process sees it: the socket protocol's STATE without the values. */
 export interface ServedState {
@@ -106,6 +107,8 @@ export interface GroupService {
   values(group: string): ReadonlyMap<string, unknown> | undefined
   /** Returns 0 before the first commit. A service without rollouts omits this. */
   committedRevision?(group: string): number
+  /** Asks central which keys of earlier revisions this one lacks. */
+  formerKeys?(group: string, revision: number): FormerKeysLookup
   /** Whether the node belongs to the group, even if it holds no generation yet. */
   isMember(group: string): boolean
   /**

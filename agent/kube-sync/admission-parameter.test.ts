@@ -26,7 +26,7 @@ test('no pod reads a removed key from the original', t => {
     name: 'b',
     content: { data: { KEPT: '' } },
     equalsOriginal: false,
+    withheld: ['REMOVED'],
   } as const
-  const original = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { REMOVED: '' } }
-  t.deepEqual(settingsOf(copy, true, original, []), { ConfigMap: 'b', 'ConfigMap.keys': 'KEPT,REMOVED' })
+  t.deepEqual(settingsOf(copy, true, []), { ConfigMap: 'b', 'ConfigMap.keys': 'KEPT,REMOVED' })
 })

@@ -1,7 +1,7 @@
 // The annotations through which kube-sync directs the chart's admission policy. README.md lists them.
 
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import type { Binding, Copy, Source } from './copies.ts'
+import type { Binding, Copy } from './copies.ts'
 import { referencesIn, uses } from './references.ts'
 
 const CURRENT = 'konorkestra/current.'
@@ -12,26 +12,20 @@ const KEYS_LENGTH_MAX = 32_768
 export type Settings = Readonly<Record<string, string>>
 
 /** Describes one copy. `isStored` is false if the original takes its place. */
-export function settingsOf(
-  copy: Copy,
-  isStored: boolean,
-  original: Source | undefined,
-  workloads: readonly KubeObject[],
-): Settings {
-  const { kind, content } = copy
+export function settingsOf(copy: Copy, isStored: boolean, workloads: readonly KubeObject[]): Settings {
+  const { kind, content, withheld = [] } = copy
   if (!isStored) return { [kind]: copy.original }
   const referencesTo = (name: string, object: unknown) =>
     referencesIn(object).filter(one => one.kind === kind && one.name === name)
   const copied = new Set(Object.keys({ ...content.data, ...content.binaryData }))
-  const removed = Object.keys({ ...original?.data, ...original?.binaryData }).filter(key => !copied.has(key))
-  const keys = [...copied, ...removed].sort().join()
+  const keys = [...copied, ...withheld].sort().join()
   const except = workloads
     .filter(one => copy.equalsOriginal && referencesTo(copy.original, one).length > 0)
     .map(one => `${one.kind}/${one.metadata.name}`)
   return {
     [kind]: copy.name,
     ...(keys.length <= KEYS_LENGTH_MAX && { [`${kind}.keys`]: keys }),
-    ...(removed.length === 0 && { [`${kind}.complete`]: 'true' }),
+    ...(withheld.length === 0 && { [`${kind}.complete`]: 'true' }),
     ...(except.length > 0 && { [`${kind}.except`]: except.join() }),
   }
 }

@@ -84,6 +84,47 @@ function putParameter(namespace: string, map: string, settings: Record<string, s
   })
 }
 
+// This runs first, because Kubernetes 1.34 stops caching ConfigMaps when the next test removes the policies.
+alone("pods get a chart's new keys without kube-sync, but no removed key", async t => {
+  await kube.call('POST', '/api/v1/namespaces', { metadata: { name: 'chart' } })
+  await installPolicy(kube, 'chart')
+  const data = { MODE: 'YQ==', OTHER: 'YQ==', REMOVED: 'YQ==', NEW: 'YQ==' }
+  await kube.call('POST', '/api/v1/namespaces/chart/configmaps', { metadata: { name: 'config' }, data })
+  await kube.call('POST', '/api/v1/namespaces/chart/secrets', { metadata: { name: 'secrets' }, data })
+  const [map, secret, keys] = [`config${SUFFIX}`, `secrets${SUFFIX}`, 'MODE,OTHER,REMOVED']
+  await putParameter('chart', 'config', {
+    ConfigMap: map,
+    Secret: secret,
+    'ConfigMap.keys': keys,
+    'Secret.keys': keys,
+  })
+  for (const [field, name, copy] of [
+    ['configMap', 'config', map],
+    ['secret', 'secrets', secret],
+  ] as const)
+    for (const owner of ['Job', 'ReplicaSet']) {
+      const given = owner === 'Job' ? name : copy
+      const spec = podWith({ envFrom: [{ prefix: 'P', [`${field}Ref`]: { name: given } }] }, [
+        { name: 'a', [field]: { [field === 'secret' ? 'secretName' : 'name']: given } },
+        { name: 'b', projected: { sources: [{ [field]: { name: given } }] } },
+      ])
+      await pollUntil(
+        `the ${field} policy applies`,
+        async () => JSON.stringify((await admitPod('chart', spec, owner)) ?? '').includes('PNEW'),
+        { timeoutMs: 20_000, intervalMs: 500 },
+      )
+      const pod = await admitPod('chart', spec, owner)
+      const sources = [{ [field]: { name, items: [{ key: 'NEW' }, undefined] } }, { [field]: { name: copy } }]
+      const env = [{ name: 'PNEW', valueFrom: { [`${field}KeyRef`]: { name, key: 'NEW' } } }, undefined]
+      t.like(pod?.spec, {
+        containers: [{ env, envFrom: [{ [`${field}Ref`]: { name: copy } }, undefined] }],
+        volumes: [{ projected: { sources } }, { projected: { sources } }],
+      })
+      t.is(pod?.metadata.annotations, undefined)
+    }
+  await installPolicy(kube, 'chart', [])
+})
+
 alone('the policy works again after it was removed and installed again', async t => {
   await kube.call('POST', '/api/v1/namespaces', { metadata: { name: 'again' } })
   const untilNames = (name: string) =>
@@ -207,6 +248,34 @@ withKubernetes(
     t.is(await valuesOfJob(), 'second horse')
   },
 )
+
+withKubernetes("an undo restores a chart's value, and a removal does not", async t => {
+  const { cluster, call, set, start } = await bindNamespace(t, kube, 'undo')
+  await call('PATCH', 'configmaps/config', { data: { CHART: 'chart', MISSED: 'chart' } })
+  await call('POST', 'deployments', deployment('web'))
+  for (const change of [
+    ['set', '/shop', 'MISSED=group'],
+    ['rm', '/shop', 'MISSED'],
+  ])
+    t.like(await cluster.konor('config', ...change, '--wait'), { code: 0 })
+  await start().waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
+  const values = async () => {
+    const [map, secret] = namesOf(await call('GET', 'deployments/web'))
+    return {
+      ...(await call('GET', `configmaps/${map}`))?.data,
+      ...(await call('GET', `secrets/${secret}`))?.data,
+    }
+  }
+  const { stdout } = await set('CHART=group', 'OTHER=rotated', '--seal', '--output=json')
+  t.like(await cluster.konor('job', 'undo', JSON.parse(stdout).id, '--wait'), { code: 0 })
+  t.deepEqual(await values(), { MODE: 'first', CHART: 'chart', OTHER: btoa('kept') })
+  await set('OTHER=again', '--seal')
+  t.like(await cluster.konor('config', 'rm', '/shop', 'OTHER', '--wait'), { code: 0 })
+  t.deepEqual(await values(), { MODE: 'first', CHART: 'chart' })
+  await set('OTHER=third', '--seal')
+  t.like(await cluster.konor('config', 'undo', '/shop', '--wait'), { code: 0 })
+  t.deepEqual(await values(), { MODE: 'first', CHART: 'chart' })
+})
 
 withKubernetes('without the policy, a server-side apply can reset and replace every reference', async t => {
   const { call, set, start } = await bindNamespace(t, kube, 'owners')

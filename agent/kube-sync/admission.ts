@@ -69,8 +69,7 @@ export class Admission {
     if (this.#parameter === undefined) return
     const current: Record<string, string> = { revision: String(revision) }
     for (const copy of copies) {
-      const original = await this.#ports.api('GET', this.#namespace.path(copy.kind, copy.original))
-      Object.assign(current, settingsOf(copy, targets.includes(copy), original, workloads))
+      Object.assign(current, settingsOf(copy, targets.includes(copy), workloads))
       if (this.jobs.some(one => uses(one, copy)) && !workloads.some(one => uses(one, copy)))
         current[`${copy.kind}.onlyJobs`] = 'true'
     }

@@ -14,6 +14,7 @@ import { StoredCopies } from './stored-copies.ts'
 import { UndoHistory } from './undo-history.ts'
 import { LAGGING, WorkloadUpdates } from './workload-updates.ts'
 import { WorkloadVerdicts } from './workload-verdicts.ts'
+import type { FormerKey } from '../../runtime/network/links/former-keys.ts'
 
 const NO_POLICY =
   'no admission policy: deploys and Jobs start pods with the original values (see sync.admission)'
@@ -61,9 +62,13 @@ export class BindingSync {
   }
 
   /** Makes one pass. Never throws. */
-  async pass(snapshot: Snapshot, committedRevision?: number): Promise<SyncResult> {
+  async pass(
+    snapshot: Snapshot,
+    committedRevision?: number,
+    formerKeys: readonly FormerKey[] = [],
+  ): Promise<SyncResult> {
     try {
-      return await this.#pass(snapshot, committedRevision)
+      return await this.#pass(snapshot, committedRevision, formerKeys)
     } catch (thrown) {
       const isFinal = isKonorError(thrown) && !thrown.spec.retryable
       const why = `${isFinal ? '' : 'Kubernetes: '}${(thrown as Error).message}`
@@ -76,7 +81,11 @@ export class BindingSync {
     }
   }
 
-  async #pass(snapshot: Snapshot, committedRevision: number | undefined): Promise<SyncResult> {
+  async #pass(
+    snapshot: Snapshot,
+    committedRevision: number | undefined,
+    formerKeys: readonly FormerKey[],
+  ): Promise<SyncResult> {
     const { namespace } = this.#binding
     const admission = this.#admission
     await admission.read(snapshot.activation)
@@ -85,7 +94,13 @@ export class BindingSync {
     const checkpoint = await this.#checkpoint.read()
     if (this.#lineage.steps.length === 0) this.#lineage.steps = checkpoint?.steps ?? []
     const consumers = [...all, ...admission.jobs]
-    const { copies, ...derived } = await this.#copies.copiesOf(snapshot, stored, consumers, committedRevision)
+    const { copies, ...derived } = await this.#copies.copiesOf(
+      snapshot,
+      stored,
+      consumers,
+      committedRevision,
+      formerKeys,
+    )
     this.#lineage.observe(snapshot.digest, copies)
     const workloads = all.filter(
       one => !one.metadata.deletionTimestamp && copies.some(copy => uses(one, copy)),

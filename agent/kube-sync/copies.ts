@@ -41,6 +41,8 @@ export interface Copy {
   readonly name: string
   readonly content: Pick<Source, 'data' | 'binaryData' | 'type'>
   readonly equalsOriginal: boolean
+  /** The keys that the group has removed, or moved to the other kind. */
+  readonly withheld?: readonly string[]
 }
 
 export function refusal(message: string): KonorError {
@@ -105,14 +107,19 @@ export function configMapCopy(
 }
 
 /** The copy keeps the original's other keys, because other tools supply those. */
-export function secretCopy({ env }: Binding, sealed: Data, original: Source): Copy {
+export function secretCopy(
+  { env }: Binding,
+  sealed: Data,
+  original: Source,
+  withheld: readonly string[] = [],
+): Copy {
   const { metadata, data: before = {}, type = 'Opaque' } = original
   const encoded = Object.entries(sealed).map(([key, text]) => [key, Buffer.from(text).toString('base64')])
-  const data: Data = { ...before, ...Object.fromEntries(encoded) }
+  const data: Data = { ...withoutKeys(before, withheld), ...Object.fromEntries(encoded) }
   // Only readers of the Secret know its UID, so other users cannot test a guessed password against the name.
   const name = nameOf(metadata.name, { data, salt: { uid: metadata.uid ?? '' } })
   const equalsOriginal = isDeepStrictEqual(withoutKeys(data, aliasesIn(data, before, env)), before)
-  return { kind: 'Secret', original: metadata.name, name, content: { data, type }, equalsOriginal }
+  return { kind: 'Secret', original: metadata.name, name, content: { data, type }, equalsOriginal, withheld }
 }
 
 /** With `env`, the key `pool` gives `pool` and `POOL`. An original with only one spelling has the same values. */

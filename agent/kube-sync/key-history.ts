@@ -15,6 +15,10 @@ export interface KnownKey {
   /** The object that holds or last held the group's value. */
   readonly home: SourceKind
   readonly isRemoved?: true
+  /** The first revision that removed the key. An undo to that revision or a later one leaves the key removed. */
+  readonly removedAt?: number
+  /** The group has replaced the original Secret's value, so that value may be revoked. */
+  readonly wasSealed?: true
   /** A hash of the original's value when the group took the key over, or when both last agreed. */
   readonly replaced?: string
 }
@@ -25,6 +29,8 @@ export interface History {
   /** The original ConfigMap without those keys, so that it may be deleted. */
   readonly rest: Pick<Source, 'data' | 'binaryData'>
   readonly binaryKeys: readonly string[]
+  /** Central's removals up to this revision are already recorded, or date from version 0.4.0. */
+  readonly checkedRevision?: number
 }
 
 type Create = (

@@ -5,6 +5,8 @@ import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
 import type { Binding, Source, SourceKind } from './copies.ts'
 import type { KnownKey } from './key-history.ts'
 import { type Keys, keyUses, lossesBetween } from './key-use.ts'
+import type { FormerKey } from '../../runtime/network/links/former-keys.ts'
+import { variableName } from '../run/entries-as-environment.ts'
 
 /** Counts only removed keys that no original has. */
 const REMOVED_KEYS_MAX = 10_000
@@ -19,13 +21,20 @@ export class KeyPlan {
   readonly #group: Texts
   readonly #original: Texts
   readonly #salt: string
+  readonly #revision: number
+  readonly #formerKeys: readonly FormerKey[]
 
   constructor(
     binding: Binding,
     { plain, sealed }: Record<'plain' | 'sealed', Readonly<Record<string, string>>>,
     configMap: Pick<Source, 'data' | 'binaryData'>,
     secret: Source | undefined,
+    { revision, formerKeys }: { readonly revision: number; readonly formerKeys: readonly FormerKey[] },
   ) {
+    this.#revision = revision
+    this.#formerKeys = formerKeys.flatMap(one =>
+      binding.env === true ? [one, { ...one, key: variableName(one.key) }] : one,
+    )
     this.#binding = binding
     this.#group = {
       ConfigMap: new Map(Object.entries(plain)),
@@ -43,20 +52,41 @@ export class KeyPlan {
 
   /** Version 0.4.0 kept no history. Its copies had only the group's keys, so all others count as removed. */
   assumedHistory(): Known {
-    return this.after(new Map([...this.#original.ConfigMap.keys()].map(key => [key, { home: 'ConfigMap' }])))
+    const removed = [...this.#original.ConfigMap.keys()].filter(key => !this.#group.ConfigMap.has(key))
+    return this.after(new Map(removed.map(key => [key, { home: 'ConfigMap', removedAt: 0 }])))
   }
 
   /** Returns the history with this revision. */
   after(known: Known): Known {
     const next = new Map<string, KnownKey>()
-    for (const [key, { home }] of known) next.set(key, { home, isRemoved: true })
+    for (const [key, { replaced: _, ...earlier }] of known)
+      next.set(key, { removedAt: this.#revision, ...earlier, isRemoved: true })
+    for (const { key, undoneTo = Infinity } of this.#formerKeys)
+      if (undoneTo < (next.get(key)?.removedAt ?? 0)) next.delete(key)
+    for (const { key, wasSealed, revision, undoneTo } of this.#formerKeys)
+      if (undoneTo === undefined)
+        next.set(key, {
+          home: wasSealed ? 'Secret' : 'ConfigMap',
+          removedAt: revision,
+          ...next.get(key),
+          ...(wasSealed && { wasSealed }),
+          isRemoved: true,
+        })
     for (const home of KINDS)
       for (const [key, text] of this.#group[home]) {
         const earlier = known.get(key)
         const isKept = earlier?.home === home && text !== this.#original[home].get(key)
-        next.set(key, { home, replaced: (isKept ? earlier.replaced : undefined) ?? this.#hashOf(home, key) })
+        const { isRemoved: _, ...kept } = earlier ?? { home }
+        next.set(key, {
+          ...kept,
+          ...(home === 'Secret' && { wasSealed: true }),
+          home,
+          replaced: (isKept ? earlier.replaced : undefined) ?? this.#hashOf(home, key),
+        })
       }
-    const gone = [...next].filter(([key, { isRemoved }]) => isRemoved && !this.#original.ConfigMap.has(key))
+    const gone = [...next].filter(
+      ([key, { isRemoved }]) => isRemoved && !KINDS.some(kind => this.#original[kind].has(key)),
+    )
     for (const [key] of gone.slice(0, -REMOVED_KEYS_MAX)) next.delete(key)
     return next
   }
@@ -70,6 +100,7 @@ export class KeyPlan {
     const changed = new Set(
       [...after].filter(([key, { home, isRemoved }]) => isRemoved ?? isMoved(key, home)).map(([key]) => key),
     )
+    for (const key of before.keys()) if (!after.has(key)) changed.add(key)
     if (changed.size === 0) return []
     return lossesBetween(
       new Map([...usesUnder(before)].filter(([, { key }]) => changed.has(key))),
@@ -96,26 +127,36 @@ export class KeyPlan {
       const overridden = changed.filter(
         key => original.has(key) && after.get(key)?.replaced !== this.#hashOf(kind, key),
       )
-      const removed = [...original.keys()].filter(key => after.get(key)?.isRemoved)
-      const effect = kind === 'Secret' ? 'get the value' : 'do not get the value'
+      const removed = this.withheld(kind, after).filter(key => original.has(key) && after.get(key)?.isRemoved)
       return [
         unused.length > 0 && `no pod receives ${listText(unused)} from ${source}`,
         overridden.length > 0 && `the group overrides the new value of ${listText(overridden)} in ${source}`,
-        removed.length > 0 && `the group no longer has ${listText(removed)}, so pods ${effect} in ${source}`,
+        removed.length > 0 &&
+          `the group no longer has ${listText(removed)}, so pods do not get the value in ${source}`,
       ]
     })
     // A workload that was deployed later may expect the keys of the original.
     return [...warnings.filter(one => one !== false), ...this.losses(new Map(), after, workloads).slice(0, 1)]
   }
 
-  /** A Secret keeps all keys of its original, so the undo of a first rotation restores the earlier password. */
+  /** Returns the keys that pods must not read from an original, even if a chart adds them later. */
+  withheld(kind: SourceKind, known: Known): readonly string[] {
+    return [...known]
+      .filter(
+        ([, { home, isRemoved, wasSealed }]) =>
+          (isRemoved ?? home !== kind) && (kind === 'ConfigMap' || wasSealed),
+      )
+      .map(([key]) => key)
+  }
+
   #keysUnder(known: Known): Keys {
     const own = (kind: SourceKind): string[] =>
       [...known].filter(([, { home, isRemoved }]) => home === kind && !isRemoved).map(([key]) => key)
     const passed = [...this.#original.ConfigMap.keys()].filter(key => !known.has(key))
+    const secrets = [...this.#original.Secret.keys()].filter(key => !known.get(key)?.wasSealed)
     return {
       ConfigMap: new Set([...passed, ...own('ConfigMap')]),
-      Secret: new Set([...this.#original.Secret.keys(), ...own('Secret')]),
+      Secret: new Set([...secrets, ...own('Secret')]),
     }
   }
 

@@ -11,12 +11,15 @@ import type { CopyLineage } from './copy-lineage.ts'
 import type { KubeApi } from './kube-api.ts'
 import type { SyncPorts } from './namespace-api.ts'
 import { type Blocker } from './workloads.ts'
+import type { FormerKey, FormerKeysLookup } from '../../runtime/network/links/former-keys.ts'
 
 const PROCESS = 'kube-sync'
 /** The pause between two passes while a revision is being applied, and otherwise. */
 const PAUSE_MS = { applying: 1_000, idle: 3_000 }
 /** A deploy may follow a commit at once, and its Jobs need the committed values. */
 const COMMIT_POLL_MS = 100
+/** Central usually answers within milliseconds. Otherwise, the next pass asks again. */
+const FORMER_KEYS_WAIT = { attempts: 5, pauseMs: 50 }
 /** A container without a readiness probe is available as soon as it starts, even if it then crashes. */
 const SETTLE_MS = 3_000
 /** A bake must not continue while no pod is being observed. */
@@ -71,6 +74,7 @@ interface Goal {
   isApplied?: boolean
   /** The crashes from before this process started. Once the revision is applied, each pass reports one. */
   readonly missed: string[]
+  formerKeys?: readonly FormerKey[] | undefined
 }
 
 /** Represents the workloads of one group as one process. */
@@ -111,6 +115,21 @@ class GroupSync {
     }
   }
 
+  /** Returns false while central's answer is pending. If central cannot answer, an undo counts as a removal. */
+  async #readFormerKeys(client: SocketClient, goal: Goal): Promise<boolean> {
+    const { attempts, pauseMs } = FORMER_KEYS_WAIT
+    for (let count = 0; goal.formerKeys === undefined && count < attempts; count++) {
+      if (count > 0) await new Promise<void>(resolve => this.#options.clock.startTimer(pauseMs, resolve))
+      const response = await client.formerKeys().catch(() => undefined)
+      if (response === undefined) return true
+      if (response['revision'] !== goal.snapshot.revision) return false
+      const { formerKeys, pending } = response as FormerKeysLookup
+      goal.formerKeys = formerKeys
+      if (pending !== true) return true
+    }
+    return goal.formerKeys !== undefined
+  }
+
   async pass(): Promise<void> {
     const client = this.#client ?? (await this.#connect())
     await this.readCommit()
@@ -119,10 +138,11 @@ class GroupSync {
     // The SDK runs one listener at a time, so a rollback has to end the wait for the revision that it replaces.
     if (this.isApplying && client.snapshot.activation !== goal.snapshot.activation)
       return this.#respond(NO_ACK)
+    if (!(await this.#readFormerKeys(client, goal)) && goal.isApplied !== true) return
     const nowMs = this.#options.clock.monotonicMs()
     const cancel = this.#options.clock.startTimer(SLOW_PASS_MS, () => this.#report(SLOW_API, []))
     const verdicts = await Promise.all(
-      this.#syncs.map(sync => sync.pass(goal.snapshot, this.#committedRevision)),
+      this.#syncs.map(sync => sync.pass(goal.snapshot, this.#committedRevision, goal.formerKeys)),
     )
     cancel()
     if (goal !== this.#goal) return

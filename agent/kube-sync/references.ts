@@ -42,10 +42,14 @@ export function outdatedIn(
   object: KubeObject,
   copies: readonly Copy[],
 ): readonly { path: string; copy: Copy }[] {
-  return referencesIn(object).flatMap(({ kind, name, path }) => {
+  const references = referencesIn(object)
+  const isPod = object.spec?.['containers'] !== undefined
+  return references.flatMap(({ kind, name, path }) => {
     const copy = copies.find(one => one.kind === kind && one.original === originalName(name))
     if (copy === undefined || name === copy.name) return []
-    return name === copy.original && copy.equalsOriginal ? [] : [{ path, copy }]
+    // Admission lets a pod read a chart's new keys from the original, beside the copy.
+    const hasCopy = isPod && references.some(one => one.name === copy.name)
+    return name === copy.original && (copy.equalsOriginal || hasCopy) ? [] : [{ path, copy }]
   })
 }
 

@@ -6,6 +6,7 @@ import { recordsAmong } from './key-history.ts'
 import type { KubeApi } from './kube-api.ts'
 import { NamespaceApi } from './namespace-api.ts'
 import { StoredCopies } from './stored-copies.ts'
+import type { FormerKey } from '../../runtime/network/links/former-keys.ts'
 
 type Data = Record<string, string>
 
@@ -32,7 +33,7 @@ function namespaceWith(data: Data, container: object = BOTH, labels: Data = {}) 
   })
   const objects = new Map([
     ['config', object('config', { data })],
-    ['secrets', object('secrets', {})],
+    ['secrets', object('secrets', { data: { PW: 'revoked' } })],
   ])
   const api: KubeApi = async (method, path, body) => {
     const name = /(?:s\/|name%3D)([\w-]+)(?:&.*)?$/.exec(path)?.[1]
@@ -51,7 +52,12 @@ function namespaceWith(data: Data, container: object = BOTH, labels: Data = {}) 
   const spec = { containers: [{ name: 'app', ...container }], volumes: VOLUMES }
   const workloads = [object('web', { spec: { template: { spec } } })]
   const ports = { api, clock: new VirtualClock(), print: () => undefined }
-  const apply = async (values: Data, sealed: string[] = [], isCommitted = true) => {
+  const apply = async (
+    values: Data,
+    sealed: string[] = [],
+    isCommitted = true,
+    formerKeys: FormerKey[] = [],
+  ) => {
     const stored = new StoredCopies(BINDING, new NamespaceApi('shop', api), ports)
     const snapshot = { ...emptySnapshot('shop'), revision: 2, values, sealed }
     const { copies, warnings } = await stored.copiesOf(
@@ -59,8 +65,14 @@ function namespaceWith(data: Data, container: object = BOTH, labels: Data = {}) 
       await stored.list(),
       workloads,
       isCommitted ? 2 : 1,
+      formerKeys,
     )
-    return { ...copies[0], data: copies[0]?.content.data, warnings: warnings.join('; ') }
+    return {
+      ...copies[0],
+      secret: copies[1]?.content.data,
+      data: copies[0]?.content.data,
+      warnings: warnings.join('; '),
+    }
   }
   return { objects, apply, deploy: (next: Data) => objects.set('config', object('config', { data: next })) }
 }
@@ -77,6 +89,36 @@ test("a chart's key passes through until a committed revision has had it", async
   objects.delete('config')
   t.deepEqual((await apply({ A: '2' })).data, { A: '2', C: 'chart' })
   t.is(recordsAmong([...objects.values()]).length, 1)
+})
+
+test("only an undo to before the first removal restores an original's value", async t => {
+  const { apply } = namespaceWith({ A: 'chart' })
+  const after = async (undoneTo?: number) => {
+    const undone =
+      undoneTo === undefined
+        ? []
+        : ['A', 'PW'].map(key => ({ key, wasSealed: key === 'PW', revision: 2, undoneTo }))
+    const { data, secret } = await apply({}, [], true, undone)
+    return { ...data, ...secret }
+  }
+  await apply({ A: 'group', PW: 'new' }, ['PW'])
+  t.deepEqual(await after(), {})
+  t.deepEqual(await after(2), {})
+  t.deepEqual(await after(1), { A: 'chart', PW: 'revoked' })
+  t.deepEqual(await after(), { A: 'chart', PW: 'revoked' })
+})
+
+test('a key that was set and removed while kube-sync was down stays removed', async t => {
+  const { apply } = namespaceWith({ A: 'chart' })
+  await apply({})
+  await apply(
+    {},
+    [],
+    true,
+    ['A', 'PW'].map(key => ({ key, wasSealed: key === 'PW', revision: 2 })),
+  )
+  const { data, secret } = await apply({})
+  t.deepEqual({ ...data, ...secret }, {})
 })
 
 test('an installation without a key history keeps its copy, and receives later keys', async t => {

@@ -20,6 +20,7 @@ import { KeyPlan } from './key-plan.ts'
 import { MANAGER } from './kube-api.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
 import { namesIn, uses } from './references.ts'
+import type { FormerKey } from '../../runtime/network/links/former-keys.ts'
 
 export const MANAGED_BY = 'app.kubernetes.io/managed-by'
 /** Names the ConfigMap of the binding that created a copy. */
@@ -65,8 +66,9 @@ export class StoredCopies {
     stored: readonly KubeObject[],
     workloads: readonly KubeObject[],
     committedRevision?: number,
+    formerKeys: readonly FormerKey[] = [],
   ): Promise<{ copies: readonly Copy[]; warnings: readonly string[] }> {
-    const { namespace, configMap, secret, env } = this.#binding
+    const { namespace, configMap, env } = this.#binding
     const { plain, sealed } = dataOf(this.#binding, snapshot)
     const [original, originalSecret] = await this.#originals(stored)
     const history = await this.#history.read(stored)
@@ -78,17 +80,21 @@ export class StoredCopies {
     const { data = {}, binaryData = {} } = original ?? history?.rest ?? {}
 
     const consumers = workloads.filter(one => !one.metadata.deletionTimestamp)
-    const copy = originalSecret && secretCopy(this.#binding, sealed, originalSecret)
     const hasSealed = Object.keys(sealed).length > 0
-    if (hasSealed && !consumers.some(one => copy !== undefined && uses(one, copy)))
-      throw refusal(
-        `sealed values go to the Secret ${namespace}/${secret}, which ${copy ? 'no workload uses' : 'does not exist'}`,
-      )
+    if (hasSealed) this.#assertUsed(originalSecret, consumers)
 
-    const plan = new KeyPlan(this.#binding, { plain, sealed }, { data, binaryData }, originalSecret)
+    const { revision } = snapshot
+    const isUpgrade = history === undefined && baseline !== undefined
+    const lastChecked = isUpgrade ? (committedRevision ?? 0) : (history?.checkedRevision ?? 0)
+    // A group that was created again can restart its numbers.
+    const checked = lastChecked > revision ? 0 : lastChecked
+    const plan = new KeyPlan(this.#binding, { plain, sealed }, { data, binaryData }, originalSecret, {
+      revision,
+      formerKeys: formerKeys.filter(one => one.undoneTo !== undefined || one.revision > checked),
+    })
     const isNew = this.#accepted?.revision !== snapshot.revision
     const previous = isNew ? this.#accepted?.plan : this.#accepted?.previous
-    const recorded = history === undefined && baseline ? plan.assumedHistory() : new Map(history?.keys)
+    const recorded = isUpgrade ? plan.assumedHistory() : new Map(history?.keys)
     // A queued change can start between two passes, and so hide the commit of its predecessor.
     const before =
       isNew && previous && this.#accepted?.revision === committedRevision
@@ -99,18 +105,25 @@ export class StoredCopies {
     const editable = consumers.filter(({ kind }) => kind !== 'Job')
     const [loss] = plan.losses(before, after, editable)
     const known = snapshot.revision === committedRevision && loss === undefined ? after : before
+    const checkedRevision = Math.max(checked, ...(known === after ? formerKeys.map(one => one.revision) : []))
     const owned = [...known.keys()]
     const rest = { data: withoutKeys(data, owned), binaryData: withoutKeys(binaryData, owned) }
     // The history precedes the baseline, because a baseline alone marks an installation of 0.4.0.
-    await this.#history.write({ keys: [...known], rest, binaryKeys }, stored, (name, annotations, content) =>
-      this.create('ConfigMap', this.#metadataFor(name, { ...annotations, [BASELINE]: '' }), content),
+    await this.#history.write(
+      { keys: [...known], rest, binaryKeys, checkedRevision },
+      stored,
+      (name, annotations, content) =>
+        this.create('ConfigMap', this.#metadataFor(name, { ...annotations, [BASELINE]: '' }), content),
     )
     if (loss !== undefined) throw refusal(loss)
     this.#accepted = { revision: snapshot.revision, plan, previous }
 
-    const passed = withoutKeys({ ...rest.data, ...rest.binaryData }, [...after.keys()])
+    const passed = withoutKeys({ ...data, ...binaryData }, [...after.keys()])
     const map = await this.#withBaseline(
-      configMapCopy(this.#binding, { ...passed, ...plain }, original, binaryKeys),
+      {
+        ...configMapCopy(this.#binding, { ...passed, ...plain }, original, binaryKeys),
+        withheld: plan.withheld('ConfigMap', after),
+      },
       stored,
       // A chart's own keys are no reason to leave the original.
       configMapCopy(this.#binding, plain, original, binaryKeys).name,
@@ -119,8 +132,17 @@ export class StoredCopies {
     const reserved = env === true ? reservedKeys(snapshot.values) : []
     if (reserved.length > 0)
       warnings.push(`the system reserves the variable of ${listText(reserved)}: rename the key`)
-    if (copy === undefined) return { copies: [map], warnings }
+    if (originalSecret === undefined) return { copies: [map], warnings }
+    const copy = secretCopy(this.#binding, sealed, originalSecret, plan.withheld('Secret', after))
     return { copies: [map, hasSealed ? await this.#withBaseline(copy, stored) : copy], warnings }
+  }
+
+  #assertUsed(original: Source | undefined, workloads: readonly KubeObject[]): void {
+    const { namespace, secret = '' } = this.#binding
+    if (original && workloads.some(one => uses(one, { kind: 'Secret', original: secret }))) return
+    throw refusal(
+      `sealed values go to the Secret ${namespace}/${secret}, which ${original ? 'no workload uses' : 'does not exist'}`,
+    )
   }
 
   async #originals(stored: readonly KubeObject[]): Promise<readonly (Source | undefined)[]> {

@@ -122,6 +122,8 @@ export interface SocketClient extends CountingClient {
   drifted(paths: readonly string[]): void
   /** Asks the agent. Undefined while disconnected. An older agent causes `KONOR_SOCKET_OP_UNKNOWN`. */
   committedRevision(): Promise<number | undefined>
+  /** Returns the agent's response to `former-keys`, under the same conditions. */
+  formerKeys(): Promise<Readonly<Record<string, unknown>> | undefined>
   /** Resolves when no listener is running. */
   idle(): Promise<void>
   /** Waits for running listeners so that the agent receives their outcome, then disconnects without `bye`. */
@@ -323,6 +325,7 @@ function clientOf(
     },
     status: status => feed.status(status),
     drifted: paths => feed.drifted(paths),
+    formerKeys: () => feed.formerKeys(),
     committedRevision: () => feed.committedRevision(),
     idle: () => core.idle(),
     abandon: async () => {

@@ -178,6 +178,10 @@ export class GroupFeed {
     this.#connection?.request('status', { group, ...fields }).catch(() => undefined)
   }
 
+  async formerKeys(): Promise<Readonly<Record<string, unknown>> | undefined> {
+    return this.#connection?.request('former-keys', { group: this.#options.group })
+  }
+
   async committedRevision(): Promise<number | undefined> {
     const response = await this.#connection?.request('committed', { group: this.#options.group })
     return response && Number(response['revision'])

@@ -1,4 +1,4 @@
-// Responses to `get`, `committed`, `snapshot` and `report`, and their errors.
+// Responses to `get`, `committed`, `former-keys`, `snapshot` and `report`, and their errors.
 
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { encodeAsWritten, encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
@@ -44,6 +44,16 @@ export function handleCommitted(
   const { service } = context
   const revision = service.committedRevision?.(group) ?? service.state(group)?.revision ?? 0
   return encodeCanonical({ id, ok: true, revision })
+}
+
+/** Responds with the keys that the active revision no longer has. Throws `KONOR_SOCKET_GROUP_UNKNOWN`. */
+export function handleFormerKeys(
+  context: SessionContext,
+  { id, group }: Extract<SocketRequest, { op: 'former-keys' }>,
+): Uint8Array {
+  assertMember(context, group)
+  const revision = context.service.state(group)?.revision ?? 0
+  return encodeCanonical({ id, ok: true, revision, ...context.service.formerKeys?.(group, revision) })
 }
 
 type SnapshotRequest = Extract<SocketRequest, { op: 'snapshot' }>

@@ -4,6 +4,7 @@ import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupEvent, PendingAck, Registration } from '../groups/group-service.ts'
 import {
   handleCommitted,
+  handleFormerKeys,
   handleGet,
   errorBody,
   assertMember,
@@ -201,6 +202,8 @@ export class ProcessSession implements RegistrationHolder {
     switch (request.op) {
       case 'get':
         return this.#send(handleGet(this.#context, request))
+      case 'former-keys':
+        return this.#send(handleFormerKeys(this.#context, request))
       case 'committed':
         return this.#send(handleCommitted(this.#context, request))
       case 'snapshot':

@@ -40,6 +40,7 @@ export type SocketRequest =
       readonly restartsOnChange?: true
       readonly requests?: true
     }
+  | { readonly op: 'former-keys'; readonly id: RequestId; readonly group: string }
   | { readonly op: 'committed'; readonly id: RequestId; readonly group: string }
   | { readonly op: 'get'; readonly id: RequestId; readonly group: string; readonly key: string }
   | {
@@ -105,6 +106,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
   const op = fields['op']
   switch (op) {
     case 'committed':
+    case 'former-keys':
       return { op, id, group: readName(fields, 'group') }
     case 'get':
       return { op, id, group: readName(fields, 'group'), key: readText(fields, 'key') }

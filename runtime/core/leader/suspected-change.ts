@@ -46,7 +46,7 @@ export function lastChange(
   return { job: last.job, revision: last.revision, committedAt: isoTime(last.atMs), ...(undo && { undo }) }
 }
 
-function isUndo(view: StateView, { kind, job }: GroupRevision): boolean {
+export function isUndo(view: StateView, { kind, job }: GroupRevision): boolean {
   const { undoes, immediate, broughtBack = [] } = contextAt(view, jobAddress(job)) ?? {}
   return kind === 'rollback' || undoes !== undefined || immediate === 'undo' || broughtBack.length > 0
 }

@@ -33,6 +33,8 @@ import {
   decodeApps,
   decodeClaim,
   decodeDesiredState,
+  decodeFormerKeysAnswer,
+  decodeFormerKeysQuery,
   decodeHelloHistory,
   decodeGroupReport,
   decodeHistory,
@@ -115,6 +117,7 @@ const agentDecoders: Decoders<AgentMessage> = {
     ...(fields.has('run') ? { run: fields.text('run', LINK_TEXT_LENGTH_MAX) } : {}),
     ...decodeHelloHistory(fields),
   }),
+  'ask-former-keys': decodeFormerKeysQuery,
   'ask-value-keys': fields => ({
     t: 'ask-value-keys',
     group: fields.name('group'),
@@ -172,6 +175,7 @@ const centralDecoders: Decoders<CentralMessage> = {
     ...(fields.has('keeps') ? { keeps: decodeGroups(fields, 'keeps') } : {}),
     ...decodeHistory(fields),
     heartbeatMs: fields.integer('heartbeatMs', 1),
+    ...(fields.has('formerKeys') && { formerKeys: fields.boolean('formerKeys') }),
     ...(fields.has('reportSeq') ? { reportSeq: fields.integer('reportSeq') } : {}),
     ...(fields.has('gossip') ? { gossip: fields.map('gossip', decodeInvitation) } : {}),
     ...decodeBundleKeys(fields),
@@ -206,6 +210,7 @@ const centralDecoders: Decoders<CentralMessage> = {
     })),
   }),
   steer: decodeAppControl,
+  'former-keys': decodeFormerKeysAnswer,
   'ask-requests': decodeRequestsQuery,
   ping: fields => ({ t: 'ping', n: fields.integer('n') }),
   pong: fields => ({

@@ -35,6 +35,7 @@ import {
   type AppControlResult,
   type AppControlMessage,
 } from './protocol.ts'
+import { FORMER_KEYS_MAX, type FormerKeysAnswer, type FormerKeysQuery } from './former-keys.ts'
 
 type CborMap = { readonly [key: string]: CborValue }
 
@@ -372,4 +373,18 @@ export function decodeAppControlResult(fields: MessageFields): AppControlResult 
     ...(fields.has('code') ? { code: fields.text('code', LINK_TEXT_LENGTH_MAX) } : {}),
     ...(fields.has('message') ? { message: fields.text('message', LINK_REASON_LENGTH_MAX) } : {}),
   }
+}
+
+export function decodeFormerKeysQuery(fields: MessageFields): FormerKeysQuery {
+  return { t: 'ask-former-keys', group: fields.name('group'), revision: fields.integer('revision') }
+}
+
+export function decodeFormerKeysAnswer(fields: MessageFields): FormerKeysAnswer {
+  const keys = fields.maps('keys', FORMER_KEYS_MAX, one => ({
+    key: one.text('key', LINK_TEXT_LENGTH_MAX),
+    wasSealed: one.boolean('wasSealed'),
+    revision: one.integer('revision'),
+    ...(one.has('undoneTo') && { undoneTo: one.integer('undoneTo') }),
+  }))
+  return { ...decodeFormerKeysQuery(fields), t: 'former-keys', keys }
 }

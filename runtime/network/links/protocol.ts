@@ -6,6 +6,7 @@ import type { GroupReport } from '../../../actors/domain/report.ts'
 import type { Generation, Revision } from '../../../actors/domain/revision.ts'
 import type { ValueKey } from '../../lib/sealing/value-key.ts'
 import type { BundleDelta } from './bundle-delta.ts'
+import type { FormerKeysAnswer, FormerKeysQuery } from './former-keys.ts'
 
 /**
  * The protocol between agents and central. Each message is one CBOR map whose `t` is its type. `hello` negotiates the
@@ -210,6 +211,7 @@ export type AgentMessage =
   | Redeem
   | AgentHello
   | ValueKeysRequest
+  | FormerKeysQuery
   | ReportMessage
   | FetchMessage
   | PingMessage
@@ -245,6 +247,8 @@ export interface Welcome {
   readonly heartbeatMs: number
   /** The highest accepted report sequence number. Only higher ones are accepted. Older centrals omit it. */
   readonly reportSeq?: number
+  /** Central answers `ask-former-keys`. */
+  readonly formerKeys?: boolean
   /** How to join the cluster's gossip. Absent if central does not gossip. */
   readonly gossip?: GossipInvitation
   /** For each group, the key that encrypts its bundles between agents. Older centrals omit it. */
@@ -402,6 +406,7 @@ export type CentralMessage =
   | Recorded
   | ChunkMessage
   | ValueKeysMessage
+  | FormerKeysAnswer
   | AppControlMessage
   | PieceMessage
   | PieceAck

@@ -105,6 +105,7 @@ export function welcomeOf(
     groups,
     heartbeatMs: host.nextHeartbeatMs(),
     reportSeq,
+    formerKeys: true,
     ...(bound && { boundLabels: bound.labels }),
     ...historyField(leader),
     ...(keeps.length === 0 ? {} : { keeps }),

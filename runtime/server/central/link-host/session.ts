@@ -42,6 +42,7 @@ import { groupsOf } from './desired-state.ts'
 import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
 import { pathsFor, trustedLabels } from '../../../../actors/domain/layering.ts'
+import { findFormerKeys } from './find-former-keys.ts'
 
 const REFUSAL = {
   code: 'KONOR_SEAL_AGENT_OLD',
@@ -193,6 +194,12 @@ export class AgentSession implements LinkHandler, DesiredStateReceiver, Monitore
         return this.#report(message, node)
       case 'fetch':
         return this.#fetch(message)
+      case 'ask-former-keys':
+        return this.#holdWhile(
+          findFormerKeys(this.#host.leader, node, message).then(keys =>
+            this.#sendOrClose({ ...message, t: 'former-keys', keys }),
+          ),
+        )
       case 'ask-value-keys':
         return this.#sendValueKeys(message, node)
       case 'ping':

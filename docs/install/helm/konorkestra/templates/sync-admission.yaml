@@ -13,10 +13,18 @@
 {{- $labels := include "konor.labels" (list . "sync") }}
 {{- $bound := dict }}
 {{- $parameters := list }}
+{{- $markers := dict }}
+{{- $sources := dict }}
 {{- range .Values.sync.bindings }}
 {{- $originals := dict "ConfigMap" .configMap }}
 {{- with .secret }}{{ $_ := set $originals "Secret" . }}{{ end }}
 {{- $_ := set $bound (printf "%s/%s" .namespace (include "konor.parameter" .)) $originals }}
+{{- $namespace := .namespace }}
+{{- range $kind, $original := $originals }}
+{{- $id := printf "%s/%s" $kind $original }}
+{{- $_ := set $markers $id (printf "konorkestra/keys-%s" (sha256sum $id | trunc 10)) }}
+{{- $_ := set $sources $kind (append (get $sources $kind | default list) (dict "name" $original "namespace" $namespace) | uniq) }}
+{{- end }}
 {{- $parameters = append $parameters (include "konor.parameter" .) }}
 {{- end }}
 apiVersion: {{ $apiVersion }}
@@ -125,6 +133,15 @@ spec:
         variables.split.transformMap(path, r, r.field in ['configMap', 'secret'], {string(r.field):
           {'name': dyn(variables.targets[r.kind]), 'optional': dyn(r.source.?optional.orValue(false)),
            'items': dyn(r.source.?items.orValue([]).filter(item, !(item.key in variables.newKeys[path])))}})
+    - { name: markers, expression: {{ toJson $markers | quote }} }
+    # A policy has one parameter, so these annotations pass the copy and its known keys to the policies for new keys.
+    - name: annotations
+      expression: >-
+        variables.targets.transformMapEntry(kind, copy,
+          variables.isPod && copy != variables.originals[kind] && kind + '.keys' in variables.settings &&
+            !(variables.isJob && kind + '.complete' in variables.settings) &&
+            variables.references.exists(path, r, r.kind == kind && (r.name == copy || path in variables.bound)),
+          {variables.markers[kind + '/' + variables.originals[kind]]: copy + ',' + variables.settings[kind + '.keys'].join(',')})
   mutations:
     # Insertions come last, because they shift the indexes. The first entry of a list has the lowest precedence.
     - patchType: JSONPatch
@@ -144,6 +161,10 @@ spec:
           + variables.split.transformList(path, r, r.at.contains('/envFrom/'),
             JSONPatch{op: 'add', path: r.at.find('.*/') + '0', value: {
               'prefix': dyn(variables.holders[r.at].?prefix.orValue('')), string(r.field): dyn(variables.fallbacks[path][r.field])}})
+          + (size(variables.annotations) == 0 || has(object.metadata.annotations)
+            ? [] : [JSONPatch{op: 'add', path: '/metadata/annotations', value: {}}])
+          + variables.annotations.transformList(key, text,
+            JSONPatch{op: 'add', path: '/metadata/annotations/' + jsonpatch.escapeKey(key), value: text})
     # A dry run on the parameter shows kube-sync which version of it the API server has cached.
     - patchType: JSONPatch
       jsonPatch:
@@ -163,5 +184,87 @@ spec:
   paramRef: { name: {{ include "konor.parameter" . | quote }}, namespace: {{ quote .namespace }}, parameterNotFoundAction: Allow }
   matchResources:
     namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote .namespace }} } }
+{{- end }}
+{{- range $kind, $originals := $sources }}
+{{- $field := untitle $kind }}
+{{- $policy := printf "%s.%s-keys" $name (lower $kind) }}
+---
+# Gives a new pod the keys of an original that kube-sync has not seen. It names each key, so no removed key returns.
+apiVersion: {{ $apiVersion }}
+kind: MutatingAdmissionPolicy
+metadata:
+  name: {{ $policy }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  paramKind: { apiVersion: v1, kind: {{ $kind }} }
+  failurePolicy: Ignore
+  # Policies run in any order, and this one needs the annotation of the first.
+  reinvocationPolicy: IfNeeded
+  matchConstraints:
+    resourceRules:
+      - { apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods] }
+  variables:
+    - name: marker
+      expression: {{ printf "%s['%s/' + params.metadata.name]" (toJson $markers) $kind | quote }}
+    - { name: known, expression: "object.metadata.annotations[variables.marker].split(',')" }
+    - { name: copy, expression: "variables.known[0]" }
+    - { name: isKnown, expression: "variables.known.transformMapEntry(i, key, i > 0, {key: true})" }
+    - { name: texts, expression: "params.?data.orValue({}).filter(key, !(key in variables.isKnown))" }
+    - name: files
+      expression: "variables.texts{{ if eq $kind "ConfigMap" }} + params.?binaryData.orValue({}).filter(key, !(key in variables.isKnown)){{ end }}"
+    - name: source
+      expression: >-
+        {'{{ $field }}': {'name': dyn(params.metadata.name), 'optional': dyn(true),
+          'items': dyn(variables.files.map(key, {'key': string(key), 'path': string(key)}))}}
+    - name: containers
+      expression: >-
+        ['containers', 'initContainers'].transformMapEntry(n, field,
+          object.spec[?field].orValue([]).transformMapEntry(i, c, {'/spec/' + field + '/' + string(i): c}))
+    # The following maps have JSON pointers as keys.
+    - name: keyReferences
+      expression: >-
+        variables.containers.transformMapEntry(at, c, c.?env.orValue([]).transformMapEntry(i, e,
+          e.?valueFrom.?{{ $field }}KeyRef.?name.orValue('') == variables.copy && e.valueFrom.{{ $field }}KeyRef.key in variables.texts,
+          {at + '/env/' + string(i) + '/valueFrom/{{ $field }}KeyRef/name': true}))
+    - name: additions
+      expression: >-
+        variables.containers.transformMapEntry(at, c, c.?envFrom.orValue([]).transformMapEntry(i, e,
+          e.?{{ $field }}Ref.?name.orValue('') == variables.copy,
+          variables.texts.transformMapEntry(n, key, !c.?env.orValue([]).exists(v, v.name == e.?prefix.orValue('') + string(key)),
+            {at + '/envFrom/' + string(i) + '/' + string(key):
+              {'at': string(at), 'key': string(key), 'name': string(e.?prefix.orValue('')) + string(key)}})))
+  mutations:
+    - patchType: JSONPatch
+      jsonPatch:
+        expression: >-
+          !(variables.marker in object.metadata.?annotations.orValue({})) ? [] :
+          [JSONPatch{op: 'remove', path: '/metadata/annotations/' + jsonpatch.escapeKey(variables.marker)}]
+          + (size(variables.files) == 0 ? [] :
+            variables.keyReferences.transformList(path, found, JSONPatch{op: 'replace', path: path, value: params.metadata.name})
+            + variables.containers.transformList(at, c, !has(c.env), JSONPatch{op: 'add', path: at + '/env', value: []})
+            + variables.additions.transformList(path, a, JSONPatch{op: 'add', path: a.at + '/env/0', value: {'name': dyn(a.name),
+              'valueFrom': dyn({'{{ $field }}KeyRef': {'name': dyn(params.metadata.name), 'key': dyn(a.key), 'optional': dyn(true)}})}})
+            + object.spec.?volumes.orValue([]).transformList(i, v,
+              v.?{{ $field }}.?{{ eq $kind "Secret" | ternary "secretName" "name" }}.orValue('') == variables.copy && !has(v.{{ $field }}.items),
+              JSONPatch{op: 'replace', path: '/spec/volumes/' + string(i), value: {'name': dyn(v.name), 'projected': dyn({
+                'defaultMode': dyn(v.{{ $field }}.?defaultMode.orValue(420)),
+                'sources': dyn([dyn(variables.source), dyn({'{{ $field }}': {'name': variables.copy}})])})}})
+            + object.spec.?volumes.orValue([]).transformList(i, v,
+              v.?projected.?sources.orValue([]).exists(s, s.?{{ $field }}.?name.orValue('') == variables.copy && !has(s.{{ $field }}.items)) &&
+                !v.projected.sources.exists(s, s.exists(field, s[field].?items.orValue([]).exists(item, item.path in variables.files))),
+              JSONPatch{op: 'add', path: '/spec/volumes/' + string(i) + '/projected/sources/0', value: variables.source}))
+{{- range $originals }}
+---
+apiVersion: {{ $apiVersion }}
+kind: MutatingAdmissionPolicyBinding
+metadata:
+  name: {{ $policy }}.{{ .namespace }}.{{ sha256sum .name | trunc 10 }}
+  labels: {{- $labels | nindent 4 }}
+spec:
+  policyName: {{ $policy }}
+  paramRef: { name: {{ quote .name }}, namespace: {{ quote .namespace }}, parameterNotFoundAction: Allow }
+  matchResources:
+    namespaceSelector: { matchLabels: { kubernetes.io/metadata.name: {{ quote .namespace }} } }
+{{- end }}
 {{- end }}
 {{- end }}
