@@ -6,14 +6,14 @@ import { referencesIn, uses } from './references.ts'
 
 const CURRENT = 'konorkestra/current.'
 const COMMITTED = 'konorkestra/committed.'
-/** A parameter has four lists of keys, and Kubernetes allows 256 KiB of annotations. */
-const KEYS_LENGTH_MAX = 32_768
+/** A parameter has eight lists of keys, and Kubernetes allows 256 KiB of annotations. */
+const KEYS_LENGTH_MAX = 30_000
 
 export type Settings = Readonly<Record<string, string>>
 
 /** Describes one copy. `isStored` is false if the original takes its place. */
 export function settingsOf(copy: Copy, isStored: boolean, workloads: readonly KubeObject[]): Settings {
-  const { kind, content, withheld = [] } = copy
+  const { kind, content, passed, withheld = [] } = copy
   if (!isStored) return { [kind]: copy.original }
   const referencesTo = (name: string, object: unknown) =>
     referencesIn(object).filter(one => one.kind === kind && one.name === name)
@@ -24,7 +24,13 @@ export function settingsOf(copy: Copy, isStored: boolean, workloads: readonly Ku
     .map(one => `${one.kind}/${one.metadata.name}`)
   return {
     [kind]: copy.name,
-    ...(keys.length <= KEYS_LENGTH_MAX && { [`${kind}.keys`]: keys }),
+    ...(keys.length <= KEYS_LENGTH_MAX && {
+      [`${kind}.keys`]: keys,
+      ...(passed && {
+        [`${kind}.passed`]: passed.keys.toSorted().join(),
+        [`${kind}.version`]: passed.version ?? '',
+      }),
+    }),
     ...(withheld.length === 0 && { [`${kind}.complete`]: 'true' }),
     ...(except.length > 0 && { [`${kind}.except`]: except.join() }),
   }

@@ -85,7 +85,7 @@ function putParameter(namespace: string, map: string, settings: Record<string, s
 }
 
 // This runs first, because Kubernetes 1.34 stops caching ConfigMaps when the next test removes the policies.
-alone("pods get a chart's new keys without kube-sync, but no removed key", async t => {
+alone("pods get a chart's values without kube-sync, but no removed or overridden key", async t => {
   await kube.call('POST', '/api/v1/namespaces', { metadata: { name: 'chart' } })
   await installPolicy(kube, 'chart')
   const data = { MODE: 'YQ==', OTHER: 'YQ==', REMOVED: 'YQ==', NEW: 'YQ==' }
@@ -114,7 +114,7 @@ alone("pods get a chart's new keys without kube-sync, but no removed key", async
         { timeoutMs: 20_000, intervalMs: 500 },
       )
       const pod = await admitPod('chart', spec, owner)
-      const sources = [{ [field]: { name, items: [{ key: 'NEW' }, undefined] } }, { [field]: { name: copy } }]
+      const sources = [{ [field]: { name: copy } }, { [field]: { name, items: [{ key: 'NEW' }, undefined] } }]
       const env = [{ name: 'PNEW', valueFrom: { [`${field}KeyRef`]: { name, key: 'NEW' } } }, undefined]
       t.like(pod?.spec, {
         containers: [{ env, envFrom: [{ [`${field}Ref`]: { name: copy } }, undefined] }],
@@ -122,6 +122,53 @@ alone("pods get a chart's new keys without kube-sync, but no removed key", async
       })
       t.is(pod?.metadata.annotations, undefined)
     }
+  for (const [kind, field, name, copy] of [
+    ['ConfigMap', 'configMap', 'config', map],
+    ['Secret', 'secret', 'secrets', secret],
+  ] as const) {
+    const path = `/api/v1/namespaces/chart/${kind.toLowerCase()}s/${name}`
+    const original = await kube.call<KubeObject>('PATCH', path, { data: { NEW: null } })
+    await putParameter('chart', 'config', {
+      [`${kind}.passed`]: 'OTHER',
+      [`${kind}.version`]: original?.metadata.resourceVersion ?? '',
+    })
+    const read = (variable: string, from: string) => ({
+      name: variable,
+      valueFrom: { [`${field}KeyRef`]: { name: from, key: 'OTHER' } },
+    })
+    const files = (from: string, ...names: string[]) => ({
+      [field]: { name: from, items: names.map(key => ({ key, path: key })) },
+    })
+    const token = { serviceAccountToken: { path: 'token', expirationSeconds: 3600 } }
+    const spec = podWith(
+      {
+        envFrom: ['earlier', copy, 'later'].map(one => ({ [`${field}Ref`]: { name: one } })),
+        env: [read('A', copy)],
+      },
+      [
+        { name: 'a', projected: { sources: [files(copy, 'MODE', 'OTHER'), token] } },
+        { name: 'b', projected: { sources: [files(copy, 'OTHER')] } },
+      ],
+    )
+    const readsOriginal = async () => namesOf(await admitPod('chart', spec)).includes(name)
+    await until('pods read only the copy', async () => !(await readsOriginal()))
+    await kube.call('PATCH', path, { data: { OTHER: 'Yg==' } })
+    await pollUntil('pods read the original', readsOriginal, { timeoutMs: 10_000, intervalMs: 200 })
+    for (const owner of ['Job', 'ReplicaSet'])
+      t.like((await admitPod('chart', spec, owner))?.spec, {
+        containers: [
+          { env: [read('A', copy), read('OTHER', name), read('OTHER', 'later'), read('A', name), undefined] },
+        ],
+        volumes: [
+          { projected: { sources: [files(copy, 'MODE'), files(name, 'OTHER'), token] } },
+          {
+            projected: {
+              sources: [{ [field]: { optional: true, items: [{ key: copy }] } }, files(name, 'OTHER')],
+            },
+          },
+        ],
+      })
+  }
   await installPolicy(kube, 'chart', [])
 })
 
@@ -228,7 +275,10 @@ withKubernetes(
       spec: { schedule: '@daily', jobTemplate: { spec: { template: { spec } } } },
     })
     const valuesOfJob = async () => {
-      const [map, secret] = namesOf(await admitPod('jobs', spec)).slice(-2)
+      const [map, secret] = referencesIn(await admitPod('jobs', spec))
+        .filter(({ path }) => path.includes('/envFrom/'))
+        .map(({ name }) => name)
+        .slice(-2)
       const password = (await call('GET', `secrets/${secret}`))?.data?.['PASSWORD'] ?? ''
       return `${(await call('GET', `configmaps/${map}`))?.data?.['MODE']} ${atob(password)}`
     }
@@ -240,6 +290,12 @@ withKubernetes(
     await cluster.konor('config', 'set', '/shop', 'MODE=baking')
     await untilPods('baking')
     await first.kill()
+    await call('PATCH', 'secrets/secrets', { data: { OTHER: btoa('new'), PASSWORD: btoa('chart') } })
+    const podOfJob = async () => JSON.stringify((await admitPod('jobs', spec))?.spec)
+    await until("Jobs get the chart's value", async () =>
+      (await podOfJob()).includes('"name":"secrets","key":"OTHER"'),
+    )
+    t.notRegex(await podOfJob(), /PASSWORD/)
     await kube.call('DELETE', '/apis/batch/v1/namespaces/jobs/cronjobs/backup')
     await start().waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
     t.is(await valuesOfJob(), 'second horse')

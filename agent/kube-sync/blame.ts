@@ -6,7 +6,7 @@ import { notReadyReason } from '../engines/kubernetes/readiness.ts'
 import { originalName } from './copies.ts'
 import type { CopyLineage } from './copy-lineage.ts'
 import { containersOf, isReady } from './pod-failures.ts'
-import { referencesIn } from './references.ts'
+import { sourcesOf } from './references.ts'
 
 /** A pod spec, apart from the group's values. */
 interface Shape {
@@ -65,29 +65,35 @@ export class Blame {
     return !contains(own, shape) && this.#differsFromReadyPods(pod, pods) ? CHANGED : undefined
   }
 
-  /** Admission gives each pod fields of its own, so only images and references can be compared. */
+  /** Admission gives each pod fields of its own, so only images and sources can be compared. */
   #differsFromReadyPods(pod: KubeObject, pods: readonly KubeObject[]): boolean {
     const inputsOf = ({ spec }: KubeObject): string => {
       const shape = this.#shapeOf(spec)
-      return JSON.stringify([shape.containers?.map(({ image }) => image), referencesIn(shape)])
+      return JSON.stringify([
+        shape.containers?.map(({ image }) => image),
+        sourcesOf(spec)
+          .map(name => this.#editionOf(name))
+          .sort(),
+      ])
     }
     const [own, ready] = [inputsOf(pod), pods.filter(isReady)]
     return ready.length > 0 && ready.every(one => inputsOf(one) !== own)
   }
 
   #shapeOf(spec: unknown): Shape {
-    return JSON.parse(JSON.stringify(spec ?? {}), (_, value: unknown) => {
-      if (typeof value !== 'string') return value
-      const lineage = this.#originals.get(originalName(value))
-      return lineage === undefined ? value : originalName(value) + (lineage.editionOf(value) ?? '')
-    }) as Shape
+    return JSON.parse(JSON.stringify(spec ?? {}), (_, value: unknown) =>
+      typeof value === 'string' ? this.#editionOf(value) : value,
+    ) as Shape
+  }
+
+  #editionOf(name: string): string {
+    const lineage = this.#originals.get(originalName(name))
+    return lineage === undefined ? name : originalName(name) + (lineage.editionOf(name) ?? '')
   }
 
   #valuesOf(spec: unknown): string {
-    const names = new Set(referencesIn(spec).map(({ name }) => name))
-    return [...names]
+    return sourcesOf(spec)
       .filter(name => this.#originals.has(originalName(name)))
-      .sort()
       .join()
   }
 }

@@ -43,6 +43,8 @@ export interface Copy {
   readonly equalsOriginal: boolean
   /** The keys that the group has removed, or moved to the other kind. */
   readonly withheld?: readonly string[]
+  /** The keys that the group never had, and the `resourceVersion` of the original that supplied their values. */
+  readonly passed?: { readonly keys: readonly string[]; readonly version: string | undefined }
 }
 
 export function refusal(message: string): KonorError {
@@ -119,7 +121,17 @@ export function secretCopy(
   // Only readers of the Secret know its UID, so other users cannot test a guessed password against the name.
   const name = nameOf(metadata.name, { data, salt: { uid: metadata.uid ?? '' } })
   const equalsOriginal = isDeepStrictEqual(withoutKeys(data, aliasesIn(data, before, env)), before)
-  return { kind: 'Secret', original: metadata.name, name, content: { data, type }, equalsOriginal, withheld }
+  const keys = Object.keys(withoutKeys(data, Object.keys(sealed)))
+  const passed = { keys, version: metadata.resourceVersion }
+  return {
+    kind: 'Secret',
+    original: metadata.name,
+    name,
+    content: { data, type },
+    equalsOriginal,
+    withheld,
+    passed,
+  }
 }
 
 /** With `env`, the key `pool` gives `pool` and `POOL`. An original with only one spelling has the same values. */

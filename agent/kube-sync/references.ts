@@ -31,6 +31,19 @@ export function referencesIn(value: unknown, path = '', parent = ''): readonly R
   })
 }
 
+/** Returns the sorted names that a pod refers to, without an original that admission has added beside its copy. */
+export function sourcesOf(spec: unknown): readonly string[] {
+  const references = referencesIn(spec)
+  const copied = new Set(
+    references
+      .filter(({ name }) => name !== originalName(name))
+      .map(({ kind, name }) => kind + originalName(name)),
+  )
+  return [
+    ...new Set(references.filter(({ kind, name }) => !copied.has(kind + name)).map(({ name }) => name)),
+  ].sort()
+}
+
 export function uses(object: KubeObject, copy: Pick<Copy, 'kind' | 'original'>): boolean {
   return referencesIn(object).some(
     ({ kind, name }) => kind === copy.kind && originalName(name) === copy.original,

@@ -123,6 +123,7 @@ export class StoredCopies {
       {
         ...configMapCopy(this.#binding, { ...passed, ...plain }, original, binaryKeys),
         withheld: plan.withheld('ConfigMap', after),
+        passed: { keys: Object.keys(passed), version: original?.metadata.resourceVersion },
       },
       stored,
       // A chart's own keys are no reason to leave the original.

@@ -229,17 +229,17 @@ const SHOP_CHART = `
           envFrom: [{ configMapRef: { name: config } }, { secretRef: { name: secrets } }]
           env: [{ name: NEW, valueFrom: { configMapKeyRef: { name: config, key: KEY{{ .key }} } } }]
           volumeMounts: [{ name: secrets, mountPath: /secrets }]
-          command: [sh, -c, 'echo {{ .name }} $PASSWORD $(cat /secrets/PASSWORD); exec sleep {{ .seconds }}']
+          command: [sh, -c, 'echo {{ .name }} $PASSWORD $(cat /secrets/PASSWORD) $OWN $BOTH $(cat /secrets/BOTH); exec sleep {{ .seconds }}']
 {{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: config }
-data: { KEY1: a {{- if eq .Values.version 3 }}, KEY3: b {{- end }} }
+data: { OWN: '{{ .Values.own }}', BOTH: hidden, KEY1: a {{- if eq .Values.version 3 }}, KEY3: b {{- end }} }
 ---
 apiVersion: v1
 kind: Secret
 metadata: { name: secrets }
-stringData: { PASSWORD: revoked }
+stringData: { PASSWORD: revoked, BOTH: '{{ .Values.own }}' }
 ---
 {{- $key := eq .Values.version 3 | ternary 3 1 }}
 apiVersion: apps/v1
@@ -335,6 +335,12 @@ withPods(
     const current = await shell("kubectl get pod db-0 -o jsonpath='{..secretRef.name}'")
     t.deepEqual([...new Set((await secrets).match(/(?<=Pending )[^,]+/g))], [current])
     t.notRegex(await shell('kubectl logs konor-sync-0 -c sync'), /forbidden|reset it/)
+
+    await shell('kubectl scale statefulset konor-sync --replicas=0')
+    await until('! kubectl get pod konor-sync-0')
+    await shell(`helm upgrade app ./app --set version=3,own=new --force-conflicts --wait ${WAIT}`)
+    t.is(await shell('kubectl logs job/migrate'), 'hook rotated rotated new new new\n')
+    await until(`[ "$(kubectl logs -l app=web 2>&1)" = 'v3 rotated rotated new new new' ]`)
 
     await shell('helm uninstall konor --wait')
     await until('! kubectl get serviceaccount config-konor-current')

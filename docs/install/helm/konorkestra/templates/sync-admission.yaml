@@ -134,14 +134,14 @@ spec:
           {'name': dyn(variables.targets[r.kind]), 'optional': dyn(r.source.?optional.orValue(false)),
            'items': dyn(r.source.?items.orValue([]).filter(item, !(item.key in variables.newKeys[path])))}})
     - { name: markers, expression: {{ toJson $markers | quote }} }
-    # A policy has one parameter, so these annotations pass the copy and its known keys to the policies for new keys.
+    # A policy has one parameter, so these annotations pass the copy and its known keys to the policies below.
     - name: annotations
       expression: >-
         variables.targets.transformMapEntry(kind, copy,
           variables.isPod && copy != variables.originals[kind] && kind + '.keys' in variables.settings &&
-            !(variables.isJob && kind + '.complete' in variables.settings) &&
             variables.references.exists(path, r, r.kind == kind && (r.name == copy || path in variables.bound)),
-          {variables.markers[kind + '/' + variables.originals[kind]]: copy + ',' + variables.settings[kind + '.keys'].join(',')})
+          {variables.markers[kind + '/' + variables.originals[kind]]:
+            ['', '.keys', '.version', '.passed'].map(part, variables.settings[?(kind + part)].orValue([]).join(',')).join(';')})
   mutations:
     # Insertions come last, because they shift the indexes. The first entry of a list has the lowest precedence.
     - patchType: JSONPatch
@@ -189,7 +189,7 @@ spec:
 {{- $field := untitle $kind }}
 {{- $policy := printf "%s.%s-keys" $name (lower $kind) }}
 ---
-# Gives a new pod the keys of an original that kube-sync has not seen. It names each key, so no removed key returns.
+# Gives a new pod a chart's values that kube-sync has not copied yet. It names each key, so no removed key returns.
 apiVersion: {{ $apiVersion }}
 kind: MutatingAdmissionPolicy
 metadata:
@@ -206,16 +206,16 @@ spec:
   variables:
     - name: marker
       expression: {{ printf "%s['%s/' + params.metadata.name]" (toJson $markers) $kind | quote }}
-    - { name: known, expression: "object.metadata.annotations[variables.marker].split(',')" }
-    - { name: copy, expression: "variables.known[0]" }
-    - { name: isKnown, expression: "variables.known.transformMapEntry(i, key, i > 0, {key: true})" }
+    - { name: parts, expression: "object.metadata.annotations[variables.marker].split(';')" }
+    - { name: copy, expression: "variables.parts[0]" }
+    - name: isOutdated
+      expression: >-
+        variables.parts[3].split(',').transformMapEntry(i, key, variables.parts[2] != params.metadata.resourceVersion, {key: true})
+    - name: isKnown
+      expression: "variables.parts[1].split(',').transformMapEntry(i, key, !(key in variables.isOutdated), {key: true})"
     - { name: texts, expression: "params.?data.orValue({}).filter(key, !(key in variables.isKnown))" }
     - name: files
       expression: "variables.texts{{ if eq $kind "ConfigMap" }} + params.?binaryData.orValue({}).filter(key, !(key in variables.isKnown)){{ end }}"
-    - name: source
-      expression: >-
-        {'{{ $field }}': {'name': dyn(params.metadata.name), 'optional': dyn(true),
-          'items': dyn(variables.files.map(key, {'key': string(key), 'path': string(key)}))}}
     - name: containers
       expression: >-
         ['containers', 'initContainers'].transformMapEntry(n, field,
@@ -225,34 +225,68 @@ spec:
       expression: >-
         variables.containers.transformMapEntry(at, c, c.?env.orValue([]).transformMapEntry(i, e,
           e.?valueFrom.?{{ $field }}KeyRef.?name.orValue('') == variables.copy && e.valueFrom.{{ $field }}KeyRef.key in variables.texts,
-          {at + '/env/' + string(i) + '/valueFrom/{{ $field }}KeyRef/name': true}))
+          {at + '/env/' + string(i) + '/valueFrom/{{ $field }}KeyRef':
+            {'at': string(at), 'name': string(e.name), 'key': string(e.valueFrom.{{ $field }}KeyRef.key)}}))
+    # Each line is CONTAINER=VARIABLE=FIELD=OBJECT=KEY, in falling precedence. Text replaces the flatten() that CEL lacks.
+    # `env` beats `envFrom`, so each later source gets an optional entry too.
     - name: additions
       expression: >-
-        variables.containers.transformMapEntry(at, c, c.?envFrom.orValue([]).transformMapEntry(i, e,
+        variables.containers.transformList(at, c, c.?envFrom.orValue([]).transformList(i, e,
           e.?{{ $field }}Ref.?name.orValue('') == variables.copy,
-          variables.texts.transformMapEntry(n, key, !c.?env.orValue([]).exists(v, v.name == e.?prefix.orValue('') + string(key)),
-            {at + '/envFrom/' + string(i) + '/' + string(key):
-              {'at': string(at), 'key': string(key), 'name': string(e.?prefix.orValue('')) + string(key)}})))
+          variables.texts.map(key, string(e.?prefix.orValue('')) + string(key)).map(name, !c.?env.orValue([]).exists(v, v.name == name),
+            c.envFrom.transformList(n, unused, n < size(c.envFrom) - i, c.envFrom[size(c.envFrom) - 1 - n]).map(s,
+              name.startsWith(s.?prefix.orValue('')) && name.substring(size(s.?prefix.orValue(''))).matches('^[.]?[-\\w][-.\\w]{0,251}$'),
+              [string(at), name, has(s.secretRef) ? 'secretKeyRef' : 'configMapKeyRef',
+               string(s == e ? params.metadata.name : has(s.secretRef) ? s.secretRef.name : s.configMapRef.name),
+               name.substring(size(s.?prefix.orValue('')))].join('=')
+            ).join('\n')).join('\n')).join('\n')).join('\n').split('\n').map(line, line != '', line.split('='))
+    # The following lists have one entry per volume. A plain volume counts as a projection of one source.
+    - name: sources
+      expression: >-
+        object.spec.?volumes.orValue([]).map(v, v.?{{ $field }}.?{{ eq $kind "Secret" | ternary "secretName" "name" }}.orValue('') == variables.copy
+          ? dyn([{'{{ $field }}': {'name': dyn(variables.copy), 'items': dyn(v.{{ $field }}.?items.orValue([])),
+              'optional': dyn(v.{{ $field }}.?optional.orValue(false))}}])
+          : dyn(v.?projected.?sources.orValue([])))
+    # By source: the items to read from the original. Kubernetes refuses two items with one path.
+    - name: moved
+      expression: >-
+        variables.sources.map(list, list.transformList(i, s, s.?{{ $field }}.?name.orValue('') != variables.copy ? dyn([])
+          : size(s.{{ $field }}.?items.orValue([])) > 0 ? dyn(s.{{ $field }}.items.filter(item, item.key in variables.files))
+          : dyn(variables.files.map(key, !list.exists(n, other,
+              n > i && other.?{{ $field }}.?name.orValue('') == variables.copy && !has(other.{{ $field }}.items) ||
+              other.exists(field, other[field].?items.orValue([]).exists(item, item.path == key))),
+            {'key': string(key), 'path': string(key)}))))
+    # An empty list would select every key, so a source without remaining items names an absent key.
+    - name: kept
+      expression: >-
+        variables.sources.transformList(v, list, list.transformList(i, s,
+          size(variables.moved[v][i]) == 0 || size(s.{{ $field }}.?items.orValue([])) == 0 ? dyn(s)
+          : dyn({'{{ $field }}': size(variables.moved[v][i]) < size(s.{{ $field }}.items)
+            ? {'name': dyn(variables.copy), 'optional': dyn(s.{{ $field }}.?optional.orValue(false)),
+               'items': dyn(s.{{ $field }}.items.filter(item, !(item.key in variables.files)))}
+            : {'name': dyn(variables.copy), 'optional': dyn(true),
+               'items': dyn([{'key': string(variables.copy), 'path': 'konor-{{ $field }}-' + string(i) + string(variables.copy).find('-[0-9a-f]+$')}])}})))
   mutations:
+    # The pod keeps a reference to the copy, which shows kube-sync its revision. The original follows it, and so wins.
     - patchType: JSONPatch
       jsonPatch:
         expression: >-
           !(variables.marker in object.metadata.?annotations.orValue({})) ? [] :
           [JSONPatch{op: 'remove', path: '/metadata/annotations/' + jsonpatch.escapeKey(variables.marker)}]
           + (size(variables.files) == 0 ? [] :
-            variables.keyReferences.transformList(path, found, JSONPatch{op: 'replace', path: path, value: params.metadata.name})
+            variables.keyReferences.transformList(path, r, JSONPatch{op: 'replace', path: path,
+              value: {'name': dyn(params.metadata.name), 'key': dyn(r.key), 'optional': dyn(true)}})
             + variables.containers.transformList(at, c, !has(c.env), JSONPatch{op: 'add', path: at + '/env', value: []})
-            + variables.additions.transformList(path, a, JSONPatch{op: 'add', path: a.at + '/env/0', value: {'name': dyn(a.name),
-              'valueFrom': dyn({'{{ $field }}KeyRef': {'name': dyn(params.metadata.name), 'key': dyn(a.key), 'optional': dyn(true)}})}})
-            + object.spec.?volumes.orValue([]).transformList(i, v,
-              v.?{{ $field }}.?{{ eq $kind "Secret" | ternary "secretName" "name" }}.orValue('') == variables.copy && !has(v.{{ $field }}.items),
+            + (variables.additions + variables.keyReferences.transformList(path, r,
+                [string(r.at), string(r.name), '{{ $field }}KeyRef', string(variables.copy), string(r.key)])).map(a,
+              JSONPatch{op: 'add', path: a[0] + '/env/0', value: {'name': dyn(a[1]),
+                'valueFrom': dyn({a[2]: {'name': dyn(a[3]), 'key': dyn(a[4]), 'optional': dyn(true)}})}})
+            + object.spec.?volumes.orValue([]).transformList(i, v, variables.moved[i].exists(items, size(items) > 0),
               JSONPatch{op: 'replace', path: '/spec/volumes/' + string(i), value: {'name': dyn(v.name), 'projected': dyn({
-                'defaultMode': dyn(v.{{ $field }}.?defaultMode.orValue(420)),
-                'sources': dyn([dyn(variables.source), dyn({'{{ $field }}': {'name': variables.copy}})])})}})
-            + object.spec.?volumes.orValue([]).transformList(i, v,
-              v.?projected.?sources.orValue([]).exists(s, s.?{{ $field }}.?name.orValue('') == variables.copy && !has(s.{{ $field }}.items)) &&
-                !v.projected.sources.exists(s, s.exists(field, s[field].?items.orValue([]).exists(item, item.path in variables.files))),
-              JSONPatch{op: 'add', path: '/spec/volumes/' + string(i) + '/projected/sources/0', value: variables.source}))
+                'defaultMode': dyn(v.?projected.?defaultMode.orValue(v.?{{ $field }}.?defaultMode.orValue(420))),
+                'sources': dyn((variables.kept[i] + variables.kept[i]).transformList(n, unused, n % 2 == 0 || size(variables.moved[i][n / 2]) > 0,
+                  n % 2 == 0 ? dyn(variables.kept[i][n / 2]) : dyn({'{{ $field }}':
+                    {'name': dyn(params.metadata.name), 'optional': dyn(true), 'items': dyn(variables.moved[i][n / 2])}})))})}}))
 {{- range $originals }}
 ---
 apiVersion: {{ $apiVersion }}
