@@ -12,9 +12,9 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 
-/** Frames to and from the agent. One thread sends and receives; any other may {@link #wake} it. */
+/** Exchanges frames with the agent. One thread sends and receives. Any thread may call {@link #wake}. */
 final class AgentSocket implements Closeable {
-  /** Longest body of a frame, without the four bytes of its length. */
+  /** The maximum size of a frame, excluding its four-byte length prefix. */
   static final int BODY_MAX_BYTES = 2 * 1024 * 1024;
   private static final long SEND_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -30,7 +30,7 @@ final class AgentSocket implements Closeable {
     try {
       opened = Selector.open();
       channel.configureBlocking(false);
-      // On one machine a connection is there at once, or the agent has no room for it.
+      // A local connection completes immediately unless the agent's backlog is full.
       if (!channel.connect(UnixDomainSocketAddress.of(path))) throw new IOException("the agent is busy");
       channel.register(opened, SelectionKey.OP_READ);
     } catch (IOException | RuntimeException refused) {
@@ -52,7 +52,7 @@ final class AgentSocket implements Closeable {
     }
   }
 
-  /** The body of the next frame; null when the time is over or {@link #wake} was called. */
+  /** Returns the body of the next frame, or null after the deadline or a call of {@link #wake}. */
   byte[] receive(long untilNanos) throws IOException {
     while (true) {
       ByteBuffer part = body == null ? header : body;
@@ -71,7 +71,7 @@ final class AgentSocket implements Closeable {
     }
   }
 
-  /** Has {@link #receive} return soon. */
+  /** Makes a blocked {@link #receive} return. */
   void wake() {
     isWoken = true;
     selector.wakeup();
@@ -79,12 +79,12 @@ final class AgentSocket implements Closeable {
 
   @Override
   public void close() throws IOException {
-    // In this order: a channel that is registered is let go of when its selector is.
+    // A registered channel is released only when its selector closes.
     channel.close();
     selector.close();
   }
 
-  /** Goes on from the length to the body, or gives the body out. */
+  /** Starts the body after the length prefix, or returns the complete body. */
   private byte[] take() throws IOException {
     if (body != null) {
       byte[] whole = body.array();

@@ -15,8 +15,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Makes Java values of configuration: records of maps, and what {@link Scalars} knows of text and numbers. A missing
- * key is what the record's constructor without arguments gives; without such a constructor it is a misfit.
+ * Binds maps to records, and converts strings and numbers with {@link Scalars}. A missing key takes its value from the
+ * record's no-argument constructor. Without that constructor, a missing key is an error.
  */
 final class Binder {
   private Binder() {}
@@ -25,7 +25,7 @@ final class Binder {
     return type.cast(record(values, type, ""));
   }
 
-  /** @param at where the value stands, for people */
+  /** @param at the path of the value, for error messages */
   static Object bind(Object value, Type type, String at) {
     if (type instanceof ParameterizedType generic) return generic(value, generic, at);
     if (!(type instanceof Class<?> wanted))
@@ -41,7 +41,7 @@ final class Binder {
   }
 
   static MisfitException misfit(Object value, String wanted, String at) {
-    // The value itself stays out: this text travels to logs and to the admin.
+    // The message omits the value, because it appears in logs and in the rollout.
     String kind = value == null ? "null" : value instanceof Map ? "a map" : value instanceof List ? "a list"
         : value instanceof String ? "text" : value instanceof Boolean ? "a boolean" : "a number";
     return new MisfitException(at + " is " + kind + ", but the code expects " + wanted);
@@ -97,7 +97,7 @@ final class Binder {
       constructor.setAccessible(true);
       return constructor.newInstance(members);
     } catch (InvocationTargetException refused) {
-      // The record's own constructor checks its values: what it says is what the admin should read.
+      // The record's constructor rejected the values. Its message becomes the reason.
       Throwable cause = refused.getCause();
       String why = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
       throw new MisfitException(at.isEmpty() ? why : at + ": " + why, cause);
@@ -115,7 +115,7 @@ final class Binder {
     }
   }
 
-  /** {@code rateLimit} is the key rateLimit where there is one, and rate-limit else. */
+  /** Maps {@code rateLimit} to the key rateLimit if that exists, and otherwise to rate-limit. */
   private static String keyOf(RecordComponent component, Map<?, ?> values) {
     Key named = component.getAnnotation(Key.class);
     if (named != null) return named.value();

@@ -4,10 +4,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** A snapshot with the records that the program reads it as: swapped together, so that they never disagree. */
+/** A snapshot and the records bound from it. They are swapped together, so they always agree. */
 record BoundSnapshot(Snapshot snapshot, Map<Class<? extends Record>, Record> records) {
 
-  /** Throws what does not fit. */
+  /** Throws if a value cannot be bound. */
   static BoundSnapshot of(Snapshot snapshot, Set<Class<? extends Record>> types) {
     Map<Class<? extends Record>, Record> records = new HashMap<>();
     for (Class<? extends Record> type : types) records.put(type, snapshot.as(type));

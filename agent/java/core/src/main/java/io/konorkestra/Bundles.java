@@ -4,9 +4,9 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Map;
 
-/** Makes snapshots of what the agent says: of values that came along, of those held already, or of pieces. */
+/** Builds snapshots from the agent's messages, using inline values, the cached bundle or fetched chunks. */
 final class Bundles {
-  /** Largest bundle that a process takes: the 16 MiB of a group with room for its keys. */
+  /** The maximum bundle size. It allows for a group's 16 MiB of values and their keys. */
   private static final int BUNDLE_MAX_BYTES = 32 * 1024 * 1024;
 
   /** @param owed whether the agent awaits an acknowledgement */
@@ -22,10 +22,7 @@ final class Bundles {
     this.core = core;
   }
 
-  /**
-   * Null when the agent has replaced that generation already. Without {@code isRead} nobody looks at the values, and
-   * they need not travel.
-   */
+  /** Returns null if the agent has already replaced that generation. Fetches values only if {@code isRead}. */
   State read(Conversation conversation, Object told, boolean isRead) throws IOException {
     if (!(told instanceof Map<?, ?> state
         && state.get("revision") instanceof Number revision
@@ -42,7 +39,7 @@ final class Bundles {
     return new State(snapshot, Boolean.TRUE.equals(state.get("owesAck")));
   }
 
-  /** Keys are text: the reader takes no other. */
+  /** The reader accepts only string keys. */
   @SuppressWarnings("unchecked")
   private Map<String, Object> valuesOf(Conversation conversation, Map<?, ?> state, long activation, String digest)
       throws IOException {

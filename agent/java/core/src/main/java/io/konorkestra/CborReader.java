@@ -11,13 +11,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Reads one CBOR item that fills its bytes exactly, as immutable Java values: {@code Map<String, Object>}, {@code
- * List}, {@code String}, {@code Boolean}, {@code Integer} where it fits and {@code Long} where not, {@code Double},
- * null, and {@code byte[]}. Believes no length before that many bytes are there. Anything else is a {@link
- * MalformedException}.
+ * Decodes exactly one CBOR item into immutable values: {@code Map<String, Object>}, {@code List}, {@code String},
+ * {@code Boolean}, {@code Integer} or {@code Long} by size, {@code Double}, null and {@code byte[]}. It checks each
+ * length against the remaining input. Any other input causes a {@link MalformedException}.
  */
 final class CborReader {
-  /** Lists and maps within one another. */
+  /** The maximum nesting of lists and maps. */
   static final int DEPTH_MAX = 64;
 
   private static final int INDEFINITE = -1;
@@ -44,7 +43,7 @@ final class CborReader {
     return value;
   }
 
-  /** As {@link #read}, for what must be a map. */
+  /** Like {@link #read}, but requires a map. */
   @SuppressWarnings("unchecked")
   static Map<String, Object> readMap(byte[] bytes) {
     if (read(bytes) instanceof Map<?, ?> map) return (Map<String, Object>) map;
@@ -113,7 +112,7 @@ final class CborReader {
 
   private static String text(byte[] utf8) {
     String text = new String(utf8, StandardCharsets.UTF_8);
-    // The quick way puts this character for bytes that are no text. It may also have been written.
+    // The fast decoder replaces invalid UTF-8 with this character. Valid input can also contain it.
     if (text.indexOf('\ufffd') < 0) return text;
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();

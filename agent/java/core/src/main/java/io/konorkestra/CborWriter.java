@@ -8,7 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
-/** Writes values as CBOR (RFC 8949). Takes null, booleans, text, numbers, lists and maps with text for keys. */
+/** Encodes null, booleans, strings, numbers, lists and maps with string keys as CBOR (RFC 8949). */
 final class CborWriter {
   /** The largest integer that every client of the protocol holds exactly. */
   static final long SAFE_MAX = (1L << 53) - 1;
@@ -66,7 +66,7 @@ final class CborWriter {
 
   private void fraction(double value) throws IOException {
     if (!(Math.abs(value) <= SAFE_MAX)) throw new IllegalArgumentException(value + " is not a supported number");
-    // Without a fraction it is the same value as the integer, for every reader; that includes minus zero.
+    // A number without a fraction is encoded as an integer. This includes negative zero.
     if (value == Math.rint(value)) {
       whole((long) value);
       return;

@@ -7,11 +7,11 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * What a listener is told.
+ * The event that a listener receives.
  *
- * @param previous what the listeners knew before
- * @param next what is in effect now, or may be soon in a prepare listener
- * @param changes the keys that differ, sorted; it may be empty
+ * @param previous the snapshot before the change
+ * @param next the current snapshot, or the candidate in a prepare listener
+ * @param changes the keys that differ, sorted; may be empty
  */
 public record Change(Snapshot previous, Snapshot next, List<KeyChange> changes) {
 
@@ -32,7 +32,7 @@ public record Change(Snapshot previous, Snapshot next, List<KeyChange> changes) 
     return new Change(previous, next, List.copyOf(changes));
   }
 
-  /** With the order of maps, which their equality ignores: of routes the first match wins. */
+  /** Unlike {@code equals}, this compares the order of map keys. Order matters in a routing table, for example. */
   private static boolean isSame(Object old, Object now) {
     return old == now || (old != null && old.equals(now) && old.toString().equals(now.toString()));
   }

@@ -3,16 +3,16 @@ package io.konorkestra;
 import java.lang.reflect.Proxy;
 
 /**
- * A process that is written to a file and started from it again (CRaC) may have no open socket meanwhile. Only some
- * JDKs know of it, and an application that wants it on others brings {@code org.crac}: so both are looked for by name.
+ * Registers hooks for checkpoint and restore (CRaC), which allows no open sockets. The API comes from the JDK or from
+ * {@code org.crac}. Both are optional, so this class loads them by name.
  */
 final class Checkpoints {
   private Checkpoints() {}
 
   /**
-   * Has {@code before} run before a checkpoint, and {@code after} wherever the process goes on from it.
+   * Runs {@code before} before a checkpoint and {@code after} after a restore.
    *
-   * @return to be kept as long as both matter, since the source of checkpoints does not; null where there are none
+   * @return the registration, which CRaC holds only weakly; null without CRaC
    */
   static Object watch(Runnable before, Runnable after) {
     for (String api : new String[] {"jdk.crac", "org.crac"}) {
@@ -33,7 +33,7 @@ final class Checkpoints {
         Class.forName(api + ".Context").getMethod("register", resource).invoke(context, watcher);
         return watcher;
       } catch (ReflectiveOperationException | LinkageError none) {
-        // The next, or none.
+        // Try the next package.
       }
     }
     return null;

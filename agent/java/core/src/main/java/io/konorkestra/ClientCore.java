@@ -10,9 +10,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * What a client does, whatever carries it: holds the snapshot, has the listeners run, and says what came of each
- * activation. The socket client and the test client are this with different carriers. Nothing here waits: the thread of
- * the socket and those of the program meet in short locks, and reading takes none.
+ * The client logic that the socket client and the test client share. It holds the snapshot, schedules listeners and
+ * reports the outcome of each activation. Updates take short locks, and reads take none.
  */
 final class ClientCore {
   private final Consumer<Outcome> acknowledge;
@@ -22,20 +21,20 @@ final class ClientCore {
   private final Set<Class<? extends Record>> types = new HashSet<>();
   private volatile BoundSnapshot held;
   private boolean isMet;
-  /** The agent serves something that this process refused and does not hold. */
+  /** True if the agent serves a revision that this process rejected and does not hold. */
   private boolean isBehind;
   private Outcome lastOutcome;
   /** Repeats the last applied acknowledgement without {@code passive}. Null if that was not passive. */
   private Runnable withdrawal;
   private Runnable cancelSettle = () -> {};
   private boolean isStarted;
-  /** What the agent asked for while the program was starting; 0 when it did not. */
+  /** The activation to acknowledge once the program has started, or 0. */
   private long owedAtStart;
   private boolean isClosed;
   private volatile Instant staleSince;
   private volatile Tally tally = new Tally(0, 0, null);
 
-  /** What became of changes, for people who watch. */
+  /** Change counters for health checks and metrics. */
   record Tally(long applied, long rejected, Instant changedAt) {}
 
   ClientCore(String group, Duration settle, CompletionStage<?> started, Consumer<Outcome> acknowledge) {
@@ -51,7 +50,7 @@ final class ClientCore {
     return held.snapshot();
   }
 
-  /** Null while the values are fresh, and before the first. */
+  /** Returns null if the values are fresh or none have arrived. */
   Instant staleSince() {
     return staleSince;
   }
@@ -99,7 +98,7 @@ final class ClientCore {
     withdrawal = null;
   }
 
-  /** What the agent said in answer to hello. {@code first} while the program has not been given its client yet. */
+  /** Handles the response to hello. {@code first} is true until {@code connect} returns. */
   synchronized void meet(Snapshot state, boolean owed, boolean first) {
     long activation = snapshot().activation();
     boolean isOther = !state.digest().equals(snapshot().digest());
@@ -117,9 +116,9 @@ final class ClientCore {
   }
 
   /**
-   * The agent's directory was restored, or made anew, and its numbers began lower. What it serves now counts, and an
-   * outcome of before must not pass for one of an activation that has the same number. Only a refusal of the very values
-   * that are served again goes on under their new number: the program has not taken them since.
+   * Handles activation numbers that restarted because the agent's directory was restored or recreated. Earlier outcomes
+   * are discarded, because a new activation may reuse their number. A rejection is kept only if the agent serves the
+   * same values again.
    */
   private void countAnew(Snapshot state, boolean owed) {
     Outcome last = lastOutcome;
@@ -129,7 +128,7 @@ final class ClientCore {
     cancelSettle.run();
     held = new BoundSnapshot(snapshot().withActivation(0), held.records());
     listeners.countAnew(snapshot());
-    // A node that has nothing yet takes nothing away.
+    // Keep the current values if the node has none yet.
     if (state.activation() == 0) {
       setStale(true);
     } else if (!state.digest().equals(snapshot().digest())) {
@@ -142,7 +141,7 @@ final class ClientCore {
     }
   }
 
-  /** The agent activated something: swapped at once, then told to the listeners. */
+  /** Handles an activation. Swaps the snapshot immediately, then notifies the listeners. */
   synchronized void change(Snapshot next, boolean owed) {
     Snapshot previous = snapshot();
     long activation = next.activation();
@@ -168,17 +167,17 @@ final class ClientCore {
     listeners.change(previous, next, owed);
   }
 
-  /** Whether anybody here has an opinion on candidates. */
+  /** Returns whether the process validates candidates. */
   synchronized boolean looksAhead() {
     return !types.isEmpty() || listeners.isPreparing();
   }
 
-  /** Nobody here has an opinion on this candidate. */
+  /** Accepts a candidate without validating it. */
   void letPass(long activation) {
     conclude(new Outcome(activation, Outcome.PREPARE, null));
   }
 
-  /** The agent would activate this. */
+  /** Validates a candidate. */
   synchronized void prepare(Snapshot candidate) {
     try {
       BoundSnapshot.of(candidate, types);
@@ -201,7 +200,7 @@ final class ClientCore {
     return staleListeners.add(listener);
   }
 
-  /** No listener is begun and nothing is acknowledged any more. Waits a while for the one that runs. */
+  /** Stops listener calls and acknowledgements. Waits a limited time for a running listener. */
   void close() {
     synchronized (this) {
       isClosed = true;
@@ -218,7 +217,7 @@ final class ClientCore {
     staleListeners.look();
   }
 
-  /** The first values count from here on, or not at all. */
+  /** Records whether the program started with its initial values. */
   private synchronized void start(Throwable failure) {
     isStarted = true;
     if (failure != null) refuse(failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure);
@@ -226,8 +225,8 @@ final class ClientCore {
   }
 
   /**
-   * The program cannot work with what it holds, and may end over it: this is said at once, whether the agent waits for a word
-   * or not. While listeners look at these values their verdict counts.
+   * Rejects the current values immediately, because the program may exit. This does not depend on a pending
+   * acknowledgement. If listeners are processing these values, their result takes precedence.
    */
   private void refuse(Throwable objection) {
     long activation = snapshot().activation();
@@ -237,7 +236,7 @@ final class ClientCore {
     conclude(new Outcome(activation, Outcome.APPLIED, Outcome.reasonOf(objection)));
   }
 
-  /** The agent awaits an acknowledgement of what is held already: the one lost on the way, or the first. */
+  /** Sends the first acknowledgement of the current values, or repeats a lost one. */
   private void owe(long activation) {
     if (lastOutcome != null && lastOutcome.activation() == activation) {
       conclude(lastOutcome);

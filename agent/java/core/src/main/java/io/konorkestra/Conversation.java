@@ -15,22 +15,22 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * One connection of the socket protocol, seen from the process. One thread asks and takes what the agent pushes; any
- * other may {@link #tell} it something.
+ * The client side of one socket connection. One thread makes blocking requests and receives events. Any thread may
+ * queue a request with {@link #tell}.
  */
 final class Conversation implements Closeable {
-  /** How long an answer may take. */
+  /** The response timeout. */
   private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(10);
-  /** How long a process that ends waits to be heard. */
+  /** The response timeout during shutdown. */
   private static final long FAREWELL_NANOS = TimeUnit.SECONDS.toNanos(3);
   /** Pushes that may wait while a bundle is fetched. */
   private static final int PUSHES_WAITING_MAX = 256;
-  /** What needs no answer: an acknowledgement that is no longer awaited, and measurements that are not taken. */
+  /** Errors to ignore: an outdated acknowledgement and rejected measurements. */
   private static final Set<String> HARMLESS = Set.of(
       "KONOR_SOCKET_STALE_ACK", "KONOR_SOCKET_REPORT_REFUSED", "KONOR_SOCKET_REPORTS_FAST",
       "KONOR_SOCKET_OP_UNKNOWN");
 
-  /** The program closed its client: what is asked now interests nobody. */
+  /** Aborts a request because the program closed its client. */
   static final class EndedException extends IOException {
     private static final long serialVersionUID = 1L;
   }
@@ -43,7 +43,7 @@ final class Conversation implements Closeable {
   private final BooleanSupplier isEnded;
   private final Queue<Told> outbox = new ConcurrentLinkedQueue<>();
   private final Queue<Map<String, Object>> pushes = new ArrayDeque<>();
-  /** The answers to what was told, oldest first: the agent answers in order. */
+  /** Pending responses, oldest first. The agent responds in order. */
   private final Map<Long, Awaited> awaited = new LinkedHashMap<>();
   private long nextId = 1;
   private long heardNanos = System.nanoTime();
@@ -53,15 +53,15 @@ final class Conversation implements Closeable {
     this.isEnded = isEnded;
   }
 
-  /** When anything was last received. */
+  /** Returns the time of the last received frame. */
   long heardNanos() {
     return heardNanos;
   }
 
   /**
-   * Sends something soon whose answer matters only if it is a refusal; that breaks the connection off.
+   * Queues a request. An error response closes the connection.
    *
-   * @return done when the agent has heard it; never when the connection breaks before
+   * @return completes when the agent responds; never completes if the connection closes first
    */
   CompletableFuture<Void> tell(String op, Map<String, Object> fields) {
     Told told = new Told(op, fields, new CompletableFuture<>());
@@ -78,7 +78,7 @@ final class Conversation implements Closeable {
   Map<String, Object> ask(String op, Map<String, Object> fields) throws IOException {
     boolean isFarewell = op.equals("bye");
     long until = System.nanoTime() + (isFarewell ? FAREWELL_NANOS : ANSWER_NANOS);
-    // After a farewell the agent takes nothing more.
+    // The agent accepts no requests after bye.
     if (isFarewell) sendTold();
     long id = send(op, fields);
     while (until - System.nanoTime() > 0) {
@@ -95,7 +95,7 @@ final class Conversation implements Closeable {
     throw new KonorException("KONOR_SOCKET_REQUEST_TIMEOUT", "no response to " + op + " in time");
   }
 
-  /** The next push; null when the time is over, and whenever there may be something else to do. */
+  /** Returns the next event, or null after the deadline or when other work may be pending. */
   Map<String, Object> nextPush(long untilNanos) throws IOException {
     sendTold();
     if (!pushes.isEmpty()) return pushes.remove();
@@ -149,7 +149,7 @@ final class Conversation implements Closeable {
       KonorException refusal = errorOf(frame);
       if (!HARMLESS.contains(refusal.code())) throw refusal;
     } else {
-      // An error that answers no request is the agent's last word on this connection.
+      // The agent closes the connection after an error that belongs to no request.
       throw errorOf(frame);
     }
   }

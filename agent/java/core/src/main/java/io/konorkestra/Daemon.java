@@ -1,6 +1,6 @@
 package io.konorkestra;
 
-/** Threads that keep no program alive. */
+/** Creates daemon threads, which do not prevent the JVM from exiting. */
 final class Daemon {
   private Daemon() {}
 

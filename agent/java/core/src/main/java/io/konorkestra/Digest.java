@@ -4,7 +4,7 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
-/** The name of a bundle: SHA-256 of its bytes, in hexadecimal. */
+/** Computes a bundle's SHA-256 digest in hexadecimal. */
 final class Digest {
   private Digest() {}
 

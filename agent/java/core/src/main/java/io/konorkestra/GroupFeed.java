@@ -15,24 +15,21 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * Keeps a client core fed from the agent, on a thread of its own: connects, says hello, takes events in order, and
- * begins again after a loss.
- */
+/** Runs the connection thread. It connects, passes events to the client core in order, and reconnects. */
 final class GroupFeed {
   private static final System.Logger LOG = System.getLogger("io.konorkestra");
   private static final long PAUSE_MIN_MS = 100;
   private static final long PAUSE_MAX_MS = 5_000;
-  /** A connection that lived so long lets the pauses begin small again. */
+  /** A connection that lasts this long resets the backoff. */
   private static final long STEADY_NANOS = TimeUnit.SECONDS.toNanos(10);
-  /** Silence after which the agent is asked whether it lives. */
+  /** The idle time after which the client pings the agent. */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(20);
-  /** The thread wakes so often, and be it to show that it can. */
+  /** The interval of the thread's heartbeat. */
   private static final long PULSE_NANOS = TimeUnit.SECONDS.toNanos(5);
-  /** When it has not run for so long, nobody knows whether the values are still what the agent serves. */
+  /** The values count as stale if the thread has not run for this long. */
   private static final long ASLEEP_NANOS = TimeUnit.SECONDS.toNanos(15);
   private static final long FLUSH_MS = 1_000;
-  /** How long close waits for the agent to hear the last word. */
+  /** How long close waits for the agent to receive bye. */
   private static final long CLOSE_MS = 5_000;
 
   final RequestCounts requests = new RequestCounts();
@@ -67,17 +64,17 @@ final class GroupFeed {
     thread.start();
   }
 
-  /** Done when the agent was met. */
+  /** Completes after the first handshake. */
   CompletableFuture<Void> met() {
     return met;
   }
 
-  /** The program has its client from here on: it is told of whatever comes. */
+  /** Marks that {@code connect} has returned. Later values reach the program as changes. */
   void handOver() {
     isAwaited = false;
   }
 
-  /** Why the last attempt ended; null when there was none or it goes on. */
+  /** Returns the error of the last connection attempt, or null. */
   KonorException refusal() {
     return refusal;
   }
@@ -137,13 +134,13 @@ final class GroupFeed {
     return current != null && refusal == null;
   }
 
-  /** How long the thread has not run that hears of changes, where that is longer than it should be; else zero. */
+  /** Returns how long the connection thread has been stalled, or zero if it runs normally. */
   Duration asleep() {
     long nanos = System.nanoTime() - ranNanos;
     return nanos < ASLEEP_NANOS ? Duration.ZERO : Duration.ofNanos(nanos);
   }
 
-  /** Says something if the agent is there. If it is not, hello will tell what is still owed. */
+  /** Sends a request if connected. After a reconnect, the agent asks for missing acknowledgements. */
   void tell(String op, Map<String, Object> fields) {
     Conversation conversation = current;
     if (conversation == null) return;
@@ -152,7 +149,7 @@ final class GroupFeed {
     conversation.tell(op, told);
   }
 
-  /** Waits a moment until the agent has heard all that it was told: the program may end now. */
+  /** Waits briefly for the agent to receive all queued requests, because the program may exit. */
   void flush() {
     Conversation conversation = current;
     if (conversation == null || Thread.currentThread() == thread) return;
@@ -161,17 +158,17 @@ final class GroupFeed {
     } catch (InterruptedException hurry) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException away) {
-      // Then hello tells it, if there is another one.
+      // The next handshake recovers a missing acknowledgement.
     }
   }
 
-  /** Has measurements looked at soon. */
+  /** Wakes the thread to schedule pending measurements. */
   void wake() {
     Conversation conversation = current;
     if (conversation != null) conversation.wake();
   }
 
-  /** Says {@code bye}, as far as the agent listens, and ends. */
+  /** Sends {@code bye} if connected, and stops the thread. */
   void close() {
     isEnded = true;
     wake();
@@ -194,14 +191,14 @@ final class GroupFeed {
         LOG.log(System.Logger.Level.WARNING, options.group() + ": " + reason.getMessage());
       refusal = reason;
       if (isFinal(reason)) met.completeExceptionally(reason);
-      // Another process is this one, too: a copy of its memory was started, as from a checkpoint.
+      // Another process has the same instance ID, for example after a restore from a checkpoint.
       if (reason.code().equals("KONOR_SOCKET_SUPERSEDED")) instance = UUID.randomUUID().toString();
       attempts = System.nanoTime() - beganNanos > STEADY_NANOS ? 1 : attempts + 1;
       pause(attempts);
     }
   }
 
-  /** One connection from its begin to its end; returns what ended it. */
+  /** Runs one connection and returns the error that ended it. */
   private KonorException attend() {
     Conversation conversation;
     try {
@@ -221,7 +218,7 @@ final class GroupFeed {
     } catch (KonorException refused) {
       return refused;
     } catch (IOException | RuntimeException | Error broken) {
-      // Also for want of memory: a thread that ended here would leave the program with old values for good.
+      // This includes OutOfMemoryError. If the thread died, the program would never get another update.
       String message = "lost the connection to the agent: " + broken.getMessage();
       return new KonorException("KONOR_SOCKET_DISCONNECTED", message, broken);
     } finally {
@@ -243,7 +240,7 @@ final class GroupFeed {
         else if (silentNanos - System.nanoTime() <= 0) conversation.ask("ping", Map.of());
       }
     } catch (Conversation.EndedException closed) {
-      // Ended while it waited for an answer: the farewell is due all the same.
+      // The client closed during a request. It must still send bye.
     }
     measurements.flush();
     List<Map<String, Long>> counts = requests.take(false);
@@ -263,7 +260,7 @@ final class GroupFeed {
     meet(conversation, groups.get(options.group()), false);
   }
 
-  /** A generation that was replaced while it was fetched is no trouble: its successor's event follows. */
+  /** Skips a generation that was replaced during the fetch. An event for its successor follows. */
   private void meet(Conversation conversation, Object state, boolean isChange) throws IOException {
     Bundles.State next = resolved(bundles.read(conversation, state, true), Outcome.APPLIED);
     if (next == null) return;
@@ -286,7 +283,7 @@ final class GroupFeed {
         else conversation.send("requests", Map.of("group", options.group(), "counts", requests.take(true)));
       }
       case "change" -> {
-        // What hello told of was replaced before it was fetched: this is the first that the program meets.
+        // The state from hello was replaced before the fetch, so this event has the initial values.
         if (isAwaited) meet(conversation, push, true);
         else {
           Bundles.State next = resolved(bundles.read(conversation, push, true), Outcome.APPLIED);
@@ -294,7 +291,7 @@ final class GroupFeed {
         }
       }
       case "prepare" -> {
-        // Without values it must reach no listener: one that is added now would take the candidate for an empty one.
+        // Decide once. Otherwise a listener added during the read would receive an empty candidate.
         boolean isLookedAt = core.looksAhead();
         Bundles.State next = resolved(bundles.read(conversation, push, isLookedAt || secrets != null), Outcome.PREPARE);
         if (next == null) return;
@@ -324,15 +321,13 @@ final class GroupFeed {
     }
   }
 
-  /** Trying again cannot help: this program is wrong, or too old. */
+  /** Returns true if a retry cannot succeed, because the client is misconfigured or too old. */
   private static boolean isFinal(KonorException reason) {
     return reason.code().equals("KONOR_SOCKET_MALFORMED")
         || reason.code().equals("KONOR_SOCKET_PROTOCOL_UNSUPPORTED");
   }
 
-  /**
-   * A random part of a time that doubles, so that many clients that lost their agent together do not return together.
-   */
+  /** Backs off exponentially with jitter, so that clients do not all reconnect at once. */
   private void pause(int attempts) {
     long longestMs = Math.min(PAUSE_MAX_MS, PAUSE_MIN_MS << Math.min(attempts - 1, 10));
     double part = 0.1 + 0.9 * ThreadLocalRandom.current().nextDouble();

@@ -5,12 +5,12 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** The key of a record component where its own name does not tell: {@code @Key("db.host") String host}. */
+/** Binds a record component to a key with a different name: {@code @Key("db.host") String host}. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Key {
   /**
-   * The key as it stands in the group.
+   * Returns the key's name in the group.
    *
    * @return the key
    */

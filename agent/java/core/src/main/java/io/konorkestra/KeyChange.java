@@ -1,25 +1,25 @@
 package io.konorkestra;
 
 /**
- * What became of one key.
+ * The change of one key.
  *
  * @param key the key
- * @param kind whether it came, changed or went
- * @param previous the value before; null for an added key
- * @param next the value now; null for a removed key
+ * @param kind whether the key was added, changed or removed
+ * @param previous the old value; null for an added key
+ * @param next the new value; null for a removed key
  */
 public record KeyChange(String key, Kind kind, Object previous, Object next) {
-  /** What can become of a key. */
+  /** The type of a change. */
   public enum Kind {
-    /** It is new. */
+    /** The key was added. */
     ADDED,
-    /** It has another value. */
+    /** The value changed. */
     CHANGED,
-    /** It is gone. */
+    /** The key was removed. */
     REMOVED
   }
 
-  /** Without the values: this is what ends up in logs. */
+  /** Omits the values, so the result is safe to log. */
   @Override
   public String toString() {
     return key + " " + kind.name().toLowerCase(java.util.Locale.ROOT);

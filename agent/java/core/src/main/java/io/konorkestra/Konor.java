@@ -3,8 +3,8 @@ package io.konorkestra;
 import java.util.function.Consumer;
 
 /**
- * A process's view of one group. The values are in memory: reading them never waits, and goes on with the last good
- * ones while the agent is away.
+ * A process's view of one group. Reads come from memory and never block.
+ * While the agent is unreachable, they return the last good values.
  *
  * <pre>{@code
  * try (Konor konor = Konor.connect("payments-prod", "billing")) {
@@ -15,44 +15,44 @@ import java.util.function.Consumer;
  */
 public interface Konor extends AutoCloseable {
   /**
-   * Connects to a group through the agent on this node. Waits for the agent for two seconds at most, then goes on
-   * without: the snapshot is empty and stale until the agent is there.
+   * Connects to a group through the agent on this node. Waits up to two seconds for the agent. After that, it returns a
+   * client whose snapshot is empty and stale until the agent responds.
    *
    * @param group the group
-   * @param process what this program is called; all its copies share the name
+   * @param process the program's name, shared by all its instances
    * @return a client
-   * @throws KonorException when the agent is there and refuses
+   * @throws KonorException if the agent rejects the connection
    */
   static Konor connect(String group, String process) {
     return connect(KonorOptions.of(group, process));
   }
 
   /**
-   * As {@link #connect(String, String)}, with more to choose.
+   * Connects like {@link #connect(String, String)}, with options.
    *
-   * @param options what to connect to, and how
+   * @param options the connection options
    * @return a client
-   * @throws KonorException when the agent refuses, or is not there and {@link KonorOptions#require} is set
+   * @throws KonorException if the agent rejects the connection, or is unreachable and {@link KonorOptions#require} is
+   *     set
    */
   static Konor connect(KonorOptions options) {
     return SocketKonor.connect(options);
   }
 
   /**
-   * Everything at this moment, in one immutable piece.
+   * Returns the current values as one immutable snapshot.
    *
    * @return the snapshot
    */
   Snapshot snapshot();
 
   /**
-   * The value of a key as the type of the default, or the default: when the key is missing, when nothing ever arrived,
-   * and when the value does not fit (logged once). With a default of null it is given as it is. Never waits, never
-   * throws.
+   * Returns a key's value, converted to the type of the default. Returns the default if the key is missing or the
+   * conversion fails. A failed conversion is logged once. Never blocks or throws.
    *
    * @param <T> the type of the default
    * @param key the key
-   * @param fallback the default
+   * @param fallback the default; null disables the conversion
    * @return the value, or the default
    */
   default <T> T get(String key, T fallback) {
@@ -60,48 +60,48 @@ public interface Konor extends AutoCloseable {
   }
 
   /**
-   * The values as a record; the component {@code rateLimit} is the key {@code rate-limit}. From the first call on, a
-   * revision that does not fit the record is refused and the program keeps what it has. A key that is missing takes its
-   * value from the record's constructor without arguments, if there is one.
+   * Binds the values to a record. For example, the component {@code rateLimit} reads the key {@code rate-limit}. After
+   * the first call, the client rejects any revision that cannot be bound and keeps its current values. A missing key
+   * takes its value from the record's no-argument constructor, if there is one.
    *
-   * @param <R> the record
+   * @param <R> the record type
    * @param type the record's class
    * @return the same instance until the values change
-   * @throws MisfitException when what is there now does not fit
+   * @throws MisfitException if the current values cannot be bound
    */
   <R extends Record> R as(Class<R> type);
 
   /**
-   * Asks {@code listener} before each activation, when nothing has changed yet. Throwing refuses it.
+   * Adds a listener that validates each candidate before activation. It rejects a candidate by throwing.
    *
-   * @param listener looks at {@link Change#next}
-   * @return ends it
+   * @param listener validates {@link Change#next}
+   * @return a function that removes the listener
    */
   Runnable onPrepare(Listener listener);
 
   /**
-   * Tells {@code listener} of each change after the snapshot was swapped, one at a time, on a thread of this client.
-   * When it returns, the change is applied; when it throws, it is rejected. A listener that comes late, as after a
-   * long start, first hears in one change what it missed.
+   * Adds a listener that runs after each change of the snapshot. Listeners run one at a time on the client's thread.
+   * The change counts as applied if all of them return, and as rejected if one throws. A listener that is added late,
+   * for example after a slow start, first receives the missed changes as one change.
    *
-   * @param listener puts the change into effect
-   * @return ends it
+   * @param listener applies the change
+   * @return a function that removes the listener
    */
   Runnable onChange(Listener listener);
 
   /**
-   * Tells {@code listener} when the values grow stale (true) and when they are fresh again (false), on the thread of the
-   * other listeners. A stale program works: it has the last good values.
+   * Adds a listener that runs when staleness changes, on the same thread as the other listeners. A stale client keeps
+   * the last good values.
    *
-   * @param listener hears of each turn
-   * @return ends it
+   * @param listener receives true when the values become stale, and false when they become fresh
+   * @return a function that removes the listener
    */
   Runnable onStale(Consumer<Boolean> listener);
 
   /**
-   * How this client does, for a health page and for figures. A stale program works: do not restart it.
+   * Returns the client's status, for health checks and metrics. Stale values are no reason to restart a program.
    *
-   * @return the state of now
+   * @return the current status
    */
   default Health health() {
     Snapshot now = snapshot();
@@ -109,10 +109,10 @@ public interface Konor extends AutoCloseable {
   }
 
   /**
-   * Tells what the process measured, as in {@code report("errorRate", 0.002)}, for the checks of a policy. Each
-   * second's mean goes out. Never waits, never throws; what is measured while the agent is away is lost.
+   * Reports a measurement for a policy's checks, as in {@code report("errorRate", 0.002)}. The client sends the mean of
+   * each second. It drops measurements while the agent is unreachable. Never blocks or throws.
    *
-   * @param metric a letter, then letters, digits, dots, underscores and hyphens
+   * @param metric a name that starts with a letter, followed by letters, digits, dots, underscores or hyphens
    * @param value a finite number
    */
   void report(String metric, double value);
@@ -145,7 +145,7 @@ public interface Konor extends AutoCloseable {
    */
   default void countRequest(boolean ok, long revision) {}
 
-  /** Tells the agent that the process ends in good order, and lets go of threads and socket. Values stay readable. */
+  /** Notifies the agent of a graceful shutdown, and releases the threads and the socket. Values stay readable. */
   @Override
   void close();
 }

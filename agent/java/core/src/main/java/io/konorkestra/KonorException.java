@@ -1,10 +1,10 @@
 package io.konorkestra;
 
-/** Something that the agent refused, or that kept this process from reaching it. */
+/** Thrown if the agent rejects a request or is unreachable. */
 public final class KonorException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Stable, as in the error reference: {@code KONOR_SOCKET_GROUP_UNKNOWN}. */
+  /** A stable error code, such as {@code KONOR_SOCKET_GROUP_UNKNOWN}. */
   private final String code;
 
   KonorException(String code, String message, Throwable cause) {
@@ -17,7 +17,7 @@ public final class KonorException extends RuntimeException {
   }
 
   /**
-   * What happened, as the error reference lists it. Decide by this; the message is for people.
+   * Returns the code from the error reference. Codes are stable, but messages may change.
    *
    * @return the code, such as {@code KONOR_SOCKET_UNREACHABLE}
    */

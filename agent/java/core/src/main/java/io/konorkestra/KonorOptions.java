@@ -7,15 +7,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What to connect to, and how. Begin with {@link #of}.
+ * Connection options. Create them with {@link #of}.
  *
  * @param group the group
- * @param process what this program is called; all its copies share the name
+ * @param process the program's name, shared by all its instances
  * @param socket the agent's socket
- * @param require whether to fail with {@code KONOR_SOCKET_UNREACHABLE} instead of going on without an agent
+ * @param require whether {@code connect} fails with {@code KONOR_SOCKET_UNREACHABLE} without an agent
  * @param connectTimeout how long to wait for the agent
- * @param settle how long the process lives with the first values it meets until they count as applied
- * @param started when the process begins to live with them; if it fails, they are refused for that reason
+ * @param settle how long the process must run before its initial values count as applied
+ * @param started starts the settle time when it completes; a failure rejects the initial values
  * @param secretResolver resolves {@code $secret} references; null leaves them unchanged
  */
 public record KonorOptions(
@@ -23,15 +23,15 @@ public record KonorOptions(
     CompletionStage<?> started, SecretResolver secretResolver) {
 
   /**
-   * Options without a secret resolver.
+   * Creates options without a secret resolver.
    *
    * @param group the group
    * @param process the program's name
    * @param socket the agent's socket
-   * @param require whether the agent must be there
+   * @param require whether the agent must be reachable
    * @param connectTimeout how long to wait for the agent
-   * @param settle how long to live with the first values
-   * @param started completes when the program runs
+   * @param settle how long the process must run before its initial values count as applied
+   * @param started completes when the program has started
    */
   public KonorOptions(
       String group, String process, Path socket, boolean require, Duration connectTimeout, Duration settle,
@@ -39,7 +39,7 @@ public record KonorOptions(
     this(group, process, socket, require, connectTimeout, settle, started, null);
   }
 
-  /** Refuses null, except for the resolver. */
+  /** Rejects null arguments, except for the resolver. */
   public KonorOptions {
     Objects.requireNonNull(group, "group");
     Objects.requireNonNull(process, "process");
@@ -50,12 +50,12 @@ public record KonorOptions(
   }
 
   /**
-   * The usual: the socket that {@code KONOR_SOCKET} names or where an agent of this user puts it, two seconds of
-   * patience, one to settle.
+   * Returns the default options. The socket is {@code KONOR_SOCKET}, or the current user's default socket. The connect
+   * timeout is two seconds, and the settle time is one second.
    *
    * @param group the group
    * @param process the program's name
-   * @return options
+   * @return the options
    */
   public static KonorOptions of(String group, String process) {
     return new KonorOptions(
@@ -64,61 +64,61 @@ public record KonorOptions(
   }
 
   /**
-   * With another socket.
+   * Sets the socket path.
    *
    * @param socket the agent's socket
-   * @return options
+   * @return a modified copy
    */
   public KonorOptions withSocket(Path socket) {
     return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 
   /**
-   * For a program that cannot work with defaults.
+   * Makes {@code connect} fail without an agent. Use it if the program cannot run on default values.
    *
-   * @param require whether the agent must be there
-   * @return options
+   * @param require whether the agent must be reachable
+   * @return a modified copy
    */
   public KonorOptions withRequire(boolean require) {
     return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 
   /**
-   * With more or less patience.
+   * Sets the connect timeout.
    *
    * @param connectTimeout how long to wait for the agent
-   * @return options
+   * @return a modified copy
    */
   public KonorOptions withConnectTimeout(Duration connectTimeout) {
     return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 
   /**
-   * With another time to settle.
+   * Sets the settle time.
    *
-   * @param settle how long to live with the first values
-   * @return options
+   * @param settle how long the process must run before its initial values count as applied
+   * @return a modified copy
    */
   public KonorOptions withSettle(Duration settle) {
     return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 
   /**
-   * For a program whose start takes a while and may fail because of the first values.
+   * Delays the acknowledgement of the initial values until the program has started.
    *
-   * @param started completes when the program runs, or with what it failed of
-   * @return options
+   * @param started completes when the program has started; a failure rejects the initial values
+   * @return a modified copy
    */
   public KonorOptions withStarted(CompletionStage<?> started) {
     return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);
   }
 
   /**
-   * With a resolver for {@code $secret} references. A failure rejects the revision, and fails {@code connect} if that
+   * Sets the resolver for {@code $secret} references. A failure rejects the revision, and fails {@code connect} if that
    * revision is the first.
    *
    * @param secretResolver returns the value of a reference
-   * @return options
+   * @return a modified copy
    */
   public KonorOptions withSecretResolver(SecretResolver secretResolver) {
     return new KonorOptions(group, process, socket, require, connectTimeout, settle, started, secretResolver);

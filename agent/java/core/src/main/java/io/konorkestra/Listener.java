@@ -1,13 +1,13 @@
 package io.konorkestra;
 
-/** Is told of a change. What it throws turns the change down, with the exception's message for the admin. */
+/** Receives changes. An exception rejects the change, and the rollout shows its message as the reason. */
 @FunctionalInterface
 public interface Listener {
   /**
-   * Looks at a candidate, or puts a change into effect.
+   * Validates a candidate or applies a change.
    *
-   * @param change what changes
-   * @throws Exception to turn it down
+   * @param change the change
+   * @throws Exception to reject the change
    */
   void accept(Change change) throws Exception;
 }

@@ -9,18 +9,18 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Runs the listeners of a program one after the other, one change at a time, on a thread of its own. */
+/** Runs a program's listeners sequentially on a dedicated thread, one change at a time. */
 final class ListenerQueue {
   private static final System.Logger LOG = System.getLogger("io.konorkestra");
-  /** Changes and candidates that may wait while a listener runs; beyond it the waiting changes become one. */
+  /** The maximum number of queued changes and candidates. Beyond it, queued changes are merged. */
   static final int WAITING_MAX = 16;
-  /** How long close waits for the listener that runs before it interrupts it. */
+  /** How long close waits before it interrupts a running listener. */
   private static final int CLOSE_SECONDS = 5;
 
-  /** As long as a program may take to start: until then each new listener is told of all that changed since connect. */
+  /** During this startup period, each new listener receives all changes since connect. */
   private static final long STARTING_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  /** @param late the one listener that it is for, which missed it; null when it is for all */
+  /** @param late the listener that missed this change; null if the job is for all listeners */
   private record Job(String phase, Snapshot previous, Snapshot next, boolean owed, Listener late) {
     boolean isChange() {
       return phase.equals(Outcome.APPLIED) && late == null;
@@ -39,7 +39,7 @@ final class ListenerQueue {
   private volatile Thread thread;
   private final long startedNanos = System.nanoTime();
   private Job running;
-  /** What a program knows whose listener is still to come. */
+  /** The baseline for a listener that is added later. */
   private Snapshot known;
   private Snapshot current;
 
@@ -56,19 +56,19 @@ final class ListenerQueue {
   }
 
   Runnable onPrepare(Listener listener) {
-    // The same listener may be there twice; each is ended alone.
+    // The wrapper lets two registrations of one listener be removed separately.
     Listener own = listener::accept;
     prepareListeners.add(own);
     return () -> prepareListeners.remove(own);
   }
 
-  /** The values that the program has from its start need no telling. */
+  /** Records the initial values without notifying listeners. */
   synchronized void begin(Snapshot first) {
     known = first;
     current = first;
   }
 
-  /** The agent's numbers began anew: it awaits nothing of before. */
+  /** Resets the queue's state after the agent's activation numbers restarted. */
   synchronized void countAnew(Snapshot now) {
     jobs.replaceAll(Job::unowed);
     if (running != null) running = running.unowed();
@@ -76,11 +76,11 @@ final class ListenerQueue {
     current = now;
   }
 
-  /** A listener that comes late, as after a long start, first hears in one change what it missed. */
+  /** A listener that is added late first receives the missed changes as one change. */
   synchronized Runnable onChange(Listener listener) {
     Listener own = listener::accept;
     changeListeners.add(own);
-    // What still waits is told to all.
+    // Queued changes will reach all listeners, including this one.
     Snapshot next = jobs.stream().filter(Job::isChange).findFirst().map(Job::previous).orElse(current);
     Snapshot previous = known;
     forgetStart();
@@ -105,7 +105,7 @@ final class ListenerQueue {
     enqueue(new Job(Outcome.APPLIED, previous, next, owed, null));
   }
 
-  /** Whether listeners are being told of this activation, or will be. */
+  /** Returns whether this activation is running or queued. */
   synchronized boolean holds(long activation) {
     if (running != null && isOfChange(running, activation)) return true;
     return jobs.stream().anyMatch(job -> isOfChange(job, activation));
@@ -115,7 +115,7 @@ final class ListenerQueue {
     return job.isChange() && job.owed && job.next.activation() == activation;
   }
 
-  /** Runs a task later on the same thread; what it returns cancels it. */
+  /** Schedules a task on the listener thread. Returns a function that cancels it. */
   synchronized Runnable after(Duration delay, Runnable task) {
     if (executor.isShutdown()) return () -> {};
     ScheduledFuture<?> later = executor.schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
@@ -127,7 +127,7 @@ final class ListenerQueue {
       jobs.clear();
       executor.shutdown();
     }
-    // A listener may close its own client: it cannot wait for its own end.
+    // A listener that closes its own client must not wait for itself.
     if (Thread.currentThread() == thread) return;
     try {
       if (!executor.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS)) executor.shutdownNow();
@@ -137,7 +137,7 @@ final class ListenerQueue {
     }
   }
 
-  /** Once it has started, a program with a listener hears of everything: old values need not be kept for it. */
+  /** Releases the initial values after startup, if the program has a listener. */
   private void forgetStart() {
     boolean isStarting = System.nanoTime() - startedNanos < STARTING_NANOS;
     if (!isStarting && !changeListeners.isEmpty()) known = current;
@@ -153,7 +153,7 @@ final class ListenerQueue {
         executor.execute(this::runNext);
         return;
       }
-      // The listeners are far behind: one change from what they last knew to the newest replaces those in between.
+      // The queue is full. Merge the queued changes into one.
       if (job.isChange()) {
         jobs.set(last, new Job(job.phase, jobs.get(last).previous, job.next, job.owed, null));
         return;
@@ -174,12 +174,12 @@ final class ListenerQueue {
       if (jobs.isEmpty()) return;
       job = jobs.remove(0);
       running = job;
-      // As of now: a listener that is added from here on counts this as missed.
+      // A listener that is added after this point treats the change as missed.
       if (job.late != null) listeners = List.of(job.late);
       else listeners = List.copyOf(job.isChange() ? changeListeners : prepareListeners);
     }
     String reason = reasonAgainst(job, listeners);
-    // Before it counts as run: a thread that asks in between must find the one or the other.
+    // Report first, so that another thread always sees either the running job or its outcome.
     if (isOwed() || (reason != null && isServedLate(job)))
       conclude.accept(new Outcome(job.next.activation(), job.phase, reason));
     synchronized (this) {
@@ -191,12 +191,12 @@ final class ListenerQueue {
     return running.owed;
   }
 
-  /** A listener that came late and cannot take what is there already refuses it, too. */
+  /** A late listener can also reject the current values. */
   private synchronized boolean isServedLate(Job job) {
     return job.late != null && job.next.activation() == current.activation();
   }
 
-  /** Runs every listener, so that none misses a change; the first objection counts. */
+  /** Runs every listener, even after a failure. Returns the first rejection reason. */
   private static String reasonAgainst(Job job, List<Listener> listeners) {
     if (listeners.isEmpty()) return null;
     Change change = Change.between(job.previous, job.next);

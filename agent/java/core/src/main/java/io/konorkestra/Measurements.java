@@ -6,12 +6,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 
-/** What a process measures, on its way to the agent: what is reported within a second goes out as its mean. */
+/** Buffers measurements and sends the mean of each second to the agent. */
 final class Measurements {
   private static final System.Logger LOG = System.getLogger("io.konorkestra");
   private static final Pattern NAME = Pattern.compile("[A-Za-z][A-Za-z0-9._-]{0,63}");
   private static final long SUM_NANOS = TimeUnit.SECONDS.toNanos(1);
-  /** Different measurements in one report. */
+  /** The maximum number of metrics in one report. */
   private static final int NAMES_MAX = 64;
 
   private record Sum(long count, double sum) {}
@@ -22,7 +22,7 @@ final class Measurements {
   private long dueNanos;
   private boolean isWarned;
 
-  /** @param send takes the revision that ran, and the means by name */
+  /** @param send receives the measured revision and the means by name */
   Measurements(BiConsumer<Long, Map<String, Object>> send) {
     this.send = send;
   }
@@ -31,9 +31,9 @@ final class Measurements {
     return metric != null && NAME.matcher(metric).matches() && Math.abs(value) <= CborWriter.SAFE_MAX;
   }
 
-  /** Returns true for the first of a second: then somebody should see to it that it goes out. */
+  /** Returns true for the first measurement of an interval. The caller must then schedule a flush. */
   synchronized boolean add(long revision, String metric, double value) {
-    // What was measured before a change says nothing of what came with it.
+    // Measurements of different revisions must not share a mean.
     if (revision != this.revision) flush();
     this.revision = revision;
     if (!isMeasurable(metric, value) || (sums.size() >= NAMES_MAX && !sums.containsKey(metric))) {
@@ -46,7 +46,7 @@ final class Measurements {
     return isFirst;
   }
 
-  /** When the next means are due, if that is before {@code untilNanos}. */
+  /** Returns the time of the next flush, or {@code untilNanos} if that is earlier. */
   synchronized long nextNanos(long untilNanos) {
     return !sums.isEmpty() && dueNanos - untilNanos < 0 ? dueNanos : untilNanos;
   }

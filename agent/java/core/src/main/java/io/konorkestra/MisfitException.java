@@ -1,6 +1,6 @@
 package io.konorkestra;
 
-/** A value that does not fit the type that the program reads it as. */
+/** Thrown if a value cannot be converted to the requested type. */
 public final class MisfitException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -1,15 +1,15 @@
 package io.konorkestra;
 
 /**
- * What the process made of one activation.
+ * The process's result for one activation.
  *
  * @param phase {@code prepare} or {@code applied}
- * @param reason why it was turned down; null when it was not
+ * @param reason the rejection reason; null if the activation was accepted
  */
 record Outcome(long activation, String phase, String reason) {
   static final String PREPARE = "prepare";
   static final String APPLIED = "applied";
-  /** Longest reason that is sent. */
+  /** Longer reasons are truncated. */
   static final int REASON_LENGTH_MAX = 1024;
 
   /** Converts the arguments of {@link Konor#reportHealth} to a reason, or to null for a healthy process. */

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Text, numbers, yes and no, durations and enums. Converts nothing that could lose a part of the value. */
+/** Converts strings, numbers, booleans, durations and enums. It rejects lossy conversions. */
 final class Scalars {
   private static final Pattern PART = Pattern.compile("(\\d{1,12}(?:\\.\\d{1,9})?)(ms|s|m|h|d)");
   private static final Pattern DURATION = Pattern.compile("(?:" + PART.pattern() + ")+");
@@ -45,14 +45,14 @@ final class Scalars {
     throw new IllegalArgumentException(at + ": " + type + " is not a supported configuration type");
   }
 
-  /** {@code 250ms}, {@code 10s}, {@code 1h30m}, {@code 1.5h}, {@code 2d}, or as ISO 8601 writes it: {@code PT1M30S}. */
+  /** Parses {@code 250ms}, {@code 10s}, {@code 1h30m}, {@code 1.5h}, {@code 2d} or ISO 8601 ({@code PT1M30S}). */
   private static Duration duration(Object value, String at) {
     if (value instanceof String text) {
       if (DURATION.matcher(text).matches()) return sum(PART.matcher(text));
       try {
         return Duration.parse(text);
       } catch (DateTimeParseException neither) {
-        // Without its cause, whose message has the value, which may be a secret.
+        // Omit the cause. Its message contains the value, which may be a secret.
         throw new MisfitException(at + " is not a duration such as 250ms, 10s, 1h30m or 2d");
       }
     }
@@ -70,7 +70,7 @@ final class Scalars {
     return sum;
   }
 
-  /** {@code read-only} is READ_ONLY. */
+  /** Maps {@code read-only} to READ_ONLY. */
   private static Object constant(Object value, Class<?> type, String at) {
     if (!(value instanceof String text)) throw Binder.misfit(value, "text", at);
     String name = text.replace('-', '_').toUpperCase(Locale.ROOT);

@@ -1,6 +1,6 @@
 package io.konorkestra;
 
-/** Looks up the value of a {@code $secret} reference. */
+/** Resolves a {@code $secret} reference. */
 @FunctionalInterface
 public interface SecretResolver {
   /**

@@ -3,16 +3,15 @@ package io.konorkestra;
 import java.util.Map;
 
 /**
- * Everything a group holds at one moment. Never modified: a change makes a new one. Read values that belong together
- * from one snapshot.
+ * An immutable view of a group's values. Read related values from the same snapshot.
  *
  * @param group the group's name
  * @param revision the group's revision; 0 before the first
- * @param digest SHA-256 of the bundle, 64 hexadecimal digits
- * @param activation rises with everything this node serves for the group, a rollback or a local fallback too
- * @param stale true while the agent is away, or while it serves something else than what the group committed
- * @param values key to value: text, {@code Boolean}, {@code Integer}, {@code Long}, {@code Double}, null,
- *     {@code List} and {@code Map}, all of them immutable
+ * @param digest the bundle's SHA-256, as 64 hexadecimal digits
+ * @param activation increases whenever this node activates values, including rollbacks and local fallbacks
+ * @param stale true while the agent is unreachable or serves values other than the committed ones
+ * @param values immutable values by key: {@code String}, {@code Boolean}, {@code Integer}, {@code Long},
+ *     {@code Double}, null, {@code List} or {@code Map}
  */
 public record Snapshot(
     String group, long revision, String digest, long activation, boolean stale, Map<String, Object> values) {
@@ -34,12 +33,12 @@ public record Snapshot(
   }
 
   /**
-   * The value of a key as the type of the default, or the default: when the key is missing and when its value does not
-   * fit that type. With a default of null it is given as it is.
+   * Returns a key's value, converted to the type of the default. Returns the default if the key is missing or the
+   * conversion fails.
    *
    * @param <T> the type of the default
    * @param key the key
-   * @param fallback the default
+   * @param fallback the default; null disables the conversion
    * @return the value, or the default
    */
   public <T> T get(String key, T fallback) {
@@ -47,18 +46,18 @@ public record Snapshot(
   }
 
   /**
-   * The values as a record; see {@link Konor#as}.
+   * Binds the values to a record. See {@link Konor#as}.
    *
-   * @param <R> the record
+   * @param <R> the record type
    * @param type the record's class
    * @return an instance
-   * @throws MisfitException when a value does not fit
+   * @throws MisfitException if a value cannot be bound
    */
   public <R extends Record> R as(Class<R> type) {
     return Binder.bind(values, type);
   }
 
-  /** Without the values: this is what ends up in logs. */
+  /** Omits the values, so the result is safe to log. */
   @Override
   public String toString() {
     return "Snapshot[" + group + " revision " + revision + (stale ? ", stale]" : "]");

@@ -6,14 +6,14 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** A client that has its values from the agent on this node. */
+/** A client that receives its values from the agent on this node. */
 final class SocketKonor extends CoreKonor {
   private final KonorOptions options;
   private final ClientCore core;
   private final Measurements measurements;
   /** Null without a resolver. */
   private final Secrets secrets;
-  /** Kept, since nobody else does. */
+  /** A strong reference, because CRaC holds only a weak one. */
   final Object checkpoints;
   private volatile GroupFeed feed;
   private volatile boolean isClosed;
@@ -43,7 +43,7 @@ final class SocketKonor extends CoreKonor {
     return core;
   }
 
-  /** Looks at the thread that hears of changes, too: where it cannot run, these may not be the values that are served. */
+  /** Also reports stale values if the connection thread is stalled. */
   @Override
   public Snapshot snapshot() {
     Snapshot held = core.snapshot();
@@ -55,7 +55,7 @@ final class SocketKonor extends CoreKonor {
     return core.snapshot().get(key, fallback);
   }
 
-  /** The program may end over a misfit: the agent should know of which value. */
+  /** Sends a binding error to the agent before throwing it, because the program may exit. */
   @Override
   public <R extends Record> R as(Class<R> type) {
     try {
@@ -77,12 +77,12 @@ final class SocketKonor extends CoreKonor {
         known.changedAt());
   }
 
-  /** Lets go of the socket, as when the process is written to a file. */
+  /** Closes the socket before a checkpoint. */
   void pause() {
     feed.close();
   }
 
-  /** As another instance: the file may be started many times. */
+  /** Reconnects as a new instance, because a checkpoint can be restored many times. */
   void resume() {
     if (isClosed) return;
     GroupFeed next = new GroupFeed(options, core, measurements, secrets);
@@ -94,7 +94,7 @@ final class SocketKonor extends CoreKonor {
 
   @Override
   public void report(String metric, double value) {
-    // Before there was an agent there is nothing that a measurement could be of.
+    // A measurement before the first activation belongs to no revision.
     if (snapshot().activation() > 0 && measurements.add(snapshot().revision(), metric, value)) feed.wake();
   }
 
@@ -115,7 +115,7 @@ final class SocketKonor extends CoreKonor {
     feed.close();
   }
 
-  /** Null when the program may have its client, with values or without. */
+  /** Returns the error that {@code connect} must throw, or null. */
   private KonorException awaitAgent(KonorOptions options) {
     try {
       try {
@@ -130,7 +130,7 @@ final class SocketKonor extends CoreKonor {
     } catch (InterruptedException hurry) {
       Thread.currentThread().interrupt();
     } catch (TimeoutException away) {
-      // Whether that is a refusal depends on what was heard until now.
+      // The last connection error decides whether connect fails.
     }
     KonorException heard = feed.refusal();
     boolean isRefused = heard != null && heard.code().equals("KONOR_SOCKET_GROUP_UNKNOWN");

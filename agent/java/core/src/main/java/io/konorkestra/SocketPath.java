@@ -5,7 +5,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** Where the agent's socket is. */
+/** Locates the agent's socket. */
 final class SocketPath {
   private SocketPath() {}
 
@@ -13,7 +13,7 @@ final class SocketPath {
     return Path.of(chosen(System.getenv(), uid()));
   }
 
-  /** {@code KONOR_SOCKET}, or where an agent of this user puts it. An empty variable counts as none. */
+  /** Returns {@code KONOR_SOCKET}, or the user's default socket if the variable is unset or empty. */
   static String chosen(Map<String, String> environment, String uid) {
     String named = environment.getOrDefault("KONOR_SOCKET", "");
     if (!named.isEmpty()) return named;
@@ -22,7 +22,7 @@ final class SocketPath {
     return folder.isEmpty() ? "/tmp/konor-" + uid + ".sock" : folder + "/konor.sock";
   }
 
-  /** Java does not tell which user runs it, but whose things are: its own entry in /proc, or the home folder. */
+  /** Java has no portable API for the user ID. This reads the owner of /proc/self or of the home directory. */
   private static String uid() {
     for (String own : new String[] {"/proc/self", System.getProperty("user.home", "/")}) {
       try {

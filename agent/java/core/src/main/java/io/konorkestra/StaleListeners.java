@@ -6,7 +6,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/** Tells listeners when the values grow stale and when they are fresh again. One that is slow misses what was in between. */
+/** Notifies listeners when staleness changes. A slow listener skips intermediate states. */
 final class StaleListeners {
   private static final System.Logger LOG = System.getLogger("io.konorkestra");
 
@@ -34,12 +34,12 @@ final class StaleListeners {
   Runnable add(Consumer<Boolean> listener) {
     Own own = new Own(listener, isStale.getAsBoolean());
     all.add(own);
-    // It may have turned between the two lines above.
+    // Staleness may have changed between the two lines above.
     look();
     return () -> all.remove(own);
   }
 
-  /** To be called whenever it may have turned. */
+  /** Call this whenever staleness may have changed. */
   void look() {
     if (!all.isEmpty() && isDue.compareAndSet(false, true)) soon.accept(this::tell);
   }

@@ -9,23 +9,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/**
- * A client without an agent, for the tests of programs. It behaves as the real one does; {@link #push} takes the place
- * of a rollout.
- */
+/** An in-memory client for tests. It needs no agent, and {@link #push} simulates a rollout. */
 public final class TestKonor extends CoreKonor {
   private static final String GROUP = "test";
 
   /**
-   * What the program under test answered.
+   * The response of the program under test.
    *
-   * @param reason why it turned the values down; null when it took them
+   * @param reason the rejection reason; null if the program accepted the values
    */
   public record Answer(String reason) {
     /**
-     * Whether the program took the values.
+     * Returns whether the program accepted the values.
      *
-     * @return true when it did
+     * @return false after a rejection
      */
     public boolean ok() {
       return reason == null;
@@ -49,19 +46,19 @@ public final class TestKonor extends CoreKonor {
       new ClientCore(GROUP, Duration.ZERO, CompletableFuture.completedStage(null), this::answer);
 
   /**
-   * A client that holds these values.
+   * Creates a client with initial values.
    *
-   * @param values key to value: text, numbers, booleans, lists and maps
+   * @param values strings, numbers, booleans, lists or maps by key
    */
   public TestKonor(Map<String, ?> values) {
     core.meet(snapshotOf(values), false, true);
   }
 
   /**
-   * Activates these values, all of them, as the agent would, and waits for the program's listeners.
+   * Replaces all values and waits for the program's listeners.
    *
-   * @param values key to value
-   * @return what the program made of it
+   * @param values the new values by key
+   * @return the program's response
    */
   public Answer push(Map<String, ?> values) {
     Snapshot next = snapshotOf(values);
@@ -69,10 +66,10 @@ public final class TestKonor extends CoreKonor {
   }
 
   /**
-   * Offers these values without activating them.
+   * Offers a candidate without activating it.
    *
-   * @param values key to value
-   * @return what the program says
+   * @param values the candidate's values by key
+   * @return the program's response
    */
   public Answer prepare(Map<String, ?> values) {
     Snapshot candidate = snapshotOf(values);
@@ -80,16 +77,16 @@ public final class TestKonor extends CoreKonor {
   }
 
   /**
-   * Shows the snapshot as stale or fresh, as when the agent goes away and comes back.
+   * Marks the snapshot as stale or fresh, to simulate a disconnect or reconnect.
    *
-   * @param stale whether it is stale
+   * @param stale whether the snapshot is stale
    */
   public void setStale(boolean stale) {
     core.setStale(stale);
   }
 
   /**
-   * What the program reported, oldest first, without what the agent would refuse.
+   * Returns the valid measurements that the program reported, oldest first.
    *
    * @return the measurements
    */
@@ -145,7 +142,7 @@ public final class TestKonor extends CoreKonor {
   private Answer ask(String phase, Snapshot next, Runnable tell) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
     awaited.put(phase + next.activation(), answer);
-    // Looked at after the entry is there for `close` to see: one of the two notices the other.
+    // Check after adding the entry, so that a concurrent close cannot be missed.
     if (isClosed) throw new IllegalStateException("this client is closed");
     tell.run();
     return answer.join();
@@ -156,7 +153,7 @@ public final class TestKonor extends CoreKonor {
     if (waiting != null) waiting.complete(new Answer(outcome.reason()));
   }
 
-  /** Written and read as on the way from the agent, so that a test sees the types that the program will see. */
+  /** Encodes and decodes the values, so that a test sees the same types as in production. */
   private Snapshot snapshotOf(Map<String, ?> values) {
     byte[] bundle = CborWriter.write(values);
     long activation = snapshot().activation() + 1;

@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** One value as the type of its default. */
+/** Converts a value to the type of its default. */
 final class Typed {
   private static final System.Logger LOG = System.getLogger("io.konorkestra");
-  /** Keys that were warned of, so that a value read a million times is one line in the log. */
+  /** The keys that already caused a warning. Each is logged once. */
   private static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
   private static final int WARNED_MAX = 1_000;
 
   private Typed() {}
 
-  /** Unchecked is what a default of null and of an empty list ask for: then the caller says what the value is. */
+  /** A null or empty default has no type to check against, so the cast is unchecked. */
   @SuppressWarnings("unchecked")
   static <T> T valueOf(Snapshot snapshot, String key, T fallback) {
     Object value = snapshot.values().get(key);
@@ -38,7 +38,7 @@ final class Typed {
     return Binder.bind(value, type, key);
   }
 
-  /** A default with members tells what type they have. */
+  /** The elements of the default determine the element type. */
   private static List<?> listLike(Object value, List<?> fallback, String key) {
     if (!(value instanceof List<?> list)) throw Binder.misfit(value, "a list", key);
     if (fallback.isEmpty() || fallback.get(0) == null) return list;

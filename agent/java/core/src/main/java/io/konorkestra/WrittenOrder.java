@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Puts the maps of a bundle back into the order in which they were written. Its canonical form sorts them and tells the
- * order in the entry {@code $order}; of routes the first match wins, so order is part of a value.
+ * Restores the original key order of a bundle's maps. The canonical encoding sorts keys and stores their order in
+ * {@code $order}. Order matters in a routing table, for example.
  */
 final class WrittenOrder {
   static final String ORDER_KEY = "$order";
@@ -27,7 +27,7 @@ final class WrittenOrder {
     return Collections.unmodifiableMap(written);
   }
 
-  /** What does not fit the value is no order of it: the value stays as it is. */
+  /** Returns the value unchanged if the order does not match its shape. */
   private static Object ordered(Object value, Object order) {
     if (!(order instanceof List<?> parts) || parts.isEmpty()) return value;
     Map<Object, Object> inner = new HashMap<>();
@@ -47,7 +47,7 @@ final class WrittenOrder {
     return Collections.unmodifiableMap(written);
   }
 
-  /** As the canonical form sorts them: shorter ones first, then by their bytes. */
+  /** Sorts keys in canonical order: by length, then by bytes. */
   static List<String> sortedKeys(Map<?, ?> map) {
     List<byte[]> keys = new ArrayList<>();
     for (Object key : map.keySet()) keys.add(((String) key).getBytes(StandardCharsets.UTF_8));
@@ -56,7 +56,7 @@ final class WrittenOrder {
     return keys.stream().map(key -> new String(key, StandardCharsets.UTF_8)).toList();
   }
 
-  /** The places as told where each stands there once, else those of the canonical order. */
+  /** Returns the given positions if they are a permutation, and otherwise the canonical order. */
   private static List<Integer> placesOf(Object told, int size) {
     List<Integer> places = new ArrayList<>();
     boolean[] seen = new boolean[size];

@@ -1,2 +1,2 @@
-/** Configuration for a process, through the agent on its node. Begin with {@link io.konorkestra.Konor}. */
+/** Reads configuration from the agent on this node. The entry point is {@link io.konorkestra.Konor}. */
 package io.konorkestra;

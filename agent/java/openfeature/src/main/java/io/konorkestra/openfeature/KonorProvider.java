@@ -21,8 +21,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * A provider for OpenFeature: the keys of a group are its flags. It reads from a client that the program made, and closes
- * itself. Only an entry {@code {"$flag": DEFINITION}} depends on the evaluation context.
+ * An OpenFeature provider that serves a group's keys as flags. The program creates and closes the
+ * client. Only an entry {@code {"$flag": DEFINITION}} depends on the evaluation context.
  *
  * <pre>{@code
  * OpenFeatureAPI.getInstance().setProvider(new KonorProvider(konor));
@@ -31,7 +31,7 @@ import java.util.function.Function;
 public final class KonorProvider extends EventProvider {
   private final Konor konor;
   private volatile List<Runnable> subscriptions = List.of();
-  /** Whether applications were told that there are values. */
+  /** Whether the provider has reported that it is ready. */
   private volatile boolean isReady;
   private volatile Flags flags = new Flags(Map.of(), Map.of());
 
@@ -39,7 +39,7 @@ public final class KonorProvider extends EventProvider {
   private record Flags(Map<String, Object> values, Map<String, Flag> parsed) {}
 
   /**
-   * A provider of one group.
+   * Creates a provider for one group.
    *
    * @param konor the client to read from
    */
@@ -95,7 +95,7 @@ public final class KonorProvider extends EventProvider {
         value -> value instanceof Map || value instanceof List ? Value.objectToValue(value) : null);
   }
 
-  /** @param fit gives the value in the type that was asked for, null when it has none */
+  /** @param fit converts the value to the requested type, or returns null */
   private <T> ProviderEvaluation<T> resolve(String key, T fallback, EvaluationContext context, Function<Object, T> fit) {
     Snapshot snapshot = konor.snapshot();
     if (snapshot.activation() == 0)

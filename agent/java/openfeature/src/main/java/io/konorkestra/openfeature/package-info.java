@@ -1,2 +1,2 @@
-/** The keys of a group as flags of OpenFeature. */
+/** Serves a group's keys as OpenFeature flags. */
 package io.konorkestra.openfeature;

@@ -14,8 +14,8 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Gives a bean with setters what a fresh one was bound with. Only setters of properties that changed are called: a connection
- * pool takes another size while it runs, and no other address.
+ * Copies properties from a newly bound bean to the live one. It calls only the setters of changed properties, because a
+ * running bean may reject other calls. For example, a connection pool accepts a new size but no URL.
  */
 final class BeanUpdate {
   private BeanUpdate() {}
@@ -26,14 +26,14 @@ final class BeanUpdate {
       Set<ConfigurationPropertyName> below = below(property.getName(), changed);
       if (below.isEmpty()) continue;
       Object value = read(fresh, property);
-      // On the way back from a change that a setter refused there may be nothing to do.
+      // If the setter rejected a change, the rollback finds the old value in place.
       if (Objects.equals(value, read(bean, property))) continue;
       if (property.getWriteMethod() != null) write(bean, property, value);
       else if (value != null) fill(value, read(bean, property), below);
     }
   }
 
-  /** For what a bean makes itself and gives out to be filled. */
+  /** Updates a property that has a getter but no setter. */
   private static void fill(Object fresh, Object own, Set<ConfigurationPropertyName> changed) {
     if (fresh instanceof Map<?, ?> map) {
       Map<Object, Object> target = cast(own);
@@ -46,7 +46,7 @@ final class BeanUpdate {
     } else carry(fresh, own, changed);
   }
 
-  /** {@code rateLimit} is {@code rate-limit}, {@code RATE_LIMIT} and so on. */
+  /** {@code rateLimit} matches {@code rate-limit}, {@code RATE_LIMIT} and Spring's other relaxed names. */
   private static Set<ConfigurationPropertyName> below(String property, Set<ConfigurationPropertyName> changed) {
     String uniform = property.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "");
     return changed.stream()

@@ -10,14 +10,11 @@ import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySource;
 import org.springframework.core.env.PropertySourcesPropertyResolver;
 
-/** Which properties of an application another revision of the group changes. */
+/** Finds the application properties that a revision changes. */
 final class ChangedNames {
   private ChangedNames() {}
 
-  /**
-   * The group's own, and those that are made of them elsewhere, such as {@code billing.limit=${rate-limit}} in a file of the
-   * application.
-   */
+  /** Includes properties that refer to a changed key, such as {@code billing.limit=${rate-limit}}. */
   static Set<ConfigurationPropertyName> between(MutablePropertySources now, MutablePropertySources next) {
     Set<ConfigurationPropertyName> changed = new HashSet<>();
     Map<String, Object> before = valuesOf(now);

@@ -10,12 +10,12 @@ import org.springframework.beans.factory.config.Scope;
 import org.springframework.boot.context.properties.bind.BindMethod;
 
 /**
- * A scope for {@code @ConfigurationProperties} that cannot be modified, such as records: there is one instance at a time,
- * and a change puts another one in its place. An {@code ObjectProvider} gives the newest.
+ * A scope for immutable {@code @ConfigurationProperties}, such as records. A change replaces the instance. An
+ * {@code ObjectProvider} returns the current one.
  */
 final class CurrentRecords implements Scope, BeanFactoryPostProcessor {
   private static final String SCOPE = "konorkestra";
-  /** Where Spring Boot notes how it makes such a bean. */
+  /** The bean definition attribute in which Spring Boot stores the bind method. */
   private static final String BIND_METHOD = BindMethod.class.getName();
 
   private final Map<String, Object> records = new ConcurrentHashMap<>();
@@ -29,13 +29,13 @@ final class CurrentRecords implements Scope, BeanFactoryPostProcessor {
     }
   }
 
-  /** Makes them all, as Spring does with singletons: what does not fit should stop the start. */
+  /** Creates all instances eagerly, so that an invalid value fails the start. */
   void makeAll(ConfigurableListableBeanFactory factory) {
     for (String name : factory.getBeanDefinitionNames())
       if (SCOPE.equals(factory.getBeanDefinition(name).getScope())) factory.getBean(name);
   }
 
-  /** Null when there is none of this name. */
+  /** Returns null if no instance has this name. */
   Object find(String name) {
     return records.get(name);
   }
@@ -60,7 +60,7 @@ final class CurrentRecords implements Scope, BeanFactoryPostProcessor {
 
   @Override
   public void registerDestructionCallback(String name, Runnable callback) {
-    // Records hold nothing that would have to be let go.
+    // Records have no resources to release.
   }
 
   @Override

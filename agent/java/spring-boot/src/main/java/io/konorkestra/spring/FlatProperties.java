@@ -5,14 +5,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Values as Spring names them: {@code routes.api.weight} for maps, {@code hosts[0]} for lists. */
+/** Flattens values to Spring property names: {@code routes.api.weight} for maps, {@code hosts[0]} for lists. */
 final class FlatProperties {
-  /** Other keys of maps stand in brackets, so that they arrive as they were written. */
+  /** Other map keys need brackets, so that Spring preserves their characters. */
   private static final Pattern PLAIN = Pattern.compile("[A-Za-z0-9-]+");
 
   private FlatProperties() {}
 
-  /** @param prefix stands before each key; may be empty */
+  /** @param prefix prepended to each key; may be empty */
   static Map<String, Object> of(Map<String, Object> values, String prefix) {
     Map<String, Object> flat = new LinkedHashMap<>();
     values.forEach((key, value) -> put(flat, prefix.isEmpty() ? key : prefix + "." + key, value));
@@ -25,7 +25,7 @@ final class FlatProperties {
     } else if (value instanceof List<?> list && !list.isEmpty()) {
       for (int index = 0; index < list.size(); index++) put(flat, name + "[" + index + "]", list.get(index));
     } else {
-      // Spring reads an empty text as an empty list or map, and knows no property that is null.
+      // Spring binds an empty string as an empty list or map. It has no null properties.
       flat.put(name, value == null || value instanceof Map || value instanceof List ? "" : value);
     }
   }

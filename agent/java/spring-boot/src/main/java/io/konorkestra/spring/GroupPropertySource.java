@@ -3,7 +3,7 @@ package io.konorkestra.spring;
 import java.util.Map;
 import org.springframework.core.env.EnumerablePropertySource;
 
-/** The group's values in the application's Environment: all of one revision, replaced at once. */
+/** Exposes the group's values in the Environment. Each revision replaces them atomically. */
 final class GroupPropertySource extends EnumerablePropertySource<String> {
   static final String NAME = "konorkestra";
 

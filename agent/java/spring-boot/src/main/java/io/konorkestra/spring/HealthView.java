@@ -6,10 +6,10 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What the health endpoint says. An application works on with the last good values when its agent is away: it is up, or a
- * restart of agents would take every copy of it out of rotation.
+ * Computes the health endpoint's response. By default, an application stays up while its agent is unreachable.
+ * Otherwise, a restart of the agents would take every instance out of rotation.
  *
- * @param staleIsOutOfService whether the application would rather not serve with values that may be old
+ * @param staleIsOutOfService whether stale values put the application out of service
  */
 record HealthView(Konor konor, boolean staleIsOutOfService) {
 

@@ -15,11 +15,11 @@ import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.StandardEnvironment;
 
 /**
- * Connects an application that names its group in {@code konorkestra.group} before any of its beans is made. Spring Boot finds
- * this class by itself.
+ * Connects to the group in {@code konorkestra.group} before any bean is created. Spring Boot discovers this class
+ * automatically.
  */
 public final class KonorInitializer implements ApplicationContextInitializer<ConfigurableApplicationContext> {
-  /** Made by Spring Boot. */
+  /** Called by Spring Boot. */
   public KonorInitializer() {}
 
   @Override
@@ -27,7 +27,7 @@ public final class KonorInitializer implements ApplicationContextInitializer<Con
     ConfigurableEnvironment environment = application.getEnvironment();
     MutablePropertySources sources = environment.getPropertySources();
     KonorProperties settings = KonorProperties.of(environment);
-    // A child of an application that is connected has its parent's values already.
+    // A child context inherits the values of a connected parent.
     if (sources.contains(GroupPropertySource.NAME) || (settings.group().isEmpty() && !settings.test())) return;
 
     CompletableFuture<Void> started = new CompletableFuture<>();
@@ -37,14 +37,14 @@ public final class KonorInitializer implements ApplicationContextInitializer<Con
     String prefix = settings.prefix();
     GroupPropertySource values =
         new GroupPropertySource(konor.snapshot().group(), FlatProperties.of(konor.snapshot().values(), prefix));
-    // What the machine says to this process stands above the group; the application's own files stand below it.
+    // Environment variables override the group. The group overrides the application's files.
     String machine = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
     if (sources.contains(machine)) sources.addAfter(machine, values);
     else sources.addFirst(values);
 
     CurrentRecords records = new CurrentRecords();
     Rebinder rebinder = new Rebinder(application, values, prefix, records, started);
-    // The first listeners of this client: those of the application find everything in place.
+    // Register these first, so that the application's listeners see updated beans.
     konor.onPrepare(rebinder::prepare);
     konor.onChange(rebinder::apply);
     application.addBeanFactoryPostProcessor(records);
@@ -65,7 +65,7 @@ public final class KonorInitializer implements ApplicationContextInitializer<Con
     RootBeanDefinition definition = new RootBeanDefinition();
     definition.setBeanClass(konor instanceof TestKonor ? TestKonor.class : Konor.class);
     definition.setInstanceSupplier(() -> konor);
-    // Spring would close it when a start fails, and the agent would take that for an end in good order.
+    // Otherwise Spring closes the client after a failed start, which the agent treats as a graceful shutdown.
     definition.setDestroyMethodName("");
     beans.registerBeanDefinition("konor", definition);
   }

@@ -8,17 +8,18 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.core.env.Environment;
 
 /**
- * The settings of the starter. What is said of them here is what editors show beside {@code konorkestra.*}.
+ * The starter's {@code konorkestra.*} properties. IDEs display these descriptions.
  *
  * @param group The group whose values this application reads. Without it the application does not connect.
- * @param process What this program is called in rollouts. Default: spring.application.name.
- * @param prefix Stands before each key: with billing the key rate-limit is the property billing.rate-limit.
- * @param socket The agent's socket. Default: KONOR_SOCKET, then where an agent of this user puts it.
- * @param connectTimeout How long the start waits for the agent before it goes on with the application's own values.
- * @param require Whether to stop the start when there is no agent.
- * @param test For tests: a TestKonor in place of an agent.
- * @param health What the health endpoint makes of it.
- * @param countRequests Whether to count the HTTP requests of Spring MVC and WebFlux, for a policy that watches requests.
+ * @param process The program's name in rollouts. Default: spring.application.name.
+ * @param prefix Prefix for each key. With billing, the key rate-limit becomes the property billing.rate-limit.
+ * @param socket The agent's socket. Default: KONOR_SOCKET, then the current user's default socket.
+ * @param connectTimeout How long to wait for the agent before starting with the application's own values.
+ * @param require Whether the start fails if the agent is unreachable.
+ * @param test Whether to use a TestKonor instead of an agent.
+ * @param health Health endpoint settings.
+ * @param countRequests Whether to count the HTTP requests of Spring MVC and WebFlux, for a policy that watches
+ *     requests.
  * @param ignorePaths Further paths that are not counted, each with the paths below it. They omit the context path.
  */
 @ConfigurationProperties("konorkestra")
@@ -29,10 +30,9 @@ record KonorProperties(
     @DefaultValue List<String> ignorePaths) {
 
   /**
-   * What the health endpoint makes of it.
+   * Health endpoint settings.
    *
-   * @param staleIsOutOfService Whether an application whose values may be old is out of service. By default it works on with
-   *     them, and is up.
+   * @param staleIsOutOfService Whether stale values put the application out of service. By default, it stays up.
    */
   record Health(@DefaultValue("false") boolean staleIsOutOfService) {}
 

@@ -23,7 +23,7 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 public class KonorkestraAutoConfiguration {
   private static final String HEALTH_OF_BOOT_4 = "org.springframework.boot.health.contributor.HealthIndicator";
 
-  /** Made by Spring Boot. */
+  /** Called by Spring Boot. */
   public KonorkestraAutoConfiguration() {}
 
   @Configuration(proxyBeanMethods = false)
@@ -79,7 +79,7 @@ public class KonorkestraAutoConfiguration {
     }
   }
 
-  /** As Spring Boot switches its own: {@code management.health.konorkestra.enabled}, and the default for all. */
+  /** Follows {@code management.health.konorkestra.enabled}, then Spring Boot's default for all indicators. */
   static class OnHealth implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {

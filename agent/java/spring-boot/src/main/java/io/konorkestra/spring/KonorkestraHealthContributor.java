@@ -4,15 +4,15 @@ import io.konorkestra.Konor;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
-/** The health of the client for Spring Boot 4, which has moved the classes of health. */
+/** The health indicator for Spring Boot 4, whose health classes are in a different package. */
 public final class KonorkestraHealthContributor implements HealthIndicator {
   private final HealthView view;
 
   /**
-   * Looks at a client.
+   * Creates a health indicator.
    *
    * @param konor the client
-   * @param staleIsOutOfService whether an application whose values may be old is out of service
+   * @param staleIsOutOfService whether stale values put the application out of service
    */
   public KonorkestraHealthContributor(Konor konor, boolean staleIsOutOfService) {
     view = new HealthView(konor, staleIsOutOfService);

@@ -4,15 +4,15 @@ import io.konorkestra.Konor;
 import org.springframework.boot.actuate.health.Health;
 import org.springframework.boot.actuate.health.HealthIndicator;
 
-/** The health of the client for Spring Boot 3. */
+/** The health indicator for Spring Boot 3. */
 public final class KonorkestraHealthIndicator implements HealthIndicator {
   private final HealthView view;
 
   /**
-   * Looks at a client.
+   * Creates a health indicator.
    *
    * @param konor the client
-   * @param staleIsOutOfService whether an application whose values may be old is out of service
+   * @param staleIsOutOfService whether stale values put the application out of service
    */
   public KonorkestraHealthIndicator(Konor konor, boolean staleIsOutOfService) {
     view = new HealthView(konor, staleIsOutOfService);

@@ -10,12 +10,12 @@ import io.micrometer.core.instrument.binder.MeterBinder;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 
-/** What the client did, as meters of Micrometer. Each has the group as a tag. */
+/** Publishes the client's metrics to Micrometer. Each meter is tagged with the group. */
 public final class KonorkestraMetrics implements MeterBinder {
   private final Konor konor;
 
   /**
-   * Meters of a client.
+   * Creates a meter binder.
    *
    * @param konor the client
    */

@@ -10,7 +10,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.ContextRefreshedEvent;
 
-/** Tells the agent, through the client, what becomes of the application: it runs, its start failed, or it ends. */
+/** Reports the application's start, failed start and shutdown to the agent. */
 final class Lifetime implements ApplicationListener<ApplicationEvent> {
   private final ConfigurableApplicationContext application;
   private final Konor konor;
@@ -27,7 +27,7 @@ final class Lifetime implements ApplicationListener<ApplicationEvent> {
 
   @Override
   public void onApplicationEvent(ApplicationEvent event) {
-    // Contexts below this one tell their events here, too.
+    // Events of child contexts also reach this listener.
     if (event instanceof ContextRefreshedEvent refreshed && refreshed.getApplicationContext() == application) {
       records.makeAll(application.getBeanFactory());
     } else if (event instanceof ApplicationStartedEvent begun && begun.getApplicationContext() == application) {
@@ -36,7 +36,7 @@ final class Lifetime implements ApplicationListener<ApplicationEvent> {
       started.completeExceptionally(new IllegalStateException(Misfit.reasonOf(failed.getException())));
       konor.close();
     } else if (event instanceof ContextClosedEvent closed && closed.getApplicationContext() == application) {
-      // A change that waits for the start waits for nothing.
+      // Release any change that is waiting for the start.
       started.cancel(false);
       konor.close();
     }

@@ -11,7 +11,7 @@ import org.springframework.core.convert.ConverterNotFoundException;
 import org.springframework.validation.FieldError;
 import org.springframework.validation.ObjectError;
 
-/** What of a long chain of exceptions an admin wants to read, without the values, which may be secrets. */
+/** Extracts a rejection reason from an exception chain. It omits the values, which may be secrets. */
 final class Misfit {
   private static final Pattern CAPITAL = Pattern.compile("(?<=[a-z0-9])([A-Z])");
 
@@ -41,7 +41,7 @@ final class Misfit {
   }
 
   private static String objection(String under, ObjectError error) {
-    // As keys are written, not as Java names its fields.
+    // Convert the Java field name to the key's spelling.
     String field = error instanceof FieldError one ? CAPITAL.matcher(one.getField()).replaceAll("-$1").toLowerCase(Locale.ROOT) : "";
     String at = under.isEmpty() || field.isEmpty() ? under + field : under + "." + field;
     return at + ": " + error.getDefaultMessage();

@@ -18,13 +18,13 @@ import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.env.PropertySource;
 
 /**
- * Carries a change of the group into the application: its Environment, then its {@code @ConfigurationProperties}. All of them
- * are bound beforehand; when one does not fit, nothing has changed and the revision is refused.
+ * Applies a change to the Environment, then to the {@code @ConfigurationProperties} beans. It first binds copies of the
+ * beans. If that fails, it rejects the revision and changes nothing.
  */
 final class Rebinder {
   private static final System.Logger LOG = System.getLogger("io.konorkestra.spring");
 
-  /** What one bean gets; {@code fresh} is null when there can be no other one to try with. */
+  /** The pending update of one bean. {@code fresh} is null if the bean cannot be copied. */
   private record Bound(ConfigurationPropertiesBean bean, Object fresh, Set<ConfigurationPropertyName> changed) {}
 
   private final ConfigurableApplicationContext application;
@@ -32,12 +32,12 @@ final class Rebinder {
   private final String prefix;
   private final CurrentRecords records;
   private final CompletableFuture<Void> started;
-  /** What a change that failed halfway may have left as it was, or not: the next one sees to it. */
+  /** The properties of a partly applied change. The next change applies them again. */
   private Set<ConfigurationPropertyName> unsettled = Set.of();
-  /** Beans that were told of in the log. */
+  /** The beans that already caused a log message. */
   private final Set<String> holders = new HashSet<>();
 
-  /** @param started changes wait for it, so that no bean is made of two revisions */
+  /** @param started delays changes until the start is complete, so that no bean mixes two revisions */
   Rebinder(ConfigurableApplicationContext application, GroupPropertySource group, String prefix, CurrentRecords records,
       CompletableFuture<Void> started) {
     this.application = application;
@@ -47,7 +47,7 @@ final class Rebinder {
     this.started = started;
   }
 
-  /** Before anything changes: throws when the application could not be bound with it. */
+  /** Throws if the candidate cannot be bound. Changes nothing. */
   void prepare(Change change) {
     rebind(change, false);
   }
@@ -80,7 +80,7 @@ final class Rebinder {
       for (Bound one : bound) takeEffect(one, trial);
       unsettled = Set.of();
     } catch (RuntimeException misfit) {
-      // Without its cause, whose message has the value, which may be a secret.
+      // Omit the cause. Its message contains the value, which may be a secret.
       throw new IllegalStateException(Misfit.reasonOf(misfit));
     }
   }
@@ -99,14 +99,14 @@ final class Rebinder {
   private MutablePropertySources sourcesWith(GroupPropertySource values) {
     MutablePropertySources sources = new MutablePropertySources();
     for (PropertySource<?> source : application.getEnvironment().getPropertySources()) {
-      // What Spring Boot attaches is a view of the others.
+      // Spring Boot's attached source is only a view of the other sources.
       if (ConfigurationPropertySources.isAttachedConfigurationPropertySource(source)) continue;
       sources.addLast(source == group ? values : source);
     }
     return sources;
   }
 
-  /** Those that exist: a bean that is made later is made of the newest values anyway. */
+  /** Returns only existing beans. A bean that is created later gets the current values. */
   private List<ConfigurationPropertiesBean> beans() {
     ConfigurableListableBeanFactory factory = application.getBeanFactory();
     List<ConfigurationPropertiesBean> beans = new ArrayList<>();

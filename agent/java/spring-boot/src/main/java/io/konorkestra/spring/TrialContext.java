@@ -15,8 +15,8 @@ import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ClassUtils;
 
 /**
- * A child of the application's context where {@code @ConfigurationProperties} are bound with other values. Spring Boot
- * does the work, with the converters and validators that the application has; the application itself notices nothing.
+ * A child context that binds {@code @ConfigurationProperties} to candidate values. It uses the application's converters
+ * and validators, and does not affect the application.
  */
 final class TrialContext extends GenericApplicationContext {
   private final ConfigurableApplicationContext application;
@@ -25,7 +25,7 @@ final class TrialContext extends GenericApplicationContext {
   TrialContext(ConfigurableApplicationContext application, MutablePropertySources sources) {
     this.application = application;
     setParent(application);
-    // After the parent, which adds what is in effect now.
+    // Setting the parent merged its current properties, so replace the environment afterwards.
     setEnvironment(new OnlyThese(sources));
     getBeanFactory().setConversionService(application.getBeanFactory().getConversionService());
     ConfigurationPropertiesBindingPostProcessor.register(this);
@@ -34,8 +34,8 @@ final class TrialContext extends GenericApplicationContext {
   }
 
   /**
-   * What the bean would be if the application started now; null when it has no constructor without arguments, since any
-   * other may open connections. Throws when the values do not fit.
+   * Binds a new instance of the bean, and throws if the values are invalid. Returns null for a mutable bean without a
+   * no-argument constructor, because other constructors may open connections.
    */
   Object make(ConfigurationPropertiesBean bean) {
     Class<?> type = ClassUtils.getUserClass(bean.getInstance());
@@ -50,9 +50,9 @@ final class TrialContext extends GenericApplicationContext {
     return bind(fresh, bean.getName());
   }
 
-  /** Gives a bean with setters all that its prefix holds. */
+  /** Binds all properties under a mutable bean's prefix. */
   Object bind(Object instance, String name) {
-    // The annotation may stand at the method that makes the bean: the definition knows it.
+    // The annotation may be on the factory method, which the bean definition records.
     AbstractBeanDefinition definition =
         ((AbstractBeanDefinition) application.getBeanFactory().getMergedBeanDefinition(name)).cloneBeanDefinition();
     definition.setLazyInit(true);
@@ -60,7 +60,7 @@ final class TrialContext extends GenericApplicationContext {
     return binder.postProcessBeforeInitialization(instance, name);
   }
 
-  /** Events would reach the application's listeners, which would take this for a start of their own. */
+  /** Drops events, because the application's listeners would mistake them for its own start. */
   @Override
   protected void publishEvent(Object event, ResolvableType type) {}
 

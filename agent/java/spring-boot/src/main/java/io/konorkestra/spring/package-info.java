@@ -1,2 +1,2 @@
-/** The values of a group as properties of a Spring Boot application. */
+/** Exposes a group's values as Spring Boot properties. */
 package io.konorkestra.spring;
