@@ -80,6 +80,12 @@ test('retired words are found in comments, except in code spans', t => {
   t.is(found('runtime/a.ts', '/** Sets `said` and `it goes back`. */\nconst said = 1'), 0)
 })
 
+test('retired words are found in Javadoc and Java strings, but not in names', t => {
+  const path = 'agent/java/core/src/main/java/A.java'
+  t.is(found(path, '/** @param listener hears of each turn */ String a = "central is away";'), 2)
+  t.is(found(path, '/** @param told see {@link #heard} and {@code said} */ void a(int told) {}'), 0)
+})
+
 test('retired words are found in test titles, but not in test data', t => {
   t.is(found('runtime/a.test.ts', "test('a change goes back', t => {})"), 1)
   t.is(found('runtime/a.test.kit.ts', 'withHelm(\n  `${said}: nobody waits`,\n  async (t, helm) => {})'), 1)

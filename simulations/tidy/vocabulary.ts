@@ -28,7 +28,7 @@ const TITLE = /(?<=\(\s*)(['"`])(?:\\.|(?!\1)[^\\\n])*\1(?=,\s*(?:async )?\(?t\b
 /** Returns every retired word in docs, comments, product strings and test titles, as `FILE:LINE WORD: ADVICE`. */
 export function checkVocabulary(files: readonly ProjectFile[]): string[] {
   return files
-    .filter(({ path }) => /\.(md|tsx?)$/.test(path) && !EXEMPT.test(path))
+    .filter(({ path }) => /\.(md|tsx?)$|\/src\/main\/.*\.java$/.test(path) && !EXEMPT.test(path))
     .flatMap(file => {
       const [prose, text] = file.path.endsWith('.md')
         ? ['', withoutCodeSpans(file.text)]
@@ -63,5 +63,5 @@ function maskExcept(text: string, isKept: (at: number) => boolean): string {
 }
 
 function withoutCodeSpans(text: string): string {
-  return text.replaceAll(/`[^`\n]*`/g, '')
+  return text.replaceAll(/`[^`\n]*`|\{@(?:code|link) [^}\n]*\}|@param \w+/g, '')
 }
