@@ -59,6 +59,8 @@ func TestBindRejectsInvalidRevisions(t *testing.T) {
 			expect(t, errors.Is(err, ErrInvalidValue), true)
 			expect(t, err.Error(), "invalid value: "+message)
 		}
+		// An agent can also activate without a prepare round, for example in a rollback.
+		konor.core.change(must(konor.next(invalid)), 0)
 		expect(t, bound.Load().RateLimit, 5)
 		expect(t, konor.Int("rate-limit", 0), 5)
 		expect(t, konor.Snapshot().Stale(), true)

@@ -115,12 +115,13 @@ func TestFailingListenersRejectAndLaterOnesStillRun(t *testing.T) {
 	expect(t, calls, 4)
 }
 
-func TestPrepareChangesNothing(t *testing.T) {
+func TestRejectedCandidateChangesNothing(t *testing.T) {
 	konor := testClient(t, values{"n": 1})
 	konor.OnPrepare(func(_ context.Context, change Change) error {
 		return fmt.Errorf("%d is too high", change.Next.Int("n", 0))
 	})
 	expectError(t, konor.Prepare(values{"n": 2}), "2 is too high")
+	expectError(t, konor.Push(values{"n": 3}), "3 is too high")
 	expect(t, konor.Int("n", 0), 1)
 }
 

@@ -39,7 +39,8 @@ func NewTestClient(values map[string]any) *TestClient {
 	return t
 }
 
-// Push replaces all values and waits for the change listeners. It returns the program's rejection, or nil.
+// Push validates the values like [TestClient.Prepare]. If they pass, it replaces all values and waits for the
+// change listeners. It returns the program's rejection, or nil.
 func (t *TestClient) Push(values map[string]any) error { return t.offer(values, phaseApplied) }
 
 // Prepare offers the values to the bindings and the prepare listeners, without activating them. It returns
@@ -77,11 +78,15 @@ func (t *TestClient) offer(values map[string]any, phase string) error {
 	if err != nil {
 		return err
 	}
-	if phase == phasePrepare {
-		t.core.prepare(next, 0)
-	} else {
-		t.core.change(next, 0)
+	t.core.prepare(next, 0)
+	if err := t.await(next); err != nil || phase == phasePrepare {
+		return err
 	}
+	t.core.change(next, 0)
+	return t.await(next)
+}
+
+func (t *TestClient) await(next *Snapshot) error {
 	for {
 		select {
 		case result := <-t.outcomes:

@@ -23,6 +23,20 @@ test('a candidate is validated and not activated', async t => {
   t.is(konor.get('a', 0), 1)
 })
 
+test('each push is validated in order, and a rejected one changes nothing', async t => {
+  const konor = createTestClient<{ n: number }>({ n: 1 })
+  const applied: unknown[] = []
+  konor.onPrepare(({ previous, next }) =>
+    Number(next.values.n) < Number(previous.values.n) ? { reject: 'lower' } : undefined,
+  )
+  konor.onChange(({ next }) => void applied.push(next.values.n))
+  const [ok, rejected] = [{ outcome: 'ok' }, { outcome: 'rejected', reason: 'lower' }]
+  t.deepEqual(await Promise.all([3, 2, 5, 4].map(n => konor.push({ n }))), [ok, rejected, ok, rejected])
+  t.deepEqual(applied, [3, 5])
+  t.is(konor.get('n', 0), 5)
+  t.deepEqual(await Promise.all([konor.prepare({ n: 6 }), konor.push({ n: 0 })]), [ok, rejected])
+})
+
 test('listeners run one change at a time, in order, and a get never waits for them', async t => {
   const konor = createTestClient({ n: 0 })
   const calls: string[] = []

@@ -14,6 +14,8 @@ export type TestOutcome =
   | { readonly outcome: 'ok' }
   | { readonly outcome: 'rejected'; readonly reason: string }
 
+type Step = (next: Snapshot) => Promise<TestOutcome>
+
 /** One call of `report`. */
 export interface TestMeasurement {
   readonly metric: string
@@ -21,7 +23,7 @@ export interface TestMeasurement {
 }
 
 export interface TestClient<Config = unknown> extends CountingClient<Config> {
-  /** Replaces all values, as an activation by the agent would. Resolves with the outcome of the change listeners. */
+  /** Runs the prepare listeners. If they accept, it replaces all values and runs the change listeners. */
   push(values: ValuesOf<Config>): Promise<TestOutcome>
   /** Offers these values as a candidate without activating them. Resolves with the outcome of the prepare listeners. */
   prepare(values: ValuesOf<Config>): Promise<TestOutcome>
@@ -61,6 +63,7 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
   let refused: string | undefined
   let unhealthy: string | undefined
   let closed = false
+  let lastOffer: Promise<TestOutcome> | undefined
   const request = (
     phase: ProcessOutcome['phase'],
     activation: number,
@@ -71,6 +74,26 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
       awaited.set(keyOf({ phase, activation }), resolve)
       deliver()
     })
+  const validate: Step = next => request('prepare', next.activation, () => core.prepare(next))
+  const validateAndApply: Step = async next => {
+    const verdict = core.preparing ? await validate(next) : undefined
+    if (verdict?.outcome === 'rejected') return verdict
+    return request('applied', next.activation, () => core.change(next))
+  }
+  /** Like an agent, the client validates one candidate at a time. Without validators, it swaps synchronously. */
+  const offer = async (values: ValuesOf<unknown>, step: Step): Promise<TestOutcome> => {
+    const copy = snapshotOf(values, 0)
+    const start = () => {
+      const activation = core.snapshot.activation + 1
+      return step({ ...copy, activation, revision: activation })
+    }
+    if (lastOffer === undefined && !core.preparing) return start()
+    const result = lastOffer?.then(start, start) ?? start()
+    lastOffer = result
+    return result.finally(() => {
+      if (lastOffer === result) lastOffer = undefined
+    })
+  }
   const close = async (): Promise<void> => {
     closed = true
     core.close()
@@ -80,14 +103,8 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
     get snapshot() {
       return core.snapshot
     },
-    push: async values => {
-      const next = snapshotOf(values, core.snapshot.activation + 1)
-      return request('applied', next.activation, () => core.change(next))
-    },
-    prepare: async values => {
-      const candidate = snapshotOf(values, core.snapshot.activation + 1)
-      return request('prepare', candidate.activation, () => core.prepare(candidate))
-    },
+    push: values => offer(values, validateAndApply),
+    prepare: values => offer(values, validate),
     reported,
     report: (metric, value) => {
       const problem = whyInvalidMeasurement(metric, value)

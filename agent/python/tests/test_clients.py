@@ -48,6 +48,7 @@ class Threads(unittest.TestCase):
         self.assertEqual(konor.bind(Limits), Limits(10))
         self.assertIn("rate-limit is text, not int", str(konor.prepare({"rate-limit": "many"})))
         self.assertIn("rate-limit is text, not int", str(konor.push({"rate-limit": "many"})))
+        self.assertEqual(konor.get("rate-limit"), 10)
         self.assertEqual(konor.bind(Limits), Limits(10))
         self.assertIsNone(konor.push({"rate-limit": 30}))
         self.assertEqual(konor.bind(Limits), Limits(30))
@@ -75,7 +76,7 @@ class Threads(unittest.TestCase):
         self.assertEqual(heard, [(10, 20), (20, 30)])
 
     def test_values_are_for_reading(self) -> None:
-        konor = testing.client({"routes": {"a": [1]}})
+        konor = testing.client({"routes": {"a": [1.0]}})
         routes: Any = konor.get("routes")
         self.assertEqual(json.dumps(routes), '{"a": [1]}')
         with self.assertRaises(TypeError):
@@ -95,6 +96,7 @@ class Asyncio(unittest.IsolatedAsyncioTestCase):
                     raise Refused("too many")
 
             self.assertEqual(await konor.prepare({"rate-limit": 101}), "too many")
+            self.assertEqual(await konor.push({"rate-limit": 101}), "too many")
             self.assertEqual(konor.get("rate-limit", 0), 10)
             self.assertIsNone(await konor.push({"rate-limit": 50}))
             self.assertEqual(konor.get("rate-limit", 0), 50)

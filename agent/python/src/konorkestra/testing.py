@@ -9,6 +9,7 @@ rollout:
 
 from __future__ import annotations
 
+import asyncio
 import hashlib
 from collections.abc import Mapping
 from dataclasses import replace
@@ -53,7 +54,9 @@ class TestKonor(sync.Konor):
         """Whether each counted request succeeded, oldest first."""
 
     def push(self, values: Mapping[str, Any]) -> str | None:
-        """Activates these values, all of them, as the agent would. Returns why they were rejected, or None."""
+        """Validates the values like `prepare`, then replaces all values. Returns the rejection reason, or None."""
+        if (reason := self.prepare(values)) is not None:
+            return reason
         self._core.change(_next(self._core, values))
         return self._verdict()
 
@@ -97,6 +100,7 @@ class AsyncTestKonor(_aio.Konor):
         """The reason of the last `report_health(False, …)`, or None while the program is healthy."""
         self.requests: list[bool] = []
         """Whether each counted request succeeded, oldest first."""
+        self._offering = asyncio.Lock()
 
     async def __aenter__(self) -> AsyncTestKonor:
         return self
@@ -105,14 +109,20 @@ class AsyncTestKonor(_aio.Konor):
         await self.close()
 
     async def push(self, values: Mapping[str, Any]) -> str | None:
-        """Activates these values, all of them, as the agent would. Returns why they were rejected, or None."""
-        self._core.change(_next(self._core, values))
-        return await self._verdict()
+        """Validates the values like `prepare`, then replaces all values. Returns the rejection reason, or None."""
+        async with self._offering:
+            candidate = _next(self._core, values)
+            self._core.prepare(candidate)
+            if (reason := await self._verdict()) is not None:
+                return reason
+            self._core.change(candidate)
+            return await self._verdict()
 
     async def prepare(self, values: Mapping[str, Any]) -> str | None:
         """Offers these values without activating them. Returns why they were turned down, or None."""
-        self._core.prepare(_next(self._core, values))
-        return await self._verdict()
+        async with self._offering:
+            self._core.prepare(_next(self._core, values))
+            return await self._verdict()
 
     def report(self, metric: str, value: float) -> None:
         if is_measurable(metric, value):
@@ -153,11 +163,20 @@ def _play(konor: Client, values: Mapping[str, Any]) -> list[Outcome]:
 
 def _next(core: Core, values: Mapping[str, Any]) -> Snapshot:
     """Encoded and decoded on the way, as the real ones are: what no group can hold fails here."""
-    data = encode(dict(values))
+    data = encode(_with_integers(dict(values)))
     number = core.snapshot.activation + 1
     digest = hashlib.sha256(data).hexdigest()
     fresh = aged(core.snapshot, None)
     return replace(fresh, revision=number, activation=number, digest=digest, values=decode(data))
+
+
+def _with_integers(value: Any) -> Any:
+    """Turns 2.0 into 2, as central does."""
+    if isinstance(value, Mapping):
+        return {key: _with_integers(member) for key, member in value.items()}
+    if isinstance(value, (list, tuple)):
+        return [_with_integers(item) for item in value]
+    return int(value) if isinstance(value, float) and value.is_integer() and abs(value) < 2**53 else value
 
 
 def _require_open(konor: Client) -> None:
