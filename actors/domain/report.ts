@@ -63,7 +63,13 @@ export interface ProcessReport {
   readonly restartsOnChange?: true
   /** The paths of its managed files that were changed or deleted by hand. Absent if there are none. */
   readonly drifted?: readonly string[]
+  /** The keys whose values the instance will use only after a restart, sorted. Absent if there are none. */
+  readonly restartRequired?: readonly string[]
 }
+
+/** Maximum number of keys that a process names as needing a restart, and the length of each key. */
+export const RESTART_KEYS_MAX = 100
+export const RESTART_KEY_LENGTH_MAX = 256
 
 /** Maximum number of drifted files that a process reports, and the length of each path. */
 export const DRIFTED_FILES_MAX = 8

@@ -46,6 +46,7 @@ import {
   isRunByAnother,
   lastMessageOf,
   withResponse,
+  withRestartKeys,
   withConnected,
   withDisconnected,
   withCleanExit,
@@ -337,6 +338,7 @@ function applyProcessInput(draft: Draft, input: ProcessInput): void {
       return onRegistered(draft, input)
     case 'ACKNOWLEDGED':
       recordPassivity(draft, input)
+      recordRestartKeys(draft, input)
       return onAcknowledged(draft, input)
     case 'STATUS':
       return onStatus(draft, input)
@@ -409,6 +411,12 @@ function recordPassivity(draft: Draft, { registration, acknowledgement }: InputO
   const passiveAt = passive && outcome === 'ok' ? activation : undefined
   if (phase === 'applied' && known !== undefined && known.passiveAt !== passiveAt)
     change(draft, { registrations: new Map(registrations).set(key, { ...known, passiveAt }) })
+}
+
+function recordRestartKeys(draft: Draft, { registration, acknowledgement }: InputOf<'ACKNOWLEDGED'>): void {
+  const { phase, outcome, restartRequired } = acknowledgement
+  if (phase === 'applied' && outcome === 'ok')
+    change(draft, { programs: withRestartKeys(draft.state.programs, registration, restartRequired) })
 }
 
 function onAcknowledged(draft: Draft, input: InputOf<'ACKNOWLEDGED'>): void {

@@ -42,6 +42,8 @@ export interface Acknowledgement {
   readonly reason?: string
   /** The process has no validator, so it would accept the next candidate unread. */
   readonly passive?: true
+  /** All keys whose values the process will use only after a restart. */
+  readonly restartRequired?: readonly string[]
 }
 
 /**

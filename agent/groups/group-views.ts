@@ -141,11 +141,30 @@ function processesToReport(state: GroupState): readonly ProcessReport[] {
   const withMessage = reported.filter(({ said }) => said !== undefined).length
   const length = Math.min(LINK_REASON_LENGTH_MAX, Math.floor(MESSAGES_LENGTH_MAX / withMessage))
   const paths = Math.ceil(DRIFTED_FILES_MAX / reported.filter(({ drifted }) => drifted !== undefined).length)
-  return reported.map(one => ({
+  return withinKeyBudget(reported).map(one => ({
     ...one,
     ...(one.said === undefined ? {} : { said: clipText(one.said, length) }),
     ...(one.drifted && { drifted: one.drifted.slice(0, paths) }),
   }))
+}
+
+/** Character budget for all restart keys in one report. It fits the longest list of one process. */
+const RESTART_KEYS_LENGTH_MAX = 26_000
+
+/** If the lists do not all fit, only the first instance that names a key reports it. */
+function withinKeyBudget(reported: readonly ProcessReport[]): readonly ProcessReport[] {
+  let room = RESTART_KEYS_LENGTH_MAX
+  if (reported.flatMap(one => one.restartRequired ?? []).join().length <= room) return reported
+  const named = new Set<string>()
+  return reported.map(({ restartRequired = [], ...one }) => {
+    const keys = restartRequired.filter(key => {
+      if (named.has(key) || key.length >= room) return false
+      named.add(key)
+      room -= key.length + 1
+      return true
+    })
+    return keys.length === 0 ? one : { ...one, restartRequired: keys }
+  })
 }
 
 /** A failed bake stays in the report until its rejection is durable. Central would take its absence for a success. */

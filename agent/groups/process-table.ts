@@ -30,6 +30,8 @@ export interface ConnectedInstance extends Instance {
   readonly answered: number
   /** The activation that it accepted while it was unhealthy. That acknowledgement counts once it is healthy. */
   readonly heldBack?: number | undefined
+  /** From its last successful acknowledgement. */
+  readonly restartRequired?: readonly string[] | undefined
 }
 
 /**
@@ -49,6 +51,8 @@ export interface MissingProcess {
   readonly dueMs: number
   /** Consecutive exits of instances that had not responded to any activation. */
   readonly exitsWithoutAck: number
+  /** Applies again if the same instance reconnects. */
+  readonly restartRequired?: readonly string[] | undefined
   readonly slow?: true
   readonly restartsOnChange?: true
 }
@@ -81,9 +85,17 @@ export function withConnected(table: ProcessTable, one: Instance, now: Now): Pro
   const key = keyOf({ process, instance })
   if (table.connected.has(key)) return table
   const before = table.missed.get(process)
-  const revision = before?.instance === instance ? before.revision : null
+  const { revision = null, restartRequired } = before?.instance === instance ? before : {}
   const since = { sinceMs: now.wallMs, connectedAtMs: now.monotonicMs }
-  const connected = { process, instance, revision, state: 'running', ...since, answered: 0 } as const
+  const connected = {
+    process,
+    instance,
+    revision,
+    restartRequired,
+    state: 'running',
+    ...since,
+    answered: 0,
+  } as const
   return { ...table, connected: new Map(table.connected).set(key, { ...connected, ...traitsOf(one) }) }
 }
 
@@ -116,6 +128,17 @@ export function withStatus(table: ProcessTable, one: Instance, status: ProgramSt
   const before = table.connected.get(keyOf(one))
   if (before === undefined) return table
   return { ...table, connected: new Map(table.connected).set(keyOf(one), { ...before, status }) }
+}
+
+/** Replaces the keys that an instance will use only after a restart. */
+export function withRestartKeys(
+  table: ProcessTable,
+  one: Instance,
+  restartRequired: readonly string[] | undefined,
+): ProcessTable {
+  const before = table.connected.get(keyOf(one))
+  if (before === undefined || before.restartRequired?.join('\n') === restartRequired?.join('\n')) return table
+  return { ...table, connected: new Map(table.connected).set(keyOf(one), { ...before, restartRequired }) }
 }
 
 /** Records an acknowledgement of an unhealthy instance. */
@@ -188,6 +211,7 @@ export function withDisconnected(table: ProcessTable, one: Instance, now: Now): 
     revision,
     said: message,
     exitsWithoutAck,
+    restartRequired: left.restartRequired,
     sinceMs: now.wallMs,
     ...traitsOf(left),
   }
@@ -322,6 +346,7 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
     sinceMs: Math.trunc(sinceMs),
     ...health,
     ...drift,
+    ...(one.state !== 'gone' && one.restartRequired && { restartRequired: one.restartRequired }),
     ...traitsOf(one),
   }
   return message === undefined ? report : { ...report, said: message }
@@ -377,7 +402,8 @@ export function restoreProcesses(known: readonly ProcessReport[], now: Now): Pro
       const dueMs =
         now.monotonicMs + (isMissed ? Math.min(forgottenMs, FORGET_PROCESS_AFTER_MS) : RECONNECT_MS)
       const program = { process, instance, revision, sinceMs, said: message, dueMs, exitsWithoutAck: 0 }
-      return { ...program, state: isMissed ? state : 'away', ...traitsOf(rest) }
+      const restart = !isMissed && { restartRequired: rest.restartRequired }
+      return { ...program, ...restart, state: isMissed ? state : 'away', ...traitsOf(rest) }
     },
   )
   return { connected: new Map(), missed: new Map(missed.map(one => [one.process, one])) }
@@ -390,13 +416,14 @@ export function haveSameStates(one: ProcessTable, other: ProcessTable): boolean 
   for (const [key, program] of one.connected) {
     const same = other.connected.get(key)
     if (same?.state !== program.state || same.status !== program.status) return false
+    if (same.restartRequired !== program.restartRequired) return false
   }
   return true
 }
 
 /**
- * Whether the record has the current process names and states. Ignores their revisions, which change with every
- * rollout.
+ * Whether the record has the current process names, states and restart keys. Ignores their revisions, which change
+ * with every rollout.
  */
 export function isPersisted(table: ProcessTable, known: readonly ProcessReport[]): boolean {
   return namesAndStates(processesToPersist(table)) === namesAndStates(known)
@@ -404,7 +431,7 @@ export function isPersisted(table: ProcessTable, known: readonly ProcessReport[]
 
 function namesAndStates(table: readonly ProcessReport[]): string {
   return table
-    .map(({ process, state }) => `${process}\0${state}`)
+    .map(({ process, state, restartRequired = [] }) => [process, state, ...restartRequired].join('\0'))
     .toSorted()
     .join('\0')
 }

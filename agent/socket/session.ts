@@ -229,7 +229,7 @@ export class ProcessSession implements RegistrationHolder {
   }
 
   #acknowledge(request: AckRequest): void {
-    const { id, group, activation, phase, outcome, reason, passive } = request
+    const { id, group, activation, phase, outcome, reason, passive, restartRequired } = request
     const registration = this.#registrationOf(group)
     const acknowledgement = {
       activation,
@@ -237,6 +237,7 @@ export class ProcessSession implements RegistrationHolder {
       outcome,
       ...(reason === undefined ? {} : { reason }),
       ...(passive && { passive }),
+      ...(restartRequired && { restartRequired }),
     }
     this.#context.service.acknowledge(registration, acknowledgement)
     if (!request.quiet) this.#send(encodeCanonical({ id, ok: true }))

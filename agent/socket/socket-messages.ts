@@ -1,7 +1,12 @@
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
-import { DRIFTED_FILES_MAX, DRIFTED_PATH_LENGTH_MAX } from '../../actors/domain/report.ts'
+import {
+  DRIFTED_FILES_MAX,
+  DRIFTED_PATH_LENGTH_MAX,
+  RESTART_KEY_LENGTH_MAX,
+  RESTART_KEYS_MAX,
+} from '../../actors/domain/report.ts'
 import { type CountedRequests, REQUESTS_PER_SLOT_MAX } from '../../actors/domain/request-counts.ts'
 import type { ProgramStatus } from '../groups/group-service.ts'
 import { COUNTED_REVISIONS_MAX, REASON_LENGTH_MAX } from './socket-limits.ts'
@@ -61,6 +66,7 @@ export type SocketRequest =
       /** Respond only on error. */
       readonly quiet: boolean
       readonly passive?: true
+      readonly restartRequired?: readonly string[]
     }
   | {
       readonly op: 'report'
@@ -124,6 +130,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         reason: optional(fields, 'reason', readReason),
         quiet: optional(fields, 'quiet', readFlag) ?? false,
         ...(optional(fields, 'passive', readFlag) ? { passive: true } : {}),
+        ...optional(fields, 'restartRequired', readRestartKeys),
       }
     case 'status':
       return {
@@ -257,11 +264,21 @@ function readText(fields: Fields, name: string): string {
   return value
 }
 
-function readDrifted(fields: Fields, name: string): { drifted?: string[] } {
-  const paths = fields[name]
-  if (!Array.isArray(paths) || !paths.every(path => typeof path === 'string'))
+function readTexts(fields: Fields, name: string): readonly string[] {
+  const texts = fields[name]
+  if (!Array.isArray(texts) || !texts.every(text => typeof text === 'string'))
     throw malformed(`"${name}" must be an array of texts`)
-  const drifted = paths
+  return texts
+}
+
+/** Skips a text whose length no config key can have. */
+function readRestartKeys(fields: Fields, name: string): { restartRequired?: string[] } {
+  const keys = readTexts(fields, name).filter(key => key !== '' && key.length <= RESTART_KEY_LENGTH_MAX)
+  return keys.length === 0 ? {} : { restartRequired: [...new Set(keys)].slice(0, RESTART_KEYS_MAX).sort() }
+}
+
+function readDrifted(fields: Fields, name: string): { drifted?: string[] } {
+  const drifted = readTexts(fields, name)
     .slice(0, DRIFTED_FILES_MAX)
     .map(path => path.slice(-DRIFTED_PATH_LENGTH_MAX).toWellFormed())
   return drifted.length === 0 ? {} : { drifted }

@@ -234,7 +234,14 @@ export function refuseIfSucceeded({ id, state }: JobView): void {
   throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot stop job ${id}: it has already succeeded`)
 }
 
-function printNote(io: Session['io'], { note }: JobView): void {
+function printNote(io: Session['io'], { note, groups }: JobView): void {
+  for (const { group, restartRequired } of groups)
+    if (restartRequired !== undefined)
+      io.note(
+        visibleText(
+          `warning: ${group}: restart required for ${restartRequired.join(', ')}. To find the processes, run konor describe group ${group}`,
+        ),
+      )
   if (note !== undefined) io.note(`note: ${visibleText(note)}`)
 }
 

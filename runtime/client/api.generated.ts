@@ -650,6 +650,8 @@ export interface GroupNode {
     readonly unhealthy?: boolean
     /** managed files that were changed or deleted outside konor run */
     readonly drifted?: ReadonlyArray<string>
+    /** keys whose values the process will use only after a restart */
+    readonly restartRequired?: ReadonlyArray<string>
   }>
   readonly programs: "running" | "missing" | "none"
   /** ISO 8601, UTC */
@@ -759,7 +761,9 @@ export interface Job {
     readonly outcome: "pending" | "committed" | "rolled-back" | "aborted" | "unchanged" | "failed"
     /** the revision that was rolled back. `revision` is then its replacement */
     readonly undone?: number
-    /** changed keys that no process of an upstream group could run */
+    /** changed keys that a process of this group will use only after a restart */
+    readonly restartRequired?: ReadonlyArray<string>
+    /** changed keys that no process of an upstream group could run, or that wait for a restart there */
     readonly untested?: ReadonlyArray<string>
     readonly reason?: string
     readonly cause?: Cause
@@ -951,6 +955,8 @@ export interface Node {
     readonly unhealthy?: boolean
     /** managed files that were changed or deleted outside konor run */
     readonly drifted?: ReadonlyArray<string>
+    /** keys whose values the process will use only after a restart */
+    readonly restartRequired?: ReadonlyArray<string>
   }>
   /** why a live node has no working link to central. `stalling` links open and then stop delivering, which suggests an MTU black hole */
   readonly linkFault?: "lost" | "stalling"

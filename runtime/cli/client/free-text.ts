@@ -6,6 +6,7 @@ const TEXT_FIELDS: ReadonlySet<string> = new Set([
   'reasons',
   'said',
   'drifted',
+  'restartRequired',
   'waits',
   'waitsFor',
   'held',

@@ -1,3 +1,4 @@
+import { restartKeysOf } from '../../core/contract/process-view.ts'
 import { labelsText } from '../../../actors/domain/node-labels.ts'
 import { explainKind } from '../../../actors/domain/address.ts'
 import type { ApiKeyView } from '../../core/contract/access-views.ts'
@@ -36,6 +37,12 @@ export const nodeColumns: readonly Column<NodeView>[] = [
   { title: 'SINCE', age: 'SINCE', cell: node => node.since },
   { title: 'TOKEN-LABELS', cell: ({ bound }) => bound && labelsText(bound), minor: true },
   { title: 'IGNORED-NAME', cell: node => node.refusedName, sparse: true },
+  {
+    title: 'RESTART-REQUIRED',
+    cell: node => restartKeysOf(node.processes).join(',') || undefined,
+    sparse: true,
+    lengthMax: 60,
+  },
 ]
 
 export const gossipMemberColumns: readonly Column<GossipMemberView>[] = [
@@ -87,6 +94,12 @@ export const jobColumns: readonly Column<JobView>[] = [
   { title: 'REASON', cell: job => job.reason, wide: true },
   { title: 'TRACE', cell: job => job.traceId, wide: true },
   { title: 'MESSAGE', cell: job => firstLineOf(job.message ?? ''), wide: true },
+  {
+    title: 'RESTART-REQUIRED',
+    cell: job => restartKeysOf(job.groups).join(',') || undefined,
+    sparse: true,
+    lengthMax: 60,
+  },
 ]
 
 export const requestColumns: readonly Column<RequestView>[] = [

@@ -91,6 +91,8 @@ const outcomeColumns: readonly Column<JobView['groups'][number]>[] = [
   { title: 'REVISION', cell: ({ revision, undone }) => undone ?? revision },
   { title: 'OUTCOME', cell: outcome => outcome.outcome },
   { title: 'REASON', cell: outcome => outcome.reason },
+  { title: 'RESTART-REQUIRED', cell: outcome => outcome.restartRequired?.join(', '), sparse: true },
+  { title: 'UNTESTED', cell: outcome => outcome.untested?.join(', '), sparse: true },
 ]
 
 const deploymentOutcomeColumns: readonly Column<DeploymentOutcome>[] = [

@@ -50,9 +50,14 @@ const groupOutcome = object(
       ...integer,
       description: 'the revision that was rolled back. `revision` is then its replacement',
     },
+    restartRequired: {
+      ...array(text()),
+      description: 'changed keys that a process of this group will use only after a restart',
+    },
     untested: {
       ...array(text()),
-      description: 'changed keys that no process of an upstream group could run',
+      description:
+        'changed keys that no process of an upstream group could run, or that wait for a restart there',
     },
     reason: text(),
     cause,

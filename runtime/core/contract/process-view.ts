@@ -35,8 +35,19 @@ export const optionalProcessFields = {
     description: 'true while the process fails its health probe, or reports that it is unhealthy',
   },
   drifted: { ...array(text()), description: 'managed files that were changed or deleted outside konor run' },
+  restartRequired: {
+    ...array(text()),
+    description: 'keys whose values the process will use only after a restart',
+  },
 }
 
 export const processSchema = object(processFields, optionalProcessFields)
 /** One instance of a process that reads a group, as reported by its node. */
 export interface ProcessView extends Infer<typeof processSchema> {}
+
+/** Returns the distinct keys that these processes, or the groups of a job, will use only after a restart. */
+export function restartKeysOf(
+  items: readonly Pick<ProcessView, 'restartRequired'>[] = [],
+): readonly string[] {
+  return [...new Set(items.flatMap(one => one.restartRequired ?? []))].sort()
+}

@@ -12,6 +12,8 @@ import {
   type Progress,
   DRIFTED_FILES_MAX,
   DRIFTED_PATH_LENGTH_MAX,
+  RESTART_KEY_LENGTH_MAX,
+  RESTART_KEYS_MAX,
 } from '../../../actors/domain/report.ts'
 import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
 import {
@@ -259,6 +261,9 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       ? { restartsOnChange: true }
       : {}),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
+    ...(fields.has('restartRequired') && {
+      restartRequired: fields.textList('restartRequired', RESTART_KEYS_MAX, 'key', RESTART_KEY_LENGTH_MAX),
+    }),
     ...(fields.has('drifted')
       ? { drifted: fields.textList('drifted', DRIFTED_FILES_MAX, 'path', DRIFTED_PATH_LENGTH_MAX) }
       : {}),

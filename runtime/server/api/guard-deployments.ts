@@ -7,7 +7,9 @@ import type { Reader } from '../../core/governance/vocabulary.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { redactJob } from './redact.ts'
 
-type Guarded = DeploymentReads & PlatformReads & Pick<StateReads, 'job' | 'jobs' | 'jobSummary' | 'jobDiff'>
+type Guarded = DeploymentReads &
+  PlatformReads &
+  Pick<StateReads, 'job' | 'jobs' | 'jobSummary' | 'jobDiff' | 'withRestartKeys'>
 
 /** Applies a reader's permissions to offers, deployments, their graph and their jobs. */
 export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
@@ -45,6 +47,7 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
     },
     jobSummary: id => reads.jobSummary(id, reader.seesAll ? undefined : reader.asOf(jobAddress(id)).mayList),
     jobDiff: (id, options) => reads.jobDiff(id, { ...options, sees: reader.mayList, reader }),
+    withRestartKeys: job => reads.withRestartKeys(job, reader),
     jobLog(id) {
       if (reads.job(id).deployments?.some(({ path }) => !isOpen(path)))
         throw viewDenied(`the log of job ${id}`)

@@ -88,7 +88,11 @@ export function redactNode(reader: Reader, node: NodeView): NodeView {
 }
 
 function withoutOutput<Process extends ProcessView>(process: Process): Process {
-  return { ...redactFields(process, 'said'), ...(process.drifted && { drifted: [WITHHELD] }) }
+  return {
+    ...redactFields(process, 'said'),
+    ...(process.drifted && { drifted: [WITHHELD] }),
+    ...(process.restartRequired && { restartRequired: [WITHHELD] }),
+  }
 }
 
 export function redactJob(current: Reader, job: JobView): JobView {

@@ -28,7 +28,8 @@ export async function respondWithJob(
   const ended = await waitUntilClosing(context, accepted, waitSeconds * 1000)
   const job = redactJob(readerOf(context, request), warnings === undefined ? ended : { ...ended, warnings })
   if (!hasEnded(job.state)) return reply.status(202).send(job)
-  if (job.state === 'succeeded') return reply.status(200).send(job)
+  if (job.state === 'succeeded')
+    return reply.status(200).send(await context.control.withRestartKeys(job, readerOf(context, request)))
   const why = job.reason ?? 'see `groups` for the outcome of each group'
   const failed = new KonorError(
     'KONOR_API_JOB_FAILED',

@@ -1,7 +1,7 @@
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import { displayName } from '../../contract/display-name.ts'
 import type { GroupNodeView, GroupView, RevisionView } from '../../contract/views.ts'
-import type { ProcessView } from '../../contract/process-view.ts'
+import { type ProcessView, restartKeysOf } from '../../contract/process-view.ts'
 import type { Column } from '../column.ts'
 import { isUnhealthy, isWaitingToStart, describeUnhealthyProcess } from './revision-progress.ts'
 
@@ -44,6 +44,11 @@ export const groupNodeColumns: readonly Column<GroupNodeView>[] = [
     cell: ({ processes }) => processWarnings(processes).join('; ') || undefined,
     sparse: true,
   },
+  {
+    title: 'RESTART-REQUIRED',
+    cell: ({ processes }) => restartKeysOf(processes).join(', ') || undefined,
+    sparse: true,
+  },
 ]
 
 /** Returns the distinct warnings of running processes. */
@@ -67,6 +72,7 @@ export const processColumns: readonly Column<ProcessView>[] = [
   { title: 'DRIFTED', cell: one => one.drifted?.join(', ') },
   { title: 'INSTANCE', cell: one => one.instance, wide: true },
   { title: 'RESTARTS', cell: one => one.restarts },
+  { title: 'RESTART-REQUIRED', cell: one => one.restartRequired?.join(', '), sparse: true },
 ]
 
 export const revisionColumns: readonly Column<RevisionView>[] = [

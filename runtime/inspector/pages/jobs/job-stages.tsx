@@ -60,7 +60,7 @@ function groupOf({ target }: StepView): string {
 
 function StageGroup({ job, step }: { readonly job: JobView; readonly step: StepView }) {
   const name = groupOf(step)
-  const { outcome = 'pending', reason } = job.groups.find(({ group }) => group === name) ?? {}
+  const { outcome = 'pending', reason, untested } = job.groups.find(({ group }) => group === name) ?? {}
   const isWaiting = step.state === 'pending' && step.after !== undefined
   return (
     <article class="card" aria-label={name}>
@@ -68,6 +68,7 @@ function StageGroup({ job, step }: { readonly job: JobView; readonly step: StepV
         <GroupLink name={name} /> <Status is={outcome === 'pending' ? step.state : outcome} />
       </header>
       {reason !== outcome && <Reason text={reason} />}
+      {untested && <p class="quiet">Untested: {untested.join(', ')}</p>}
       {isWaiting && <Wait job={job.id} name={name} />}
     </article>
   )

@@ -166,6 +166,7 @@ export function JobPage({ id }: { readonly id: string }) {
             )}
             <JobActions job={found} path={path} />
             <WrittenValues job={found} path={path} />
+            <RestartNotes job={found} />
             <JobStages job={found} />
             {!ENDED.has(found.state) && <Rollouts job={found} />}
             <JobTimeline job={found} />
@@ -423,5 +424,20 @@ function GroupChanges({ of: { group, revision, undone }, isFirst }: GroupChanges
       <summary>{group}</summary>
       {isOpen && <RevisionChanges group={group} revision={undone ?? revision ?? 0} />}
     </details>
+  )
+}
+
+function RestartNotes({ job }: { readonly job: JobView }) {
+  return (
+    <>
+      {job.groups.map(
+        ({ group, restartRequired }) =>
+          restartRequired && (
+            <p key={group} class="note warn">
+              Processes of <GroupLink name={group} /> need a restart to use {restartRequired.join(', ')}.
+            </p>
+          ),
+      )}
+    </>
   )
 }

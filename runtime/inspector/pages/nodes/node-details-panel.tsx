@@ -149,12 +149,13 @@ function InGroup({ node, group, revision: chosen }: InGroupProps) {
       </h3>
       <p>The agent serves {active === null ? 'no revision' : `revision ${active}`}.</p>
       {programs.length === 0 && <p class="quiet">No process on this node reads the group.</p>}
-      {programs.map(({ process, instance, state, revision: runs, said: output }) => (
+      {programs.map(({ process, instance, state, revision: runs, said: output, restartRequired }) => (
         <div key={`${process} ${instance}`}>
           <p class="standings">
             <strong>{process}</strong> <Status is={state} tone={state === 'running' ? 'good' : undefined} />{' '}
             <span class="quiet">{runs === null ? 'no revision applied' : `applied revision ${runs}`}</span>
           </p>
+          {restartRequired && <p class="note warn">Restart required for {restartRequired.join(', ')}.</p>}
           {output !== undefined && <pre class="last-lines">{output}</pre>}
         </div>
       ))}

@@ -120,11 +120,18 @@ function Programs({ node: { processes } }: { readonly node: NodeView }) {
           ...(processes.some(({ drifted }) => drifted !== undefined)
             ? [{ title: 'Drifted files', cell: driftedFiles }]
             : []),
+          ...(processes.some(({ restartRequired }) => restartRequired !== undefined)
+            ? [{ title: 'Restart required', cell: restartKeys }]
+            : []),
           { title: 'Last message', cell: ({ said: output = '' }) => output },
         ]}
       />
     </Panel>
   )
+}
+
+function restartKeys({ restartRequired = [] }: NodeView['processes'][number]) {
+  return <span>{restartRequired.join(', ')}</span>
 }
 
 function driftedFiles({ drifted = [] }: NodeView['processes'][number]) {

@@ -48,6 +48,8 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       const { diff, ...filter } = request.query
       const { items, next } = reads.jobs(limitedForDiffs(pageRequest('jobs', request.query), diff), filter)
       const jobs = await Promise.all(items.map(job => withSummary(reads, job)))
+      // One job at a time, so that a page cannot crowd out writes in the journal's queue.
+      for (const [at, job] of jobs.entries()) jobs[at] = await reads.withRestartKeys(job)
       return withOpaqueCursor('jobs', {
         items: diff ? await withDiffs(reads, jobs, ({ id }) => id, filter) : jobs,
         next,
@@ -64,7 +66,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: ref('Job') },
     async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
-      const job = await withSummary(reads, reads.job(request.params.id))
+      const job = await withSummary(reads, await reads.withRestartKeys(reads.job(request.params.id)))
       const diff = request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true }) : undefined
       return { ...job, ...(diff && { diff }) }
     },
