@@ -22,6 +22,7 @@ import {
   type ReplacedFiles,
   replaceFiles,
 } from './rendered-files.ts'
+import { devVariables } from './dev-variables.ts'
 import { type FileSpec, renderFileSpec } from './run-command-options.ts'
 import { TemplateRenderer } from './templates/template-renderer.ts'
 import { writeFiles } from './write-files.ts'
@@ -94,6 +95,7 @@ export interface ApplierOptions {
   readonly files: readonly FileSpec[]
   /** Whether `konor run` starts the process. */
   readonly hasCommand: boolean
+  readonly isDev?: boolean | undefined
   readonly newFileMode?: number
   readonly check?: string | undefined
   readonly reload?: string | undefined
@@ -196,10 +198,13 @@ export class RevisionApplier {
     digest,
     values,
   }: Pick<Snapshot, 'revision' | 'digest' | 'values'>): Promise<RenderedRevision> {
-    const { files, hasCommand, check, reload, verify, monitor } = this.#options
+    const { files, hasCommand, check, reload, verify, monitor, isDev, environment } = this.#options
     const warn = (message: string): void => this.warnOnce(message)
     const hasVariables = hasCommand || (check ?? reload ?? verify ?? monitor) !== undefined
-    const variables = hasVariables ? processVariables(values, files, warn) : {}
+    const exported = hasVariables ? values : {}
+    const variables = isDev
+      ? devVariables(exported, environment, warn)
+      : processVariables(exported, files, warn)
     const rendered = await renderFiles(files, values, hasCommand, warn, source =>
       this.#templates.render(source, { revision, values }),
     )

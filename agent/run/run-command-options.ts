@@ -48,6 +48,8 @@ export interface RunCommandOptions {
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */
   readonly cleanEnvironment?: boolean
+  /** Set by `konor dev`, whose command may also read the socket. */
+  readonly isDev?: boolean
   /** The arguments of `--resolve`: `vault` or `SCHEME=COMMAND`. */
   readonly resolve?: readonly string[]
   /** The prefixes of the references that may be resolved. Default: all references. */

@@ -10,7 +10,7 @@ import { type SocketClient, type ConnectInternals, connectClient } from '../sdk/
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { describeLastRun, readLastRunVariables } from './last-variables.ts'
-import { cleanEnvironment } from './entries-as-environment.ts'
+import { inheritedEnvironment } from './dev-variables.ts'
 import { recoverFiles } from './recover-files.ts'
 import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
 import { openReportFile, type ReportFile } from './report-file.ts'
@@ -100,7 +100,7 @@ class CommandRun {
       warn: this.#print,
     })
     const ours = options.environment ?? process.env
-    const environment = options.cleanEnvironment === true ? cleanEnvironment(ours) : ours
+    const environment = inheritedEnvironment(ours, options.cleanEnvironment)
     this.#command = new SupervisedCommand({
       ...options,
       ...this.#delivery,

@@ -3,7 +3,7 @@ import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
-import { cleanEnvironment } from './entries-as-environment.ts'
+import { inheritedEnvironment } from './dev-variables.ts'
 import { observeGroup } from './read-group.ts'
 import { recoverFiles } from './recover-files.ts'
 import { deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
@@ -41,8 +41,9 @@ async function runWithServedValues(
     group: options.group,
     socket: options.socket,
     command: options.command,
-    environment: options.cleanEnvironment === true ? cleanEnvironment(environment) : environment,
+    environment: inheritedEnvironment(environment, options.cleanEnvironment),
     check: options.check,
+    isDev: options.isDev,
     clock,
     onEnded: exit => finish(exitCodeOf(exit)),
     warn: print,

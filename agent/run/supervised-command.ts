@@ -24,7 +24,7 @@ const GRACE_DEFAULT_MS = 10_000
 export interface SupervisedCommandOptions
   extends
     Delivery,
-    Pick<ApplierOptions, 'group' | 'socket' | 'monitor' | 'outputMask' | 'resolve'>,
+    Pick<ApplierOptions, 'group' | 'socket' | 'monitor' | 'outputMask' | 'resolve' | 'isDev'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   readonly onDrift?: string | undefined

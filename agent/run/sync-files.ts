@@ -4,7 +4,8 @@ import { NO_ACK } from '../sdk/client-core.ts'
 import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor } from './drift-monitor.ts'
-import { cleanEnvironment, type Entries } from './entries-as-environment.ts'
+import { inheritedEnvironment } from './dev-variables.ts'
+import type { Entries } from './entries-as-environment.ts'
 import { createHealthMonitor } from './health-monitor.ts'
 import { entriesInUse } from './process-variables.ts'
 import { recoverFiles } from './recover-files.ts'
@@ -106,7 +107,7 @@ class FileSync {
       }),
       hasCommand: false,
       newFileMode: SHARED_FILE_MODE,
-      environment: options.cleanEnvironment === true ? cleanEnvironment(environment) : environment,
+      environment: inheritedEnvironment(environment, options.cleanEnvironment),
       clock,
       warn: print,
     })

@@ -2,7 +2,7 @@ import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node
 import { dirname, join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { manifest } from '../../../simulations/crash/crash-cluster.ts'
-import { spawnKonor, runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
+import { KONOR_MAIN, spawnKonor, runKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { sealedOf } from '../../lib/sealing/sealed-value.ts'
 
@@ -71,6 +71,27 @@ test('konor dev gives an edit to a program with an SDK without a restart', async
     await dev.waitForOutput(new RegExp(`(changed|started) ${pool}`))
   }
   t.is(dev.stdout, 'started 1\nchanged 2\nchanged 3\n')
+})
+
+test('konor dev starts a command although some entries cannot be variables', async t => {
+  const { cwd, save } = project(t)
+  save('base', { pool: 1, 'a.b': 1, 'a-b': 2, large: 'x'.repeat(140_000) })
+  const script = 'echo "$POOL $KONOR_DEV_ENTRY_POOL ${A_B-unset} ${LARGE-unset}"'
+  const { out, err } = await runKonor(cwd, [...DEV, '--', 'sh', '-c', script])
+  // The Spring Boot starter's test expects the same checksum.
+  t.is(out, '1 6b86b273 unset unset\n', err)
+  t.regex(err, /both map to A_B/)
+  t.regex(err, /LARGE is \d+ bytes/)
+})
+
+test('konor run under konor dev passes on only the variables that it would in a cluster', async t => {
+  const { cwd, save } = project(t)
+  save('base', { pool: 1, hosts: ['a'], own: ['b'], wrapped: ['c'] })
+  const run = [process.execPath, KONOR_MAIN, 'run', '--group', 'shop', '--once', '--file', 'app.properties']
+  const script = 'echo "$POOL ${HOSTS-unset} $OWN $WRAPPED ${KONOR_DEV_ENTRY_POOL-unset}"'
+  const args = [...DEV, '--', 'env', 'WRAPPED=script', ...run, '--', 'sh', '-c', script]
+  const { out, err } = await runKonor(cwd, args, { env: { OWN: 'shell' } })
+  t.is(out, '1 unset shell script unset\n', err)
 })
 
 test('konor dev names sealed values, and serves neither them nor a part of their map', async t => {

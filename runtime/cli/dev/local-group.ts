@@ -73,7 +73,12 @@ export class LocalGroup implements GroupService {
   async #prepare(candidate: Generation): Promise<boolean> {
     const validators = new Map([...this.#processes].filter(([, { prepare }]) => prepare))
     if (validators.size === 0) return true
-    const cancel = this.#clock.startTimer(PREPARE_TIMEOUT_MS, () => this.#round?.end(true))
+    const cancel = this.#clock.startTimer(PREPARE_TIMEOUT_MS, () => {
+      this.#print(
+        `a process did not validate revision ${candidate.state.revision} in time: serving it anyway`,
+      )
+      this.#round?.end(true)
+    })
     const isAccepted = await new Promise<boolean>(end => {
       this.#round = { candidate, waiting: new Set(validators.keys()), end }
       for (const { notify } of validators.values())

@@ -89,7 +89,7 @@ class DevServer {
       this.#print(`serving group ${group} on ${socket}`)
       if (ended !== undefined) void this.#follow(sources)
       const environment = { ...process.env, KONOR_SOCKET: socket }
-      const run = { group, command, socket, environment, print: this.#print }
+      const run = { group, command, socket, environment, isDev: true, print: this.#print }
       return await (ended ?? runOnce(run, restart => void this.#follow(sources, restart)))
     } finally {
       this.#ended.abort()
