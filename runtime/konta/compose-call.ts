@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, join, resolve } from 'node:path'
 import process from 'node:process'
 import { type Variables, variablesIn } from './env-file.ts'
 import { accountHome, type CommandOptions } from '../lib/ports/node/run-command.ts'
@@ -24,6 +24,8 @@ const AFFECTS_COMPOSE = /^(COMPOSE_|BUILDX_|BUILDKIT_|DOCKER_DEFAULT_PLATFORM$|S
 export interface ComposeCall {
   /** The arguments of `docker`, up to the Compose subcommand. */
   readonly args: readonly string[]
+  /** The project name that Compose derives from the folder if the files declare none. */
+  readonly defaultName: string
   readonly options: Required<Pick<CommandOptions, 'cwd' | 'env'>>
 }
 
@@ -45,20 +47,23 @@ export function composeFilesOf(names: readonly string[], variables: Variables): 
  * Returns undefined without a Compose file. The files are listed explicitly, because konta adds one, which disables
  * Compose's own search.
  */
-export async function composeCallOf(app: string, folder: string): Promise<ComposeCall | undefined> {
+export async function composeCallOf(folder: string): Promise<ComposeCall | undefined> {
   const own = join(folder, '.env')
   const variables = variablesIn(existsSync(own) ? await readFile(own, 'utf8') : '')
   const files = composeFilesOf(await readdir(folder), variables).map(name => resolve(folder, name))
   if (files[0] === undefined) return undefined
   const project = dirname(files[0])
   const envFiles = project === folder ? [] : [join(project, '.env'), own].filter(existsSync)
-  const named = ['compose', '--project-name', app, '--project-directory', project]
+  const named = ['compose', '--project-directory', project]
   return {
     args: [
       ...named,
       ...envFiles.flatMap(file => ['--env-file', file]),
       ...files.flatMap(file => ['-f', file]),
     ],
+    defaultName: basename(project)
+      .toLowerCase()
+      .replaceAll(/^[^a-z0-9]+|[^\w-]/g, ''),
     options: { cwd: folder, env: { ...homeVariables(), PWD: folder } },
   }
 }

@@ -8,12 +8,14 @@ test('expects no container for a provider or a disabled service', t => {
 
 test('follows a tag only if a registry can move it to another image', t => {
   const traits = traitsOf({
-    always: { image: 'a:1', pull_policy: 'always' },
-    plain: { image: 'a:1' },
-    never: { image: 'a:1', pull_policy: 'never' },
-    digest: { image: 'a@sha256:1', pull_policy: 'always' },
-    built: { image: 'own:1', build: {} },
-    worker: { image: 'own:1' },
+    services: {
+      always: { image: 'a:1', pull_policy: 'always' },
+      plain: { image: 'a:1' },
+      never: { image: 'a:1', pull_policy: 'never' },
+      digest: { image: 'a@sha256:1', pull_policy: 'always' },
+      built: { image: 'own:1', build: {} },
+      worker: { image: 'own:1' },
+    },
   })
   t.deepEqual(
     Object.entries(traits).flatMap(([name, { tag }]) => (tag ? [[name, tag.isAlways]] : [])),

@@ -1,10 +1,20 @@
 import { createHmac } from 'node:crypto'
 import { readFile, stat } from 'node:fs/promises'
-import { relative } from 'node:path'
+import { posix, relative } from 'node:path'
+import {
+  type Attachments,
+  declaresDriver,
+  driverDigest,
+  type Resource,
+  type VolumeDefinition,
+} from './attachments.ts'
 import type { ServiceTraits, Traits } from './state.ts'
 
 /** The parts of the resolved Compose model that konta uses. */
 export interface ComposeModel {
+  readonly name?: string
+  readonly networks?: Readonly<Record<string, Resource>>
+  readonly volumes?: Readonly<Record<string, VolumeDefinition>>
   readonly services?: Readonly<Record<string, ComposeService>>
   readonly configs?: Readonly<Record<string, ContentSource>>
   readonly secrets?: Readonly<Record<string, ContentSource>>
@@ -27,6 +37,9 @@ export interface ComposeService {
   readonly restart?: string
   readonly ports?: readonly object[]
   readonly healthcheck?: { readonly disable?: boolean; readonly test?: readonly string[] }
+  readonly networks?: Readonly<Record<string, unknown>>
+  readonly tmpfs?: readonly string[]
+  readonly volumes_from?: readonly string[]
   readonly network_mode?: string
   readonly depends_on?: Readonly<Record<string, { readonly condition?: string }>>
   readonly configs?: readonly { readonly source: string }[]
@@ -45,7 +58,13 @@ export interface ComposeVolume {
 
 /** Parses the output of `docker compose config`, which doubles each `$` so that it can be read again. */
 export function parseModel(text: string): ComposeModel {
-  return JSON.parse(text.replaceAll('$$', () => '$')) as ComposeModel
+  // Docker reports a mount's target in its normal form.
+  const normalize = (key: string, value: unknown) =>
+    key === 'target' && typeof value === 'string' && value.startsWith('/') ? posix.resolve(value) : value
+  return JSON.parse(
+    text.replaceAll('$$', () => '$'),
+    normalize,
+  ) as ComposeModel
 }
 
 /** The inverse of `parseModel`. */
@@ -61,23 +80,34 @@ export function servicesToRun({ services = {} }: ComposeModel): Readonly<Record<
 }
 
 /**
- * Returns what later syncs need to know about these services. Services in `running` were seen to keep running in the
+ * Returns what later syncs need to know about the services to run. Services in `running` were seen to keep running in the
  * previous release.
  */
-export function traitsOf(
-  services: Readonly<Record<string, ComposeService>>,
-  running: readonly string[] = [],
-): Traits {
+export function traitsOf(model: ComposeModel, running: readonly string[] = []): Traits {
+  const services = servicesToRun(model)
   const all = Object.values(services)
   const traits = Object.entries(services).map(([name, service]): [string, ServiceTraits] => {
     const role = roleOf(name, service, all) ?? (running.includes(name) ? 'lasting' : undefined)
     const tag = tagOf(service, all)
-    return [name, { count: replicaCountOf(service), ...(role && { role }), ...(tag && { tag }) }]
+    const attached = attachmentsOf(service, model)
+    return [name, { count: replicaCountOf(service), attached, ...(role && { role }), ...(tag && { tag }) }]
   })
   return Object.fromEntries(traits)
 }
 
-function replicaCountOf({ scale, deploy }: ComposeService): number {
+function attachmentsOf(service: ComposeService, model: ComposeModel): Attachments {
+  const volumes = (service.volumes ?? []).flatMap(({ type, source = '', target }) => {
+    const volume = type === 'volume' ? model.volumes?.[source] : undefined
+    if (volume === undefined) return []
+    return [[target, { name: volume.name, ...(declaresDriver(volume) && { driver: driverDigest(volume) }) }]]
+  })
+  return {
+    networks: Object.keys(service.networks ?? {}).map(key => model.networks?.[key]?.name ?? key),
+    volumes: Object.fromEntries(volumes),
+  }
+}
+
+export function replicaCountOf({ scale, deploy }: ComposeService): number {
   return scale ?? deploy?.replicas ?? 1
 }
 
@@ -110,6 +140,15 @@ export interface ContentDigestOptions {
   readonly values: Readonly<Record<string, string>>
   /** The digests appear in labels. Without a salt, a password would have the same digest everywhere. */
   readonly salt: string
+}
+
+/** Returns the files that supply the configs and secrets of the services to run. */
+export function contentFilesOf(model: ComposeModel): readonly string[] {
+  return Object.values(servicesToRun(model)).flatMap(service =>
+    (['configs', 'secrets'] as const).flatMap(kind =>
+      (service[kind] ?? []).flatMap(({ source }) => model[kind]?.[source]?.file ?? []),
+    ),
+  )
 }
 
 /** Returns the variables that supply the content of configs and secrets. */

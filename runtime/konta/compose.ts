@@ -1,17 +1,14 @@
+import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
-import {
-  type CommandOptions,
-  type CommandResult,
-  reasonOf,
-  runCommand,
-} from '../lib/ports/node/run-command.ts'
+import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import { PASS_MARK } from './leftovers.ts'
 import {
   type ComposeModel,
   type ComposeService,
   contentDigests,
+  contentFilesOf,
   modelText,
   parseModel,
   servicesToRun,
@@ -26,13 +23,22 @@ import {
   dockerVariablesOr,
   withoutFiles,
 } from './compose-call.ts'
-import { persistentMounts } from './persistent-mounts.ts'
+import { appFailedError } from '../lib/git/commit-files.ts'
+import { isWithin } from './folder-files.ts'
+import { planStorage, type StoragePlan, type StorageRequest } from './plan-storage.ts'
+import { planTransfer, transferFiles } from './release-files.ts'
+import { missingFileProblem } from './server-files.ts'
+import { type RunCompose, startServices, type UpFailure } from './start-services.ts'
+import { readStorage, settledStorage, type StorageRecord, writeStorage } from './storage-record.ts'
+import { projectHasVolumes } from './volumes.ts'
 import {
   isOurService,
   projectContainers,
   type ObservedContainer,
   foreignContainerProblem,
+  REUSED,
   withExitCauses,
+  withVolumeDrivers,
 } from './observed-containers.ts'
 import {
   servicesWithChangedImage,
@@ -46,19 +52,43 @@ import {
 } from './images.ts'
 import type { KontaSettings } from './settings.ts'
 import type { Release, Traits } from './state.ts'
-import { untilHealthy, type HealthWaitOptions, waitForStall } from './until-healthy.ts'
+import { untilHealthy } from './until-healthy.ts'
 
-/** Matches the output of `docker compose up` when a dependency or a hook has failed. */
-const UNHEALTHY_OUTPUT =
-  /^dependency failed to start|^service ".*" didn't complete successfully|retained for inspection\)/m
+const MISSING_ENV_FILE = /env file (\/.*?) not found/
+
+/** Limits the recorded mounts of an application that fails many times in a row. */
+const PENDING_MAX = 1_000
 
 const NO_COMPOSE =
   '`docker compose version` fails for the user that runs konta: install the Compose plugin for all users'
 
-/** A release to start, with its options. */
-export interface UpRequest {
+/** What a sync knows beyond the release. */
+export interface Situation {
+  /** The applications that have had a healthy release. */
+  readonly deployed: readonly string[]
+  /** Those of them that their repository no longer has. */
+  readonly leaving: readonly string[]
+  /** Starts services on empty storage even if their data exists elsewhere. */
+  readonly allowEmpty?: boolean
+  readonly warn: (text: string) => void
+}
+
+interface CheckRequest extends Situation {
   readonly app: string
   readonly folder: string
+  /** Whether the release has run before. */
+  readonly isRestore?: boolean
+}
+
+/** A release whose Compose file is valid, with what exists of its project. */
+interface Opened extends Omit<StorageRequest, 'images'> {
+  readonly call: RunCompose
+  /** Another application that runs in the same project. */
+  readonly rival: string | undefined
+}
+
+/** A release to start, with its options. */
+export interface UpRequest extends CheckRequest {
   /** The images that a restored release ran. It reuses them unless it now names other images. */
   readonly before?: Partial<Pick<Release, 'images' | 'names'>>
   /** Reuses the images even if the release now names others. */
@@ -74,7 +104,9 @@ export interface UpRequest {
 }
 
 /** The inputs of the override file that konta applies on top of an application's Compose file. */
-type Override = Pick<UpRequest, 'app' | 'folder'> & {
+type Override = Pick<Opened, 'app' | 'project'> & {
+  /** Unknown until the images are present. */
+  readonly storage?: StoragePlan
   readonly images: Release['images']
   readonly services: Readonly<Record<string, ComposeService>>
   /** Services that must have no containers. */
@@ -83,31 +115,10 @@ type Override = Pick<UpRequest, 'app' | 'folder'> & {
   readonly given: Readonly<Record<string, string>>
 }
 
-/** Runs Compose with a release's files. */
-type RunCompose = (args: readonly string[], options?: CommandOptions) => Promise<CommandResult>
-
 /** The images and traits of a healthy release, or the reason that it failed. */
 export type UpResult =
   | (Required<Pick<Release, 'images' | 'names' | 'done'>> & Pick<Release, 'traits'>)
   | UpFailure
-
-/**
- * The stage at which a release failed.
- *
- * - `could-not-prepare`: its files, Compose file or images were unavailable, or its project is not ours. No running
- *   container was touched.
- * - `could-not-start`: containers were touched, and Docker failed for a possibly transient reason, such as a port in
- *   use.
- * - `unhealthy`: it started and did not become healthy. The release itself is at fault.
- */
-type FailureCause = 'could-not-prepare' | 'could-not-start' | 'unhealthy'
-
-export interface UpFailure {
-  readonly problem: string
-  readonly cause: FailureCause
-  /** Whether it ran with images other than the release's recorded ones. */
-  readonly hasOtherImages?: boolean
-}
 
 /** Drives Docker Compose through its CLI. It only touches containers that were created from our folders. */
 export class Compose {
@@ -121,72 +132,100 @@ export class Compose {
 
   /** Returns the containers of all our services, including exited ones. */
   async containers(): Promise<readonly ObservedContainer[]> {
-    return withExitCauses((await this.#listContainers()).filter(isOurService))
+    return withVolumeDrivers(await withExitCauses((await this.#listContainers()).filter(isOurService)))
   }
 
-  /**
-   * Derives the traits of a release that an older konta started. Returns undefined if its Compose file is unreadable.
-   */
-  async traits(app: string, folder: string): Promise<Traits | undefined> {
-    const read = await this.#read(app, folder)
-    return 'problem' in read ? undefined : traitsOf(servicesToRun(read.model))
+  /** Records the storage of a release that an older konta started, and returns its traits. */
+  async adopt(app: string, folder: string): Promise<Traits> {
+    const request = { app, folder, deployed: [app], leaving: [], warn: () => undefined }
+    return traitsOf((await this.#open(request, false)).model)
+  }
+
+  /** Throws if `up` would refuse the release with the images that are present. It changes nothing. */
+  async check(request: CheckRequest): Promise<ComposeModel> {
+    const opened = await this.#open(request, true)
+    const { project, rival, model } = opened
+    await planStorage({ ...opened, images: {} })
+    if (rival !== undefined && !request.leaving.includes(rival))
+      throw appFailedError(projectTakenProblem(project, rival))
+    return model
   }
 
   /**
    * Deploys a release in three stages, one per `FailureCause`: prepare (read the Compose file, build and pull), start
-   * the containers, and wait until all are healthy.
+   * the containers, and wait until all are healthy. It throws only in the first stage.
    */
   async up(request: UpRequest): Promise<UpResult> {
     const { app, folder, before = {}, isExact = false, canRollBack = false, settings } = request
-    const foreignProblem = foreignContainerProblem(await this.#listContainers(app))
-    if (foreignProblem !== undefined) return { problem: foreignProblem, cause: 'could-not-prepare' }
-    const read = await this.#read(app, folder)
-    if ('problem' in read) return read
-    const { call, model } = read
+    const opened = await this.#open(request, false)
+    const { call, model, project, record, rival } = opened
     const services = servicesToRun(model)
     const off = Object.entries(model.services ?? {}).flatMap(([name, { provider }]) =>
       services[name] === undefined && provider === undefined ? [name] : [],
     )
-    const names = namesIn(app, services)
+    const names = namesIn(project, services)
     const renamed = isExact ? [] : servicesWithChangedImage(before, names)
     const hasOtherImages = renamed.length > 0
     const kept = await imagesToKeep(before.images ?? {}, renamed)
     const values = await this.#valuesOf(app, variablesOf(model), call)
     const given = await contentDigests(model, { folder, values, salt: this.#instance })
-    const override = await this.#override({ app, folder, services, off, given, images: kept })
+    const additions = { app, project, services, off, given, images: kept }
+    const override = await this.#override(additions)
     const compose: RunCompose = (args, options) => call(['-f', override, ...args], options)
     const withoutImage = Object.entries(services).filter(([name]) => kept[name] === undefined)
-    const imageFailure = await prepareImages(request, Object.fromEntries(withoutImage), compose)
+    const imageFailure = await prepareImages(request, project, Object.fromEntries(withoutImage), compose)
     if (imageFailure !== undefined) return imageFailure
+    const storage = await planStorage({ ...opened, images: kept })
+    if (rival !== undefined) {
+      // `could-not-start` makes the sync remove the other application and try again.
+      const cause = request.leaving.includes(rival) ? 'could-not-start' : 'could-not-prepare'
+      return { problem: projectTakenProblem(project, rival), cause }
+    }
+    await this.#override({ ...additions, storage })
+    const binds = storage.mounts.filter(({ kind, isWritable }) => kind === 'bind' && isWritable)
+    const others = (record.pending ?? []).filter(old => binds.every(({ source }) => source !== old.source))
+    await writeStorage(this.#dataDir, app, { ...record, pending: [...others.slice(-PENDING_MAX), ...binds] })
     // From here on, running containers are affected.
     try {
-      const found = await this.#listContainers(app)
+      const found = await this.#listContainers(project)
       const running = found.filter(one => canRollBack && isOurService(one) && one.status === 'running')
       const traits = traitsOf(
-        services,
+        model,
         running.map(({ service }) => service),
       )
       // Compose leaves the containers of a disabled profile in place.
       const isOff = (one: ObservedContainer) => settings.removeOrphans && services[one.service] === undefined
+      await moveWrittenFiles(storage, found.filter(isOurService), request.warn)
       await remove(found.filter(one => isEndedHook(one) || (isOurService(one) && isOff(one))))
       const waiting = {
-        listContainers: () => this.#listContainers(app),
+        listContainers: () => this.#listContainers(project),
         traits,
         timeoutMs: settings.healthTimeoutMs,
       }
-      const failure = await start(compose, waiting, settings)
+      const failure = await startServices(compose, waiting, request)
       if (failure !== undefined) return { ...failure, hasOtherImages }
       // An untouched container may be unhealthy only because another one is briefly missing.
       const isStarted = (one: ObservedContainer) =>
         found.every(({ id, startedAt }) => id !== one.id || startedAt !== one.startedAt)
       const outcome = await untilHealthy(waiting, one => (canRollBack || hasOtherImages) && isStarted(one))
       if ('problem' in outcome) return { ...outcome, cause: 'unhealthy', hasOtherImages }
+      const started = (await this.#listContainers(project)).filter(
+        one => isOurService(one) && one.service in services,
+      )
+      await writeStorage(
+        this.#dataDir,
+        app,
+        settledStorage(
+          record,
+          started.flatMap(one => one.mounts),
+        ),
+      )
       // An older konta stored only image IDs, so such an image may have had another name.
       const certain = Object.entries(names).flatMap(([service, name]) => {
         const known = kept[service] === undefined ? name : before.names?.[service]
         return known === undefined ? [] : [[service, known]]
       })
-      return { ...outcome, names: Object.fromEntries(certain), traits: traitsOf(services) }
+      return { ...outcome, names: Object.fromEntries(certain), traits: traitsOf(model) }
     } catch (thrown) {
       return { problem: (thrown as Error).message, cause: 'could-not-start', hasOtherImages }
     }
@@ -194,7 +233,7 @@ export class Compose {
 
   /** Restarts unhealthy containers and unpauses paused ones. Compose does neither. */
   async restartUnhealthy(app: string): Promise<void> {
-    const own = (await this.#listContainers(app)).filter(isOurService)
+    const own = (await this.#listContainers()).filter(one => isOurService(one) && one.app === app)
     for (const [action, health] of [['unpause', 'paused'] as const, ['restart', 'unhealthy'] as const]) {
       const ids = own.filter(one => one.health === health).map(({ id }) => id)
       if (ids.length > 0) await runCommand('docker', [action, ...ids])
@@ -206,50 +245,124 @@ export class Compose {
    * ours.
    */
   async down(app: string): Promise<string | undefined> {
-    const found = await this.#listContainers(app)
-    const foreignProblem = foreignContainerProblem(found)
+    const all = await this.#listContainers()
+    const record = await this.#storageOf(app, all)
+    const { project = app } = record
+    const found = all.filter(one => one.project === project)
+    // The project now belongs to another application, such as this one under a new name.
+    if (found.some(one => isOurService(one) && one.app !== app)) {
+      await remove(found.filter(one => isOurService(one) && one.app === app))
+      return undefined
+    }
+    const foreignProblem = foreignContainerProblem(app, found)
     if (foreignProblem !== undefined) return found.some(isOurService) ? foreignProblem : undefined
+    await writeStorage(this.#dataDir, app, record)
     await remove(found.filter(isEndedHook))
     const options = withoutFiles()
     const result = await runCommand(
       'docker',
-      ['compose', '--project-name', app, 'down', '--remove-orphans'],
+      ['compose', '--project-name', project, 'down', '--remove-orphans'],
       { ...options, env: { ...options.env, [PASS_MARK]: this.#instance } },
     )
     return result.code === 0 ? undefined : reasonOf(result)
   }
 
-  #listContainers(app?: string): Promise<readonly ObservedContainer[]> {
-    return projectContainers({ instance: this.#instance, dataDir: this.#dataDir }, app)
+  async #listContainers(project?: string): Promise<readonly ObservedContainer[]> {
+    const all = await projectContainers({ instance: this.#instance, dataDir: this.#dataDir }, project)
+    // A container that a user started has no label with its application.
+    const withApp = async (one: ObservedContainer) => {
+      const [, app] = /.*\/(?:releases|current)\/([^/]+)/.exec(one.folder ?? '') ?? []
+      if (one.maker !== 'hand' || app === undefined) return one
+      return (await readStorage(this.#dataDir, app)).project === one.project ? { ...one, app } : one
+    }
+    return Promise.all(all.map(withApp))
+  }
+
+  /** Returns an application's record. Its containers supply what was never recorded. */
+  async #storageOf(app: string, all: readonly ObservedContainer[]): Promise<StorageRecord> {
+    const record = await readStorage(this.#dataDir, app)
+    const own = all.filter(one => isOurService(one) && one.app === app)
+    const mounts = record.mounts.length > 0 ? record.mounts : own.flatMap(one => one.mounts)
+    return { ...record, mounts, ...(own[0] && { project: own[0].project }) }
+  }
+
+  /** Reads a release, chooses its project and records where its data is. Throws if the release cannot start. */
+  async #open(request: CheckRequest, isDryRun: boolean): Promise<Opened> {
+    const { app, folder, deployed, leaving, warn, isRestore = false, allowEmpty = false } = request
+    const dataDir = this.#dataDir
+    const all = await this.#listContainers()
+    const containers = all.filter(one => isOurService(one) && one.app === app)
+    const stored = await this.#storageOf(app, all)
+    const isNew = !deployed.includes(app)
+    const names = isNew ? [...new Set([...(stored.predecessors ?? []), ...leaving])] : []
+    const predecessors = await Promise.all(names.map(name => this.#storageOf(name, all)))
+    const { call, model, project } = await this.#read(app, folder, async declared => {
+      const used = stored.project ?? app
+      if (declared === used) return used
+      // The volumes' names contain the project, so an application keeps it.
+      const isFree = isNew && containers.length === 0
+      if (isFree && (!(await projectHasVolumes(app)) || (await projectHasVolumes(declared)))) return declared
+      const kept = isFree ? app : used
+      if (!isRestore)
+        warn(`it keeps the project ${kept} and its volumes, although its files name ${declared}`)
+      return kept
+    })
+    const found = all.filter(one => one.project === project)
+    // A stack that ran before konta shows where its data is only until the user removes its containers.
+    const adopted = found.filter(one => one.kind === 'service' && one.maker === 'unknown')
+    const mounts = isNew && adopted.length > 0 ? adopted.flatMap(one => one.mounts) : stored.mounts
+    const record = { ...stored, project, mounts, predecessors: names }
+    if (!isDryRun) await writeStorage(dataDir, app, record)
+    const problem = foreignContainerProblem(app, found)
+    if (problem !== undefined) throw appFailedError(problem)
+    for (const file of contentFilesOf(model).filter(path => isWithin(folder, path)))
+      if (!existsSync(file)) throw this.#missingFile(app, folder, file)
+    const rival = found.find(one => isOurService(one) && one.app !== app && deployed.includes(one.app))?.app
+    const options = { isRestore, allowEmpty, isDryRun }
+    return { ...options, dataDir, app, folder, project, call, model, containers, record, predecessors, rival }
+  }
+
+  #missingFile(app: string, folder: string, file: string): KonorError {
+    return appFailedError(missingFileProblem(folder, join(this.#dataDir, 'shared', app), file))
   }
 
   /** Returns the resolved Compose model, and a function that runs Compose with only the variables that it may see. */
-  async #read(app: string, folder: string): Promise<{ call: RunCompose; model: ComposeModel } | UpFailure> {
-    const base = await composeCallOf(app, folder)
-    if (base === undefined) return { problem: 'it has no Compose file', cause: 'could-not-prepare' }
+  async #read(
+    app: string,
+    folder: string,
+    chooseProject: (declared: string) => Promise<string>,
+  ): Promise<Pick<Opened, 'call' | 'model' | 'project'>> {
+    const base = await composeCallOf(folder)
+    if (base === undefined) throw appFailedError('it has no Compose file')
+    let project = app
     const callWith =
-      (names: readonly string[]): RunCompose =>
+      (names: readonly string[], naming = ['--project-name', project]): RunCompose =>
       (args, options) =>
-        runCommand('docker', [...base.args, ...args], {
+        runCommand('docker', [...base.args, ...naming, ...args], {
           ...options,
           cwd: base.options.cwd,
           inherits: dockerVariablesOr(names),
           env: { ...base.options.env, [PASS_MARK]: this.#instance },
         })
-    const configWith = (names: readonly string[]) => callWith(names)(['config', '--format', 'json'])
+    const configWith = (names: readonly string[], naming?: string[]) =>
+      callWith(names, naming)(['config', '--format', 'json'])
     let needed: readonly string[] | undefined = []
     let config = await configWith(needed)
     if (config.code !== 0) {
       needed = await neededByDocker()
       // Without the plugin, Docker reports an unknown flag, which looks like an error in the file.
-      if (needed === undefined) return { problem: NO_COMPOSE, cause: 'could-not-prepare' }
+      if (needed === undefined) throw appFailedError(NO_COMPOSE)
       if (needed.length > 0) config = await configWith(needed)
     }
-    if (config.code !== 0)
-      return {
-        problem: envErrorIn(config.stderr) ?? `invalid Compose file: ${reasonOf(config)}`,
-        cause: 'could-not-prepare',
-      }
+    const unnamed = await configWith(needed, [])
+    const { name: declared = app } = unnamed.code === 0 ? parseModel(unnamed.stdout) : {}
+    project = await chooseProject(declared === base.defaultName ? app : declared)
+    if (project !== app) config = await configWith(needed)
+    if (config.code !== 0) {
+      const [, missing] = MISSING_ENV_FILE.exec(config.stderr) ?? []
+      if (missing !== undefined) throw this.#missingFile(app, folder, missing)
+      throw appFailedError(envErrorIn(config.stderr) ?? `invalid Compose file: ${reasonOf(config)}`)
+    }
     const model = parseModel(config.stdout)
     // Compose itself reveals which variables it interpolates, because any of them changes the printed model.
     const [own, { stdout }] = [needed, config]
@@ -257,7 +370,7 @@ export class Compose {
       otherVariables().filter(name => !variablesOf(model).includes(name)),
       async names => (await configWith([...own, ...names])).stdout === stdout,
     )
-    return { call: callWith([...own, ...unused]), model }
+    return { call: callWith([...own, ...unused]), model, project }
   }
 
   /** Resolves variables as Compose does, by having it interpolate a file that references them. */
@@ -270,28 +383,29 @@ export class Compose {
   }
 
   /** Writes a second Compose file with konta's additions to the application's file. */
-  async #override({ app, folder, services, off, given, images }: Override): Promise<string> {
+  async #override({ app, project, services, off, given, images, storage }: Override): Promise<string> {
     const labels = { 'konta.managed': 'true', 'konta.instance': this.#instance, 'konta.app': app }
-    const data = this.#dataDir
-    const folders = { data, release: folder, shared: join(data, 'shared', app) }
+    const { overrides = {}, reused = [] } = storage ?? {}
     // Compose would otherwise pull the images of these services too.
     const added: Record<string, object> = Object.fromEntries(
       off.map(name => [name, { pull_policy: 'never' }]),
     )
     for (const [name, service] of Object.entries(services)) {
-      const volumes = await persistentMounts(service.volumes ?? [], folders)
+      const volumes = overrides[name] ?? []
+      const named = reused.flatMap(one => (one.service === name ? [one.source] : [])).join(' ')
       const image = images[name]
       const pulled = image === undefined ? {} : { pull_policy: 'never' }
       // Pinning the image ID recreates the container, so do it only if the tag now points to another image.
-      const isMoved = image !== undefined && (await imageOf(service.image ?? `${app}-${name}`)) !== image
+      const isMoved = image !== undefined && (await imageOf(service.image ?? `${project}-${name}`)) !== image
       added[name] = {
-        labels: given[name] === undefined ? labels : { ...labels, 'konta.given': given[name] },
+        labels: { ...labels, 'konta.given': given[name], [REUSED]: named || undefined },
         ...pulled,
         ...(isMoved ? { image } : {}),
         ...(volumes.length === 0 ? {} : { volumes }),
       }
     }
-    return this.#write(app, modelText({ services: added }))
+    const volumes = Object.fromEntries(reused.map(({ source }) => [source, { external: true }]))
+    return this.#write(app, modelText({ services: added, volumes }))
   }
 
   async #write(name: string, text: string): Promise<string> {
@@ -317,13 +431,14 @@ async function neededByDocker(): Promise<readonly string[] | undefined> {
 
 /** Builds and pulls images for as long as they make progress. */
 async function prepareImages(
-  { app, settings: { buildTimeoutMs }, onImages }: UpRequest,
+  { settings: { buildTimeoutMs }, onImages }: UpRequest,
+  project: string,
   services: Override['services'],
   compose: RunCompose,
 ): Promise<UpFailure | undefined> {
   const timeoutMs = WORK_TIMEOUT_MS
   const obtained = await obtainImages({
-    app,
+    project,
     services,
     build: names => compose(['build', ...names], { timeoutMs, silenceMs: buildTimeoutMs }),
     pull: names =>
@@ -339,34 +454,36 @@ async function prepareImages(
   }
 }
 
-/** Runs `docker compose up`, then recreates the services that it leaves without a network. */
-async function start(
-  compose: RunCompose,
-  waiting: HealthWaitOptions,
-  settings: UpRequest['settings'],
-): Promise<UpFailure | undefined> {
-  const { buildTimeoutMs, jobTimeoutMs = buildTimeoutMs, removeOrphans } = settings
-  const up = async (...args: readonly string[]): Promise<UpFailure | undefined> => {
-    const ended = new AbortController()
-    const stalled = waitForStall(waiting, jobTimeoutMs, ended.signal)
-    const result = await compose(['up', '--detach', '--quiet-pull', '--no-build', ...args], {
-      timeoutMs: WORK_TIMEOUT_MS,
-      stalled,
-    })
-    ended.abort()
-    if (result.code === 0) return undefined
-    const problem = reasonOf(result)
-    const isUnhealthy = UNHEALTHY_OUTPUT.test(result.stderr) || problem.endsWith('deploy.job_timeout')
-    return { problem, cause: isUnhealthy ? 'unhealthy' : 'could-not-start' }
+export function projectTakenProblem(project: string, owner: string): string {
+  return `project ${project} belongs to the application ${owner}: set another name in the Compose file`
+}
+
+/** Stops the containers that use written files, and moves those files to the release that is about to start. */
+async function moveWrittenFiles(
+  { transfers }: StoragePlan,
+  containers: readonly ObservedContainer[],
+  warn: Situation['warn'],
+): Promise<void> {
+  for (const { from, to } of transfers) {
+    // A program may write its first file when it stops.
+    const writers = containers.filter(({ mounts }) =>
+      mounts.some(
+        ({ source, isWritable }) =>
+          isWritable &&
+          isWithin(from.root, source) &&
+          (isWithin(source, from.path) || isWithin(from.path, source)),
+      ),
+    )
+    const result =
+      writers.length === 0
+        ? undefined
+        : await runCommand('docker', ['stop', ...writers.map(({ id }) => id)], { timeoutMs: WORK_TIMEOUT_MS })
+    if (result !== undefined && result.code !== 0) throw new KonorError('KONOR_APPS_ENGINE', reasonOf(result))
+    const transfer = await planTransfer(from, to)
+    await transferFiles(transfer)
+    for (const name of [...transfer.replaced, ...transfer.conflicts])
+      warn(`a file from Git replaces one that the application wrote, which stays in ${join(from.path, name)}`)
   }
-  const failure = await up(...(removeOrphans ? ['--remove-orphans'] : []))
-  if (failure !== undefined) return failure
-  const cutOff = (await waiting.listContainers()).filter(
-    one => isOurService(one) && one.isCutOff && one.service in waiting.traits,
-  )
-  return cutOff.length === 0
-    ? undefined
-    : up('--force-recreate', '--no-deps', ...cutOff.map(one => one.service))
 }
 
 /** Compose retains the container of a failed hook, and loses track of it once the hook is removed from the file. */

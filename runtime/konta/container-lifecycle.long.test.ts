@@ -6,44 +6,8 @@ import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { runCommand } from '../lib/ports/node/run-command.ts'
-import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
-
-/** Exit codes that konta guarantees. */
-const SUCCESS = 0
-const FAILED = 8
-const sh = (script: string) => ['/bin/busybox', 'sh', '-c', script]
-const check = (script: string, more = {}) => ({
-  test: ['CMD', ...sh(script)],
-  interval: '1s',
-  retries: 1,
-  ...more,
-})
-/** Exits with 0 on SIGTERM, as databases do. */
-const SERVICE = { image: IMAGE, network_mode: 'none', command: sh('trap "exit 0" TERM; sleep 100000 & wait') }
-const CHECKED = { ...SERVICE, healthcheck: check('true') }
-
-function oneApp(t: ExecutionContext, deploy = 'health_timeout: 8') {
-  const server = kontaServer(t)
-  const name = server.app('web')
-  writeFileSync(server.config, `repository: { url: ${server.repository} }\ndeploy: { ${deploy} }\n`)
-  const run = async (code = SUCCESS): Promise<void> => {
-    const result = await server.konta('run')
-    t.is(result.code, code, result.stderr)
-  }
-  return {
-    ...server,
-    name,
-    run,
-    deploy(model: object, files = {}, code = SUCCESS): Promise<void> {
-      server.write(name, { files: { 'compose.yaml': JSON.stringify(model), ...files } })
-      server.commit()
-      return run(code)
-    },
-    inside: (service: string, script: string) => docker('exec', `${name}-${service}-1`, ...sh(script)),
-    field: (service: string, path: string) => docker('inspect', '-f', `{{${path}}}`, `${name}-${service}-1`),
-    now: () => server.status(name),
-  }
-}
+import { check, CHECKED, FAILED, oneApp, SERVICE, sh, SUCCESS } from './one-app.test.kit.ts'
+import { docker, IMAGE, testWithDocker } from './server.test.kit.ts'
 
 testWithDocker('restarts a service that exited with 0, but not a completed job', async t => {
   const { name, deploy, run, now, field } = oneApp(t)

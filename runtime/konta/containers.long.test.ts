@@ -163,7 +163,7 @@ testWithDocker('files that an application writes next to its Compose file outliv
   write(name, { site: 'ok 2', mounts })
   commit()
   t.is((await konta('run')).code, FINE)
-  t.is(main('cat', '/own/db', '/kept/db', '/site/index'), 'mine\nmine\nok 2')
+  t.is(main('cat', '/own/db', '/kept/db', '/site/log', '/site/index'), 'mine\nmine\nmine\nok 2')
 
   write(name, { mounts: ['../other:/other'] })
   commit()

@@ -1,5 +1,6 @@
-import type { Stats } from 'node:fs'
-import { chmod, lstat, readdir, rm, writeFile } from 'node:fs/promises'
+import { createHash } from 'node:crypto'
+import { createReadStream, type Stats } from 'node:fs'
+import { chmod, lstat, readdir, readlink, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 
 /** Suffix of the file, next to a release, that lists the files that konta wrote. */
@@ -30,4 +31,23 @@ export async function writeOwnFile(path: string, text: string, mode = 0o644): Pr
   if ((await lstat(path).catch(() => undefined))?.isSymbolicLink() === true) await rm(path)
   await writeFile(path, text, { mode })
   await chmod(path, mode)
+}
+
+export function isWithin(folder: string, path: string): boolean {
+  return `${path}/`.startsWith(`${folder}/`)
+}
+
+/** Returns a file's size and modification time. */
+export function markOf({ size, mtimeMs }: Stats): string {
+  return `${size} ${mtimeMs}`
+}
+
+/** Hashes what Git stores of a file or symlink. Returns undefined for anything else. */
+export async function digestOf(path: string): Promise<string | undefined> {
+  const stats = await lstat(path).catch(() => undefined)
+  if (stats?.isSymbolicLink() === true) return `link ${await readlink(path)}`
+  if (stats?.isFile() !== true) return undefined
+  const hash = createHash('sha256').update((stats.mode & 0o100) === 0 ? '-' : 'x')
+  for await (const chunk of createReadStream(path)) hash.update(chunk as Buffer)
+  return hash.digest('base64url').slice(0, 22)
 }

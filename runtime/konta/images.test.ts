@@ -9,7 +9,7 @@ test('does not pull an image that one service builds and another uses', async t 
   }
   const image = 'test.invalid/shop:1.4'
   const services = { web: { image, build: {} }, worker: { image }, db: { image: 'test.invalid/db:1' } }
-  await obtainImages({ app: 'shop', services, build: bring('build'), pull: bring('pull') })
+  await obtainImages({ project: 'shop', services, build: bring('build'), pull: bring('pull') })
   t.deepEqual(calls, [
     ['build', 'web'],
     ['pull', 'db'],

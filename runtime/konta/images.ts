@@ -14,8 +14,8 @@ export const WORK_TIMEOUT_MS = 24 * 3_600_000
 type Services = Readonly<Record<string, ComposeService>>
 
 /** Returns each service's image name. A built image's name includes a digest of its build arguments. */
-export function namesIn(app: string, services: Services): Readonly<Record<string, string>> {
-  const names = Object.entries(services).map(([service, { image = `${app}-${service}`, build }]) => {
+export function namesIn(project: string, services: Services): Readonly<Record<string, string>> {
+  const names = Object.entries(services).map(([service, { image = `${project}-${service}`, build }]) => {
     const args = JSON.stringify(build?.args ?? {})
     if (args === '{}') return [service, image]
     // Build arguments may contain secrets.
@@ -49,7 +49,7 @@ export function servicesWithChangedImage(
 }
 
 export interface ObtainOptions {
-  readonly app: string
+  readonly project: string
   /** The services that have no image to reuse. */
   readonly services: Services
   /** Both act on the named services. */
@@ -70,8 +70,13 @@ export interface ObtainedImages {
  * Pulls and builds images in advance. `up` would do so only for missing images, and not before it touches running
  * containers.
  */
-export async function obtainImages({ app, services, build, pull }: ObtainOptions): Promise<ObtainedImages> {
-  const wanted = Object.entries(services).map(([name, { image = `${app}-${name}`, ...service }]) => ({
+export async function obtainImages({
+  project,
+  services,
+  build,
+  pull,
+}: ObtainOptions): Promise<ObtainedImages> {
+  const wanted = Object.entries(services).map(([name, { image = `${project}-${name}`, ...service }]) => ({
     name,
     image,
     ...service,

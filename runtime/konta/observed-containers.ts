@@ -3,7 +3,14 @@ import { uptime } from 'node:os'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Container } from './plan-pass.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
+import { driverDigest } from './attachments.ts'
+import { type Mount, withoutTag } from './storage-record.ts'
+import { inspectVolumes } from './volumes.ts'
 
+/** The label that lists the anonymous volumes that konta mounted by name. */
+export const REUSED = 'konta.reused'
+/** Docker's own networks have no aliases. */
+const BUILT_IN_NETWORKS = new Set(['bridge', 'host', 'none'])
 const PROJECT = 'com.docker.compose.project'
 
 interface Inspected {
@@ -18,6 +25,7 @@ interface Inspected {
     readonly Health?: { readonly Status: string }
   }
   readonly Config: {
+    readonly Image?: string
     readonly Labels: Readonly<Record<string, string>> | null
     /** In nanoseconds. */
     readonly Healthcheck?: { readonly StartPeriod?: number } | null
@@ -27,11 +35,26 @@ interface Inspected {
     readonly RestartPolicy?: { readonly Name: string }
     readonly PortBindings?: Readonly<Record<string, unknown>> | null
   }
-  readonly Mounts: readonly { readonly Source?: string }[]
+  readonly NetworkSettings?: {
+    readonly Networks?: Readonly<Record<string, { readonly Aliases?: readonly string[] | null }>> | null
+  }
+  readonly Mounts: readonly {
+    readonly Type: string
+    readonly Name?: string
+    readonly Source?: string
+    readonly Destination: string
+    readonly RW: boolean
+  }[]
 }
 
 export interface ObservedContainer extends Container {
   readonly id: string
+  readonly project: string
+  readonly mounts: readonly Mount[]
+  /** The volumes in its `REUSED` label. */
+  readonly reused: readonly string[]
+  /** All its networks. `attached` has only those on which the service's name resolves to it. */
+  readonly networks: readonly string[]
   /** `hook`: Compose created it for a `pre_start`. `run`: a user created it with `docker compose run`. */
   readonly kind: 'service' | 'hook' | 'run'
   /** `hand`: a user ran Compose in one of this konta's folders. `other`: another konta created it. */
@@ -57,10 +80,16 @@ export interface Owner {
 }
 
 /**
- * Lists a project's Compose containers, including exited and foreign ones. Without `app`, lists those of all projects.
+ * Lists a project's Compose containers, including exited and foreign ones. Without `project`, lists those of all projects.
  */
-export async function projectContainers(owner: Owner, app?: string): Promise<readonly ObservedContainer[]> {
-  const all = await listAndInspect('--filter', `label=${PROJECT}${app === undefined ? '' : `=${app}`}`)
+export async function projectContainers(
+  owner: Owner,
+  project?: string,
+): Promise<readonly ObservedContainer[]> {
+  const all = await listAndInspect(
+    '--filter',
+    `label=${PROJECT}${project === undefined ? '' : `=${project}`}`,
+  )
   return Promise.all(
     all.map(async one => containerOf(one, await creatorOf(one, owner), await hasLostNetwork(one, all))),
   )
@@ -74,18 +103,21 @@ export function isOurService({ kind, maker }: ObservedContainer): boolean {
  * Returns why a project is not ours to change, and how to fix that. Hook containers do not record which konta created
  * them.
  */
-export function foreignContainerProblem(containers: readonly ObservedContainer[]): string | undefined {
+export function foreignContainerProblem(
+  app: string,
+  containers: readonly ObservedContainer[],
+): string | undefined {
   const foreign = containers.filter(
     ({ kind, maker }) => maker === 'other' || (maker === 'unknown' && kind !== 'hook'),
   )
   const [first] = foreign
   if (first === undefined) return undefined
-  const { app, maker, folder } = first
-  const found = `project ${app} has containers that konta did not create`
+  const { project, maker, folder } = first
+  const found = `project ${project} has containers that konta did not create`
   if (maker === 'other')
     return `${found}: another konta instance manages them, so rename one of the applications`
   const command = foreign.every(one => one.kind === 'service' && one.folder !== undefined)
-    ? `docker compose -p ${app} down`
+    ? `docker compose -p ${project} down`
     : `docker rm -f ${foreign.map(({ id }) => id.slice(0, 12)).join(' ')}`
   const from = folder === undefined ? '' : `, from ${folder}`
   return `${found}${from}: run \`${command}\` to remove them (named volumes are kept), then \`konta retry ${app}\``
@@ -127,6 +159,23 @@ export async function withExitCauses(
     const since = events.slice(events.lastIndexOf(`${one.id} start`) + 1)
     const has = (action: string): boolean => since.includes(`${one.id} ${action}`)
     return { ...one, isStopped: has('kill') || has('stop'), isEndUnknown: !has('die') }
+  })
+}
+
+/** Adds the driver of each named volume. */
+export async function withVolumeDrivers(
+  containers: readonly ObservedContainer[],
+): Promise<readonly ObservedContainer[]> {
+  const named = containers.flatMap(one => one.mounts).filter(({ kind }) => kind === 'volume')
+  // One failing volume plugin must not stop the repair of every application.
+  const found = await inspectVolumes(named.map(({ source }) => source)).catch(() => undefined)
+  return containers.map(one => {
+    if (one.attached === undefined) return one
+    const volumes = Object.entries(one.attached.volumes).map(([target, { name }]) => {
+      const volume = found?.get(name)
+      return [target, { name, ...(volume && { driver: driverDigest(volume) }) }] as const
+    })
+    return { ...one, attached: { ...one.attached, volumes: Object.fromEntries(volumes) } }
   })
 }
 
@@ -179,10 +228,25 @@ function containerOf(seen: Inspected, maker: ObservedContainer['maker'], isCut: 
   const health = healthOf(seen, maker, isCut)
   const isRun = labels['com.docker.compose.oneoff'] === 'True'
   const isStarting = health === 'starting' && RestartCount === 0
+  const { [PROJECT]: project = '', 'com.docker.compose.service': service = '' } = labels
+  const mounts = mountsOf(seen, service)
+  const networks = Object.entries(seen.NetworkSettings?.Networks ?? {})
   return {
     id,
-    app: labels[PROJECT] ?? '',
-    service: labels['com.docker.compose.service'] ?? '',
+    app: labels['konta.app'] ?? project,
+    project,
+    service,
+    mounts,
+    reused: labels[REUSED]?.split(' ') ?? [],
+    networks: networks.map(([name]) => name),
+    attached: {
+      networks: networks.flatMap(([name, { Aliases }]) =>
+        BUILT_IN_NETWORKS.has(name) || Aliases?.includes(service) === true ? [name] : [],
+      ),
+      volumes: Object.fromEntries(
+        mounts.filter(one => one.kind !== 'bind').map(one => [one.target, { name: one.source }]),
+      ),
+    },
     kind: labels['com.docker.compose.hook'] === undefined ? (isRun ? 'run' : 'service') : 'hook',
     maker,
     folder: labels[`${PROJECT}.working_dir`],
@@ -196,6 +260,15 @@ function containerOf(seen: Inspected, maker: ObservedContainer['maker'], isCut: 
     runsMs: health === 'running' ? Date.now() - Date.parse(State.StartedAt) : undefined,
     startMs: isStarting ? (Config.Healthcheck?.StartPeriod ?? 0) / 1e6 : 0,
   }
+}
+
+function mountsOf({ Mounts, Config }: Inspected, service: string): readonly Mount[] {
+  return Mounts.flatMap(({ Type, Name = '', Source = '', Destination, RW }): Mount[] => {
+    const common = { service, image: withoutTag(Config.Image ?? ''), target: Destination, isWritable: RW }
+    if (Type === 'bind') return [{ ...common, kind: Type, source: Source }]
+    const kind = /^[0-9a-f]{64}$/.test(Name) ? 'anonymous' : 'volume'
+    return Type === 'volume' ? [{ ...common, kind, source: Name }] : []
+  })
 }
 
 function healthOf({ State }: Inspected, maker: ObservedContainer['maker'], isCut: boolean): string {

@@ -36,6 +36,7 @@ export interface AppFolders {
 export async function persistentMounts(
   volumes: readonly ComposeVolume[],
   { data, release, shared }: AppFolders,
+  isDryRun = false,
 ): Promise<readonly ComposeVolume[]> {
   const own: ComposeVolume[] = []
   // A release may contain more of the repository than the application's folder.
@@ -45,6 +46,11 @@ export async function persistentMounts(
     const path = relative(release, source)
     // The server's .env is already in every release.
     if (type !== 'bind' || path === '' || path === '.env') continue
+    // Compose also reads this file, so the release links to the server's copy.
+    if ((await readlink(source).catch(() => undefined)) === join(shared, path)) {
+      own.push({ ...volume, source: join(shared, path) })
+      continue
+    }
     const isInRelease = !isOutside(relative(root, source))
     const linked = isInRelease ? await resolveMountSymlink(root, source, path) : undefined
     if (linked !== undefined) {
@@ -85,9 +91,10 @@ export async function persistentMounts(
       throw failed(
         `${source} has files that are not from Git, and ${kept} has none: move them there or remove them, then run konta retry`,
       )
+    own.push({ ...volume, source: kept })
+    if (isDryRun) continue
     await createSource(kept, volume.target)
     if (!(await hasFiles(source)) && !(await hasFiles(kept))) await makeFoldersOf(source, kept)
-    own.push({ ...volume, source: kept })
   }
   return own
 }
@@ -153,7 +160,7 @@ async function hasTrackedFiles(root: string, source: string): Promise<boolean> {
   )
 }
 
-async function hasFiles(path: string): Promise<boolean> {
+export async function hasFiles(path: string): Promise<boolean> {
   try {
     if (!(await stat(path)).isDirectory()) return true
     for (const entry of await readdir(path, { withFileTypes: true }))

@@ -1,3 +1,4 @@
+import { type Attachments, missingAttachment, outdatedVolume } from './attachments.ts'
 import type { AppState, KontaState, Reason, Release } from './state.ts'
 
 /** An application as its repository declares it. */
@@ -23,6 +24,7 @@ export interface Container {
   readonly isEndUnknown?: boolean
   readonly health: string
   readonly image: string
+  readonly attached?: Attachments
 }
 
 export type Step = { readonly app: string; readonly reason: string } & (
@@ -237,13 +239,18 @@ function stepForCurrent(
   const release = before?.pin ?? before?.good ?? null
   if (release === null) return { do: 'block', app, reason: held }
   const isStarted = before?.applied === release.content
-  const renewal = renewed.includes(app) ? 'its .env on this server changed' : undefined
+  const renewal = renewed.includes(app)
+    ? 'its .env or another of its files on this server changed'
+    : undefined
   const drift = isStarted
     ? (driftOf(app, release, containers) ?? renewal)
     : `${release.commit.slice(0, 12)} is not running yet`
   const hold = held || (before?.envProblem ?? '')
-  if (drift === undefined)
-    return hold === '' ? { do: 'keep', app, reason: '' } : { do: 'block', app, reason: hold }
+  if (drift === undefined) {
+    if (hold !== '') return { do: 'block', app, reason: hold }
+    const reason = volumeDriftOf(app, release, containers) ?? ''
+    return { do: reason === '' ? 'keep' : 'tell', app, reason }
+  }
   if (isStarted && !options.heal) return { do: 'tell', app, reason: drift }
   const wait = backoffUntil(before, release.content, options)
   if (wait !== undefined) return { do: 'block', app, reason: `${drift}; retrying at ${wait}` }
@@ -281,7 +288,9 @@ export function driftOf(
     const { length } = own.filter(({ service }) => service === name)
     if (length < count) return `${name} has ${length} of ${count} containers`
   }
-  for (const { service, health, isStopped, isEndUnknown } of own) {
+  for (const { service, health, isStopped, isEndUnknown, attached } of own) {
+    const detached = missingAttachment(traits[service]?.attached, attached)
+    if (detached !== undefined && health !== 'exited with 0') return `${service} ${detached}`
     const role = traits[service]?.role
     // An older konta treated every service that exited with 0 as completed.
     if (done.includes(service) && role !== 'lasting') continue
@@ -290,4 +299,15 @@ export function driftOf(
       return `${service} exited but should keep running (set restart: "no" for a one-off job)`
   }
   return undefined
+}
+
+/** Returns drift that konta only reports, because the repair would delete a volume. */
+export function volumeDriftOf(
+  app: string,
+  { traits = {} }: Release,
+  containers: readonly Container[],
+): string | undefined {
+  return containers
+    .filter(one => one.app === app)
+    .flatMap(({ service, attached }) => outdatedVolume(traits[service]?.attached, attached) ?? [])[0]
 }

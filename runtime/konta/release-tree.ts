@@ -2,6 +2,7 @@ import { posix } from 'node:path'
 import { type CommitFiles, type Entry, LINK, pathSegments, appFailedError } from '../lib/git/commit-files.ts'
 import type { ReferencedPath } from './compose-paths.ts'
 import type { GitMirror } from '../lib/git/git-mirror.ts'
+import { isWithin } from './folder-files.ts'
 import { fetchLargeFiles } from './large-files.ts'
 import { PLACEHOLDERS } from './persistent-mounts.ts'
 
@@ -165,10 +166,6 @@ async function isConverted(
     const args = ['check-attr', '--cached', '--stdin', '-z', 'eol', 'ident', 'working-tree-encoding']
     return IS_CONVERTED.test(await copy.read(args, { env, input }))
   })
-}
-
-function isWithin(folder: string, path: string): boolean {
-  return `${path}/`.startsWith(`${folder}/`)
 }
 
 /**

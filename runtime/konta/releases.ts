@@ -6,22 +6,25 @@ import {
   realpath,
   rename,
   rm,
+  rmdir,
   stat,
   symlink,
   writeFile,
 } from 'node:fs/promises'
-import { join, relative } from 'node:path'
+import { dirname, join, relative } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { folderNameOf, type GitSource, treeOf } from './git-source.ts'
 import { layeredEnv } from './env-file.ts'
-import { LIST, setModes, walk, writeOwnFile } from './folder-files.ts'
+import { digestOf, LIST, markOf, setModes, walk, writeOwnFile } from './folder-files.ts'
 import { dropSecrets, decryptSecrets } from './decrypt-secrets.ts'
+import { findServerFiles, linkServerFiles, type ServerFiles } from './server-files.ts'
 import type { KontaState } from './state.ts'
 
 /** Suffix of the file, next to a release, that stores its `Origin`. */
 const ORIGIN = '.origin.json'
 /** Matches the temporary name of a release that is being written, and its Git index. */
-const DRAFT = /^[0-9a-f]{16}(-[0-9a-f]{12})?\.draft(\.index)?$/
+const DRAFT = /^[0-9a-f]{16}(-[0-9a-f]{12})?(-preview)?\.draft(\.index)?$/
 
 export interface WantedRelease {
   /** Undefined for an application that left its repository. Only releases on disk can then run. */
@@ -43,6 +46,10 @@ interface Origin {
   readonly env?: string
   /** The `.env` as konta last wrote it. The application may have overwritten it since. */
   readonly written?: string
+  /** The digest of each file from Git. An older konta did not store them. */
+  readonly digests?: Readonly<Record<string, string | undefined>>
+  /** The files that are symlinks to the server's shared folder. */
+  readonly linked?: ServerFiles
 }
 
 /** The pending writes for the `.env` in `folder`. */
@@ -70,9 +77,44 @@ export class Releases {
     const { app, content } = wanted
     const release = this.#releaseOf(app, content)
     if (!(await exists(release))) await this.#write(release, wanted)
+    return this.#addServerFiles(app, release)
+  }
+
+  /** Calls `use` with a temporary copy of a release, so that no file of a running application changes. */
+  async withPreview<Result>(
+    wanted: WantedRelease,
+    use: (folder: string, release: string) => Promise<Result>,
+  ): Promise<Result> {
+    const release = `${this.#releaseOf(wanted.app, wanted.content)}-preview`
+    await removeRelease(release)
+    try {
+      await this.#write(release, wanted)
+      return await use(await this.#addServerFiles(wanted.app, release), release)
+    } finally {
+      await removeRelease(release)
+      // These folders stay if they have other releases.
+      for (const parent of [dirname(release), dirname(dirname(release))])
+        await rmdir(parent).catch(() => undefined)
+    }
+  }
+
+  /** Adds the digests that an older konta did not store. They come from Git, because containers may have changed the files. */
+  async addDigests(wanted: WantedRelease): Promise<void> {
+    const release = this.#releaseOf(wanted.app, wanted.content)
+    const origin = await originOf(release)
+    if (origin.digests !== undefined) return
+    const { digests = {} } = await this.withPreview(wanted, (_, copy) => originOf(copy))
+    await writeOrigin(release, { ...origin, digests })
+  }
+
+  async #addServerFiles(app: string, release: string): Promise<string> {
     const { folder, env, origin } = await this.#envOf(app, release)
     if (env !== undefined) await writeOwnFile(join(folder, '.env'), env.text, env.mode)
     if (origin !== undefined) await writeOrigin(release, origin)
+    const shared = join(this.#dataDir, 'shared', app)
+    const [known, linked] = [await originOf(release), await findServerFiles(folder, shared)]
+    await linkServerFiles(folder, shared, linked, known.linked ?? {})
+    if (!isDeepStrictEqual(linked, known.linked ?? {})) await writeOrigin(release, { ...known, linked })
     return folder
   }
 
@@ -95,8 +137,11 @@ export class Releases {
     for (const [name, text] of Object.entries(files ?? {})) await writeOwnFile(join(draft, app, name), text)
     await setModes(draft)
     const env = (await readTextWithin(draft, join(app, '.env'))) ?? ''
-    await writeOrigin(release, { app, env, written: env })
-    await writeFile(`${release}${LIST}`, JSON.stringify(await filesIn(draft)))
+    const marks = await filesIn(draft)
+    const digests: Record<string, string | undefined> = {}
+    for (const path of Object.keys(marks)) digests[path] = await digestOf(join(draft, path))
+    await writeOrigin(release, { app, env, written: env, digests, linked: {} })
+    await writeFile(`${release}${LIST}`, JSON.stringify(marks))
     await rename(draft, release)
   }
 
@@ -118,13 +163,18 @@ export class Releases {
     return { ...known, env: { text, mode: own === undefined ? 0o644 : (await stat(file)).mode & 0o777 } }
   }
 
-  /** Returns the applications whose server-side `.env` has changed since their release started. */
+  /** Returns the applications whose server-side `.env` or linked files have changed since their release started. */
   async appsWithChangedEnv({ apps }: KontaState): Promise<readonly string[]> {
     const found: string[] = []
     for (const [app, { good, pin }] of Object.entries(apps)) {
       const release = pin ?? good
       if (release === null) continue
-      if ((await this.#envOf(app, this.#releaseOf(app, release.content))).env !== undefined) found.push(app)
+      const root = this.#releaseOf(app, release.content)
+      const { folder, env } = await this.#envOf(app, root)
+      const files = await findServerFiles(folder, join(this.#dataDir, 'shared', app))
+      // An older konta linked no files, and an upgrade must not restart its applications.
+      const { linked = files } = await originOf(root)
+      if (env !== undefined || !isDeepStrictEqual(files, linked)) found.push(app)
     }
     return found
   }
@@ -174,14 +224,18 @@ export class Releases {
         const isUsed =
           named.includes(release) || mounts.some(path => path === folder || path.startsWith(`${folder}/`))
         if (isUsed || (await hasUserFiles(folder))) continue
-        for (const path of [folder, `${folder}${ORIGIN}`, `${folder}${LIST}`])
-          await rm(path, { recursive: true, force: true })
+        await removeRelease(folder)
       }
     }
   }
 }
 
-async function originOf(release: string): Promise<Origin> {
+async function removeRelease(release: string): Promise<void> {
+  for (const suffix of ['', '.draft', ORIGIN, LIST])
+    await rm(`${release}${suffix}`, { recursive: true, force: true })
+}
+
+export async function originOf(release: string): Promise<Origin> {
   const file = `${release}${ORIGIN}`
   return (await exists(file)) ? (JSON.parse(await readFile(file, 'utf8')) as Origin) : { app: '' }
 }
@@ -215,17 +269,20 @@ async function hasUserFiles(folder: string): Promise<boolean> {
   // An unfinished draft has no file list and was never mounted.
   if (!(await exists(`${folder}${LIST}`))) return false
   const before = JSON.parse(await readFile(`${folder}${LIST}`, 'utf8')) as Awaited<ReturnType<typeof filesIn>>
-  const { app, written } = await originOf(folder)
+  const { app, written, linked = {} } = await originOf(folder)
   const env = join(app, '.env')
   if (written !== undefined && ((await readTextWithin(folder, env)) ?? written) !== written) return true
-  return Object.entries(await filesIn(folder)).some(([path, mark]) => path !== env && before[path] !== mark)
+  const managed = new Set([env, ...Object.keys(linked).map(name => join(app, name))])
+  return Object.entries(await filesIn(folder)).some(
+    ([path, mark]) => !managed.has(path) && before[path] !== mark,
+  )
 }
 
 /** Returns each file's size and modification time. */
 async function filesIn(folder: string): Promise<Readonly<Record<string, string>>> {
   const marks: Record<string, string> = {}
   for await (const [path, stats] of walk(folder))
-    if (!stats.isDirectory()) marks[relative(folder, path)] = `${stats.size} ${stats.mtimeMs}`
+    if (!stats.isDirectory()) marks[relative(folder, path)] = markOf(stats)
   return marks
 }
 

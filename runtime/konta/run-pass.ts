@@ -3,6 +3,7 @@ import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { withQueuedRequests } from './control-app.ts'
 import { storeInstance, readState, StateStore, withClaim } from './state-file.ts'
 import { Compose } from './compose.ts'
+import { checkSteps } from './dry-run.ts'
 import { recordImages } from './run-step.ts'
 import { runSteps, changesContainers, type StepsResult } from './run-steps.ts'
 import { stopLeftovers } from './leftovers.ts'
@@ -32,6 +33,8 @@ export interface PassRequest {
   readonly only: readonly string[]
   readonly dryRun?: boolean
   readonly prune?: boolean
+  /** Starts services on empty storage even if their data exists elsewhere. */
+  readonly allowEmpty?: boolean
   /** How long to wait for another sync to finish. Defaults to no wait. */
   readonly lockWaitMs?: number
   /** Whether another sync will follow. Failed starts then wait for their backoff. */
@@ -96,9 +99,10 @@ async function pass(request: PassRequest): Promise<PassReport> {
   const compose = new Compose(state.now.instance, dataDir)
   const releases = new Releases(dataDir, settings.ageKeyFile)
   const renewed = await releases.appsWithChangedEnv(state.now)
+  if (!dryRun) await completeReleases({ state, fetched, compose, releases }, renewed)
   const observed = {
     // Pull before listing the containers, because a pull can take a long time.
-    newer: dryRun ? {} : await followTags(request, { state, fetched, compose, releases }, renewed),
+    newer: dryRun ? {} : await followTags(request, { state, fetched }, renewed),
     wanted: fetched.apps,
     read: fetched.repositories.map(({ name }) => name),
     unread,
@@ -113,7 +117,11 @@ async function pass(request: PassRequest): Promise<PassReport> {
   const wanted = planned.filter(({ app }) => only.length === 0 || only.includes(app))
   const commit = fetched.repositories[0]?.commit ?? ''
   const report = { commit, ...(notRead === undefined ? {} : { notRead }) }
-  if (dryRun) return { ...report, steps: wanted, failed: [] }
+  if (dryRun) {
+    const apps = new Map(fetched.apps.map(app => [app.name, app]))
+    const steps = await checkSteps({ ...request, state, apps, unread, compose, releases }, wanted)
+    return { ...report, steps, failed: [] }
+  }
   for (const step of planned) {
     const left = state.appState(step.app)
     if (step.do !== 'deploy' || wanted.includes(step) || left.state !== 'healthy') continue
@@ -142,24 +150,40 @@ interface Planned {
   readonly isUpdated: boolean
 }
 
+/** Stores what an older konta did not record about the running releases. It touches no container. */
+async function completeReleases(
+  { state, fetched, compose, releases }: Pick<Planned, 'state' | 'fetched' | 'compose' | 'releases'>,
+  renewed: readonly string[],
+): Promise<void> {
+  for (const [app, before] of Object.entries(state.now.apps)) {
+    const release = before.pin ?? before.good
+    if (release === null || before.pausedAt || renewed.includes(app)) continue
+    if (release.traits && Object.values(release.traits).every(one => one.attached !== undefined)) continue
+    const { content } = release
+    const wanted = fetched.apps.find(({ name }) => name === app)
+    const files = wanted?.content === content ? wanted.files : undefined
+    // Without digests, a deployment stops at a file from Git that a container changed.
+    await releases.addDigests({ source: wanted?.source, app, content, files }).catch(() => undefined)
+    const read = async () => compose.adopt(app, await releases.folderOf({ source: undefined, app, content }))
+    // Problems with a release are reported when it has to start.
+    const traits = await read().catch(() => undefined)
+    if (traits !== undefined)
+      await state.saveApp(app, { ...before, [before.pin === null ? 'good' : 'pin']: { ...release, traits } })
+  }
+}
+
 /** Finds newer images for applications that match the repository and are neither pinned nor paused. */
 async function followTags(
   { settings, only, log }: PassRequest,
-  { state, fetched, compose, releases }: Pick<Planned, 'state' | 'fetched' | 'compose' | 'releases'>,
+  { state, fetched }: Pick<Planned, 'state' | 'fetched'>,
   renewed: readonly string[],
 ) {
   const following = new Map<string, Release>()
-  for (const { name: app, content, source, files, problem } of fetched.apps) {
-    const before = state.appState(app)
-    const { good, pin, pausedAt, envProblem } = before
+  for (const { name: app, content, problem } of fetched.apps) {
+    const { good, pin, pausedAt, envProblem } = state.appState(app)
     if (good?.content !== content || pin !== null || pausedAt || envProblem || problem !== undefined) continue
     if (renewed.includes(app) || (only.length > 0 && !only.includes(app))) continue
-    const read = async () => compose.traits(app, await releases.folderOf({ source, app, content, files }))
-    // Problems with a release are reported when it has to start.
-    const traits = good.traits ?? (await read().catch(() => undefined))
-    if (traits === undefined) continue
-    if (good.traits === undefined) await state.saveApp(app, { ...before, good: { ...good, traits } })
-    following.set(app, { ...good, traits })
+    following.set(app, good)
   }
   return newerImages(following, {
     followTags: settings.followTags === true,
@@ -186,7 +210,7 @@ async function executePlan(
   request: PassRequest,
   planned: Planned,
 ): Promise<Pick<PassReport, 'steps' | 'failed'>> {
-  const { settings, dataDir, signal, log } = request
+  const { settings, dataDir, signal, log, allowEmpty = false } = request
   const { state, fetched, compose, releases, containers, wanted, isUpdated } = planned
   const hooks = new Hooks(dataDir, settings.hooks, log)
   const before = state.now
@@ -197,7 +221,8 @@ async function executePlan(
   }
   if (isUpdated) await run({ name: 'post_update', why: 'manual', apps: [] })
   const apps = new Map(fetched.apps.map(app => [app.name, app]))
-  const tools = { state, compose, releases, apps, settings, containers, log, signal }
+  const unread = [...fetched.unread.keys()]
+  const tools = { state, unread, compose, releases, apps, settings, containers, log, signal, allowEmpty }
   const changing = wanted.filter(changesContainers)
   const why = primaryReason(changing.map(step => reasonOfStep(step)))
   // Run the hook before any container changes, so that a failing hook leaves everything unchanged.

@@ -1,4 +1,5 @@
-import type { Compose, UpRequest, UpFailure, UpResult } from './compose.ts'
+import type { Compose, Situation, UpRequest, UpResult } from './compose.ts'
+import type { UpFailure } from './start-services.ts'
 import type { FetchedApp } from './fetch-repositories.ts'
 import { type Container, rejectedImages, type Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
@@ -17,6 +18,9 @@ export interface StepContext {
   /** The containers at the start of the sync. */
   readonly containers: readonly Container[]
   readonly log: Log
+  /** The repositories that could not be read. `apps` lacks their applications. */
+  readonly unread?: readonly string[]
+  readonly allowEmpty?: boolean
   /**
    * Aborted when konta is signaled to stop. Compose may be killed too, which does not mean that the application
    * failed.
@@ -28,6 +32,9 @@ export interface StepContext {
 
 /** Maximum attempts for a release that cannot start. Each attempt stops the running release. */
 const TRIES_MAX = 3
+
+/** An automatic rollback returns to the storage that was just in use, and nothing may refuse it. */
+const RESTORE = { isExact: true, isRestore: true, allowEmpty: true }
 
 type DeployStep = Step & { readonly do: 'deploy' }
 type HealStep = Step & { readonly do: 'heal' }
@@ -185,7 +192,7 @@ async function failDeployment(
  */
 async function rollBack(tools: StepContext, app: string, { good }: AppState) {
   if (good === null) return { applied: null, sequel: 'no earlier release to roll back to' }
-  const result = await bringUp(tools, app, good, { isExact: true })
+  const result = await bringUp(tools, app, good, RESTORE)
   const commit = good.commit.slice(0, 12)
   return 'problem' in result
     ? { applied: null, sequel: `rollback to ${commit} failed: ${result.problem}` }
@@ -200,7 +207,12 @@ async function heal(tools: StepContext, before: AppState, step: HealStep): Promi
   // shows that.
   await state.saveApp(app, { ...before, applied: null })
   await compose.restartUnhealthy(app)
-  const result = await bringUp(tools, app, { ...(before.pin ?? before.good), ...release }, { isExact })
+  const result = await bringUp(
+    tools,
+    app,
+    { ...(before.pin ?? before.good), ...release },
+    { isExact, isRestore: true },
+  )
   if (!('problem' in result)) {
     const after = {
       ...withCurrentReleaseUpdated(before, result),
@@ -236,12 +248,7 @@ async function restoreImages(
   { app, release, why }: HealStep,
   problem: string,
 ): Promise<boolean> {
-  const restored = await bringUp(
-    tools,
-    app,
-    { ...(before.pin ?? before.good), ...release },
-    { isExact: true },
-  )
+  const restored = await bringUp(tools, app, { ...(before.pin ?? before.good), ...release }, RESTORE)
   if ('problem' in restored) return false
   const reason = `${problem} with the images that its .env on this server specifies; rolled back to the previous images`
   tools.log(`${app}: ${reason}`, 'error')
@@ -275,21 +282,43 @@ function withRollbackEntry(after: AppState): AppState {
 
 /** Converts any error into a failure of only this application. */
 async function bringUp(
-  { apps, releases, compose, settings, state }: StepContext,
+  tools: StepContext,
   app: string,
   release: Omit<Release, 'images'> & Partial<Pick<Release, 'images'>>,
-  how: Pick<UpRequest, 'isExact' | 'canRollBack'>,
+  how: Pick<UpRequest, 'isExact' | 'canRollBack' | 'isRestore' | 'allowEmpty'>,
 ): Promise<UpResult> {
+  const { apps, releases, compose, settings, state } = tools
   const { content } = release
   const wanted = apps.get(app)
   try {
     const files = wanted?.content === content ? wanted.files : undefined
     const folder = await releases.folderOf({ source: wanted?.source, app, content, files })
     const onImages: UpRequest['onImages'] = obtained => recordImages(state, app, obtained)
-    return await compose.up({ app, folder, settings, before: release, ...how, onImages })
+    return await compose.up({
+      ...situationOf(tools, app),
+      app,
+      folder,
+      settings,
+      before: release,
+      ...how,
+      onImages,
+    })
   } catch (thrown) {
     return { problem: (thrown as Error).message, cause: 'could-not-prepare' }
   }
+}
+
+export type SituationContext = Pick<StepContext, 'state' | 'apps' | 'unread' | 'log' | 'allowEmpty'>
+
+export function situationOf(
+  { state, apps, unread = [], log, allowEmpty = false }: SituationContext,
+  app: string,
+): Situation {
+  const deployed = Object.keys(state.now.apps).filter(name => state.appState(name).good !== null)
+  const leaving = deployed.filter(
+    name => !apps.has(name) && !unread.includes(state.appState(name).repository ?? ''),
+  )
+  return { deployed, leaving, allowEmpty, warn: text => log(`${app}: ${text}`, 'warn') }
 }
 
 /** Records the images that konta pulled or built, so that it can remove them later. */

@@ -1,3 +1,5 @@
+import type { Attachments } from './attachments.ts'
+
 /** konta's state for this server, stored in `state.json`. */
 export interface KontaState {
   readonly version: string
@@ -63,6 +65,8 @@ export type Traits = Readonly<Record<string, ServiceTraits>>
 export interface ServiceTraits {
   /** The number of containers. */
   readonly count: number
+  /** Its networks and named volumes. An older konta did not store them. */
+  readonly attached?: Attachments
   /**
    * `awaited`: other services start after it exits. `job`: it may exit. `lasting`: it must keep running. Omitted if
    * unknown.

@@ -1,10 +1,10 @@
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { AppReport } from '../network/links/protocol.ts'
 import { Compose } from './compose.ts'
-import { driftOf } from './plan-pass.ts'
+import { driftOf, volumeDriftOf } from './plan-pass.ts'
 import type { ObservedContainer } from './observed-containers.ts'
 import type { KontaSettings } from './settings.ts'
-import type { AppState, KontaState, RepositoryProblem } from './state.ts'
+import type { AppState, KontaState, Release, RepositoryProblem } from './state.ts'
 import { readState } from './state-file.ts'
 
 /** A Git host must be unreachable for this long before it changes an application's state. */
@@ -79,18 +79,38 @@ function currentStateOf(
 ): Pick<AppReport, 'state' | 'reason'> {
   if (pausedAt) return { state: 'blocked', reason: `paused since ${pausedAt}: run konta resume ${name}` }
   const current = pin ?? good
-  const drift = problem ?? (current === null ? undefined : driftOf(name, current, containers))
+  const drift =
+    problem ??
+    (current === null
+      ? undefined
+      : (driftOf(name, current, containers) ?? volumeDriftOf(name, current, containers)))
   // The stored reason claims that the previous release runs again, which may no longer be true.
   if (state === 'failed' && applied !== null && drift !== undefined)
     return { state, reason: `${reason}; now ${drift}` }
   if (state !== 'healthy' && state !== 'pinned') return { state, reason }
   if (drift !== undefined) return { state: 'drifted', reason: drift }
-  if (repositoryProblem === undefined || state === 'pinned') return { state, reason }
+  if (repositoryProblem === undefined || state === 'pinned')
+    return { state, reason: reason || extraNetworkNote(name, current, containers) }
   const isPersistent = Date.now() - Date.parse(repositoryProblem.since) > TRANSIENT_MS
   return {
     state: isPersistent ? 'blocked' : state,
     reason: `not synced since ${repositoryProblem.since}: ${repositoryProblem.reason}`,
   }
+}
+
+/** Some proxies connect containers to their own network. A repair would recreate those containers in every sync. */
+function extraNetworkNote(
+  app: string,
+  release: Release | null,
+  containers: readonly ObservedContainer[],
+): string {
+  for (const { service, networks } of containers.filter(one => one.app === app)) {
+    const wanted = release?.traits?.[service]?.attached?.networks ?? []
+    const extra = wanted.length === 0 ? undefined : networks.find(name => !wanted.includes(name))
+    if (extra !== undefined)
+      return `${service} is also on network ${extra}, which its Compose file does not list`
+  }
+  return ''
 }
 
 /** Returns the running commit instead of the requested one, because a rollback may still be in progress. */

@@ -56,6 +56,7 @@ interface RunOptions extends Common {
   readonly dryRun?: boolean
   readonly json?: boolean
   readonly prune?: boolean
+  readonly allowEmpty?: boolean
 }
 
 function declareSyncCommands(program: Command): void {
@@ -65,10 +66,12 @@ function declareSyncCommands(program: Command): void {
     .argument('[apps...]', 'sync only these applications')
     .option('--dry-run', 'print the planned actions; exit with code 1 if there are any')
     .option('--prune', 'remove applications even if most of them disappeared from the repository at once')
+    .option('--allow-empty', 'start the named applications on empty storage even if their data is elsewhere')
     .option('--json', 'print the result as JSON')
     .action(async (only: readonly string[], options: RunOptions) => {
-      const { dryRun = false, prune = false, json = false } = options
-      const { notRead, ...report } = await syncOnce(options, { only, dryRun, prune })
+      const { dryRun = false, prune = false, json = false, allowEmpty = false } = options
+      if (allowEmpty && only.length === 0) throw usageError('--allow-empty: name the applications')
+      const { notRead, ...report } = await syncOnce(options, { only, dryRun, prune, allowEmpty })
       if (notRead !== undefined) throw notRead
       if (json) out(`${JSON.stringify(report, null, 2)}\n`)
       else out(summaryText(report, dryRun))
@@ -231,7 +234,7 @@ function throwQueued(thrown: unknown): never {
 
 async function syncOnce(
   options: Common,
-  overrides: Pick<PassRequest, 'only' | 'dryRun' | 'prune' | 'lockWaitMs'>,
+  overrides: Pick<PassRequest, 'only' | 'dryRun' | 'prune' | 'allowEmpty' | 'lockWaitMs'>,
 ): Promise<PassReport> {
   const values = new FollowedGroups({ onChanged: () => undefined })
   try {

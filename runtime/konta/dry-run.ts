@@ -1,0 +1,48 @@
+import { runCommand } from '../lib/ports/node/run-command.ts'
+import { type Compose, projectTakenProblem } from './compose.ts'
+import type { ComposeModel } from './compose-model.ts'
+import type { Step } from './plan-pass.ts'
+import type { Releases } from './releases.ts'
+import { situationOf, type SituationContext } from './run-step.ts'
+
+interface DryRunContext extends SituationContext {
+  readonly compose: Compose
+  readonly releases: Releases
+}
+
+/** Replaces each step that a real sync would refuse with a `block` step. It pulls and starts nothing. */
+export async function checkSteps(tools: DryRunContext, steps: readonly Step[]): Promise<readonly Step[]> {
+  const models = new Map<string, ComposeModel>()
+  const problems = new Map<string, string>()
+  for (const step of steps) {
+    const { app } = step
+    const wanted = tools.apps.get(app)
+    if (!('release' in step) || wanted?.content !== step.release.content) continue
+    const request = { ...situationOf(tools, app), app, isRestore: step.do === 'heal' }
+    try {
+      const { source, content, files } = wanted
+      const check = (folder: string) => tools.compose.check({ ...request, folder })
+      const model = await tools.releases.withPreview({ source, app, content, files }, check)
+      const [rival] = [...models].find(([, { name }]) => name === model.name) ?? []
+      if (rival === undefined) models.set(app, model)
+      else problems.set(app, projectTakenProblem(model.name ?? app, rival))
+    } catch (thrown) {
+      problems.set(app, (thrown as Error).message)
+    }
+  }
+  for (const kind of ['network', 'volume'] as const) {
+    const all = [...models].flatMap(([app, model]) =>
+      Object.values(model[`${kind}s`] ?? {}).map(({ name, external = false }) => ({ app, name, external })),
+    )
+    for (const { app, name } of all) {
+      // Another application may create it in the same sync.
+      if (all.some(one => one.name === name && !one.external)) continue
+      if ((await runCommand('docker', [kind, 'inspect', '--', name])).code !== 0)
+        problems.set(app, `external ${kind} ${name} does not exist`)
+    }
+  }
+  return steps.map(step => {
+    const reason = problems.get(step.app)
+    return reason === undefined ? step : { do: 'block', app: step.app, reason }
+  })
+}
