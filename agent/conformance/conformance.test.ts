@@ -6,6 +6,7 @@ import { build } from './client-program.test.kit.ts'
 import { followsKonorDev } from './dev-scenario.test.kit.ts'
 import { LANGUAGES } from './languages.test.kit.ts'
 import { runMixedGroup } from './mixed-group.test.kit.ts'
+import { namesRestartKeys } from './restart-scenario.test.kit.ts'
 import { CONFORMANCE_SCENARIOS, type ConformanceScenario } from './scenarios.test.kit.ts'
 
 /** A client that fails to exit hangs. This timeout gives a clearer message than the suite's. */
@@ -37,6 +38,8 @@ for (const language of LANGUAGES) {
   for (const [title, play] of Object.entries(CONFORMANCE_SCENARIOS))
     declare(`${language.name}: ${title}`, play)
   declare(`${language.name}: follows the manifests of konor dev`, followsKonorDev)
+  if (language.name !== 'Java')
+    declare(`${language.name}: names the keys that need a restart`, namesRestartKeys)
 }
 
 if (process.env['KONOR_TEST'] === 'full')

@@ -18,6 +18,7 @@ konor.onChange(async change => {
   awaitTurn?.()
   const reason = konor.get<unknown>('refuse-after', null)
   if (typeof reason === 'string') throw new Error(reason)
+  change.requireRestart(['at-start'])
   const order = konor.get(process_, '')
   if (order === 'refuse') throw new Error(`${process_} was told to refuse`)
   if (order === 'hang') await new Promise(() => {})

@@ -461,7 +461,7 @@ async function startAgent(t: ExecutionContext): Promise<ScriptedAgent> {
 }
 
 /** Starts a client and waits until it has acknowledged its initial values. */
-async function begin(
+export async function begin(
   t: ExecutionContext,
   language: Language,
   name: string = PROCESS,
@@ -477,7 +477,10 @@ async function begin(
   return { agent, session: connection, program, hello }
 }
 
-async function end(t: ExecutionContext, { session: connection, program }: ScenarioContext): Promise<void> {
+export async function end(
+  t: ExecutionContext,
+  { session: connection, program }: ScenarioContext,
+): Promise<void> {
   const closed = program.request('close')
   connection.respond(await connection.expect('bye'))
   connection.end()

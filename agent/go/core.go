@@ -33,6 +33,7 @@ type core struct {
 	logger   *slog.Logger
 	warnings *keyWarnings
 	settle   time.Duration
+	restarts restartKeys
 	// acknowledge is called with mu locked, so it must not block.
 	acknowledge func(outcome)
 	ctx         context.Context

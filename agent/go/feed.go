@@ -306,6 +306,8 @@ func (f *feed) acknowledge(result outcome) {
 		reason := strings.ToValidUTF8(f.secrets.mask(result.err.Error(), nil), "\uFFFD")
 		fields["outcome"] = "rejected"
 		fields["reason"] = fmt.Sprintf("%.*s", reasonMaxLength, cmp.Or(reason, "the error has no message"))
+	} else if keys := f.core.restarts.list(); result.phase == phaseApplied && len(keys) > 0 {
+		fields["restartRequired"] = keys
 	}
 	conn := f.current.Load()
 	if conn == nil {

@@ -186,11 +186,17 @@ func (c *core) runJob() bool {
 	defer c.mu.Unlock()
 	c.running = nil
 	result := outcome{j.next.activation, j.phase, cmp.Or(j.err, err)}
+	if j.phase == phaseApplied {
+		c.restarts.finish(j.previous, j.next, result.err)
+	}
 	isCurrent := result.activation > 0 && result.activation == c.snapshot().activation
 	if j.owed || j.late != nil && err != nil && isCurrent {
 		c.conclude(result)
 	} else if j.isChange() && isCurrent {
 		c.last = result
+	} else if j.late != nil && isCurrent && c.last.activation == result.activation && len(c.restarts.list()) > 0 {
+		// The listener may have named keys after the acknowledgement.
+		c.conclude(c.last)
 	}
 	return true
 }
@@ -206,7 +212,9 @@ func (c *core) call(recipients []*Listener, j job) (first error) {
 		ctx, cancel = context.WithTimeout(ctx, j.timeout)
 		defer cancel()
 	}
-	change := changeBetween(j.previous, j.next)
+	previous := *j.previous
+	previous.restarts = &c.restarts
+	change := changeBetween(&previous, j.next)
 	for _, listener := range recipients {
 		if c.ctx.Err() == nil {
 			first = cmp.Or(first, <-guarded(c.logger, func() error { return (*listener)(ctx, change) }))

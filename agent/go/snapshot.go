@@ -22,6 +22,8 @@ type Snapshot struct {
 	stale                bool
 	values               layered
 	warnings             *keyWarnings
+	// restarts is set in the Previous of a listener's Change. A field of Change would break unkeyed literals.
+	restarts *restartKeys
 }
 
 // Group returns the name of the group.

@@ -45,6 +45,7 @@ def take(konor: konorkestra.Konor | konorkestra.sync.Konor, process: str, change
     turns.put(str(konor.get("turn", "")))
     if reason := konor.get("refuse-after"):
         raise RuntimeError(reason)
+    change.require_restart(["at-start"])
     order = konor.get(process, "")
     if order == "refuse":
         raise Refused(f"{process} was told to refuse")

@@ -1,16 +1,17 @@
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { REASON_LENGTH_MAX } from '../socket/socket-limits.ts'
+import { RestartKeys } from './restart-keys.ts'
 import {
   withStaleSince,
-  type Change,
+  type AppliedChange,
   changeBetween,
   emptySnapshot,
   frozenSnapshot,
   layersOf,
   type Snapshot,
 } from './snapshot.ts'
-import type { ChangeListener, PrepareListener, Rejection, StaleListener, Widened } from './konor-client.ts'
+import type { PrepareListener, Rejection, StaleListener, Widened } from './konor-client.ts'
 
 /** Maximum number of changes and candidates queued while a listener runs. Further changes are coalesced. */
 export const CHANGES_WAITING_MAX = 16
@@ -42,6 +43,8 @@ export interface ClientCoreOptions {
   readonly warn: (message: string) => void
 }
 
+type ChangeListener = (change: AppliedChange) => unknown
+
 type Job =
   | { readonly kind: 'start'; readonly next: Snapshot; readonly owed: boolean }
   | {
@@ -65,6 +68,7 @@ export class ClientCore {
   readonly #staleListeners = new Set<StaleListener>()
   readonly #jobs: Job[] = []
   readonly #warned = new Set<string>()
+  readonly #restarts = new RestartKeys()
   #snapshot: Snapshot
   /** The snapshot that a listener added later catches up from. */
   #known: Snapshot
@@ -98,6 +102,11 @@ export class ClientCore {
       this.#staleCopy = { of: this.#snapshot, aged: withStaleSince(this.#snapshot, sinceMs) }
     }
     return this.#staleCopy.aged
+  }
+
+  /** The keys whose values the process will use only after a restart. */
+  get restartRequired(): readonly string[] {
+    return this.#restarts.keys
   }
 
   get preparing(): boolean {
@@ -319,8 +328,13 @@ export class ClientCore {
       const { owed } = this.#running
       this.#running = undefined
       if (reason === NO_ACK) continue
+      if (job.kind === 'change' && reason === undefined) this.#restarts.accept(job.next)
+      else if (job.kind === 'change') this.#restarts.reject(job.previous)
       if (owed) this.#finishJob(job, reason)
       else if (isLate(job) && reason !== undefined) this.#refuseLate(job, reason)
+      // A late listener may have named keys after the acknowledgement.
+      else if (this.restartRequired.length > 0 && this.#lastOutcome?.activation === job.next.activation)
+        this.#reportOutcome(this.#lastOutcome)
     }
   }
 
@@ -346,7 +360,13 @@ export class ClientCore {
     const late = job.kind === 'change' && job.late !== undefined ? new Set([job.late]) : undefined
     const listeners = late ?? (job.kind === 'prepare' ? this.#prepareListeners : this.#changeListeners)
     if (listeners.size === 0) return undefined
-    const change: Change = changeBetween(job.kind === 'change' ? job.previous : this.#snapshot, job.next)
+    const previous = job.kind === 'change' ? job.previous : this.#snapshot
+    const change: AppliedChange = {
+      ...changeBetween(previous, job.next),
+      requireRestart: keys => this.#restarts.add(keys, previous),
+    }
+    // Code that compares or clones a change sees only its data.
+    Object.freeze(Object.defineProperty(change, 'requireRestart', { enumerable: false }))
     return firstRejection([...listeners].map(listener => () => listener(change)))
   }
 

@@ -140,8 +140,14 @@ export class GroupFeed {
     const isApplied = outcome.phase === 'applied'
     const passive = isApplied && mayBePassive && !core.preparing && this.#gate === undefined
     if (isApplied) this.#passiveOutcome = passive ? outcome : undefined
+    const restartRequired = isApplied && outcome.outcome === 'ok' ? [...core.restartRequired] : []
     faults.hit('process.before-ack')
-    connection.send('ack', { group, ...sent, ...(passive && { passive }) })
+    connection.send('ack', {
+      group,
+      ...sent,
+      ...(passive && { passive }),
+      ...(restartRequired.length > 0 && { restartRequired }),
+    })
     faults.hit('process.after-ack')
   }
 

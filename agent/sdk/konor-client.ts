@@ -1,6 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
-import type { Change, Snapshot } from './snapshot.ts'
+import type { AppliedChange, Change, Snapshot } from './snapshot.ts'
 
 type Widen<T> = T extends string ? string : T extends number ? number : T extends boolean ? boolean : T
 
@@ -92,6 +92,8 @@ export interface KonorClient<Config = unknown> extends AsyncDisposable {
 
 /** The client that `connect` and `createTestClient` return. */
 export interface CountingClient<Config = unknown> extends KonorClient<Config> {
+  /** As in `KonorClient`. The listener can also call `requireRestart` on its change. */
+  onChange(listener: (change: AppliedChange<Config>) => unknown): () => void
   /**
    * Counts one unit of work, such as a queue message, for a policy with `watchRequests`. HTTP requests are counted
    * automatically. Never throws.

@@ -109,6 +109,15 @@ export interface Change<Config = unknown> {
   readonly changes: readonly KeyChange[]
 }
 
+/** The change that this SDK's clients pass to a listener. A fake client may pass a plain `Change`. */
+export interface AppliedChange<Config = unknown> extends Change<Config> {
+  /**
+   * Names keys whose new values the process will use only after a restart. Call it before the listener finishes. It
+   * ignores unchanged keys. A key stays listed until it has the value in use again.
+   */
+  readonly requireRestart: (keys: string | Iterable<string>) => void
+}
+
 export function changeBetween(previous: Snapshot, next: Snapshot): Change {
   return Object.freeze({
     previous,
@@ -123,7 +132,7 @@ export function ownValue(values: Snapshot['values'], key: string): CborValue | u
 }
 
 /** Also compares key order, which matters for first-match tables such as routes. */
-function isSame(before: CborValue, value: CborValue): boolean {
+export function isSame(before: CborValue | undefined, value: CborValue | undefined): boolean {
   if (before === value) return true
   return isDeepStrictEqual(before, value) && JSON.stringify(before) === JSON.stringify(value)
 }

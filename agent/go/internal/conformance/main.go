@@ -94,6 +94,7 @@ func apply(_ context.Context, change konorkestra.Change) error {
 	if err := refusal(change.Next, "refuse-after"); err != nil {
 		return err
 	}
+	change.RequireRestart("at-start")
 	switch change.Next.Text(process, "") {
 	case "refuse":
 		return fmt.Errorf("%s was told to refuse", process)

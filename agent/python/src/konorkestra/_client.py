@@ -277,7 +277,11 @@ class Client:
     def _begin(
         self, options: Options, host: Host, parted: Callable[[KonorError | None], None], slept: Callable[[], None]
     ) -> None:
+        inherited: Core | None = getattr(self, "_core", None)
         self._core = Core(self._snapshot, options.settle, host)
+        if inherited is not None:
+            # A forked child keeps what its parent built from the earlier values.
+            self._core.restarts = inherited.restarts
         self._feed = Feed(options.address, self._core, self._is_preparing, parted, slept, self._requests, options.secrets)
         watch_life(self)
 

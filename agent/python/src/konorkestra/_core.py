@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any, Literal
 
+from ._restarts import RestartKeys
 from ._snapshot import Change, Snapshot, aged, now
 from ._threads import new_lock
 
@@ -60,6 +61,7 @@ class Core:
         """Until then nobody can have read what the first values replace."""
         self.settle_at: float | None = None
         """When what was met at the start counts as applied."""
+        self.restarts = RestartKeys()
         self._settle_s = settle_s
         self._host = host
         self._lock = new_lock()
@@ -198,12 +200,19 @@ class Core:
         with self._lock:
             running, self._running = self._running, None
             activation = job.change.next.activation
+            if job.phase == "applied":
+                self.restarts.finish(job.change, is_accepted=reason is None)
+            else:
+                self.restarts.add(job.change)
             # One that came late and cannot take what is there already refuses it, too.
             is_refused = reason is not None and job.late is not None and activation == self.snapshot.activation
             if is_refused:
                 self.settle_at = None
             if (running is not None and running.owed) or is_refused:
                 self._conclude(Outcome(activation, job.phase, reason))
+            elif self.restarts.keys and self._last is not None and self._last.activation == activation:
+                # A late listener may have named keys after the acknowledgement.
+                self._conclude(self._last)
 
     def close(self) -> None:
         """No listener is begun, nothing acknowledged any more. Takes no lock: a signal may interrupt its holder."""

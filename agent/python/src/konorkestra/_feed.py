@@ -128,6 +128,8 @@ class Feed:
         verdict: Fields = {"outcome": "ok"}
         if outcome.reason is not None:
             verdict = {"outcome": "rejected", "reason": outcome.reason}
+        elif outcome.phase == "applied" and (keys := self._core.restarts.keys):
+            verdict = {"outcome": "ok", "restartRequired": keys}
         group, phase = self._address.group, outcome.phase
         fields: Fields = {"group": group, "activation": outcome.activation, "phase": phase, **verdict}
         with self._acknowledging:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, fields, replace
 from datetime import datetime, timezone
 from typing import TYPE_CHECKING, Any, Literal, TypeVar, cast, overload
@@ -140,12 +140,21 @@ class Change:
                 changes.append(KeyChange(key, "added", None, after[key]))
             elif key not in after:
                 changes.append(KeyChange(key, "removed", before[key]))
-            elif before[key] is not after[key] and not _same(before[key], after[key]):
+            elif before[key] is not after[key] and not same_value(before[key], after[key]):
                 changes.append(KeyChange(key, "changed", before[key], after[key]))
         return tuple(changes)
 
+    def require_restart(self, keys: str | Iterable[str]) -> None:
+        """
+        Names keys whose new values the process will use only after a restart. Call it before the listener returns. It
+        ignores unchanged keys. A key stays listed until it has the value in use again.
+        """
+        named = {keys} if isinstance(keys, str) else set(keys)
+        # This is not a field, so that changes compare and print by their values.
+        object.__setattr__(self, "_restart_keys", named.union(getattr(self, "_restart_keys", ())))
 
-def _same(before: Any, after: Any) -> bool:
+
+def same_value(before: Any, after: Any) -> bool:
     """With the order of maps (of routes the first match wins), and with 1 apart from true."""
     if isinstance(before, (dict, list)) or isinstance(before, bool) is not isinstance(after, bool):
         return json.dumps(before, default=repr) == json.dumps(after, default=repr)
