@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 22
+export const FOLD_VERSION = 23
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -159,6 +159,8 @@ export const SINCE = {
   // Version 22. Also: a policy can judge requests, and skip empty waves.
   /** A node that keeps reconnecting does not restart the timeout of a wave that waits for it. */
   lossTimeoutStartsOnce: 22,
+
+  // Version 23. A report can name keys that need a restart, and a wait counts them as untested.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -22,6 +22,8 @@ export type GroupOrder = {
   readonly untested?: readonly string[]
   /** The group waits for a person because of `untested`. */
   readonly isHeld?: true
+  /** The group waits while upstream processes need a restart to use a changed key. */
+  readonly awaitsRestarts?: true
 }
 
 export type SoakEvidence = {
@@ -54,6 +56,8 @@ export interface GroupStatus {
   readonly layers: Digest | null
   /** Whether the committed revision runs on some node. */
   readonly isRunning: boolean
+  /** Set if a process of the group has ever named a key that needs a restart. */
+  readonly mayNeedRestart?: true
   /** Set if the processes run only this later revision, which may hide a committed value. */
   readonly candidate?: Revision | undefined
 }

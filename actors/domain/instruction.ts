@@ -39,6 +39,7 @@ export type EffectKind =
   | 'cohort'
   | 'compile'
   | 'hidden-keys'
+  | 'restart-keys'
   | 'notice'
   | 'replan'
   | 'webhook'

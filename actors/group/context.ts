@@ -106,6 +106,8 @@ export interface GroupContext {
   readonly after?: AfterSpec | undefined
   /** The groups whose waits receive this group's status. */
   readonly watchers?: readonly string[] | undefined
+  /** Set once a process has named a key that needs a restart. Waits then check for such keys. */
+  readonly mayNeedRestart?: true
   /**
    * How often a selector has removed nodes from the group. Each removal changes the group's peer key. Absent means 0.
    */
@@ -279,6 +281,7 @@ export type GroupEvent =
       readonly isSilent?: true
       readonly departure?: Departure
     }
+  | { readonly type: 'RESTARTS_CHANGED' }
   | { readonly type: 'CRASHED'; readonly node: string; readonly process: string; readonly times: number }
 
 export type GroupInput = GroupSpec & Pick<GroupContext, 'name' | 'lastRevision' | 'createdSeq'>

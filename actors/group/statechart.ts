@@ -117,6 +117,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       USER_RESUMED: { actions: 'clearPauses' },
       REVERT: { actions: 'rollBackJobRevision' },
       WATCH: { actions: ['addWatcher', 'notifyNewWatcher'] },
+      RESTARTS_CHANGED: { actions: ['markMayNeedRestart', 'notifyWatchers'] },
       CRASHED: { actions: 'notifyOfCrash' },
       UNWATCH: { actions: 'removeWatcher' },
       DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'reportFailureToJobAndStopGroupChildren'] },

@@ -12,6 +12,7 @@ import type { GroupContext, GroupEvent } from './context.ts'
 type Watch = On<GroupEvent, 'WATCH'>
 
 export const watcherUpdates = {
+  markMayNeedRestart: (): Partial<GroupContext> => ({ mayNeedRestart: true }),
   addWatcher: ({ watchers = [] }: GroupContext, { watcher }: Watch): Partial<GroupContext> =>
     watchers.includes(watcher) ? {} : { watchers: [...watchers, watcher] },
   removeWatcher({ watchers = [] }: GroupContext, { watcher }: Watch): Partial<GroupContext> {
@@ -54,6 +55,7 @@ function notify(
     pins: committed?.pins ?? {},
     layers: committed && layersDigest(committed),
     isRunning: isRunning(context),
+    ...(context.mayNeedRestart && { mayNeedRestart: true }),
     ...(context.runTime?.candidate && { candidate: context.runTime.candidate }),
   }
   const event = { type: 'GROUP_STATUS', ...status } as const

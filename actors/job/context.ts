@@ -255,6 +255,8 @@ export interface JobContext {
   readonly createdAtMs: number
   readonly createdSeq: number
   readonly finishedAtMs: number | null
+  /** For each ordered group, the changed keys that still needed a restart upstream when it last waited. */
+  readonly untested?: readonly { readonly group: string; readonly keys: readonly string[] }[]
 }
 
 /** Returns the groups that the job's plan rolls out, in plan order. */
@@ -297,6 +299,7 @@ export type JobEvent =
   | { readonly type: 'GROUP_BLOCKED'; readonly group: string }
   | ({ readonly type: 'WAIT_BLOCKED' } & BlockedWait)
   | { readonly type: 'WAIT_UNBLOCKED'; readonly name: string }
+  | { readonly type: 'GROUP_UNTESTED'; readonly group: string; readonly keys: readonly string[] }
   | { readonly type: 'GROUP_DUE'; readonly group: string }
   | { readonly type: 'GROUP_PAUSED'; readonly group: string; readonly reason: string }
   | { readonly type: 'GROUP_RESUMED'; readonly group: string }

@@ -149,6 +149,12 @@ export const orderUpdates = {
     outcomes: [...outcomes.filter(one => one.group !== order.group), replanningOutcome(order.group)],
     sharesGroups: true,
   }),
+  setUntestedKeys: (
+    { untested = [] }: JobContext,
+    { group, keys }: On<JobEvent, 'GROUP_UNTESTED'>,
+  ): Partial<JobContext> => ({
+    untested: [...untested.filter(one => one.group !== group), ...(keys.length > 0 ? [{ group, keys }] : [])],
+  }),
   countReplan: ({ staleCount }: JobContext): Partial<JobContext> => ({ staleCount: staleCount + 1 }),
   legacyMarkGroupDue: ({ due = [] }: JobContext, { group }: Waiting): Partial<JobContext> => ({
     due: [...due, group],

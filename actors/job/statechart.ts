@@ -207,6 +207,7 @@ export const jobStatechart = defineStatechart<Context>()({
           GROUP_BLOCKED: {
             actions: ['markGroupsShared', 'releaseBlockedGroupLock', 'releaseEndedGroupLocks'],
           },
+          GROUP_UNTESTED: { actions: 'setUntestedKeys' },
           GROUP_DUE: [
             { guard: 'legacyHoldsAllLocks', actions: ['legacyMarkGroupDue', 'requestFreezeCheckOnce'] },
             { actions: 'lockDueGroup' },

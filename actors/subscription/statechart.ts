@@ -1,10 +1,12 @@
 import { groupAddress, nodeAddress } from '../domain/addresses.ts'
+import { digestOf } from '../domain/canonical/digest.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
 import { outstandingOf, processPresence, runningRevision, type CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { emit, type Stamp, send } from '../domain/instruction.ts'
 import type { Departure } from '../domain/places.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
+import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 
 export interface SubscriptionContext extends CountedNode {
   readonly group: string
@@ -26,6 +28,8 @@ export interface SubscriptionContext extends CountedNode {
   readonly rebakeMs?: number | undefined
   /** The last reported number of crashes, by process name. */
   readonly exits?: Readonly<Record<string, number>>
+  /** What a soak counts as untested. Only reports since fold version 23 have such keys. */
+  readonly pendingRestarts?: readonly PendingRestart[] | undefined
   /** The node is absent because it went silent, and did not leave gracefully. */
   readonly isSilent?: true | undefined
   /** Wall-clock time of the last change. */
@@ -50,6 +54,7 @@ type SubscriptionInput = Pick<SubscriptionContext, 'group' | 'node' | 'via'> & {
 
 const ON_REPORT = [
   'reportCrashes',
+  'reportChangedRestarts',
   'recordReport',
   'recordFinishedBake',
   'reportStatusChange',
@@ -93,7 +98,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
     on: { REDEEMED: { actions: 'markJoinedByToken' }, FORGET: { actions: 'forgetProcess' } },
     states: {
       following: {
-        entry: ['announceJoined', 'reportJoined', 'clearSilent'],
+        entry: ['announceJoined', 'reportJoined', 'reportPendingRestarts', 'clearSilent'],
         initial: 'waiting',
         on: {
           REPORT: [
@@ -105,6 +110,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
               ...report('rejected'),
               actions: [
                 'reportCrashes',
+                'reportChangedRestarts',
                 'recordReport',
                 'announceRejected',
                 'reportStatusChange',
@@ -126,10 +132,10 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
           ABSENT: {
             guard: 'isOffline',
             target: 'absent',
-            actions: ['markSilent', 'announceAbsent', 'reportLeft'],
+            actions: ['markSilent', 'announceAbsent', 'reportLeft', 'reportPendingRestarts'],
           },
-          DRAIN: { target: 'draining', actions: 'reportLeft' },
-          REMOVE: { target: 'removed', actions: ['announceLeft', 'reportLeft'] },
+          DRAIN: { target: 'draining', actions: ['reportLeft', 'reportPendingRestarts'] },
+          REMOVE: { target: 'removed', actions: ['announceLeft', 'reportLeft', 'reportPendingRestarts'] },
         },
         states: {
           waiting: { description: 'The node has no desired revision, or has not reported yet.' },
@@ -186,7 +192,10 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
     isBackOnline: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => !offline,
   },
   updates: {
-    recordReport: ({ forgotten, rebakeMs, exits }, { report: received, at }: Report) => ({
+    recordReport: (
+      { forgotten, rebakeMs, exits, active, pendingRestarts },
+      { report: received, at }: Report,
+    ) => ({
       active: received.active,
       digest: received.digest,
       activation: received.activation,
@@ -197,6 +206,9 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       ...(at.fold < SINCE.processesDecide ? {} : processesOf(received, forgotten, at)),
       ...rebakeRequirement(rebakeMs),
       ...exitsAfter(exits, received),
+      ...((pendingRestarts !== undefined || received.programs?.some(one => one.restartRequired)) && {
+        pendingRestarts: pendingRestartsAfter({ active, pendingRestarts }, received),
+      }),
     }),
     // An agent that never reported a running bake may not measure one.
     recordFinishedBake: ({ told: lastSent, owes, runs }, { at }: Report) =>
@@ -272,6 +284,14 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
         const times = count - (Object.hasOwn(exits, process) ? (exits[process] ?? 0) : 0)
         return times > 0 ? send(groupAddress(group), { type: 'CRASHED', node, process, times }) : []
       }),
+    reportChangedRestarts(context, { report: received }: Report) {
+      const [before, after] = [context.pendingRestarts, pendingRestartsAfter(context, received)]
+      return before === after || digestOf(before ?? null) === digestOf(after ?? null)
+        ? []
+        : send(groupAddress(context.group), { type: 'RESTARTS_CHANGED' })
+    },
+    reportPendingRestarts: ({ group, pendingRestarts }) =>
+      pendingRestarts === undefined ? [] : send(groupAddress(group), { type: 'RESTARTS_CHANGED' }),
     reportPhaseToNode: ({ group, node, progress }) =>
       send(nodeAddress(node), { type: 'GROUP_PHASE', group, phase: progress?.phase ?? 'waiting' }),
   },

@@ -41,6 +41,10 @@ export interface WaitContext extends WaitInput {
   readonly statuses?: readonly Pick<GroupStatus, 'group' | 'revision' | 'isRunning'>[]
   /** The changed keys that those groups no longer have in effect. */
   readonly hidden?: readonly string[]
+  /** The changed keys that processes of each upstream group will use only after a restart. */
+  readonly restarts?: readonly { readonly group: string; readonly keys: readonly string[] }[]
+  /** The upstream groups whose entry in `restarts` is being checked. */
+  readonly checking?: readonly string[]
   /** Crashes during the soak, by `GROUP/NODE/PROCESS`. */
   readonly crashes?: readonly (readonly [process: string, times: number])[]
 }
@@ -88,6 +92,8 @@ type WaitEvent =
       readonly times: number
     }
   | { readonly type: 'KEYS_CHECKED'; readonly hidden: readonly string[] }
+  /** `keys` is absent if the check failed. */
+  | { readonly type: 'RESTARTS_CHECKED'; readonly group: string; readonly keys?: readonly string[] }
   | { readonly type: 'PLAN_FAILED'; readonly reason: string }
 
 type Status = On<WaitEvent, 'GROUP_STATUS'>
@@ -96,7 +102,7 @@ type Ended = On<WaitEvent, 'UPSTREAM_ENDED'>
 
 const ON_STATUS = [
   { guard: 'isBadStatus', target: 'ended', actions: 'reportBadStatus' },
-  { actions: ['checkHiddenKeys', 'recordGroupStatus', 'recordEvidence'] },
+  { actions: ['checkHiddenKeys', 'checkRestarts', 'markChecking', 'recordGroupStatus', 'recordEvidence'] },
 ] as const
 
 const DURING_SOAK = {
@@ -136,6 +142,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       DISMISS: { guard: 'isOwnJob', target: '.ended' },
       DISCARD_PLAN: { guard: 'isOwnJob', actions: 'discardPlan' },
       KEYS_CHECKED: { actions: 'setHiddenKeys' },
+      RESTARTS_CHECKED: { actions: ['setRestartKeys', 'reportRestartKeys'] },
     },
     states: {
       checking: {
@@ -186,8 +193,9 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       },
       untested: {
         description:
-          'No upstream process can run some changed keys, and the group requires a person to decide.',
+          'Upstream processes do not run some changed keys. A person must restart them, or decide.',
         entry: 'announceStall',
+        always: { guard: 'isTested', target: 'waiting' },
         on: { GROUP_STATUS: ON_STATUS, SKIP: { target: 'due' } },
       },
       due: {
@@ -231,7 +239,8 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     isOwnJob: ({ job }, event: { readonly job: string }) => event.job === job,
     hasNoPlan: ({ plan }) => plan === null,
     needsOnlyPlan: ({ plan, upstream }) => plan === null && upstream.length === 0,
-    isReadyButUntested: ({ upstream, ready, isHeld }) => ready.length === upstream.length && isHeld === true,
+    isReadyButUntested: context => isReady(context) && isUntested(context),
+    isTested: context => !isUntested(context),
     isNarrowed: (_, { isNarrowed }: On<WaitEvent, 'DISCARD_PLAN'>) => isNarrowed === true,
     // A new revision is not enough. An urgent job causes one when it interrupts its blocker, and would do so forever.
     hasOtherValues: ({ group, blocker }, status: Status) =>
@@ -244,8 +253,8 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     hasUpstreamFailed: ({ job }, event: Ended) =>
       event.job === job && event.outcome !== 'committed' && event.outcome !== 'unchanged',
     isLastSlice: context => context.soakedMs + sliceMs(context) >= context.soakMs,
-    isReady: ({ upstream, ready }) => ready.length === upstream.length,
-    isReadyWithoutSoak: ({ upstream, ready, soakMs }) => ready.length === upstream.length && soakMs === 0,
+    isReady,
+    isReadyWithoutSoak: context => isReady(context) && context.soakMs === 0,
   },
   updates: {
     countFullSlice: context => ({ soakedMs: context.soakedMs + sliceMs(context) }),
@@ -273,6 +282,20 @@ export const waitStatechart = defineStatechart<WaitContext>()({
           }
         : {},
     setHiddenKeys: (_, { hidden }: On<WaitEvent, 'KEYS_CHECKED'>) => ({ hidden }),
+    markChecking: (context, status: Status) =>
+      needsRestartCheck(context, status) ? { checking: [...(context.checking ?? []), status.group] } : {},
+    setRestartKeys: (
+      { restarts = [], checking = [] },
+      { group, keys }: On<WaitEvent, 'RESTARTS_CHECKED'>,
+    ) => ({
+      checking: checking.filter(name => name !== group),
+      ...(keys && {
+        restarts: [
+          ...restarts.filter(one => one.group !== group),
+          ...(keys.length > 0 ? [{ group, keys }] : []),
+        ],
+      }),
+    }),
     countCrash(context, event: Crashed) {
       const times = crashesWith(context, event)
       const others = (context.crashes ?? []).filter(([process]) => process !== processOf(event))
@@ -315,6 +338,18 @@ export const waitStatechart = defineStatechart<WaitContext>()({
             data: { job, group },
           }
         : [],
+    checkRestarts(context, status: Status) {
+      const { job, group } = context
+      if (!needsRestartCheck(context, status)) return []
+      const key = `wait/${group}/${job}#restarts.${status.group}.${status.at.seq}`
+      return { do: 'effect', key, kind: 'restart-keys', data: { job, group, upstream: status.group } }
+    },
+    reportRestartKeys: context =>
+      send(jobAddress(context.job), {
+        type: 'GROUP_UNTESTED',
+        group: context.group,
+        keys: restartKeys(context),
+      }),
     announceStall: ({ job, group }) => emit('rollout.stalled', { group, job }),
     reportCrashes(context, event: Crashed) {
       const times = crashesWith(context, event)
@@ -362,7 +397,34 @@ export function idleGroups({ statuses = [] }: WaitContext): readonly string[] {
 }
 
 function hasEvidence(context: WaitContext): boolean {
-  return idleGroups(context).length === 0 && (context.hidden ?? []).length === 0
+  return idleGroups(context).length === 0 && (context.hidden ?? []).length === 0 && !awaitsRestart(context)
+}
+
+/** Returns the changed keys that upstream processes will use only after a restart, sorted. */
+export function restartKeys({ restarts = [] }: WaitContext): readonly string[] {
+  return [...new Set(restarts.flatMap(({ keys }) => keys))].sort()
+}
+
+export function awaitsRestart({ awaitsRestarts, restarts = [] }: WaitContext): boolean {
+  return awaitsRestarts === true && restarts.length > 0
+}
+
+function isUntested(context: WaitContext): boolean {
+  return context.isHeld === true || awaitsRestart(context)
+}
+
+function isReady({ upstream, ready, checking = [] }: WaitContext): boolean {
+  return ready.length === upstream.length && checking.length === 0
+}
+
+/** A check reads the state in which its result is folded, so one open check covers every later status. */
+function needsRestartCheck(
+  { group, restarts = [], checking = [] }: WaitContext,
+  status: GroupStatus,
+): boolean {
+  if (status.group === group || !status.mayNeedRestart || checking.includes(status.group)) return false
+  // A group that lost all its processes has not tested their keys.
+  return status.isRunning || !restarts.some(one => one.group === status.group)
 }
 
 function processOf({ group, node, process }: Crashed): string {

@@ -7,7 +7,7 @@ import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { cohortStep } from './choose-cohort.ts'
 import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
-import { hiddenKeysStep } from './prepare/soak-evidence.ts'
+import { hiddenKeysStep, restartKeysStep } from './prepare/soak-evidence.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
 import { locksAtStart } from '../../../actors/job/locks.ts'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
@@ -139,6 +139,7 @@ export const pureSteps = {
   compile: compileStep,
   replan: replanStep,
   'hidden-keys': hiddenKeysStep,
+  'restart-keys': restartKeysStep,
   cohort: cohortStep,
   calendar: calendarStep,
 } as const satisfies Partial<Record<EffectKind, StepExecutor>>

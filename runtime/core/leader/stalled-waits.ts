@@ -1,6 +1,6 @@
 // Describes a wait that lacks evidence. Views and alerts use the same words.
 
-import { idleGroups } from '../../../actors/wait/statechart.ts'
+import { awaitsRestart, idleGroups, restartKeys } from '../../../actors/wait/statechart.ts'
 import { type ActorRecord, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { waitOf } from './commands/waits.ts'
@@ -14,7 +14,9 @@ export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
 /** Names the evidence that a wait lacks. */
 export function missingEvidence(record: ActorRecord<'wait'>): string {
   const wait = contextOf(record)
-  const { untested = [], hidden = [] } = wait
+  const { untested = [], hidden = [], restarts = [] } = wait
+  if (awaitsRestart(wait) && wait.isHeld !== true)
+    return `processes in ${restarts.map(({ group }) => group).join(', ')} need a restart to use ${keysText(restartKeys(wait))}`
   if (isInState(record, 'untested')) return `no upstream process can run ${keysText(untested)}`
   const idle = idleGroups(wait)
   return idle.length > 0
@@ -27,7 +29,9 @@ export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): st
   const { group, job } = wait
   const [idle] = idleGroups(wait)
   const repair =
-    idle === undefined ? '' : `. It continues when one does (for the cause, run konor describe group ${idle})`
+    idle === undefined || awaitsRestart(wait)
+      ? ''
+      : `. It continues when one does (for the cause, run konor describe group ${idle})`
   const first = waitOf(view, group)?.job ?? job
   // `skip-wait` starts the oldest change, so it is wrong advice for any other.
   const skip =

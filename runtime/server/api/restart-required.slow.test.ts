@@ -5,6 +5,7 @@ test('the job and the node list a key that needs a restart, only for readers of 
   const { root, person } = await startTestCentral(t)
   const apply = (...lines: string[]) => root('POST', 'apply', manifests(...lines), { prefer: 'wait=60' })
   await apply('ConfigSet /shop { entries: { db-url: a } }', 'Group shop { sets: [/shop], policy: eventual }')
+  await apply('Team leads { members: [ana] }', 'Namespace /shop { approvals: 0, roles: { viewer: [leads] } }')
   const { token } = (await root('POST', 'groups/shop/tokens', {})).body
   const client = await joinNode(t, 'shop', { name: 'n1', tokens: [token] })
   client.onChange(change => change.requireRestart('db-url'))

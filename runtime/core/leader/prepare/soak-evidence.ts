@@ -1,7 +1,7 @@
 // What upstream groups can prove about a change: which of them have processes, and which keys those would run.
 
 import { orderOfGroup } from '../../../../actors/job/order.ts'
-import { jobAddress, nodeAddress } from '../../../../actors/domain/addresses.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { durationMs, isDuration } from '../../../../actors/domain/duration.ts'
 import type { AfterSpec, GroupOrder, SoakEvidence } from '../../../../actors/domain/group-order.ts'
 import type { GroupPlan } from '../../../../actors/domain/group-plan.ts'
@@ -18,7 +18,8 @@ import type { Compiled, GroupExplanation } from '../../planner/planning.ts'
 import { layerEntries, sameValue } from '../../planner/resolve-bundle.ts'
 import { type LayerStack, layersFor } from '../../planner/resolve-variants.ts'
 import { pinnedEntries, sameAt, valueIn } from '../committed-values.ts'
-import { changeOfJob, names, pathsOfJob } from '../job-scope.ts'
+import { differingKeys, tokenLabelsOf } from '../differing-keys.ts'
+import { changeOfJob, layersOfJob, names, pathsOfJob } from '../job-scope.ts'
 import type { Delivery } from './partial-pins.ts'
 import type { Preparation } from '../preparation.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -45,7 +46,7 @@ function processNodeLabelsOf(view: StateView, group: string): ProcessNodeLabels 
   return view
     .listBelow(`sub/${group}/`)
     .filter(record => !isInState(record, 'draining') && (contextOf(record).programs ?? 'none') !== 'none')
-    .map(record => contextAt(view, nodeAddress(contextOf(record).node))?.bound)
+    .map(record => tokenLabelsOf(view, contextOf(record).node))
 }
 
 function layerStackOf(preparation: Preparation, { sets, pins, layering }: PinVector): LayerStack {
@@ -127,6 +128,7 @@ export class EvidencePlanner {
       ...(groups.length > 0 && order.soakMs > 0 && { evidence: this.#evidence(groups, order.soakMs) }),
       ...(untested.length > 0 && { untested }),
       ...(untested.length > 0 && after?.untested === 'pause' && { isHeld: true }),
+      ...(after?.untested === 'pause' && { awaitsRestarts: true }),
     }
   }
 
@@ -227,4 +229,47 @@ function hiddenKeys(preparation: Preparation, id: string, group: string): readon
     })
   })
   return [...new Set(hidden)].sort().slice(0, UNTESTED_KEYS_MAX)
+}
+
+type RestartCheck = { readonly job: string; readonly group: string; readonly upstream: string }
+
+/** Finds the keys of a waiting change that a process of one upstream group will use only after a restart. */
+export const restartKeysStep: StepExecutor = {
+  class: 'pure',
+  perform: effect =>
+    Promise.resolve(preparation => {
+      const check = effect.data as RestartCheck
+      return {
+        event: { type: 'RESTARTS_CHECKED', group: check.upstream, keys: restartKeys(preparation, check) },
+      }
+    }),
+  failed: effect => ({ type: 'RESTARTS_CHECKED', group: (effect.data as RestartCheck).upstream }),
+}
+
+function restartKeys(
+  preparation: Preparation,
+  { job: id, group, upstream }: RestartCheck,
+): readonly string[] {
+  const { view } = preparation
+  const pending = view
+    .listBelow(`sub/${upstream}/`)
+    .filter(record => isInState(record, 'following'))
+    .flatMap(record => contextOf(record).pendingRestarts ?? [])
+  const job = contextAt(view, jobAddress(id))
+  if (job === undefined || pending.length === 0) return []
+  // A path that the upstream group does not use has values of the group's own, which need no upstream test.
+  const changes = pathsOfJob(job)
+    .filter(path => [group, upstream].every(name => groupNamed(view, name)?.sets.includes(path)))
+    .map(path => changeOfJob(preparation, job, path))
+  const named = [...new Set(pending.flatMap(({ keys }) => keys))]
+    .filter(key => layersOfJob(job).includes(group) || changes.some(change => names(change, key)))
+    .sort()
+  const running = groupNamed(view, group)?.committed
+  const planned = job.plan?.groups.find(one => one.group === group)
+  if (!running || planned === undefined) return named.slice(0, UNTESTED_KEYS_MAX)
+  const stacks = [layerStackOf(preparation, running), layerStackOf(preparation, planned)] as const
+  return differingKeys(stacks, [undefined, ...processNodeLabelsOf(view, group)], named).slice(
+    0,
+    UNTESTED_KEYS_MAX,
+  )
 }

@@ -292,8 +292,9 @@ function outcomesOf(view: StateView, record: ActorRecord<'job'>, state: JobState
 }
 
 function untestedField(job: JobContext, group: string): Pick<GroupOutcome, 'untested'> {
-  const untested = orderOfGroup(job, group)?.untested
-  return untested === undefined ? {} : { untested }
+  const restartKeys = job.untested?.find(one => one.group === group)?.keys ?? []
+  const untested = [...new Set([...(orderOfGroup(job, group)?.untested ?? []), ...restartKeys])].sort()
+  return untested.length === 0 ? {} : { untested }
 }
 
 /**

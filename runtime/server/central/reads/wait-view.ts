@@ -1,4 +1,4 @@
-import { sliceMs } from '../../../../actors/wait/statechart.ts'
+import { restartKeys, sliceMs } from '../../../../actors/wait/statechart.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { TimeReference } from './rollout-view.ts'
 import type { WaitView } from '../../../core/contract/group-views.ts'
@@ -58,7 +58,7 @@ export function holderBefore(
 }
 
 function waitText(view: StateView, record: ActorRecord<'wait'>): string {
-  const { group, upstream, ready, untested, blocker } = contextOf(record)
+  const { group, upstream, ready, untested: planned = [], blocker } = contextOf(record)
   if (blocker !== undefined) return blockedText(group, blocker)
   if (isWaitPaused(record)) return pausedWaitText(view, record)
   if (isInState(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
@@ -67,6 +67,8 @@ function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   if (isInState(record, 'due')) return 'waiting for the freeze to end'
   if (isInState(record, 'planning')) return 'starting'
   const all = upstream.map(one => one.group)
+  if (isInState(record, 'waiting') && ready.length === all.length)
+    return 'being checked for keys that need a restart'
   if (isInState(record, 'waiting'))
     return `waiting for ${all.filter(name => !ready.includes(name)).join(', ')} to run the change`
   const { groups = [], soak } = groupNamed(view, group)?.after ?? {}
@@ -74,7 +76,8 @@ function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   const soaking = direct.length > 0 ? direct : all
   // A soak without nodes proves nothing, so do not let it pass for a test.
   const empty = soaking.filter(name => groupNamed(view, name)?.nodes === 0)
-  const keys = untested === undefined ? '' : ` (untested: ${keysText(untested)})`
+  const untested = [...new Set([...planned, ...restartKeys(contextOf(record))])]
+  const keys = untested.length === 0 ? '' : ` (untested: ${keysText(untested)})`
   const caveat = empty.length === 0 ? keys : ` (no nodes in ${empty.join(', ')})`
   return `soaking${soak === undefined ? '' : ` for ${soak}`} in ${soaking.join(', ')}${caveat}`
 }
