@@ -4692,6 +4692,9 @@ type GroupNode struct {
 		Message *string `json:"message,omitempty"`
 		Process string  `json:"process"`
 
+		// RestartRequired keys whose values the process will use only after a restart
+		RestartRequired []string `json:"restartRequired,omitempty"`
+
 		// Restarts how many times the process restarted on the candidate
 		Restarts *int64 `json:"restarts,omitempty"`
 		Revision *int64 `json:"revision"`
@@ -4853,16 +4856,19 @@ type Job struct {
 	// FinishedAt ISO 8601, UTC
 	FinishedAt *time.Time `json:"finishedAt,omitempty"`
 	Groups     []struct {
-		Cause    *Cause           `json:"cause,omitempty"`
-		Group    string           `json:"group"`
-		Outcome  JobGroupsOutcome `json:"outcome"`
-		Reason   *string          `json:"reason,omitempty"`
-		Revision *int64           `json:"revision"`
+		Cause   *Cause           `json:"cause,omitempty"`
+		Group   string           `json:"group"`
+		Outcome JobGroupsOutcome `json:"outcome"`
+		Reason  *string          `json:"reason,omitempty"`
+
+		// RestartRequired changed keys that a process of this group will use only after a restart
+		RestartRequired []string `json:"restartRequired,omitempty"`
+		Revision        *int64   `json:"revision"`
 
 		// Undone the revision that was rolled back. `revision` is then its replacement
 		Undone *int64 `json:"undone,omitempty"`
 
-		// Untested changed keys that no process of an upstream group could run
+		// Untested changed keys that no process of an upstream group could run, or that wait for a restart there
 		Untested []string `json:"untested,omitempty"`
 	} `json:"groups"`
 	ID string `json:"id"`
@@ -5164,6 +5170,9 @@ type Node struct {
 		// Message why the process rejected the revision or is unhealthy, or its last output before it exited
 		Message *string `json:"message,omitempty"`
 		Process string  `json:"process"`
+
+		// RestartRequired keys whose values the process will use only after a restart
+		RestartRequired []string `json:"restartRequired,omitempty"`
 
 		// Restarts how many times the process restarted on the candidate
 		Restarts *int64 `json:"restarts,omitempty"`
