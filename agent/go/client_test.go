@@ -125,6 +125,13 @@ func TestRejectedCandidateChangesNothing(t *testing.T) {
 	expect(t, konor.Int("n", 0), 1)
 }
 
+func TestTestClientListsRestartKeys(t *testing.T) {
+	konor := testClient(t, values{"port": 1})
+	konor.OnChange(func(_ context.Context, change Change) error { change.RequireRestart("port"); return nil })
+	expect(t, konor.Push(values{"port": 2}), nil)
+	expect(t, konor.RestartRequired(), []string{"port"})
+}
+
 func TestLateListenerReceivesWhatItMissed(t *testing.T) {
 	konor := testClient(t, values{"a": 1, "b": 1})
 	expect(t, konor.Push(values{"a": 2, "b": 1}), nil)

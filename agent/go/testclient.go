@@ -50,6 +50,9 @@ func (t *TestClient) Prepare(values map[string]any) error { return t.offer(value
 // SetStale marks the values as stale or fresh, as when the agent stops or returns.
 func (t *TestClient) SetStale(stale bool) { t.core.setStale(stale) }
 
+// RestartRequired returns the keys that the program will use only after a restart, sorted.
+func (t *TestClient) RestartRequired() []string { return slices.Clone(t.core.restarts.list()) }
+
 // Reported returns the valid measurements, oldest first.
 func (t *TestClient) Reported() []Measurement {
 	t.recorder.mu.Lock()

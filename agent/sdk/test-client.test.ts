@@ -111,6 +111,15 @@ test('a late listener receives what it missed once, and the others only later ch
   t.is(limit, 4)
 })
 
+test('the test client lists the keys that need a restart', async t => {
+  const konor = createTestClient({ port: 1 })
+  konor.onChange(change => change.requireRestart('port'))
+  await konor.push({ port: 2 })
+  t.deepEqual(konor.restartRequired, ['port'])
+  await konor.push({ port: 1 })
+  t.deepEqual(konor.restartRequired, [])
+})
+
 test('the test client records the last reported health', t => {
   const konor = createTestClient()
   konor.reportHealth(false, 'no database')

@@ -35,6 +35,8 @@ export interface TestClient<Config = unknown> extends CountingClient<Config> {
   readonly refused: string | undefined
   /** The reason of the last `reportHealth(false, …)`, or undefined while the process is healthy. */
   readonly unhealthy: string | undefined
+  /** The keys that the process will use only after a restart, sorted. */
+  readonly restartRequired: readonly string[]
   /** Marks the snapshot as stale or fresh, as an outage of central and its recovery would. */
   setStale(stale: boolean): void
 }
@@ -123,6 +125,9 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestCli
     reportHealth: (healthy, reason) => void (unhealthy = unhealthyReason(healthy, reason)),
     get unhealthy() {
       return unhealthy
+    },
+    get restartRequired() {
+      return core.restartRequired
     },
     setStale: stale => core.setStale(stale),
   }

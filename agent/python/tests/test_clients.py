@@ -75,6 +75,12 @@ class Threads(unittest.TestCase):
         konor.push({"rate-limit": 30})
         self.assertEqual(heard, [(10, 20), (20, 30)])
 
+    def test_lists_the_keys_that_need_a_restart(self) -> None:
+        konor = testing.client({"port": 1})
+        konor.on_change(lambda change: change.require_restart("port"))
+        self.assertIsNone(konor.push({"port": 2}))
+        self.assertEqual(konor.restart_required, ["port"])
+
     def test_values_are_for_reading(self) -> None:
         konor = testing.client({"routes": {"a": [1.0]}})
         routes: Any = konor.get("routes")

@@ -63,6 +63,7 @@ test('konor dev gives an edit to a program with an SDK without a restart', async
   const script = `
     const konor = await (await import('${SDK}')).connect({ group: 'shop', connectTimeoutMs: 60000 })
     konor.onChange(({ next }) => console.log('changed', next.values.pool))
+    konor.onChange(change => change.requireRestart('pool'))
     console.log('started', konor.get('pool', 0))`
   const dev = spawnKonor(t, [...DEV, '--', process.execPath, '--input-type=module', '-e', script], { cwd })
   await dev.waitForOutput(/started 1/)
@@ -70,6 +71,7 @@ test('konor dev gives an edit to a program with an SDK without a restart', async
     save('base', { pool })
     await dev.waitForOutput(new RegExp(`(changed|started) ${pool}`))
   }
+  await dev.waitForOutput(/needs a restart to use pool/)
   t.is(dev.stdout, 'started 1\nchanged 2\nchanged 3\n')
 })
 

@@ -7,6 +7,7 @@ import type {
   Registration,
   ServedState,
 } from '../../../agent/groups/group-service.ts'
+import { listKeys } from '../../../agent/run/process-variables.ts'
 import type { Labels } from '../../core/manifest/manifest-document.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { LocalValues } from './local-values.ts'
@@ -117,7 +118,10 @@ export class LocalGroup implements GroupService {
     return { owesAck: true }
   }
 
-  acknowledge(registration: Registration, { activation, outcome, reason }: Acknowledgement): void {
+  acknowledge(registration: Registration, acknowledgement: Acknowledgement): void {
+    const { activation, phase, outcome, reason, restartRequired } = acknowledgement
+    if (phase === 'applied' && outcome === 'ok' && restartRequired !== undefined)
+      this.#print(`${registration.process} needs a restart to use ${listKeys(restartRequired)}`)
     if (outcome === 'rejected')
       this.#print(`${registration.process} rejected revision ${activation}: ${reason ?? 'no reason given'}`)
     if (activation !== this.#round?.candidate.state.activation) return

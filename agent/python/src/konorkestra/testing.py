@@ -65,6 +65,11 @@ class TestKonor(sync.Konor):
         self._core.prepare(_next(self._core, values))
         return self._verdict()
 
+    @property
+    def restart_required(self) -> list[str]:
+        """The keys that the program will use only after a restart, sorted."""
+        return list(self._core.restarts.keys)
+
     def report(self, metric: str, value: float) -> None:
         if is_measurable(metric, value):
             self.reported.append((metric, value))
@@ -123,6 +128,11 @@ class AsyncTestKonor(_aio.Konor):
         async with self._offering:
             self._core.prepare(_next(self._core, values))
             return await self._verdict()
+
+    @property
+    def restart_required(self) -> list[str]:
+        """The keys that the program will use only after a restart, sorted."""
+        return list(self._core.restarts.keys)
 
     def report(self, metric: str, value: float) -> None:
         if is_measurable(metric, value):
