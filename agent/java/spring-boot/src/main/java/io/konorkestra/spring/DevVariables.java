@@ -24,7 +24,7 @@ import org.springframework.core.env.SystemEnvironmentPropertySource;
  * Removes the variables that {@code konor dev} exports, because they would override the group. It runs after Spring
  * Boot has loaded the application's files. {@code agent/run/dev-variables.ts} defines the markers.
  */
-@Order(LoggingApplicationListener.DEFAULT_ORDER - 1)
+@Order(LoggingApplicationListener.DEFAULT_ORDER - 2)
 final class DevVariables implements ApplicationListener<ApplicationEnvironmentPreparedEvent> {
   private static final String MARKER = "KONOR_DEV_ENTRY_";
   private static final String SYSTEM = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
