@@ -1,6 +1,7 @@
 package io.konorkestra;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -14,6 +15,35 @@ import java.util.TreeSet;
  * @param changes the keys that differ, sorted; may be empty
  */
 public record Change(Snapshot previous, Snapshot next, List<KeyChange> changes) {
+
+  /**
+   * Names keys whose new values this process will use only after a restart. The job and the node list each key until its
+   * value returns to the one in use. The call has an effect only while the change listeners run.
+   *
+   * @param keys the keys; those that did not change are ignored
+   */
+  public void requireRestart(Collection<String> keys) {
+    RestartKeys.mark(this, keys, true);
+  }
+
+  /**
+   * Names keys that need a restart, like {@link #requireRestart(Collection)}.
+   *
+   * @param keys the keys
+   */
+  public void requireRestart(String... keys) {
+    requireRestart(List.of(keys));
+  }
+
+  /**
+   * Withdraws {@link #requireRestart(Collection)} for keys whose new values are in use. For example, call it if your listener
+   * applies a key that Spring injected with {@code @Value}.
+   *
+   * @param keys the keys
+   */
+  public void markInUse(String... keys) {
+    RestartKeys.mark(this, List.of(keys), false);
+  }
 
   static Change between(Snapshot previous, Snapshot next) {
     Map<String, Object> before = previous.values();
@@ -33,7 +63,7 @@ public record Change(Snapshot previous, Snapshot next, List<KeyChange> changes) 
   }
 
   /** Unlike {@code equals}, this compares the order of map keys. Order matters in a routing table, for example. */
-  private static boolean isSame(Object old, Object now) {
+  static boolean isSame(Object old, Object now) {
     return old == now || (old != null && old.equals(now) && old.toString().equals(now.toString()));
   }
 }

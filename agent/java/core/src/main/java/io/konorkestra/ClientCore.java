@@ -41,7 +41,7 @@ final class ClientCore {
     this.acknowledge = acknowledge;
     this.settle = settle;
     this.held = new BoundSnapshot(Snapshot.empty(group), Map.of());
-    this.listeners = new ListenerQueue(held.snapshot(), this::conclude);
+    this.listeners = new ListenerQueue(held.snapshot(), this::conclude, this::acknowledgeAgain);
     this.staleListeners = new StaleListeners(() -> snapshot().stale(), task -> listeners.after(Duration.ZERO, task));
     started.whenComplete((nothing, failure) -> start(failure));
   }
@@ -106,7 +106,7 @@ final class ClientCore {
       countAnew(state, owed);
     } else if (state.activation() == activation) {
       setStale(state.stale());
-      if (owed) owe(activation);
+      if (owed || !listeners.restartRequired().isEmpty()) owe(activation);
     } else if (first && !isMet) {
       isMet = true;
       hold(new BoundSnapshot(state, Map.of()));
@@ -249,6 +249,10 @@ final class ClientCore {
     }
     cancelSettle.run();
     cancelSettle = listeners.after(settle, () -> settled(activation));
+  }
+
+  private synchronized void acknowledgeAgain(long activation) {
+    if (snapshot().activation() == activation) owe(activation);
   }
 
   private synchronized void settled(long activation) {

@@ -100,6 +100,9 @@ final class GroupFeed {
     fields.put("phase", outcome.phase());
     fields.put("outcome", reason == null ? "ok" : "rejected");
     if (reason != null) fields.put("reason", reason);
+    List<String> restartRequired = core.listeners().restartRequired();
+    if (reason == null && outcome.phase().equals(Outcome.APPLIED) && !restartRequired.isEmpty())
+      fields.put("restartRequired", restartRequired);
     // Without a resolver, only the core calls this method. Its lock keeps a withdrawal behind the declaration.
     if (secrets == null && outcome.phase().equals(Outcome.APPLIED)) {
       Map<String, Object> plain = Map.copyOf(fields);

@@ -33,8 +33,11 @@ final class ListenerQueue {
 
   private final List<Listener> prepareListeners = new CopyOnWriteArrayList<>();
   private final List<Listener> changeListeners = new CopyOnWriteArrayList<>();
+  private final RestartKeys restartKeys = new RestartKeys();
   private final List<Job> jobs = new ArrayList<>();
   private final Consumer<Outcome> conclude;
+  /** Receives the activation if the keys that need a restart change while no acknowledgement is due. */
+  private final Consumer<Long> onRestartKeys;
   private final ScheduledThreadPoolExecutor executor;
   private volatile Thread thread;
   private final long startedNanos = System.nanoTime();
@@ -43,7 +46,8 @@ final class ListenerQueue {
   private Snapshot known;
   private Snapshot current;
 
-  ListenerQueue(Snapshot empty, Consumer<Outcome> conclude) {
+  ListenerQueue(Snapshot empty, Consumer<Outcome> conclude, Consumer<Long> onRestartKeys) {
+    this.onRestartKeys = onRestartKeys;
     this.conclude = conclude;
     known = empty;
     current = empty;
@@ -89,6 +93,10 @@ final class ListenerQueue {
       executor.execute(this::runNext);
     }
     return () -> changeListeners.remove(own);
+  }
+
+  List<String> restartRequired() {
+    return restartKeys.keys();
   }
 
   boolean isPreparing() {
@@ -178,10 +186,12 @@ final class ListenerQueue {
       if (job.late != null) listeners = List.of(job.late);
       else listeners = List.copyOf(job.isChange() ? changeListeners : prepareListeners);
     }
+    List<String> named = restartRequired();
     String reason = reasonAgainst(job, listeners);
     // Report first, so that another thread always sees either the running job or its outcome.
     if (isOwed() || (reason != null && isServedLate(job)))
       conclude.accept(new Outcome(job.next.activation(), job.phase, reason));
+    else if (!named.equals(restartRequired())) onRestartKeys.accept(job.next.activation());
     synchronized (this) {
       running = null;
     }
@@ -197,19 +207,21 @@ final class ListenerQueue {
   }
 
   /** Runs every listener, even after a failure. Returns the first rejection reason. */
-  private static String reasonAgainst(Job job, List<Listener> listeners) {
-    if (listeners.isEmpty()) return null;
+  private String reasonAgainst(Job job, List<Listener> listeners) {
+    if (listeners.isEmpty() && restartRequired().isEmpty()) return null;
     Change change = Change.between(job.previous, job.next);
+    boolean isPrepare = job.phase.equals(Outcome.PREPARE);
+    if (!isPrepare) restartKeys.begin(change);
     String reason = null;
     for (Listener listener : listeners) {
       try {
         listener.accept(change);
       } catch (Throwable thrown) {
-        boolean isPrepare = job.phase.equals(Outcome.PREPARE);
         LOG.log(isPrepare ? System.Logger.Level.DEBUG : System.Logger.Level.WARNING, job.next + " was rejected", thrown);
         if (reason == null) reason = Outcome.reasonOf(thrown);
       }
     }
+    if (!isPrepare) restartKeys.finish(change, reason == null, job.late != null);
     return reason;
   }
 }

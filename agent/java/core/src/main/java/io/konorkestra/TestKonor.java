@@ -55,14 +55,25 @@ public final class TestKonor extends CoreKonor {
   }
 
   /**
-   * Replaces all values and waits for the program's listeners.
+   * Replaces all values as an agent does: it validates them with {@link #prepare}, and activates them only if they pass.
    *
    * @param values the new values by key
-   * @return the program's response
+   * @return the rejection of the validation, or else the result of the change listeners
    */
   public Answer push(Map<String, ?> values) {
+    Answer validated = prepare(values);
+    if (!validated.ok()) return validated;
     Snapshot next = snapshotOf(values);
     return ask(Outcome.APPLIED, next, () -> core.change(next, true));
+  }
+
+  /**
+   * Returns the keys that the program will use only after a restart.
+   *
+   * @return the sorted keys, as an agent would receive them
+   */
+  public List<String> restartRequired() {
+    return core.listeners().restartRequired();
   }
 
   /**

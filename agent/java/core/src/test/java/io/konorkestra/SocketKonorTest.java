@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
@@ -61,6 +62,24 @@ class SocketKonorTest {
     });
     agent.answer(agent.expect("bye"), Map.of());
     closing.get();
+  }
+
+  @Test
+  void acknowledgementsNameAKeyUntilItsValueReturns() throws Exception {
+    Konor konor = connected(ScriptedAgent.state(1, Map.of("a", 1), true));
+    assertEquals("applied 1 ok", agent.acknowledgement());
+    konor.onChange(change -> {
+      if (change.next().get("a", 0) == 9) throw new Exception("not nine");
+      change.requireRestart("a", "unchanged");
+    });
+    int activation = 1;
+    for (int value : new int[] {9, 1, 2, 3, 9, 3, 1}) {
+      agent.push("change", ScriptedAgent.state(++activation, Map.of("a", value), true));
+      Map<String, Object> ack = agent.expect("ack");
+      agent.answer(ack, Map.of());
+      assertEquals(value == 2 || value == 3 ? List.of("a") : null, ack.get("restartRequired"));
+    }
+    close(konor);
   }
 
   @Test

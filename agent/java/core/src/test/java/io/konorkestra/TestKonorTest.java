@@ -100,6 +100,9 @@ class TestKonorTest {
       assertEquals(
           "mode is not one of read-only, read-write", konor.push(Map.of("mode", "off")).reason());
       assertEquals(7, konor.get("rate-limit", 1));
+      assertFalse(konor.snapshot().stale(), "a rejected candidate is never activated");
+      konor.core().change(konor.snapshot().withActivation(2).withValues(Map.of("rate-limit", "many")), true);
+      assertEquals(7, konor.get("rate-limit", 1));
       assertTrue(konor.snapshot().stale());
       assertTrue(told.isEmpty());
       assertTrue(konor.push(Map.of("rate-limit", 8)).ok());
@@ -120,7 +123,7 @@ class TestKonorTest {
         seen.add(change.previous().get("pool", 0) + " to " + konor.get("pool", 0) + " " + change.changes());
         if (konor.get("pool", 0) == 3) throw new Exception("three is too many");
       });
-      assertEquals("at most ten", konor.prepare(Map.of("pool", 11)).reason());
+      assertEquals("at most ten", konor.push(Map.of("pool", 11)).reason());
       assertTrue(konor.prepare(Map.of("pool", 2)).ok());
       assertEquals(1, konor.get("pool", 0), "a candidate is not in effect");
       assertTrue(konor.push(Map.of("pool", 2, "new", 1)).ok());
