@@ -48,10 +48,14 @@ final class BeanUpdate {
 
   /** {@code rateLimit} matches {@code rate-limit}, {@code RATE_LIMIT} and Spring's other relaxed names. */
   private static Set<ConfigurationPropertyName> below(String property, Set<ConfigurationPropertyName> changed) {
-    String uniform = property.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "");
+    String uniform = uniform(property);
     return changed.stream()
         .filter(name -> !name.isEmpty() && name.getElement(0, Form.UNIFORM).equals(uniform))
         .map(name -> name.subName(1)).collect(Collectors.toSet());
+  }
+
+  static String uniform(String property) {
+    return property.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9]", "");
   }
 
   private static Object read(Object bean, PropertyDescriptor property) {

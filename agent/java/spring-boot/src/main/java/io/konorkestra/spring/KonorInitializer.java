@@ -28,27 +28,36 @@ public final class KonorInitializer implements ApplicationContextInitializer<Con
     MutablePropertySources sources = environment.getPropertySources();
     KonorProperties settings = KonorProperties.of(environment);
     // A child context inherits the values of a connected parent.
-    if (sources.contains(GroupPropertySource.NAME) || (settings.group().isEmpty() && !settings.test())) return;
+    if (sources.contains(GroupPropertySource.NAME) || (settings.group().isEmpty() && !settings.test())) {
+      StartupReads.removeUnused(sources);
+      return;
+    }
 
     CompletableFuture<Void> started = new CompletableFuture<>();
     Konor konor = settings.test()
         ? new TestKonor(Map.of())
         : Konor.connect(options(settings, environment).withStarted(started));
     String prefix = settings.prefix();
+    Map<String, Object> first = konor.snapshot().values();
     GroupPropertySource values =
-        new GroupPropertySource(konor.snapshot().group(), FlatProperties.of(konor.snapshot().values(), prefix));
+        new GroupPropertySource(konor.snapshot().group(), FlatProperties.of(first, prefix));
     // Environment variables override the group. The group overrides the application's files.
     String machine = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
     if (sources.contains(machine)) sources.addAfter(machine, values);
     else sources.addFirst(values);
 
     CurrentRecords records = new CurrentRecords();
-    Rebinder rebinder = new Rebinder(application, values, prefix, records, started);
+    StartupReads reads = StartupReads.install(sources);
+    reads.watch(application);
+    LogLevels logLevels = new LogLevels(environment, values);
+    application.addBeanFactoryPostProcessor(logLevels);
+    Rebinder rebinder =
+        new Rebinder(application, values, prefix, records, started, reads, logLevels, new PendingProperties(prefix, first));
     // Register these first, so that the application's listeners see updated beans.
     konor.onPrepare(rebinder::prepare);
     konor.onChange(rebinder::apply);
     application.addBeanFactoryPostProcessor(records);
-    application.addApplicationListener(new Lifetime(application, konor, records, started));
+    application.addApplicationListener(new Lifetime(application, konor, records, values, started));
     register((BeanDefinitionRegistry) application.getBeanFactory(), konor);
   }
 

@@ -15,13 +15,15 @@ final class Lifetime implements ApplicationListener<ApplicationEvent> {
   private final ConfigurableApplicationContext application;
   private final Konor konor;
   private final CurrentRecords records;
+  private final GroupPropertySource group;
   private final CompletableFuture<Void> started;
 
-  Lifetime(ConfigurableApplicationContext application, Konor konor, CurrentRecords records,
+  Lifetime(ConfigurableApplicationContext application, Konor konor, CurrentRecords records, GroupPropertySource group,
       CompletableFuture<Void> started) {
     this.application = application;
     this.konor = konor;
     this.records = records;
+    this.group = group;
     this.started = started;
   }
 
@@ -33,7 +35,7 @@ final class Lifetime implements ApplicationListener<ApplicationEvent> {
     } else if (event instanceof ApplicationStartedEvent begun && begun.getApplicationContext() == application) {
       started.complete(null);
     } else if (event instanceof ApplicationFailedEvent failed && failed.getApplicationContext() == application) {
-      started.completeExceptionally(new IllegalStateException(Misfit.reasonOf(failed.getException())));
+      started.completeExceptionally(new IllegalStateException(Misfit.reasonOf(failed.getException(), group.properties())));
       konor.close();
     } else if (event instanceof ContextClosedEvent closed && closed.getApplicationContext() == application) {
       // Release any change that is waiting for the start.

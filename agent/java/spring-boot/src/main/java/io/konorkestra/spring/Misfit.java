@@ -1,6 +1,9 @@
 package io.konorkestra.spring;
 
+import java.util.Comparator;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.springframework.beans.TypeMismatchException;
@@ -14,10 +17,23 @@ import org.springframework.validation.ObjectError;
 /** Extracts a rejection reason from an exception chain. It omits the values, which may be secrets. */
 final class Misfit {
   private static final Pattern CAPITAL = Pattern.compile("(?<=[a-z0-9])([A-Z])");
+  private static final int REDACTED_LENGTH_MIN = 4;
 
   private Misfit() {}
 
-  static String reasonOf(Throwable thrown) {
+  /** Redacts the values of the properties, because a setter or a validator may quote one. */
+  static String reasonOf(Throwable thrown, Map<String, Object> properties) {
+    String reason = describe(thrown);
+    List<String> values = properties.values().stream().map(Object::toString).filter(text -> text.length() >= REDACTED_LENGTH_MIN)
+        .sorted(Comparator.comparingInt(String::length).reversed()).toList();
+    for (String value : values) {
+      // A value that is only a part of a word or a property name is a coincidence.
+      if (reason.contains(value)) reason = reason.replaceAll("(?<![\\w.-])" + Pattern.quote(value) + "(?![.-]?\\w)", "***");
+    }
+    return reason;
+  }
+
+  private static String describe(Throwable thrown) {
     String at = "";
     Throwable last = thrown;
     for (Throwable one = thrown; one != null; one = one.getCause()) {

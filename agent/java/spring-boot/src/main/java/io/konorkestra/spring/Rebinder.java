@@ -4,26 +4,23 @@ import io.konorkestra.Change;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.stream.Collectors;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBean;
 import org.springframework.boot.context.properties.bind.BindMethod;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
-import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
-import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.logging.LogLevel;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.core.env.MutablePropertySources;
-import org.springframework.core.env.PropertySource;
 
 /**
  * Applies a change to the Environment, then to the {@code @ConfigurationProperties} beans. It first binds copies of the
  * beans. If that fails, it rejects the revision and changes nothing.
  */
 final class Rebinder {
-  private static final System.Logger LOG = System.getLogger("io.konorkestra.spring");
-
   /** The pending update of one bean. {@code fresh} is null if the bean cannot be copied. */
   private record Bound(ConfigurationPropertiesBean bean, Object fresh, Set<ConfigurationPropertyName> changed) {}
 
@@ -34,17 +31,23 @@ final class Rebinder {
   private final CompletableFuture<Void> started;
   /** The properties of a partly applied change. The next change applies them again. */
   private Set<ConfigurationPropertyName> unsettled = Set.of();
-  /** The beans that already caused a log message. */
-  private final Set<String> holders = new HashSet<>();
+  private final StartupReads reads;
+  private final LogLevels logLevels;
+  private final PendingProperties pending;
+  /** Null until the first change. */
+  private ValueInjections injections;
 
   /** @param started delays changes until the start is complete, so that no bean mixes two revisions */
   Rebinder(ConfigurableApplicationContext application, GroupPropertySource group, String prefix, CurrentRecords records,
-      CompletableFuture<Void> started) {
+      CompletableFuture<Void> started, StartupReads reads, LogLevels logLevels, PendingProperties pending) {
     this.application = application;
     this.group = group;
     this.prefix = prefix;
     this.records = records;
     this.started = started;
+    this.reads = reads;
+    this.logLevels = logLevels;
+    this.pending = pending;
   }
 
   /** Throws if the candidate cannot be bound. Changes nothing. */
@@ -66,22 +69,30 @@ final class Rebinder {
 
   private void rebind(Change change, boolean isActive) {
     awaitStart();
-    GroupPropertySource next =
-        new GroupPropertySource(group.getSource(), FlatProperties.of(change.next().values(), prefix));
-    MutablePropertySources sources = sourcesWith(next);
-    Set<ConfigurationPropertyName> changed = ChangedNames.between(sourcesWith(group), sources);
+    RevisionEnvironment now = new RevisionEnvironment(application.getEnvironment(), group.properties());
+    RevisionEnvironment next =
+        new RevisionEnvironment(application.getEnvironment(), FlatProperties.of(change.next().values(), prefix));
+    Set<ConfigurationPropertyName> changed = ChangedNames.between(now, next);
     changed.addAll(unsettled);
     if (changed.isEmpty()) return;
-    try (TrialContext trial = new TrialContext(application, sources)) {
+    try (TrialContext trial = new TrialContext(application, next)) {
       List<Bound> bound = bind(trial, changed);
+      if (injections == null) injections = new ValueInjections(application.getBeanFactory());
+      injections.check(now, next, changed);
+      Map<String, LogLevel> levels = logLevels.read(next);
       if (!isActive) return;
-      group.replace(next.properties());
+      Set<ConfigurationPropertyName> readOnce = readOnce(changed, bound, next);
+      changed.stream().filter(name -> !readOnce.contains(name)).forEach(pending::forget);
+      pending.update(change, now, next, readOnce);
+      pending.report(change);
+      group.replace(next.groupProperties());
       unsettled = changed;
       for (Bound one : bound) takeEffect(one, trial);
+      logLevels.apply(levels);
       unsettled = Set.of();
     } catch (RuntimeException misfit) {
       // Omit the cause. Its message contains the value, which may be a secret.
-      throw new IllegalStateException(Misfit.reasonOf(misfit));
+      throw new IllegalStateException(Misfit.reasonOf(misfit, next.groupProperties()));
     }
   }
 
@@ -96,14 +107,21 @@ final class Rebinder {
     return bound;
   }
 
-  private MutablePropertySources sourcesWith(GroupPropertySource values) {
-    MutablePropertySources sources = new MutablePropertySources();
-    for (PropertySource<?> source : application.getEnvironment().getPropertySources()) {
-      // Spring Boot's attached source is only a view of the other sources.
-      if (ConfigurationPropertySources.isAttachedConfigurationPropertySource(source)) continue;
-      sources.addLast(source == group ? values : source);
+  /** Returns the changed properties of which the application keeps an old value. */
+  private Set<ConfigurationPropertyName> readOnce(
+      Set<ConfigurationPropertyName> changed, List<Bound> bound, RevisionEnvironment next) {
+    Set<ConfigurationPropertyName> names = changed.stream().filter(reads::includes).collect(Collectors.toCollection(HashSet::new));
+    CopiedProperties copied = new CopiedProperties(application.getBeanFactory());
+    for (Bound one : bound) {
+      ConfigurationPropertyName at = ConfigurationPropertyName.of(one.bean().getAnnotation().prefix());
+      for (ConfigurationPropertyName name : changed) {
+        if (!at.isAncestorOf(name)) continue;
+        // Without a fresh instance, the default of a removed property is unknown.
+        boolean keepsRemoved = one.fresh() == null && next.valueOf(name) == null;
+        if (keepsRemoved || copied.includes(one.bean(), name.subName(at.getNumberOfElements()))) names.add(name);
+      }
     }
-    return sources;
+    return names;
   }
 
   /** Returns only existing beans. A bean that is created later gets the current values. */
@@ -125,15 +143,6 @@ final class Rebinder {
     if (bound.fresh() == null) trial.bind(bean.getInstance(), bean.getName());
     else if (bean.asBindTarget().getBindMethod() != BindMethod.VALUE_OBJECT)
       BeanUpdate.carry(bound.fresh(), bean.getInstance(), bound.changed());
-    else replace(bean, bound.fresh());
-  }
-
-  private void replace(ConfigurationPropertiesBean bean, Object fresh) {
-    records.replace(bean.getName(), fresh);
-    String type = bean.getInstance().getClass().getSimpleName();
-    for (String holder : application.getBeanFactory().getDependentBeans(bean.getName()))
-      if (holders.add(holder))
-        LOG.log(System.Logger.Level.WARNING, "bean " + holder + " still uses the " + type
-            + " that it was created with: inject an ObjectProvider<" + type + "> to receive changes");
+    else records.replace(bean.getName(), bound.fresh());
   }
 }

@@ -10,8 +10,6 @@ import org.springframework.boot.context.properties.bind.BindMethod;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.core.ResolvableType;
-import org.springframework.core.env.MutablePropertySources;
-import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -22,11 +20,11 @@ final class TrialContext extends GenericApplicationContext {
   private final ConfigurableApplicationContext application;
   private final ConfigurationPropertiesBindingPostProcessor binder;
 
-  TrialContext(ConfigurableApplicationContext application, MutablePropertySources sources) {
+  TrialContext(ConfigurableApplicationContext application, RevisionEnvironment environment) {
     this.application = application;
     setParent(application);
     // Setting the parent merged its current properties, so replace the environment afterwards.
-    setEnvironment(new OnlyThese(sources));
+    setEnvironment(environment);
     getBeanFactory().setConversionService(application.getBeanFactory().getConversionService());
     ConfigurationPropertiesBindingPostProcessor.register(this);
     refresh();
@@ -63,13 +61,4 @@ final class TrialContext extends GenericApplicationContext {
   /** Drops events, because the application's listeners would mistake them for its own start. */
   @Override
   protected void publishEvent(Object event, ResolvableType type) {}
-
-  private static final class OnlyThese extends StandardEnvironment {
-    OnlyThese(MutablePropertySources sources) {
-      super(sources);
-    }
-
-    @Override
-    protected void customizePropertySources(MutablePropertySources sources) {}
-  }
 }

@@ -1,0 +1,59 @@
+package io.konorkestra.spring;
+
+import java.beans.PropertyDescriptor;
+import java.lang.reflect.Field;
+import java.util.stream.Stream;
+import org.springframework.beans.BeanUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBean;
+import org.springframework.boot.context.properties.bind.BindMethod;
+import org.springframework.boot.context.properties.bind.Name;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName.Form;
+import org.springframework.util.ClassUtils;
+
+/** Decides whether the application keeps an old value of a {@code @ConfigurationProperties} bean after a rebinding. */
+final class CopiedProperties {
+  private final ConfigurableListableBeanFactory factory;
+  private StartupCode code;
+
+  CopiedProperties(ConfigurableListableBeanFactory factory) {
+    this.factory = factory;
+  }
+
+  /** @param name a name below the bean's prefix */
+  boolean includes(ConfigurationPropertiesBean bean, ConfigurationPropertyName name) {
+    // A running resource, such as a connection pool, applies or rejects a value in its setter.
+    if (bean.getInstance() instanceof AutoCloseable) return false;
+    Class<?> type = ClassUtils.getUserClass(bean.getInstance());
+    if (!binds(type, name)) return false;
+    boolean isReplaced = bean.asBindTarget().getBindMethod() == BindMethod.VALUE_OBJECT;
+    if (isReplaced && Stream.of(factory.getDependentBeans(bean.getName())).anyMatch(factory::containsSingleton)) return true;
+    if (code == null) code = new StartupCode(factory);
+    return isCopied(type, name, isReplaced);
+  }
+
+  private boolean isCopied(Class<?> type, ConfigurationPropertyName name, boolean isReplaced) {
+    if (!code.mayRead(type, name.getElement(0, Form.UNIFORM))) return false;
+    PropertyDescriptor property = propertyOf(type, name);
+    if (isReplaced || property == null || property.getWriteMethod() != null || name.getNumberOfElements() == 1) return true;
+    // A nested object without a setter is updated in place, so a reference to it stays current.
+    return isCopied(property.getPropertyType(), name.subName(1), false);
+  }
+
+  private static boolean binds(Class<?> type, ConfigurationPropertyName name) {
+    return propertyOf(type, name) != null || Stream.of(type.getDeclaredFields()).anyMatch(field -> isNamed(boundName(field), name));
+  }
+
+  private static String boundName(Field field) {
+    return field.isAnnotationPresent(Name.class) ? field.getAnnotation(Name.class).value() : field.getName();
+  }
+
+  private static PropertyDescriptor propertyOf(Class<?> type, ConfigurationPropertyName name) {
+    return Stream.of(BeanUtils.getPropertyDescriptors(type)).filter(one -> isNamed(one.getName(), name)).findFirst().orElse(null);
+  }
+
+  private static boolean isNamed(String property, ConfigurationPropertyName name) {
+    return BeanUpdate.uniform(property).equals(name.getElement(0, Form.UNIFORM));
+  }
+}
