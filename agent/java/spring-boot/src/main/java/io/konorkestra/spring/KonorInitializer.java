@@ -1,18 +1,14 @@
 package io.konorkestra.spring;
 
 import io.konorkestra.Konor;
-import io.konorkestra.KonorOptions;
 import io.konorkestra.TestKonor;
-import java.nio.file.Path;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.MutablePropertySources;
-import org.springframework.core.env.StandardEnvironment;
 
 /**
  * Connects to the group in {@code konorkestra.group} before any bean is created. Spring Boot discovers this class
@@ -27,47 +23,32 @@ public final class KonorInitializer implements ApplicationContextInitializer<Con
     ConfigurableEnvironment environment = application.getEnvironment();
     MutablePropertySources sources = environment.getPropertySources();
     KonorProperties settings = KonorProperties.of(environment);
+    Connection early = EarlyConnector.take(application);
     // A child context inherits the values of a connected parent.
-    if (sources.contains(GroupPropertySource.NAME) || (settings.group().isEmpty() && !settings.test())) {
+    if (early == null && (sources.contains(GroupPropertySource.NAME) || (settings.group().isEmpty() && !settings.test()))) {
       StartupReads.removeUnused(sources);
       return;
     }
 
-    CompletableFuture<Void> started = new CompletableFuture<>();
-    Konor konor = settings.test()
-        ? new TestKonor(Map.of())
-        : Konor.connect(options(settings, environment).withStarted(started));
+    Connection connection = early == null ? Connection.open(settings, environment) : early;
+    Konor konor = connection.konor();
     String prefix = settings.prefix();
-    Map<String, Object> first = konor.snapshot().values();
-    GroupPropertySource values =
-        new GroupPropertySource(konor.snapshot().group(), FlatProperties.of(first, prefix));
-    // Environment variables override the group. The group overrides the application's files.
-    String machine = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
-    if (sources.contains(machine)) sources.addAfter(machine, values);
-    else sources.addFirst(values);
+    GroupPropertySource values = connection.values();
+    LogLevels logLevels = new LogLevels(environment, values, early == null ? Map.of() : values.properties());
+    values.replace(FlatProperties.of(connection.first(), prefix));
 
     CurrentRecords records = new CurrentRecords();
     StartupReads reads = StartupReads.install(sources);
     reads.watch(application);
-    LogLevels logLevels = new LogLevels(environment, values);
     application.addBeanFactoryPostProcessor(logLevels);
-    Rebinder rebinder =
-        new Rebinder(application, values, prefix, records, started, reads, logLevels, new PendingProperties(prefix, first));
+    PendingProperties pending = new PendingProperties(prefix, connection.first());
+    Rebinder rebinder = new Rebinder(application, values, prefix, records, connection.started(), reads, logLevels, pending);
     // Register these first, so that the application's listeners see updated beans.
     konor.onPrepare(rebinder::prepare);
     konor.onChange(rebinder::apply);
     application.addBeanFactoryPostProcessor(records);
-    application.addApplicationListener(new Lifetime(application, konor, records, values, started));
+    application.addApplicationListener(new Lifetime(application, connection, records));
     register((BeanDefinitionRegistry) application.getBeanFactory(), konor);
-  }
-
-  private static KonorOptions options(KonorProperties settings, ConfigurableEnvironment environment) {
-    String process = settings.process().isEmpty() ? environment.getProperty("spring.application.name", "") : settings.process();
-    if (process.isEmpty())
-      throw new IllegalStateException("konorkestra.group requires a process name: set spring.application.name");
-    KonorOptions options = KonorOptions.of(settings.group(), process)
-        .withRequire(settings.require()).withConnectTimeout(settings.connectTimeout());
-    return settings.socket().isEmpty() ? options : options.withSocket(Path.of(settings.socket()));
   }
 
   private static void register(BeanDefinitionRegistry beans, Konor konor) {

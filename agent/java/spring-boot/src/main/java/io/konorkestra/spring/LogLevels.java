@@ -1,6 +1,7 @@
 package io.konorkestra.spring;
 
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -18,6 +19,7 @@ import org.springframework.core.env.ConfigurableEnvironment;
 final class LogLevels implements BeanFactoryPostProcessor {
   private final ConfigurableEnvironment environment;
   private final GroupPropertySource group;
+  private final Map<String, Object> configured;
   /** Spring Boot's logger groups, and those of the application's own files. */
   private final Map<String, String[]> ownGroups = new HashMap<>();
   /** The levels to restore when no property names a logger any longer. Null means inherited. */
@@ -25,9 +27,18 @@ final class LogLevels implements BeanFactoryPostProcessor {
   private Map<String, LogLevel> applied = Map.of();
   private LoggingSystem system;
 
-  LogLevels(ConfigurableEnvironment environment, GroupPropertySource group) {
+  /** @param configured the properties of the group with which Spring Boot configured logging */
+  LogLevels(ConfigurableEnvironment environment, GroupPropertySource group, Map<String, Object> configured) {
     this.environment = environment;
     this.group = group;
+    this.configured = configured;
+  }
+
+  /** Returns the properties without log levels and logger groups. */
+  static Map<String, Object> omit(Map<String, Object> properties) {
+    Map<String, Object> rest = new LinkedHashMap<>(properties);
+    rest.keySet().removeIf(name -> name.matches("(?i)logging\\.(level|group)[.\\[].*"));
+    return rest;
   }
 
   @Override
@@ -36,8 +47,7 @@ final class LogLevels implements BeanFactoryPostProcessor {
         ? known : LoggingSystem.get(factory.getBeanClassLoader());
     if (factory.getSingleton(LoggingApplicationListener.LOGGER_GROUPS_BEAN_NAME) instanceof LoggerGroups groups)
       for (LoggerGroup own : groups) ownGroups.put(own.getName(), own.getMembers().toArray(String[]::new));
-    // Spring Boot configured logging before the group's values arrived.
-    applied = read(new RevisionEnvironment(environment, Map.of()));
+    applied = read(new RevisionEnvironment(environment, configured));
     apply(read(new RevisionEnvironment(environment, group.properties())));
   }
 

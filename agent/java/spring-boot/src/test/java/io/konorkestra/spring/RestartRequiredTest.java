@@ -19,8 +19,10 @@ import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.SpringApplication;
+import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Bindable;
@@ -130,7 +132,8 @@ class RestartRequiredTest {
     SpringApplication application = new SpringApplication(Application.class);
     application.setDefaultProperties(
         Map.of("server.port", "${http-port:0}", "server.address", "127.0.0.1", "present", 1, "logging.level.root", "WARN"));
-    context = application.run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--pinned=1", "--hosts=a,b");
+    context = application.run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--konorkestra.group=g",
+        "--pinned=1", "--hosts=a,b");
     konor = context.getBean(TestKonor.class);
   }
 
@@ -147,6 +150,15 @@ class RestartRequiredTest {
   private static void expect(Map<String, ?> values, String... restartRequired) {
     assertNull(konor.push(values).reason());
     assertEquals(List.of(restartRequired), konor.restartRequired(), values.toString());
+  }
+
+  @Test
+  void aChildContextUsesTheValuesOfItsParent() {
+    try (ConfigurableApplicationContext child = new SpringApplicationBuilder(Object.class).parent(context)
+        .web(WebApplicationType.NONE).run("--konorkestra.test=true", "--konorkestra.group=g", "--logging.level.root=WARN")) {
+      expect(Map.of("inherited", 2));
+      assertEquals("2", child.getEnvironment().getProperty("inherited"));
+    }
   }
 
   @Test
