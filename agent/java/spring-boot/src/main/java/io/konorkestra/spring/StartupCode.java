@@ -3,6 +3,7 @@ package io.konorkestra.spring;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.asm.AnnotationVisitor;
 import org.springframework.asm.ClassReader;
@@ -45,6 +47,8 @@ final class StartupCode {
   private final Set<String> packages = new HashSet<>();
   private final Map<String, ClassFile> classes = new HashMap<>();
   private final Set<String> members = new HashSet<>();
+  /** The classes of the singletons that implement each interface or abstract class. */
+  private final Map<String, Set<String>> implementations = new HashMap<>();
   private boolean isIncomplete;
 
   StartupCode(ConfigurableListableBeanFactory factory) {
@@ -64,6 +68,8 @@ final class StartupCode {
       if (!visited.add(call) || !isApplication(call.owner())) continue;
       ClassFile file = classes.computeIfAbsent(call.owner(), this::parse);
       Body body = file.methods().get(call.signature());
+      if (body != null && body.isAbstract)
+        for (String type : implementations.getOrDefault(call.owner(), Set.of())) queue.add(new Call(type, call.signature()));
       if (body == null) queue.add(new Call(file.parent(), call.signature()));
       else {
         members.addAll(body.members);
@@ -93,6 +99,8 @@ final class StartupCode {
     for (type = ClassUtils.getUserClass(type); type != null && isApplication(type.getName()); type = type.getSuperclass()) {
       if (type.isHidden() || Proxy.isProxyClass(type)) continue;
       String owner = Type.getInternalName(type);
+      Stream.concat(Stream.of(type.getSuperclass()), ClassUtils.getAllInterfacesForClassAsSet(type).stream())
+          .forEach(parent -> implementations.computeIfAbsent(Type.getInternalName(parent), absent -> new HashSet<>()).add(owner));
       classes.computeIfAbsent(owner, this::parse).methods().forEach((signature, body) -> {
         boolean isInit = signature.startsWith(definition.getInitMethodName() + "(");
         if (isInit || body.isAnnotated || STARTUP_SIGNATURE.matcher(signature).matches()) queue.add(new Call(owner, signature));
@@ -123,7 +131,7 @@ final class StartupCode {
       reader.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
         @Override
         public MethodVisitor visitMethod(int access, String name, String descriptor, String generics, String[] exceptions) {
-          return methods.computeIfAbsent(name + descriptor, signature -> new Body());
+          return methods.computeIfAbsent(name + descriptor, signature -> new Body(Modifier.isAbstract(access)));
         }
       }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
       return new ClassFile(reader.getSuperName(), methods);
@@ -137,10 +145,12 @@ final class StartupCode {
   private static final class Body extends MethodVisitor {
     final Set<String> members = new HashSet<>();
     final List<Call> calls = new ArrayList<>();
+    final boolean isAbstract;
     boolean isAnnotated;
 
-    Body() {
+    Body(boolean isAbstract) {
       super(SpringAsmInfo.ASM_VERSION);
+      this.isAbstract = isAbstract;
     }
 
     @Override

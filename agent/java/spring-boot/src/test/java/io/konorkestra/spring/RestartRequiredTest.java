@@ -65,7 +65,11 @@ class RestartRequiredTest {
     }
   }
 
-  static class Service {
+  interface Sized {
+    int size();
+  }
+
+  static class Service implements Sized {
     @Value("${field.max-size:1}") int field;
     @Value("#{${spel:1} * 2}") int doubled;
     @Value("#{environment['indirect'] ?: 1}") int indirect;
@@ -87,7 +91,13 @@ class RestartRequiredTest {
 
     @PostConstruct
     void start() {
-      threads += shop.getThreads();
+      Sized sized = this;
+      threads += sized.size();
+    }
+
+    @Override
+    public int size() {
+      return shop.getThreads();
     }
 
     String handle() {
