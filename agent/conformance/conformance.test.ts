@@ -38,8 +38,7 @@ for (const language of LANGUAGES) {
   for (const [title, play] of Object.entries(CONFORMANCE_SCENARIOS))
     declare(`${language.name}: ${title}`, play)
   declare(`${language.name}: follows the manifests of konor dev`, followsKonorDev)
-  if (language.name !== 'Java')
-    declare(`${language.name}: names the keys that need a restart`, namesRestartKeys)
+  declare(`${language.name}: names the keys that need a restart`, namesRestartKeys)
 }
 
 if (process.env['KONOR_TEST'] === 'full')

@@ -45,6 +45,7 @@ public final class ConformanceClient {
       heard = change;
       TURNS.add(String.valueOf(konor.<Object>get("turn", null)));
       refuse(konor.get("refuse-after", ""));
+      change.requireRestart("at-start");
       obey(konor.get(args[1], ""), args[1]);
     });
     out.println("ready");
