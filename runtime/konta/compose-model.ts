@@ -80,8 +80,8 @@ export function servicesToRun({ services = {} }: ComposeModel): Readonly<Record<
 }
 
 /**
- * Returns what later syncs need to know about the services to run. Services in `running` were seen to keep running in the
- * previous release.
+ * Returns what later syncs need to know about the services to run. Services in `running` were seen to keep running in
+ * the previous release.
  */
 export function traitsOf(model: ComposeModel, running: readonly string[] = []): Traits {
   const services = servicesToRun(model)

@@ -80,7 +80,8 @@ export interface Owner {
 }
 
 /**
- * Lists a project's Compose containers, including exited and foreign ones. Without `project`, lists those of all projects.
+ * Lists a project's Compose containers, including exited and foreign ones. Without `project`, lists those of all
+ * projects.
  */
 export async function projectContainers(
   owner: Owner,

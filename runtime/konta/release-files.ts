@@ -127,7 +127,10 @@ export async function planTransfer(from: ReleasePath, to: ReleasePath): Promise<
   return { from, to, ...names }
 }
 
-/** Each name arrives by an atomic rename, so a new plan completes an interrupted transfer. No container may use the files. */
+/**
+ * Each name arrives by an atomic rename, so a new plan completes an interrupted transfer. No container may use the
+ * files.
+ */
 export async function transferFiles({ from, to, added, edited }: Transfer): Promise<void> {
   const makeFolder = async (name: string): Promise<void> => {
     if (name !== '') await makeFolder(parentOf(name))

@@ -98,7 +98,10 @@ export class Releases {
     }
   }
 
-  /** Adds the digests that an older konta did not store. They come from Git, because containers may have changed the files. */
+  /**
+   * Adds the digests that an older konta did not store. They come from Git, because containers may have changed the
+   * files.
+   */
   async addDigests(wanted: WantedRelease): Promise<void> {
     const release = this.#releaseOf(wanted.app, wanted.content)
     const origin = await originOf(release)
