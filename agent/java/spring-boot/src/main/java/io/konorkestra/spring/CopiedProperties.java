@@ -2,6 +2,8 @@ package io.konorkestra.spring;
 
 import java.beans.PropertyDescriptor;
 import java.lang.reflect.Field;
+import java.util.Collection;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -15,22 +17,27 @@ import org.springframework.util.ClassUtils;
 /** Decides whether the application keeps an old value of a {@code @ConfigurationProperties} bean after a rebinding. */
 final class CopiedProperties {
   private final ConfigurableListableBeanFactory factory;
+  private final ValueInjections injections;
   private StartupCode code;
 
-  CopiedProperties(ConfigurableListableBeanFactory factory) {
+  CopiedProperties(ConfigurableListableBeanFactory factory, ValueInjections injections) {
     this.factory = factory;
+    this.injections = injections;
   }
 
   /** @param name a name below the bean's prefix */
   boolean includes(ConfigurationPropertiesBean bean, ConfigurationPropertyName name) {
-    // A running resource, such as a connection pool, applies or rejects a value in its setter.
-    if (bean.getInstance() instanceof AutoCloseable) return false;
+    // Such a bean has no setters that could receive the change.
+    if (bean.getInstance() instanceof Map || bean.getInstance() instanceof Collection) return true;
     Class<?> type = ClassUtils.getUserClass(bean.getInstance());
     if (!binds(type, name)) return false;
     boolean isReplaced = bean.asBindTarget().getBindMethod() == BindMethod.VALUE_OBJECT;
     if (isReplaced && Stream.of(factory.getDependentBeans(bean.getName())).anyMatch(factory::containsSingleton)) return true;
     if (code == null) code = new StartupCode(factory);
-    return isCopied(type, name, isReplaced);
+    // A library's running resource, such as a connection pool, applies or rejects a value in its setter.
+    if (bean.getInstance() instanceof AutoCloseable && !code.isApplication(type.getName())) return false;
+    if (isReplaced && code.stores(type)) return true;
+    return injections.evaluates(bean.getName(), name.getElement(0, Form.UNIFORM)) || isCopied(type, name, isReplaced);
   }
 
   private boolean isCopied(Class<?> type, ConfigurationPropertyName name, boolean isReplaced) {

@@ -1,5 +1,6 @@
 package io.konorkestra.spring;
 
+import java.util.List;
 import org.springframework.boot.context.event.ApplicationEnvironmentPreparedEvent;
 import org.springframework.boot.context.event.ApplicationFailedEvent;
 import org.springframework.boot.context.logging.LoggingApplicationListener;
@@ -15,20 +16,37 @@ import org.springframework.core.env.MutablePropertySources;
  * even a restart would apply a key such as {@code logging.pattern.console}.
  */
 final class EarlyConnector implements ApplicationListener<ApplicationEvent>, Ordered {
-  /** Spring Boot prepares the Environment and initializes the context on one thread. */
-  private static final ThreadLocal<Connection> OPENED = new ThreadLocal<>();
+  /** Has either a connection or a failure. */
+  private record Attempt(ConfigurableEnvironment environment, List<?> target, Connection connection, RuntimeException failure) {}
 
-  /** Hands the connection over to the context. Returns null if there is none, or if a parent context has its own. */
-  static Connection take(ConfigurableApplicationContext application) {
-    Connection connection = OPENED.get();
+  /** Spring Boot prepares the Environment and initializes the context on one thread. */
+  private static final ThreadLocal<Attempt> OPENED = new ThreadLocal<>();
+
+  /**
+   * Hands the connection over to the context. Returns null if there is none, if a parent context has its own, or if an
+   * initializer has changed the settings.
+   */
+  static Connection take(ConfigurableApplicationContext application, KonorProperties settings) {
+    Attempt attempt = OPENED.get();
     MutablePropertySources sources = application.getEnvironment().getPropertySources();
-    if (connection == null || sources.get(GroupPropertySource.NAME) != connection.values()) return null;
+    // Spring Boot may have copied the sources to another Environment.
+    if (attempt == null || sources.get(StartupReads.NAME) != attempt.environment().getPropertySources().get(StartupReads.NAME))
+      return null;
     OPENED.remove();
+    boolean isCurrent = attempt.target().equals(targetOf(settings));
+    if (attempt.failure() != null && isCurrent) throw attempt.failure();
+    Connection connection = attempt.connection();
+    if (connection == null) return null;
     if (application.getParent() != null && application.getParent().getEnvironment() instanceof ConfigurableEnvironment parent
         && parent != application.getEnvironment() && parent.getPropertySources().contains(GroupPropertySource.NAME)) {
       connection.close();
       sources.addFirst(parent.getPropertySources().get(StartupReads.NAME));
       sources.replace(GroupPropertySource.NAME, parent.getPropertySources().get(GroupPropertySource.NAME));
+      return null;
+    }
+    if (!isCurrent) {
+      connection.close();
+      sources.remove(GroupPropertySource.NAME);
       return null;
     }
     // Spring Boot discards what the client logged before logging was configured.
@@ -37,15 +55,27 @@ final class EarlyConnector implements ApplicationListener<ApplicationEvent>, Ord
     return connection;
   }
 
+  private static List<?> targetOf(KonorProperties settings) {
+    return List.of(settings.group(), settings.process(), settings.socket(), settings.require(), settings.test());
+  }
+
+  private static Attempt connect(KonorProperties settings, ConfigurableEnvironment environment) {
+    try {
+      return new Attempt(environment, targetOf(settings), Connection.open(settings, environment), null);
+    } catch (RuntimeException failure) {
+      return new Attempt(environment, targetOf(settings), null, failure);
+    }
+  }
+
   @Override
   public void onApplicationEvent(ApplicationEvent event) {
     if (event instanceof ApplicationEnvironmentPreparedEvent prepared && OPENED.get() == null) {
       ConfigurableEnvironment environment = prepared.getEnvironment();
       KonorProperties settings = KonorProperties.of(environment);
       if (!settings.group().isEmpty() && !environment.getPropertySources().contains(GroupPropertySource.NAME))
-        OPENED.set(Connection.open(settings, environment));
+        OPENED.set(connect(settings, environment));
     } else if (event instanceof ApplicationFailedEvent failed && OPENED.get() != null) {
-      OPENED.get().fail(failed.getException());
+      if (OPENED.get().connection() != null) OPENED.get().connection().fail(failed.getException());
       OPENED.remove();
     }
   }

@@ -23,7 +23,7 @@ public final class KonorInitializer implements ApplicationContextInitializer<Con
     ConfigurableEnvironment environment = application.getEnvironment();
     MutablePropertySources sources = environment.getPropertySources();
     KonorProperties settings = KonorProperties.of(environment);
-    Connection early = EarlyConnector.take(application);
+    Connection early = EarlyConnector.take(application, settings);
     // A child context inherits the values of a connected parent.
     if (early == null && (sources.contains(GroupPropertySource.NAME) || (settings.group().isEmpty() && !settings.test()))) {
       StartupReads.removeUnused(sources);

@@ -111,7 +111,7 @@ final class Rebinder {
   private Set<ConfigurationPropertyName> readOnce(
       Set<ConfigurationPropertyName> changed, List<Bound> bound, RevisionEnvironment next) {
     Set<ConfigurationPropertyName> names = changed.stream().filter(reads::includes).collect(Collectors.toCollection(HashSet::new));
-    CopiedProperties copied = new CopiedProperties(application.getBeanFactory());
+    CopiedProperties copied = new CopiedProperties(application.getBeanFactory(), injections);
     for (Bound one : bound) {
       ConfigurationPropertyName at = ConfigurationPropertyName.of(one.bean().getAnnotation().prefix());
       for (ConfigurationPropertyName name : changed) {

@@ -3,7 +3,6 @@ package io.konorkestra.spring;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -47,7 +46,8 @@ final class StartupCode {
   private final Set<String> packages = new HashSet<>();
   private final Map<String, ClassFile> classes = new HashMap<>();
   private final Set<String> members = new HashSet<>();
-  /** The classes of the singletons that implement each interface or abstract class. */
+  private final Set<String> storedTypes = new HashSet<>();
+  /** The classes of the singletons that implement each interface, or extend each class. */
   private final Map<String, Set<String>> implementations = new HashMap<>();
   private boolean isIncomplete;
 
@@ -61,18 +61,21 @@ final class StartupCode {
       if (definition.getFactoryMethodName() == null && (parent.isEmpty() || !bean.contains(type))) packages.add(parent);
     }
     Deque<Call> queue = new ArrayDeque<>();
-    for (String bean : factory.getBeanDefinitionNames()) if (factory.containsSingleton(bean)) addEntryPoints(bean, queue);
+    for (String bean : factory.getBeanDefinitionNames())
+      // A prototype lives as long as the singleton that holds it.
+      if (factory.containsSingleton(bean) || (factory.getMergedBeanDefinition(bean).isPrototype()
+          && Stream.of(factory.getDependentBeans(bean)).anyMatch(factory::containsSingleton))) addEntryPoints(bean, queue);
     Set<Call> visited = new HashSet<>();
     while (!queue.isEmpty()) {
       Call call = queue.pop();
       if (!visited.add(call) || !isApplication(call.owner())) continue;
       ClassFile file = classes.computeIfAbsent(call.owner(), this::parse);
       Body body = file.methods().get(call.signature());
-      if (body != null && body.isAbstract)
-        for (String type : implementations.getOrDefault(call.owner(), Set.of())) queue.add(new Call(type, call.signature()));
+      for (String type : implementations.getOrDefault(call.owner(), Set.of())) queue.add(new Call(type, call.signature()));
       if (body == null) queue.add(new Call(file.parent(), call.signature()));
       else {
         members.addAll(body.members);
+        storedTypes.addAll(body.storedTypes);
         queue.addAll(body.calls);
       }
     }
@@ -86,7 +89,12 @@ final class StartupCode {
     return false;
   }
 
-  private boolean isApplication(String type) {
+  /** Returns whether startup code assigns a field of this type. */
+  boolean stores(Class<?> type) {
+    return storedTypes.contains(Type.getDescriptor(type));
+  }
+
+  boolean isApplication(String type) {
     String name = ClassUtils.getPackageName(type.replace('/', '.'));
     return !type.startsWith("[") && packages.stream().anyMatch(own -> name.equals(own) || name.startsWith(own + "."));
   }
@@ -95,7 +103,9 @@ final class StartupCode {
     if (!(factory.getMergedBeanDefinition(bean) instanceof RootBeanDefinition definition)) return;
     Method factoryMethod = definition.getResolvedFactoryMethod();
     if (factoryMethod != null) queue.add(callOf(factoryMethod));
-    Class<?> type = AopProxyUtils.ultimateTargetClass(factory.getSingleton(bean));
+    Object singleton = factory.getSingleton(bean);
+    Class<?> type = singleton == null ? factory.getType(bean, false) : AopProxyUtils.ultimateTargetClass(singleton);
+    if (type == null || type.isInterface()) return;
     for (type = ClassUtils.getUserClass(type); type != null && isApplication(type.getName()); type = type.getSuperclass()) {
       if (type.isHidden() || Proxy.isProxyClass(type)) continue;
       String owner = Type.getInternalName(type);
@@ -113,7 +123,7 @@ final class StartupCode {
 
   /** Spring calls such interfaces once, for example WebMvcConfigurer. */
   private static boolean isStartupCallback(String type) {
-    return type.matches("org.springframework.*(Configurer|Customizer|Lifecycle|Runner|Aware|FactoryBean)");
+    return type.matches("org.springframework.*(Configurer|Customizer|Lifecycle|Runner|Aware|FactoryBean|Initializ\\w+)");
   }
 
   private static Call callOf(Method method) {
@@ -131,7 +141,7 @@ final class StartupCode {
       reader.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
         @Override
         public MethodVisitor visitMethod(int access, String name, String descriptor, String generics, String[] exceptions) {
-          return methods.computeIfAbsent(name + descriptor, signature -> new Body(Modifier.isAbstract(access)));
+          return methods.computeIfAbsent(name + descriptor, signature -> new Body());
         }
       }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
       return new ClassFile(reader.getSuperName(), methods);
@@ -145,12 +155,13 @@ final class StartupCode {
   private static final class Body extends MethodVisitor {
     final Set<String> members = new HashSet<>();
     final List<Call> calls = new ArrayList<>();
-    final boolean isAbstract;
+    final Set<String> storedTypes = new HashSet<>();
+    /** The lambda that the next call receives. */
+    private List<Call> lambda = List.of();
     boolean isAnnotated;
 
-    Body(boolean isAbstract) {
+    Body() {
       super(SpringAsmInfo.ASM_VERSION);
-      this.isAbstract = isAbstract;
     }
 
     @Override
@@ -173,21 +184,27 @@ final class StartupCode {
     @Override
     public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
       if (opcode == Opcodes.GETFIELD) members.add(member(owner, name));
+      if (opcode != Opcodes.PUTFIELD && opcode != Opcodes.PUTSTATIC) return;
+      storedTypes.add(descriptor);
+      lambda = List.of();
     }
 
     @Override
     public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
       if (descriptor.startsWith("()")) members.add(member(owner, name.replaceFirst("^(get|is)(?=[A-Z])", "")));
       calls.add(new Call(owner, name + descriptor));
+      if (owner.matches("java/util/(Optional.*|stream/.*)")) calls.addAll(lambda);
+      lambda = List.of();
     }
 
-    /** Follows lambdas that usually run at once, as in builders and streams. Handlers, tasks and suppliers run later. */
+    /** Follows lambdas that usually run at once, as in builders and streams. Handlers and tasks run later. */
     @Override
     public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
       String type = Type.getReturnType(descriptor).getClassName();
-      if (!isStartupCallback(type) && !type.matches("java.util.function.*(Consumer|Function)")) return;
+      lambda = new ArrayList<>();
       for (Object argument : arguments)
-        if (argument instanceof Handle target) calls.add(new Call(target.getOwner(), target.getName() + target.getDesc()));
+        if (argument instanceof Handle target) lambda.add(new Call(target.getOwner(), target.getName() + target.getDesc()));
+      if (isStartupCallback(type) || type.matches("java.util.function.*(Consumer|Function)")) calls.addAll(lambda);
     }
   }
 }

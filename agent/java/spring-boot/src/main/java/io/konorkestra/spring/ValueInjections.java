@@ -61,6 +61,12 @@ final class ValueInjections {
     }
   }
 
+  /** Returns whether a singleton received a property of this bean through an expression such as {@code #{shop.title}}. */
+  boolean evaluates(String bean, String uniformProperty) {
+    return injections.stream().filter(one -> factory.containsSingleton(one.bean())).map(Injection::expression)
+        .anyMatch(text -> text.contains("#{") && text.contains(bean) && BeanUpdate.uniform(text).contains(uniformProperty));
+  }
+
   /** Returns null if the injection would succeed. Spring's own messages quote the value. */
   private String problemOf(Injection injection, RevisionEnvironment environment) {
     String problem = "cannot be resolved";
