@@ -16,4 +16,10 @@ export type {
   Widened,
 } from './konor-client.ts'
 export type { Snapshot, ValuesOf } from './snapshot.ts'
-export { type TestClient, type TestMeasurement, type TestOutcome, createTestClient } from './test-client.ts'
+export {
+  type FullTestClient,
+  type TestClient,
+  type TestMeasurement,
+  type TestOutcome,
+  createTestClient,
+} from './test-client.ts'

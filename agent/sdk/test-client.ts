@@ -3,7 +3,7 @@ import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { ClientCore, type ProcessOutcome } from './client-core.ts'
 import { coreMembers, unhealthyReason, warnOfReport, warnOfType } from './core-client.ts'
-import type { CountingClient } from './konor-client.ts'
+import type { CountingClient, KonorClient } from './konor-client.ts'
 import { whyInvalidMeasurement } from './measurement-buffer.ts'
 import type { Snapshot, ValuesOf } from './snapshot.ts'
 
@@ -22,32 +22,38 @@ export interface TestMeasurement {
   readonly value: number
 }
 
-export interface TestClient<Config = unknown> extends CountingClient<Config> {
+/** Programs implement this type in their own fakes, so new members belong in `FullTestClient`. */
+export interface TestClient<Config = unknown> extends KonorClient<Config> {
   /** Runs the prepare listeners. If they accept, it replaces all values and runs the change listeners. */
   push(values: ValuesOf<Config>): Promise<TestOutcome>
   /** Offers these values as a candidate without activating them. Resolves with the outcome of the prepare listeners. */
   prepare(values: ValuesOf<Config>): Promise<TestOutcome>
   /** The reported measurements, oldest first. Invalid ones are omitted, with a process warning. */
   readonly reported: readonly TestMeasurement[]
-  /** The number of `countRequest` calls, and how many of them reported a failure. */
-  readonly requests: { readonly total: number; readonly failed: number }
   /** The reason passed to `refuse`, or undefined if it was not called. */
   readonly refused: string | undefined
   /** The reason of the last `reportHealth(false, …)`, or undefined while the process is healthy. */
   readonly unhealthy: string | undefined
-  /** The keys that the process will use only after a restart, sorted. */
-  readonly restartRequired: readonly string[]
   /** Marks the snapshot as stale or fresh, as an outage of central and its recovery would. */
   setStale(stale: boolean): void
+}
+
+/** The client that `createTestClient` returns. */
+export interface FullTestClient<Config = unknown>
+  extends CountingClient<Config>, Omit<TestClient<Config>, keyof KonorClient> {
+  /** The number of `countRequest` calls, and how many of them reported a failure. */
+  readonly requests: { readonly total: number; readonly failed: number }
+  /** The keys that the process will use only after a restart, sorted. */
+  readonly restartRequired: readonly string[]
 }
 
 /**
  * Creates a client without an agent, for unit tests. Like the real client, it swaps the snapshot before listeners run,
  * delivers one change at a time, and copies the values. `push` simulates a rollout.
  */
-export function createTestClient(initialValues?: ValuesOf<unknown>): TestClient
-export function createTestClient<Config>(initialValues?: ValuesOf<Config>): TestClient<Config>
-export function createTestClient(initialValues: ValuesOf<unknown> = {}): TestClient {
+export function createTestClient(initialValues?: ValuesOf<unknown>): FullTestClient
+export function createTestClient<Config>(initialValues?: ValuesOf<Config>): FullTestClient<Config>
+export function createTestClient(initialValues: ValuesOf<unknown> = {}): FullTestClient {
   const awaited = new Map<string, (outcome: TestOutcome) => void>()
   const core = new ClientCore({
     group: GROUP,

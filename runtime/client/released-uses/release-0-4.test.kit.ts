@@ -1,5 +1,6 @@
 // Typed uses that compiled with the client of 0.4.0.
 
+import type { KonorClient, TestClient } from '../../../agent/sdk/index.ts'
 import type {
   Client,
   Job,
@@ -46,3 +47,14 @@ export const mayPreview = (
   | 'postJobsIdUndo'
   | 'patchConfigPathList'
   | 'postAdminRollback' => name
+
+/** A hand-written fake has only the released members. */
+export const fakeTestClient = (client: Omit<KonorClient, 'countRequest'>): TestClient => ({
+  ...client,
+  push: () => Promise.resolve({ outcome: 'ok' }),
+  prepare: () => Promise.resolve({ outcome: 'ok' }),
+  reported: [],
+  refused: undefined,
+  unhealthy: undefined,
+  setStale: () => {},
+})
