@@ -1,5 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import { createReads } from '../../../server/central/reads/create-reads.ts'
+import { readsOf } from '../../../server/central/writes/writes.test.kit.ts'
 import { checkFinalState } from '../check-invariants.ts'
 import { ADMIN, TestCore } from '../core.test.kit.ts'
 import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
@@ -70,6 +72,28 @@ const STOPS: Record<string, (fleet: Pipeline, carrier?: string) => Promise<unkno
 }
 
 for (const form of ['edits', 'documents']) {
+  test(`each job of a batch of ${form} lists only its own keys that need a restart`, async t => {
+    const fleet = await busy(t)
+    const jobs = await startBatch(fleet, form)
+    fleet.core.programs.set('web', [
+      {
+        process: 'app',
+        instance: '1',
+        revision: 3,
+        state: 'running',
+        sinceMs: 0,
+        restartRequired: ['a', 'c'],
+      },
+    ])
+    await fleet.accept(...GROUPS)
+    const reads = createReads(readsOf(fleet.core))
+    const views = await Promise.all(jobs.map(id => reads.withRestartKeys(reads.job(id))))
+    t.deepEqual(
+      views.map(({ groups }) => groups.flatMap(one => one.restartRequired ?? [])),
+      [['a'], [], ['c']],
+    )
+  })
+
   for (const [bad, retries] of Object.entries(RETRIES))
     test(`only the bad job ${bad} of a rejected batch of ${form} fails`, async t => {
       const fleet = await busy(t)

@@ -2,6 +2,7 @@
 
 import { jobAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import { RESTART_KEYS_MAX } from '../../../../actors/domain/report.ts'
+import { includesVersion } from '../../../../actors/domain/revision.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import { restartKeysOf } from '../../../core/contract/process-view.ts'
 import type { GroupOutcome, JobView } from '../../../core/contract/views.ts'
@@ -37,8 +38,13 @@ async function keysOfOutcome(
 ): Promise<readonly string[]> {
   const { view, blobs, seals, reader } = reading
   const nodes = view.listUnder(AWAITING_RESTART, name).map(contextOf)
-  const group = nodes.length === 0 || outcome === 'unchanged' ? undefined : groupNamed(view, name)
-  const own = group?.revisions.find(one => one.revision === (undone ?? revision))
+  const group = nodes.length === 0 ? undefined : groupNamed(view, name)
+  const isCarried = outcome === 'unchanged'
+  const own = isCarried
+    ? group && carrierOf(reading, job.id, group.revisions)
+    : group?.revisions.find(one => one.revision === (undone ?? revision))
+  // A later job's revision also includes this job's version, but did not deliver its change.
+  if (isCarried && own?.batch === undefined) return []
   if (group === undefined || own === undefined || !mayRead(reading, name, own)) return []
   if (reader?.mayReadText(rolloutAddress(name, own.revision)) === false) return []
   const before = committedBefore(group, own)
@@ -66,6 +72,22 @@ async function keysOfOutcome(
   const replaced = await differing(result, group.candidate ?? group.committed ?? own)
   const keys = named.filter(key => changed.has(key) && !replaced.includes(key))
   return own.batch === undefined ? keys : writtenBy(reading, job.id, keys)
+}
+
+/** Returns the revision of another job that delivered this job's change, as in a batch. */
+function carrierOf(
+  { view }: LayerReading,
+  id: string,
+  revisions: readonly GroupRevision[],
+): GroupRevision | undefined {
+  const written = (contextAt(view, jobAddress(id))?.touched ?? []).flatMap(path => {
+    const own = versionOfJob(view, id, path)
+    return own ? [{ path, version: own.version }] : []
+  })
+  return revisions.findLast(
+    ({ outcome, pins }) =>
+      outcome === 'committed' && written.some(({ path, version }) => includesVersion(pins[path], version)),
+  )
 }
 
 /** Selects one job's keys from those of a revision that carries several jobs. */
