@@ -161,6 +161,7 @@ export const SINCE = {
   lossTimeoutStartsOnce: 22,
 
   // Version 23. A report can name keys that need a restart, and a wait counts them as untested.
+  // A failed key check stalls a wait.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

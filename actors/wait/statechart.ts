@@ -26,6 +26,9 @@ export function pinsDigest(pins: GroupStatus['pins']): Digest {
   return digestOf(Object.fromEntries(Object.entries(pins).map(([path, { digest }]) => [path, digest])))
 }
 
+/** The upstream group of a check for restart keys, or null for the check for hidden keys. */
+type KeyCheck = string | null
+
 export interface WaitContext extends WaitInput {
   /** Set only in the state `blocked`. */
   readonly blocker?: Blocker | undefined
@@ -45,6 +48,8 @@ export interface WaitContext extends WaitInput {
   readonly restarts?: readonly { readonly group: string; readonly keys: readonly string[] }[]
   /** The upstream groups whose entry in `restarts` is being checked. */
   readonly checking?: readonly string[]
+  /** The checks that have no result because their last attempt failed. */
+  readonly failedChecks?: readonly KeyCheck[]
   /** Crashes during the soak, by `GROUP/NODE/PROCESS`. */
   readonly crashes?: readonly (readonly [process: string, times: number])[]
 }
@@ -55,6 +60,7 @@ export interface WaitContext extends WaitInput {
  */
 const SLICES = 20
 const SLICE_MS_MIN = 1_000
+const REPEAT_CHECK_MS = 60_000
 
 export const ROLLED_BACK_WHILE_WAITING = 'the group was rolled back while the change waited'
 
@@ -92,8 +98,8 @@ type WaitEvent =
       readonly times: number
     }
   | { readonly type: 'KEYS_CHECKED'; readonly hidden: readonly string[] }
-  /** `keys` is absent if the check failed. */
-  | { readonly type: 'RESTARTS_CHECKED'; readonly group: string; readonly keys?: readonly string[] }
+  | { readonly type: 'KEY_CHECK_FAILED'; readonly check: KeyCheck }
+  | { readonly type: 'RESTARTS_CHECKED'; readonly group: string; readonly keys: readonly string[] }
   | { readonly type: 'PLAN_FAILED'; readonly reason: string }
 
 type Status = On<WaitEvent, 'GROUP_STATUS'>
@@ -142,6 +148,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       DISMISS: { guard: 'isOwnJob', target: '.ended' },
       DISCARD_PLAN: { guard: 'isOwnJob', actions: 'discardPlan' },
       KEYS_CHECKED: { actions: 'setHiddenKeys' },
+      KEY_CHECK_FAILED: { actions: 'recordFailedCheck' },
       RESTARTS_CHECKED: { actions: ['setRestartKeys', 'reportRestartKeys'] },
     },
     states: {
@@ -189,7 +196,18 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         initial: 'recent',
         always: { guard: 'hasEvidence', target: 'soaking' },
         on: DURING_SOAK,
-        states: { recent: { after: { pause: 'paused' } }, paused: { entry: 'announceStall' } },
+        states: {
+          recent: {
+            always: { guard: 'hasFailedCheck', target: 'unchecked', actions: 'announceStall' },
+            after: { pause: 'paused' },
+          },
+          paused: { entry: 'announceStall', always: { guard: 'hasFailedCheck', target: 'unchecked' } },
+          unchecked: {
+            description: 'Central could not check the changed keys, and repeats the check.',
+            always: { guard: 'hasNoFailedCheck', target: 'recent' },
+            after: { repeat: { target: 'unchecked', reenter: true, actions: 'repeatFailedChecks' } },
+          },
+        },
       },
       untested: {
         description:
@@ -234,7 +252,11 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       ended: { type: 'final', entry: 'unwatch' },
     },
   },
-  delays: { slice: sliceMs, pause: ({ evidence }) => evidence?.pauseAfterMs ?? 0 },
+  delays: {
+    slice: sliceMs,
+    repeat: () => REPEAT_CHECK_MS,
+    pause: ({ evidence }) => evidence?.pauseAfterMs ?? 0,
+  },
   guards: {
     isOwnJob: ({ job }, event: { readonly job: string }) => event.job === job,
     hasNoPlan: ({ plan }) => plan === null,
@@ -245,6 +267,8 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     // A new revision is not enough. An urgent job causes one when it interrupts its blocker, and would do so forever.
     hasOtherValues: ({ group, blocker }, status: Status) =>
       status.group === group && status.state === 'settled' && pinsDigest(status.pins) !== blocker?.pins,
+    hasFailedCheck,
+    hasNoFailedCheck: context => !hasFailedCheck(context),
     hasEvidence,
     lacksEvidence: context => !hasEvidence(context),
     crashesTooOften: (context, event: Crashed) =>
@@ -254,7 +278,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       event.job === job && event.outcome !== 'committed' && event.outcome !== 'unchanged',
     isLastSlice: context => context.soakedMs + sliceMs(context) >= context.soakMs,
     isReady,
-    isReadyWithoutSoak: context => isReady(context) && context.soakMs === 0,
+    isReadyWithoutSoak: context => isReady(context) && context.soakMs === 0 && !hasFailedCheck(context),
   },
   updates: {
     countFullSlice: context => ({ soakedMs: context.soakedMs + sliceMs(context) }),
@@ -281,20 +305,29 @@ export const waitStatechart = defineStatechart<WaitContext>()({
             ],
           }
         : {},
-    setHiddenKeys: (_, { hidden }: On<WaitEvent, 'KEYS_CHECKED'>) => ({ hidden }),
+    setHiddenKeys: ({ failedChecks }, { hidden }: On<WaitEvent, 'KEYS_CHECKED'>) => ({
+      hidden,
+      ...(failedChecks && { failedChecks: failedChecks.filter(check => check !== null) }),
+    }),
+    recordFailedCheck: (
+      { failedChecks = [], checking = [] },
+      { check }: On<WaitEvent, 'KEY_CHECK_FAILED'>,
+    ) => ({
+      failedChecks: [...new Set([...failedChecks, check])],
+      checking: checking.filter(name => name !== check),
+    }),
     markChecking: (context, status: Status) =>
       needsRestartCheck(context, status) ? { checking: [...(context.checking ?? []), status.group] } : {},
     setRestartKeys: (
-      { restarts = [], checking = [] },
+      { restarts = [], checking = [], failedChecks },
       { group, keys }: On<WaitEvent, 'RESTARTS_CHECKED'>,
     ) => ({
       checking: checking.filter(name => name !== group),
-      ...(keys && {
-        restarts: [
-          ...restarts.filter(one => one.group !== group),
-          ...(keys.length > 0 ? [{ group, keys }] : []),
-        ],
-      }),
+      ...(failedChecks && { failedChecks: failedChecks.filter(check => check !== group) }),
+      restarts: [
+        ...restarts.filter(one => one.group !== group),
+        ...(keys.length > 0 ? [{ group, keys }] : []),
+      ],
     }),
     countCrash(context, event: Crashed) {
       const times = crashesWith(context, event)
@@ -331,19 +364,12 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       !statuses.some(
         one => one.group === status.group && one.revision === (status.candidate ?? status.revision),
       )
-        ? {
-            do: 'effect',
-            key: `wait/${group}/${job}#keys.${status.at.seq}`,
-            kind: 'hidden-keys',
-            data: { job, group },
-          }
+        ? requestCheck({ job, group }, null, status)
         : [],
-    checkRestarts(context, status: Status) {
-      const { job, group } = context
-      if (!needsRestartCheck(context, status)) return []
-      const key = `wait/${group}/${job}#restarts.${status.group}.${status.at.seq}`
-      return { do: 'effect', key, kind: 'restart-keys', data: { job, group, upstream: status.group } }
-    },
+    checkRestarts: (context, status: Status) =>
+      needsRestartCheck(context, status) ? requestCheck(context, status.group, status) : [],
+    repeatFailedChecks: (context, event: Stamped) =>
+      (context.failedChecks ?? []).map(check => requestCheck(context, check, event)),
     reportRestartKeys: context =>
       send(jobAddress(context.job), {
         type: 'GROUP_UNTESTED',
@@ -396,7 +422,23 @@ export function idleGroups({ statuses = [] }: WaitContext): readonly string[] {
   return statuses.filter(({ isRunning }) => !isRunning).map(({ group }) => group)
 }
 
+function requestCheck(
+  { job, group }: Pick<WaitContext, 'job' | 'group'>,
+  upstream: KeyCheck,
+  { at }: Stamped,
+): Instruction {
+  const key = `wait/${group}/${job}#${upstream === null ? 'keys' : `restarts.${upstream}`}.${at.seq}`
+  return upstream === null
+    ? { do: 'effect', key, kind: 'hidden-keys', data: { job, group } }
+    : { do: 'effect', key, kind: 'restart-keys', data: { job, group, upstream } }
+}
+
+function hasFailedCheck({ failedChecks = [] }: WaitContext): boolean {
+  return failedChecks.length > 0
+}
+
 function hasEvidence(context: WaitContext): boolean {
+  if (hasFailedCheck(context)) return false
   return idleGroups(context).length === 0 && (context.hidden ?? []).length === 0 && !awaitsRestart(context)
 }
 
@@ -410,7 +452,8 @@ export function awaitsRestart({ awaitsRestarts, restarts = [] }: WaitContext): b
 }
 
 function isUntested(context: WaitContext): boolean {
-  return context.isHeld === true || awaitsRestart(context)
+  // Only the state `stalled` repeats a failed check.
+  return context.isHeld === true || (awaitsRestart(context) && !hasFailedCheck(context))
 }
 
 function isReady({ upstream, ready, checking = [] }: WaitContext): boolean {

@@ -1,8 +1,11 @@
 import test, { type ExecutionContext } from 'ava'
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { createReads } from '../../server/central/reads/create-reads.ts'
 import { readsOf } from '../../server/central/writes/writes.test.kit.ts'
 import { MINUTE, Pipeline } from './pipeline.test.kit.ts'
+import { pureSteps } from './pure-steps.ts'
+import type { StepExecutor } from './step-runner.ts'
 
 /** Staging applies its newest revision, with these restart keys for each running process. */
 async function report({ core }: Pipeline, processes: Record<string, string[]>) {
@@ -95,3 +98,29 @@ test('an undo lists a key with which a process has restarted, and the undone job
   t.deepEqual(await keysOf(pipeline, undo), { restart: ['pool'], untested: [] })
   t.deepEqual(await keysOf(pipeline, job), NONE)
 })
+
+/** Makes a step fail permanently until the returned function is called. Only for serial tests. */
+function breakStep(t: ExecutionContext, step: StepExecutor): () => void {
+  const original = { ...step }
+  const repair = () => void Object.assign(step, original)
+  t.teardown(repair)
+  step.perform = () => Promise.reject(new KonorError('KONOR_API_JOB_FAILED', 'injected'))
+  return repair
+}
+
+for (const [kind, after] of [
+  ['restart-keys', 'untested: pause'],
+  ['restart-keys', 'soak: 1m'],
+  ['hidden-keys', 'soak: 1m'],
+] as const)
+  test.serial(`with ${after}, a failed ${kind} check holds the change until it succeeds`, async t => {
+    const repair = breakStep(t, pureSteps[kind])
+    const { pipeline, job } = await changePool(t, after)
+    await report(pipeline, { shop: [], proxy: [] })
+    await pipeline.wait(15 * MINUTE)
+    t.is((await pipeline.values('prod')).pool, 1)
+    t.regex(pipeline.view(job).reason ?? '', /central cannot check/)
+    repair()
+    await pipeline.wait(15 * MINUTE)
+    t.is((await pipeline.values('prod')).pool, 2)
+  })

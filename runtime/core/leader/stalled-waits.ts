@@ -8,13 +8,19 @@ import { keysText } from './committed-values.ts'
 
 /** Whether a wait lacks evidence, and only a repair upstream or `skip-wait` lets it continue. */
 export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
-  return isInState(record, 'untested') || isInState(record, 'stalled', 'paused')
+  return (
+    isInState(record, 'untested') ||
+    isInState(record, 'stalled', 'paused') ||
+    isInState(record, 'stalled', 'unchecked')
+  )
 }
 
 /** Names the evidence that a wait lacks. */
 export function missingEvidence(record: ActorRecord<'wait'>): string {
   const wait = contextOf(record)
   const { untested = [], hidden = [], restarts = [] } = wait
+  if (isInState(record, 'stalled', 'unchecked'))
+    return 'central cannot check which keys upstream processes use (it retries every minute)'
   if (awaitsRestart(wait) && wait.isHeld !== true)
     return `processes in ${restarts.map(({ group }) => group).join(', ')} need a restart to use ${keysText(restartKeys(wait))}`
   if (isInState(record, 'untested')) return `no upstream process can run ${keysText(untested)}`
@@ -29,7 +35,7 @@ export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): st
   const { group, job } = wait
   const [idle] = idleGroups(wait)
   const repair =
-    idle === undefined || awaitsRestart(wait)
+    idle === undefined || awaitsRestart(wait) || isInState(record, 'stalled', 'unchecked')
       ? ''
       : `. It continues when one does (for the cause, run konor describe group ${idle})`
   const first = waitOf(view, group)?.job ?? job

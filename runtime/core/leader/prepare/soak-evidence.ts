@@ -195,8 +195,7 @@ export const hiddenKeysStep: StepExecutor = {
       const { job, group } = effect.data as { readonly job: string; readonly group: string }
       return { event: { type: 'KEYS_CHECKED', hidden: hiddenKeys(preparation, job, group) } }
     }),
-  // Keeps the last result.
-  failed: () => ({ type: 'KEYS_NOT_CHECKED' }),
+  failed: () => ({ type: 'KEY_CHECK_FAILED', check: null }),
 }
 
 function hiddenKeys(preparation: Preparation, id: string, group: string): readonly string[] {
@@ -243,7 +242,7 @@ export const restartKeysStep: StepExecutor = {
         event: { type: 'RESTARTS_CHECKED', group: check.upstream, keys: restartKeys(preparation, check) },
       }
     }),
-  failed: effect => ({ type: 'RESTARTS_CHECKED', group: (effect.data as RestartCheck).upstream }),
+  failed: effect => ({ type: 'KEY_CHECK_FAILED', check: (effect.data as RestartCheck).upstream }),
 }
 
 function restartKeys(
