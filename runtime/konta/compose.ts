@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
@@ -8,32 +7,29 @@ import {
   type ComposeModel,
   type ComposeService,
   contentDigests,
-  contentFilesOf,
   modelText,
-  parseModel,
   servicesToRun,
   traitsOf,
   variablesOf,
 } from './compose-model.ts'
-import { envErrorIn } from './env-file.ts'
-import {
-  composeCallOf,
-  largestAcceptedSubset,
-  otherVariables,
-  dockerVariablesOr,
-  withoutFiles,
-} from './compose-call.ts'
+import { withoutFiles } from './compose-call.ts'
 import { appFailedError } from '../lib/git/commit-files.ts'
 import { isWithin } from './folder-files.ts'
-import { planStorage, type StoragePlan, type StorageRequest } from './plan-storage.ts'
+import {
+  listContainers,
+  type Opened,
+  openRelease,
+  type OpenRequest,
+  type Situation,
+  storageOf,
+} from './open-release.ts'
+import { planStorage, type StoragePlan } from './plan-storage.ts'
 import { planTransfer, transferFiles } from './release-files.ts'
-import { missingFileProblem } from './server-files.ts'
 import { type RunCompose, startServices, type UpFailure } from './start-services.ts'
-import { readStorage, settledStorage, type StorageRecord, writeStorage } from './storage-record.ts'
-import { projectHasVolumes } from './volumes.ts'
+import { settledStorage, writeStorage } from './storage-record.ts'
 import {
   isOurService,
-  projectContainers,
+  type Owner,
   type ObservedContainer,
   foreignContainerProblem,
   REUSED,
@@ -54,41 +50,11 @@ import type { KontaSettings } from './settings.ts'
 import type { Release, Traits } from './state.ts'
 import { untilHealthy } from './until-healthy.ts'
 
-const MISSING_ENV_FILE = /env file (\/.*?) not found/
-
 /** Limits the recorded mounts of an application that fails many times in a row. */
 const PENDING_MAX = 1_000
 
-const NO_COMPOSE =
-  '`docker compose version` fails for the user that runs konta: install the Compose plugin for all users'
-
-/** What a sync knows beyond the release. */
-export interface Situation {
-  /** The applications that have had a healthy release. */
-  readonly deployed: readonly string[]
-  /** Those of them that their repository no longer has. */
-  readonly leaving: readonly string[]
-  /** Starts services on empty storage even if their data exists elsewhere. */
-  readonly allowEmpty?: boolean
-  readonly warn: (text: string) => void
-}
-
-interface CheckRequest extends Situation {
-  readonly app: string
-  readonly folder: string
-  /** Whether the release has run before. */
-  readonly isRestore?: boolean
-}
-
-/** A release whose Compose file is valid, with what exists of its project. */
-interface Opened extends Omit<StorageRequest, 'images'> {
-  readonly call: RunCompose
-  /** Another application that runs in the same project. */
-  readonly rival: string | undefined
-}
-
 /** A release to start, with its options. */
-export interface UpRequest extends CheckRequest {
+export interface UpRequest extends OpenRequest {
   /** The images that a restored release ran. It reuses them unless it now names other images. */
   readonly before?: Partial<Pick<Release, 'images' | 'names'>>
   /** Reuses the images even if the release now names others. */
@@ -122,28 +88,26 @@ export type UpResult =
 
 /** Drives Docker Compose through its CLI. It only touches containers that were created from our folders. */
 export class Compose {
-  readonly #instance: string
-  readonly #dataDir: string
+  readonly #owner: Owner
 
   constructor(instance: string, dataDir: string) {
-    this.#instance = instance
-    this.#dataDir = dataDir
+    this.#owner = { instance, dataDir }
   }
 
   /** Returns the containers of all our services, including exited ones. */
   async containers(): Promise<readonly ObservedContainer[]> {
-    return withVolumeDrivers(await withExitCauses((await this.#listContainers()).filter(isOurService)))
+    return withVolumeDrivers(await withExitCauses((await listContainers(this.#owner)).filter(isOurService)))
   }
 
   /** Records the storage of a release that an older konta started, and returns its traits. */
   async adopt(app: string, folder: string): Promise<Traits> {
     const request = { app, folder, deployed: [app], leaving: [], warn: () => undefined }
-    return traitsOf((await this.#open(request, false)).model)
+    return traitsOf((await openRelease(this.#owner, request, false)).model)
   }
 
   /** Throws if `up` would refuse the release with the images that are present. It changes nothing. */
-  async check(request: CheckRequest): Promise<ComposeModel> {
-    const opened = await this.#open(request, true)
+  async check(request: OpenRequest): Promise<ComposeModel> {
+    const opened = await openRelease(this.#owner, request, true)
     const { project, rival, model } = opened
     await planStorage({ ...opened, images: {} })
     if (rival !== undefined && !request.leaving.includes(rival))
@@ -157,7 +121,7 @@ export class Compose {
    */
   async up(request: UpRequest): Promise<UpResult> {
     const { app, folder, before = {}, isExact = false, canRollBack = false, settings } = request
-    const opened = await this.#open(request, false)
+    const opened = await openRelease(this.#owner, request, false)
     const { call, model, project, record, rival } = opened
     const services = servicesToRun(model)
     const off = Object.entries(model.services ?? {}).flatMap(([name, { provider }]) =>
@@ -168,7 +132,7 @@ export class Compose {
     const hasOtherImages = renamed.length > 0
     const kept = await imagesToKeep(before.images ?? {}, renamed)
     const values = await this.#valuesOf(app, variablesOf(model), call)
-    const given = await contentDigests(model, { folder, values, salt: this.#instance })
+    const given = await contentDigests(model, { folder, values, salt: this.#owner.instance })
     const additions = { app, project, services, off, given, images: kept }
     const override = await this.#override(additions)
     const compose: RunCompose = (args, options) => call(['-f', override, ...args], options)
@@ -184,10 +148,13 @@ export class Compose {
     await this.#override({ ...additions, storage })
     const binds = storage.mounts.filter(({ kind, isWritable }) => kind === 'bind' && isWritable)
     const others = (record.pending ?? []).filter(old => binds.every(({ source }) => source !== old.source))
-    await writeStorage(this.#dataDir, app, { ...record, pending: [...others.slice(-PENDING_MAX), ...binds] })
+    await writeStorage(this.#owner.dataDir, app, {
+      ...record,
+      pending: [...others.slice(-PENDING_MAX), ...binds],
+    })
     // From here on, running containers are affected.
     try {
-      const found = await this.#listContainers(project)
+      const found = await listContainers(this.#owner, project)
       const running = found.filter(one => canRollBack && isOurService(one) && one.status === 'running')
       const traits = traitsOf(
         model,
@@ -198,7 +165,7 @@ export class Compose {
       await moveWrittenFiles(storage, found.filter(isOurService), request.warn)
       await remove(found.filter(one => isEndedHook(one) || (isOurService(one) && isOff(one))))
       const waiting = {
-        listContainers: () => this.#listContainers(project),
+        listContainers: () => listContainers(this.#owner, project),
         traits,
         timeoutMs: settings.healthTimeoutMs,
       }
@@ -209,11 +176,11 @@ export class Compose {
         found.every(({ id, startedAt }) => id !== one.id || startedAt !== one.startedAt)
       const outcome = await untilHealthy(waiting, one => (canRollBack || hasOtherImages) && isStarted(one))
       if ('problem' in outcome) return { ...outcome, cause: 'unhealthy', hasOtherImages }
-      const started = (await this.#listContainers(project)).filter(
+      const started = (await listContainers(this.#owner, project)).filter(
         one => isOurService(one) && one.service in services,
       )
       await writeStorage(
-        this.#dataDir,
+        this.#owner.dataDir,
         app,
         settledStorage(
           record,
@@ -233,7 +200,7 @@ export class Compose {
 
   /** Restarts unhealthy containers and unpauses paused ones. Compose does neither. */
   async restartUnhealthy(app: string): Promise<void> {
-    const own = (await this.#listContainers()).filter(one => isOurService(one) && one.app === app)
+    const own = (await listContainers(this.#owner)).filter(one => isOurService(one) && one.app === app)
     for (const [action, health] of [['unpause', 'paused'] as const, ['restart', 'unhealthy'] as const]) {
       const ids = own.filter(one => one.health === health).map(({ id }) => id)
       if (ids.length > 0) await runCommand('docker', [action, ...ids])
@@ -245,8 +212,8 @@ export class Compose {
    * ours.
    */
   async down(app: string): Promise<string | undefined> {
-    const all = await this.#listContainers()
-    const record = await this.#storageOf(app, all)
+    const all = await listContainers(this.#owner)
+    const record = await storageOf(this.#owner.dataDir, app, all)
     const { project = app } = record
     const found = all.filter(one => one.project === project)
     // The project now belongs to another application, such as this one under a new name.
@@ -256,121 +223,15 @@ export class Compose {
     }
     const foreignProblem = foreignContainerProblem(app, found)
     if (foreignProblem !== undefined) return found.some(isOurService) ? foreignProblem : undefined
-    await writeStorage(this.#dataDir, app, record)
+    await writeStorage(this.#owner.dataDir, app, record)
     await remove(found.filter(isEndedHook))
     const options = withoutFiles()
     const result = await runCommand(
       'docker',
       ['compose', '--project-name', project, 'down', '--remove-orphans'],
-      { ...options, env: { ...options.env, [PASS_MARK]: this.#instance } },
+      { ...options, env: { ...options.env, [PASS_MARK]: this.#owner.instance } },
     )
     return result.code === 0 ? undefined : reasonOf(result)
-  }
-
-  async #listContainers(project?: string): Promise<readonly ObservedContainer[]> {
-    const all = await projectContainers({ instance: this.#instance, dataDir: this.#dataDir }, project)
-    // A container that a user started has no label with its application.
-    const withApp = async (one: ObservedContainer) => {
-      const [, app] = /.*\/(?:releases|current)\/([^/]+)/.exec(one.folder ?? '') ?? []
-      if (one.maker !== 'hand' || app === undefined) return one
-      return (await readStorage(this.#dataDir, app)).project === one.project ? { ...one, app } : one
-    }
-    return Promise.all(all.map(withApp))
-  }
-
-  /** Returns an application's record. Its containers supply what was never recorded. */
-  async #storageOf(app: string, all: readonly ObservedContainer[]): Promise<StorageRecord> {
-    const record = await readStorage(this.#dataDir, app)
-    const own = all.filter(one => isOurService(one) && one.app === app)
-    const mounts = record.mounts.length > 0 ? record.mounts : own.flatMap(one => one.mounts)
-    return { ...record, mounts, ...(own[0] && { project: own[0].project }) }
-  }
-
-  /** Reads a release, chooses its project and records where its data is. Throws if the release cannot start. */
-  async #open(request: CheckRequest, isDryRun: boolean): Promise<Opened> {
-    const { app, folder, deployed, leaving, warn, isRestore = false, allowEmpty = false } = request
-    const dataDir = this.#dataDir
-    const all = await this.#listContainers()
-    const containers = all.filter(one => isOurService(one) && one.app === app)
-    const stored = await this.#storageOf(app, all)
-    const isNew = !deployed.includes(app)
-    const names = isNew ? [...new Set([...(stored.predecessors ?? []), ...leaving])] : []
-    const predecessors = await Promise.all(names.map(name => this.#storageOf(name, all)))
-    const { call, model, project } = await this.#read(app, folder, async declared => {
-      const used = stored.project ?? app
-      if (declared === used) return used
-      // The volumes' names contain the project, so an application keeps it.
-      const isFree = isNew && containers.length === 0
-      if (isFree && (!(await projectHasVolumes(app)) || (await projectHasVolumes(declared)))) return declared
-      const kept = isFree ? app : used
-      if (!isRestore)
-        warn(`it keeps the project ${kept} and its volumes, although its files name ${declared}`)
-      return kept
-    })
-    const found = all.filter(one => one.project === project)
-    // A stack that ran before konta shows where its data is only until the user removes its containers.
-    const adopted = found.filter(one => one.kind === 'service' && one.maker === 'unknown')
-    const mounts = isNew && adopted.length > 0 ? adopted.flatMap(one => one.mounts) : stored.mounts
-    const record = { ...stored, project, mounts, predecessors: names }
-    if (!isDryRun) await writeStorage(dataDir, app, record)
-    const problem = foreignContainerProblem(app, found)
-    if (problem !== undefined) throw appFailedError(problem)
-    for (const file of contentFilesOf(model).filter(path => isWithin(folder, path)))
-      if (!existsSync(file)) throw this.#missingFile(app, folder, file)
-    const rival = found.find(one => isOurService(one) && one.app !== app && deployed.includes(one.app))?.app
-    const options = { isRestore, allowEmpty, isDryRun }
-    return { ...options, dataDir, app, folder, project, call, model, containers, record, predecessors, rival }
-  }
-
-  #missingFile(app: string, folder: string, file: string): KonorError {
-    return appFailedError(missingFileProblem(folder, join(this.#dataDir, 'shared', app), file))
-  }
-
-  /** Returns the resolved Compose model, and a function that runs Compose with only the variables that it may see. */
-  async #read(
-    app: string,
-    folder: string,
-    chooseProject: (declared: string) => Promise<string>,
-  ): Promise<Pick<Opened, 'call' | 'model' | 'project'>> {
-    const base = await composeCallOf(folder)
-    if (base === undefined) throw appFailedError('it has no Compose file')
-    let project = app
-    const callWith =
-      (names: readonly string[], naming = ['--project-name', project]): RunCompose =>
-      (args, options) =>
-        runCommand('docker', [...base.args, ...naming, ...args], {
-          ...options,
-          cwd: base.options.cwd,
-          inherits: dockerVariablesOr(names),
-          env: { ...base.options.env, [PASS_MARK]: this.#instance },
-        })
-    const configWith = (names: readonly string[], naming?: string[]) =>
-      callWith(names, naming)(['config', '--format', 'json'])
-    let needed: readonly string[] | undefined = []
-    let config = await configWith(needed)
-    if (config.code !== 0) {
-      needed = await neededByDocker()
-      // Without the plugin, Docker reports an unknown flag, which looks like an error in the file.
-      if (needed === undefined) throw appFailedError(NO_COMPOSE)
-      if (needed.length > 0) config = await configWith(needed)
-    }
-    const unnamed = await configWith(needed, [])
-    const { name: declared = app } = unnamed.code === 0 ? parseModel(unnamed.stdout) : {}
-    project = await chooseProject(declared === base.defaultName ? app : declared)
-    if (project !== app) config = await configWith(needed)
-    if (config.code !== 0) {
-      const [, missing] = MISSING_ENV_FILE.exec(config.stderr) ?? []
-      if (missing !== undefined) throw this.#missingFile(app, folder, missing)
-      throw appFailedError(envErrorIn(config.stderr) ?? `invalid Compose file: ${reasonOf(config)}`)
-    }
-    const model = parseModel(config.stdout)
-    // Compose itself reveals which variables it interpolates, because any of them changes the printed model.
-    const [own, { stdout }] = [needed, config]
-    const unused = await largestAcceptedSubset(
-      otherVariables().filter(name => !variablesOf(model).includes(name)),
-      async names => (await configWith([...own, ...names])).stdout === stdout,
-    )
-    return { call: callWith([...own, ...unused]), model, project }
   }
 
   /** Resolves variables as Compose does, by having it interpolate a file that references them. */
@@ -384,7 +245,7 @@ export class Compose {
 
   /** Writes a second Compose file with konta's additions to the application's file. */
   async #override({ app, project, services, off, given, images, storage }: Override): Promise<string> {
-    const labels = { 'konta.managed': 'true', 'konta.instance': this.#instance, 'konta.app': app }
+    const labels = { 'konta.managed': 'true', 'konta.instance': this.#owner.instance, 'konta.app': app }
     const { overrides = {}, reused = [] } = storage ?? {}
     // Compose would otherwise pull the images of these services too.
     const added: Record<string, object> = Object.fromEntries(
@@ -409,24 +270,12 @@ export class Compose {
   }
 
   async #write(name: string, text: string): Promise<string> {
-    const overrides = join(this.#dataDir, 'overrides')
+    const overrides = join(this.#owner.dataDir, 'overrides')
     await mkdir(overrides, { recursive: true })
     const file = join(overrides, `${name}.json`)
     await writeFile(file, text)
     return file
   }
-}
-
-/** Returns the variables that a `docker` wrapper needs to start Compose, or undefined if Compose never starts. */
-async function neededByDocker(): Promise<readonly string[] | undefined> {
-  const all = otherVariables()
-  const startsWithout = async (names: readonly string[]): Promise<boolean> => {
-    const inherits = dockerVariablesOr(all.filter(name => !names.includes(name)))
-    return (await runCommand('docker', ['compose', 'version'], { ...withoutFiles(), inherits })).code === 0
-  }
-  if (!(await startsWithout([]))) return undefined
-  const spare = await largestAcceptedSubset(all, startsWithout)
-  return all.filter(name => !spare.includes(name))
 }
 
 /** Builds and pulls images for as long as they make progress. */

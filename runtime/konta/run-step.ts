@@ -1,4 +1,5 @@
-import type { Compose, Situation, UpRequest, UpResult } from './compose.ts'
+import type { Compose, UpRequest, UpResult } from './compose.ts'
+import type { Situation } from './open-release.ts'
 import type { UpFailure } from './start-services.ts'
 import type { FetchedApp } from './fetch-repositories.ts'
 import { type Container, rejectedImages, type Step } from './plan-pass.ts'
