@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { declaresDriver, type VolumeDefinition } from './attachments.ts'
-import { isWithin } from './folder-files.ts'
+import { overlaps } from './folder-files.ts'
 import { hasFiles } from './persistent-mounts.ts'
 import type { Placement } from './place-mounts.ts'
 import { releasePathOf, writtenNames } from './release-files.ts'
@@ -24,6 +24,8 @@ export interface StorageChange extends Placement {
 
 /** Returns a sentence that names the data and the way to keep it. */
 export async function abandonedData(change: StorageChange): Promise<string | undefined> {
+  if (change.duplicates !== undefined)
+    return `an interrupted deployment left both ${change.duplicates.join(' and ')}: move the unwanted one away`
   for (const {
     from,
     conflicts: [name],
@@ -55,8 +57,7 @@ function replacedBy(mount: Mount, { mounts, before, inherited, services, transfe
     (old.source === mount.source || old.kind === 'anonymous')
   if (!mount.isWritable || before.some(isKept)) return []
   const isNear = ({ target, service, kind }: Mount) =>
-    isWithin(target, mount.target) ||
-    isWithin(mount.target, target) ||
+    overlaps(target, mount.target) ||
     (service === mount.service && kind === 'volume' && mount.kind === 'volume')
   // A service that still mounts the data, for example to migrate it, has not lost it.
   const isMounted = (old: Mount) =>

@@ -1,4 +1,4 @@
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, realpath, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
@@ -14,7 +14,7 @@ import {
 } from './compose-model.ts'
 import { withoutFiles } from './compose-call.ts'
 import { appFailedError } from '../lib/git/commit-files.ts'
-import { isWithin } from './folder-files.ts'
+import { isWithin, overlaps } from './folder-files.ts'
 import {
   listContainers,
   type Opened,
@@ -315,21 +315,20 @@ async function moveWrittenFiles(
 ): Promise<void> {
   for (const { from, to } of transfers) {
     // A program may write its first file when it stops.
-    const writers = containers.filter(({ mounts }) =>
-      mounts.some(
-        ({ source, isWritable }) =>
-          isWritable &&
-          isWithin(from.root, source) &&
-          (isWithin(source, from.path) || isWithin(from.path, source)),
-      ),
-    )
+    const writers = new Set<string>()
+    for (const { id, mounts } of containers)
+      for (const { source } of mounts.filter(one => one.kind === 'bind' && one.isWritable)) {
+        const path = await realpath(source).catch(() => source)
+        if (isWithin(from.root, path) && overlaps(path, from.path)) writers.add(id)
+      }
     const result =
-      writers.length === 0
+      writers.size === 0
         ? undefined
-        : await runCommand('docker', ['stop', ...writers.map(({ id }) => id)], { timeoutMs: WORK_TIMEOUT_MS })
+        : await runCommand('docker', ['stop', ...writers], { timeoutMs: WORK_TIMEOUT_MS })
     if (result !== undefined && result.code !== 0) throw new KonorError('KONOR_APPS_ENGINE', reasonOf(result))
     const transfer = await planTransfer(from, to)
-    await transferFiles(transfer)
+    for (const path of await transferFiles(transfer))
+      warn(`the application's current files replace an earlier version, which is now in ${path}`)
     for (const name of [...transfer.replaced, ...transfer.conflicts])
       warn(`a file from Git replaces one that the application wrote, which stays in ${join(from.path, name)}`)
   }

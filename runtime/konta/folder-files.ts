@@ -37,6 +37,10 @@ export function isWithin(folder: string, path: string): boolean {
   return `${path}/`.startsWith(`${folder}/`)
 }
 
+export function overlaps(one: string, other: string): boolean {
+  return isWithin(one, other) || isWithin(other, one)
+}
+
 /** Returns a file's size and modification time. */
 export function markOf({ size, mtimeMs }: Stats): string {
   return `${size} ${mtimeMs}`

@@ -1,14 +1,17 @@
-import { readFileSync, realpathSync } from 'node:fs'
+import { chmodSync, existsSync, readFileSync, realpathSync, statSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { abandonedData } from './abandoned-data.ts'
 import type { GitSource } from './git-source.ts'
 import { placeMounts } from './place-mounts.ts'
-import { transferFiles } from './release-files.ts'
+import { immovablePath, transferFiles } from './release-files.ts'
 import { Releases } from './releases.ts'
 import { writeFiles } from './repository.test.kit.ts'
-import type { Mount } from './storage-record.ts'
+import { type KontaState, NEW_APP } from './state.ts'
+import { type Mount, settledStorage, type StorageRecord } from './storage-record.ts'
+
+const read = ({ source }: Mount, name: string) => readFileSync(join(source, name), 'utf8')
 
 function server(t: ExecutionContext) {
   const dataDir = realpathSync(tempDir(t))
@@ -25,8 +28,14 @@ function server(t: ExecutionContext) {
       const source = join(await new Releases(dataDir).folderOf(wanted), 'config')
       return { service: 'db', image: 'db', kind: 'bind', source, target: '/config', isWritable: true }
     },
-    async problem(old: Mount, next: Mount): Promise<string> {
-      const placed = await placeMounts(dataDir, [next], { mounts: [old] })
+    /** Moves the written files, and returns the record of the healthy release. */
+    async deploy(record: StorageRecord, next: Mount): Promise<StorageRecord> {
+      const { mounts, transfers } = await placeMounts(dataDir, [next], record)
+      for (const transfer of transfers) await transferFiles(transfer)
+      return settledStorage(record, mounts)
+    },
+    async problem(old: Mount, next: Mount, pending: Mount[] = []): Promise<string> {
+      const placed = await placeMounts(dataDir, [next], { mounts: [old], pending })
       const rest = { services: [next.service], inherited: [], volumes: new Map(), declared: [] }
       return (await abandonedData({ ...placed, ...rest, dataDir, before: [old] })) ?? ''
     },
@@ -70,4 +79,91 @@ test('names the data that a service would lose, and accepts storage that has dat
   t.regex(await problem(old, await release({ a: '1', db: '' })), /would replace \S+config\/db/)
   writeFiles(moved.source, { db: 'mine' })
   t.is(await problem(old, moved), '')
+})
+
+test('the newest edit of a file from Git survives an interrupted deployment', async t => {
+  const { release, deploy } = server(t)
+  const version = (a: string) => release({ a, x: '', y: '' })
+  const [old, killed, next] = [await version('1'), await version('2'), await version('3')]
+  const edit = ({ source }: Mount, name: string, time: number) => {
+    writeFiles(source, { [name]: `at ${time}` })
+    utimesSync(join(source, name), time, time)
+  }
+  edit(old, 'x', 1)
+  edit(killed, 'x', 2)
+  edit(killed, 'y', 3)
+  edit(old, 'y', 4)
+  await deploy({ mounts: [old], pending: [killed] }, next)
+  t.deepEqual([read(next, 'x'), read(next, 'y')], ['at 2', 'at 4'])
+})
+
+test('joins the halves of a folder that left Git during an interrupted transfer', async t => {
+  const { release, deploy, problem } = server(t)
+  const old = await release({ a: '1', 'db/.gitkeep': '' })
+  const [killed, next] = [await release({ a: '2' }), await release({ a: '3' })]
+  writeFiles(killed.source, { 'db/index': 'x' })
+  writeFiles(old.source, { 'db/table': 'y' })
+  t.is(await problem(old, next, [killed]), '')
+  await deploy({ mounts: [old], pending: [killed] }, next)
+  t.deepEqual([read(next, 'db/index'), read(next, 'db/table')], ['x', 'y'])
+})
+
+test('refuses to choose if the old container started again after its data had moved', async t => {
+  const { release, problem } = server(t)
+  const [old, killed] = [await release({ a: '1' }), await release({ a: '2' })]
+  writeFiles(killed.source, { 'db/table': 'orders' })
+  t.is(await problem(old, killed, [killed]), '')
+  writeFiles(old.source, { 'db/table': 'new' })
+  t.true((await problem(old, killed, [killed])).includes(`${old.source}/db and ${killed.source}/db`))
+})
+
+test('a service that returns gets the files that it last wrote', async t => {
+  const { release, deploy } = server(t)
+  const [old, renamed, next] = [
+    await release({ a: '1' }),
+    await release({ a: '2' }),
+    await release({ a: '3' }),
+  ]
+  writeFiles(old.source, { db: 'mine' })
+  const record = await deploy({ mounts: [old] }, { ...renamed, service: 'renamed' })
+  writeFiles(old.source, { db: 'stale' })
+  await deploy(settledStorage(settledStorage(record, []), []), next)
+  t.is(read(next, 'db'), 'mine')
+})
+
+test('a folder from Git keeps its mode, even if nothing was written to it', async t => {
+  const { release, deploy } = server(t)
+  const version = (a: string) => release({ a, 'uploads/.gitkeep': '' })
+  const [old, next] = [await version('1'), await version('2')]
+  writeFiles(old.source, { initialized: '' })
+  chmodSync(join(old.source, 'uploads'), 0o777)
+  await deploy({ mounts: [old] }, next)
+  t.is(statSync(join(next.source, 'uploads')).mode & 0o777, 0o777)
+})
+
+test('names a folder that only its owner or root can move', async t => {
+  const { dataDir, release } = server(t)
+  const [old, next] = [await release({ a: '1' }), await release({ a: '2' })]
+  writeFiles(old.source, { 'db/table': 'x' })
+  const { transfers } = await placeMounts(dataDir, [next], { mounts: [old] })
+  const { uid } = statSync(old.source)
+  const found = transfers.flatMap(one => [0, uid, uid + 1].map(user => immovablePath(one, user)))
+  t.deepEqual(await Promise.all(found), [undefined, undefined, join(old.source, 'db')])
+})
+
+test('a write-ahead log stays with its database', async t => {
+  const { release, deploy } = server(t)
+  const [old, next] = [await release({ x: '1', y: '1' }), await release({ x: '2', y: '1' })]
+  writeFiles(old.source, { 'x-wal': 'orders', 'y-wal': 'users' })
+  await deploy({ mounts: [old] }, next)
+  t.deepEqual([read(old, 'x-wal'), read(next, 'y-wal')], ['orders', 'users'])
+})
+
+test('a refused release stays on disk, so that the user can move data into it', async t => {
+  const { dataDir, release } = server(t)
+  const [refused, unused] = [await release({ a: '1' }), await release({ a: '2' })]
+  const again = { content: '1'.repeat(40), times: 1, at: '' }
+  const apps: KontaState['apps'] = { a: { ...NEW_APP, again } }
+  await new Releases(dataDir).collect({ apps } as KontaState, [])
+  t.deepEqual([existsSync(refused.source), existsSync(unused.source)], [true, false])
 })

@@ -1,13 +1,15 @@
 // Chooses the release from which each mount gets Git's files. A new path would recreate the container.
 
 import { join, relative } from 'node:path'
-import { isWithin } from './folder-files.ts'
+import { isWithin, overlaps } from './folder-files.ts'
+import { hasFiles } from './persistent-mounts.ts'
 import {
   hasSameFiles,
   planTransfer,
   type ReleasePath,
   releasePathOf,
   type Transfer,
+  writtenNames,
 } from './release-files.ts'
 import { isSameSlot, type Mount, type StorageRecord } from './storage-record.ts'
 
@@ -21,6 +23,8 @@ interface Located {
 export interface Placement {
   readonly mounts: readonly Mount[]
   readonly transfers: readonly Transfer[]
+  /** Two versions of a written file or folder. Only the user knows which one has the data. */
+  readonly duplicates?: readonly [string, string]
 }
 
 /** A mount stays in its release while its files in Git are unchanged. When it moves, the written files follow it. */
@@ -30,7 +34,7 @@ export async function placeMounts(
   record: StorageRecord,
 ): Promise<Placement> {
   const next = await locate(dataDir, wanted)
-  const before = await locate(dataDir, record.mounts)
+  const before = await lastLocations(dataDir, record)
   const sources = new Map<Mount, string>()
   for (const one of next) {
     // Mounts that share written files must be in the same release.
@@ -52,13 +56,45 @@ export async function placeMounts(
   const mounts = wanted.map(mount => ({ ...mount, source: sources.get(mount) ?? mount.source }))
   const placed = await locate(dataDir, mounts)
   const transfers = new Map<string, Transfer>()
-  for (const old of [...before, ...(await locate(dataDir, record.pending ?? []))])
+  // An interrupted transfer's part of a folder may move as a whole, so it must arrive before the rest.
+  const earlier = [...(await locate(dataDir, record.pending ?? [])), ...before]
+  for (const old of earlier)
     for (const [source, target] of old.mount.isWritable ? routesOf(old, placed) : []) {
       if (source === target || transfers.has(source)) continue
       const [from, to] = await Promise.all([source, target].map(path => releasePathOf(dataDir, path)))
       if (from !== undefined && to !== undefined) transfers.set(source, await planTransfer(from, to))
     }
-  return { mounts, transfers: [...transfers.values()] }
+  const duplicates = await findDuplicates(earlier, transfers)
+  return { mounts, transfers: [...transfers.values()], ...(duplicates && { duplicates }) }
+}
+
+/** Locates the current mounts, and the newest retired mount of each other path. */
+async function lastLocations(dataDir: string, record: StorageRecord): Promise<readonly Located[]> {
+  const found = [...(await locate(dataDir, record.mounts))]
+  for (const old of await locate(dataDir, record.retired ?? [])) {
+    const { folder, path } = old.place
+    const isSuperseded = ({ name, place }: Located) =>
+      place.folder !== folder && overlaps(join(folder, name), path)
+    if (!found.some(isSuperseded)) found.push(old)
+  }
+  return found
+}
+
+/** After an interrupted deployment, Docker may restart the old container, which then creates its moved files again. */
+async function findDuplicates(
+  earlier: readonly Located[],
+  transfers: ReadonlyMap<string, Transfer>,
+): Promise<Placement['duplicates']> {
+  for (const { from, added } of transfers.values())
+    for (const { mount, name, place } of earlier) {
+      if (!mount.isWritable || place.path === from.path || join(from.folder, name) !== from.path) continue
+      const written = new Set(await writtenNames(place))
+      for (const file of added.filter(one => written.has(one) && !place.files.has(one))) {
+        const paths = [join(from.path, file), join(place.path, file)] as const
+        if ((await hasFiles(paths[0])) || (await hasFiles(paths[1]))) return paths
+      }
+    }
+  return undefined
 }
 
 /** Pairs the paths of an earlier mount with those that replace them: the same path in Git, or else the same target. */

@@ -1,6 +1,7 @@
 // Decides what each service of a release mounts, and refuses a release that would not get its data.
 
 import { join } from 'node:path'
+import process from 'node:process'
 import { appFailedError } from '../lib/git/commit-files.ts'
 import { abandonedData } from './abandoned-data.ts'
 import { declaresDriver, driverDigest, outdatedVolumeProblem } from './attachments.ts'
@@ -8,6 +9,7 @@ import { type ComposeModel, type ComposeVolume, replicaCountOf, servicesToRun } 
 import type { ObservedContainer } from './observed-containers.ts'
 import { persistentMounts } from './persistent-mounts.ts'
 import { type Placement, placeMounts } from './place-mounts.ts'
+import { immovablePath } from './release-files.ts'
 import type { Release } from './state.ts'
 import { isSameSlot, type Mount, type StorageRecord, withoutTag } from './storage-record.ts'
 import { imageVolumesOf, inspectVolumes } from './volumes.ts'
@@ -74,7 +76,14 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
     return { ...mount, source }
   })
   const { transfers } = placed
-  const change = { dataDir, mounts, transfers, inherited, volumes, declared, before: record.mounts }
+  for (const transfer of request.isRestore ? [] : transfers) {
+    const path = await immovablePath(transfer, process.getuid?.() ?? 0)
+    if (path !== undefined)
+      throw appFailedError(
+        `another user owns ${path}, so konta cannot move it to the new release: run konta as root, or change the owner`,
+      )
+  }
+  const change = { ...placed, dataDir, mounts, inherited, volumes, declared, before: record.mounts }
   const problem = request.allowEmpty
     ? undefined
     : await abandonedData({ ...change, services: Object.keys(services) })

@@ -12,10 +12,14 @@ import {
   readFile,
   realpath,
   rename,
+  utimes,
 } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { digestOf, isWithin, LIST, markOf } from './folder-files.ts'
 import { originOf } from './releases.ts'
+
+/** The suffix of an embedded database's log. A log corrupts any other version of the database. */
+const DATABASE_LOG = /(?<=[^/])(-wal|-shm|-journal|\.wal)$/
 
 /** A file or folder from Git in a release. */
 export interface ReleasePath {
@@ -106,6 +110,12 @@ export async function planTransfer(from: ReleasePath, to: ReleasePath): Promise<
     if (after === undefined) {
       for (let parent = name; parent !== ''; parent = parentOf(parent))
         if (to.files.has(parentOf(parent))) return 'conflicts'
+      const database = name.replace(DATABASE_LOG, '')
+      const isReplaced =
+        to.files.has(database) &&
+        (await gitDigestOf(from, database)) !== (await gitDigestOf(to, database)) &&
+        !(await isSameOnDisk(from, to, database))
+      if (isFile && isReplaced) return 'replaced'
       return before !== undefined && isFile ? 'edited' : 'added'
     }
     if (await isSameOnDisk(from, to, name)) return undefined
@@ -129,17 +139,19 @@ export async function planTransfer(from: ReleasePath, to: ReleasePath): Promise<
 
 /**
  * Each name arrives by an atomic rename, so a new plan completes an interrupted transfer. No container may use the
- * files.
+ * files. Returns the new paths of the files that were in the way.
  */
-export async function transferFiles({ from, to, added, edited }: Transfer): Promise<void> {
+export async function transferFiles({ from, to, added, edited }: Transfer): Promise<readonly string[]> {
+  const displaced: string[] = []
   const makeFolder = async (name: string): Promise<void> => {
     if (name !== '') await makeFolder(parentOf(name))
     const folder = join(to.path, name)
     // A symlink that a container left must not redirect the files.
-    if ((await statsOf(folder))?.isDirectory() === false) await setAside(to, name)
+    if ((await statsOf(folder))?.isDirectory() === false) displaced.push(...(await setAside(to, name)))
     await mkdir(folder, { recursive: true })
     await copyAccess(join(from.path, name), folder)
   }
+  if (added.length + edited.length > 0) await copyGitAccess(from, to)
   for (const name of [...added, ...edited]) {
     if (name !== '') await makeFolder(parentOf(name))
     const source = join(from.path, name)
@@ -147,26 +159,67 @@ export async function transferFiles({ from, to, added, edited }: Transfer): Prom
     if (moved !== source) {
       // After an interrupted deployment, the new container may already have changed its copy.
       const copy = (await isPristine(to, name)) ? undefined : await statsOf(join(to.path, name))
-      if (copy !== undefined && copy.mtimeMs > (await lstat(source)).mtimeMs) continue
+      const { atime, mtime } = await lstat(source)
+      if (copy !== undefined && copy.mtime > mtime) continue
       await copyFile(source, moved)
+      await utimes(moved, atime, mtime)
       await copyAccess(source, moved)
     }
-    if (!(await isPristine(to, name))) await setAside(to, name)
+    if (!(await isPristine(to, name))) displaced.push(...(await setAside(to, name)))
     await rename(moved, join(to.path, name))
+  }
+  return displaced
+}
+
+/** Returns a path that this user could not transfer with its owner. */
+export async function immovablePath(
+  { from, added, edited }: Transfer,
+  user: number,
+): Promise<string | undefined> {
+  if (user === 0) return undefined
+  const copied = new Set(edited)
+  for (const file of [...added, ...edited])
+    for (let name = file; name !== ''; name = parentOf(name)) copied.add(parentOf(name))
+  for (const name of [...added, ...copied]) {
+    const stats = await statsOf(join(from.path, name))
+    if (stats === undefined || stats.uid === user) continue
+    // To rename a folder, the user must be able to write to it.
+    if (copied.has(name) || (stats.isDirectory() && (stats.mode & 0o002) === 0)) return join(from.path, name)
+  }
+  return undefined
+}
+
+/** An entrypoint that finds its folder initialized does not set the owners in it again. Git decides a file's mode. */
+async function copyGitAccess(from: ReleasePath, to: ReleasePath): Promise<void> {
+  for (const name of [...foldersOf(to), ...to.files.keys()]) {
+    const [source, target] = [join(from.path, name), join(to.path, name)]
+    const [old, next] = [await statsOf(source), await statsOf(target)]
+    // A symlink must not redirect the change.
+    if (old === undefined || next === undefined || (await realpath(target).catch(() => '')) !== target)
+      continue
+    try {
+      if (old.isDirectory() && next.isDirectory()) await copyAccess(source, target)
+      if (old.isFile() && (await isPristine(to, name))) await chown(target, old.uid, old.gid)
+    } catch (thrown) {
+      // Only root can change an owner, and no written file depends on these paths.
+      if ((thrown as NodeJS.ErrnoException).code !== 'EPERM') throw thrown
+    }
   }
 }
 
 /** Preserves what a container wrote when this release last ran. */
-async function setAside({ root, path }: ReleasePath, name: string): Promise<void> {
+async function setAside({ root, path }: ReleasePath, name: string): Promise<readonly string[]> {
   const file = join(path, name)
-  if ((await statsOf(file)) !== undefined)
-    await rename(file, join(await mkdtemp(`${root}.replaced-`), basename(file)))
+  if ((await statsOf(file)) === undefined) return []
+  const kept = join(await mkdtemp(`${root}.replaced-`), basename(file))
+  await rename(file, kept)
+  return [kept]
 }
 
 async function copyAccess(source: string, target: string): Promise<void> {
   const { uid, gid, mode } = await lstat(source)
-  await chmod(target, mode & 0o3777)
   await chown(target, uid, gid)
+  await chmod(target, mode & 0o3777)
 }
 
 function foldersOf({ files, managed }: ReleasePath): ReadonlySet<string> {

@@ -215,8 +215,9 @@ export class Releases {
     for (const entry of await readdir(root, { withFileTypes: true })) {
       if (!entry.isDirectory()) continue
       const app = entry.name
-      const { good = null, pin = null, history = [] } = apps[app] ?? {}
-      const named = [good, pin, ...history.map(({ release }) => release)].map(one =>
+      const { good = null, pin = null, again, history = [] } = apps[app] ?? {}
+      // A refusal may ask the user to move data into the release that awaits a retry.
+      const named = [good, pin, again, ...history.map(({ release }) => release)].map(one =>
         one ? folderNameOf(one.content) : undefined,
       )
       const names = await readdir(join(root, app))

@@ -1,4 +1,4 @@
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, CHECKED, FAILED, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
 import { writeFiles } from './repository.test.kit.ts'
@@ -83,6 +83,21 @@ testWithDocker('written files follow a changed folder, and other services keep r
   await deploy({ services }, { 'site/index': 'bad' }, FAILED)
   t.is(inside('web', 'cat /site/db /site/index'), 'mine\nok 2')
   t.is(field('db', '.State.StartedAt'), id)
+})
+
+testWithDocker('stops a writer before its files move, also if it mounts them through a symlink', async t => {
+  const { name, commit, run, inside, repository, write } = oneApp(t)
+  const command = sh('trap "echo saved > /site/db; exit 0" TERM; sleep 100000 & wait')
+  const services = { web: { ...CHECKED, command, volumes: ['./link:/site'] } }
+  const link = join(repository, 'apps', name, 'link')
+  for (const site of ['ok 1', 'ok 2']) {
+    write(name, { site, files: { 'compose.yaml': JSON.stringify({ services }) } })
+    rmSync(link, { force: true })
+    symlinkSync('site', link)
+    commit()
+    await run()
+  }
+  t.is(inside('web', 'cat /site/db /site/index'), 'saved\nok 2')
 })
 
 testWithDocker(
