@@ -3,6 +3,7 @@ package io.konorkestra.spring;
 import java.beans.PropertyDescriptor;
 import java.lang.reflect.Field;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -20,21 +21,31 @@ import org.springframework.util.ReflectionUtils;
 final class BeanUpdate {
   private BeanUpdate() {}
 
-  /** @param changed names below the bean's prefix */
-  static void carry(Object fresh, Object bean, Set<ConfigurationPropertyName> changed) {
+  /**
+   * Returns the changed names that the live bean did not accept.
+   *
+   * @param depth the number of elements in the bean's prefix
+   */
+  static Set<ConfigurationPropertyName> carry(Object fresh, Object bean, Set<ConfigurationPropertyName> changed, int depth) {
+    Set<ConfigurationPropertyName> unapplied = new HashSet<>();
     for (PropertyDescriptor property : BeanUtils.getPropertyDescriptors(bean.getClass())) {
-      Set<ConfigurationPropertyName> below = below(property.getName(), changed);
+      Set<ConfigurationPropertyName> below = below(property.getName(), changed, depth);
       if (below.isEmpty()) continue;
-      Object value = read(fresh, property);
-      // If the setter rejected a change, the rollback finds the old value in place.
-      if (Objects.equals(value, read(bean, property))) continue;
-      if (property.getWriteMethod() != null) write(bean, property, value);
-      else if (value != null) fill(value, read(bean, property), below);
+      try {
+        Object value = read(fresh, property);
+        if (Objects.equals(value, read(bean, property))) continue;
+        if (property.getWriteMethod() != null) write(bean, property, value);
+        else if (value != null) unapplied.addAll(fill(value, read(bean, property), below, depth + 1));
+      } catch (RuntimeException sealed) {
+        // The fresh instance accepted the value, so a restart applies it.
+        unapplied.addAll(below);
+      }
     }
+    return unapplied;
   }
 
   /** Updates a property that has a getter but no setter. */
-  private static void fill(Object fresh, Object own, Set<ConfigurationPropertyName> changed) {
+  private static Set<ConfigurationPropertyName> fill(Object fresh, Object own, Set<ConfigurationPropertyName> changed, int depth) {
     if (fresh instanceof Map<?, ?> map) {
       Map<Object, Object> target = cast(own);
       target.keySet().retainAll(map.keySet());
@@ -43,15 +54,16 @@ final class BeanUpdate {
       Collection<Object> target = cast(own);
       target.clear();
       target.addAll(members);
-    } else carry(fresh, own, changed);
+    } else return carry(fresh, own, changed, depth);
+    return Set.of();
   }
 
   /** {@code rateLimit} matches {@code rate-limit}, {@code RATE_LIMIT} and Spring's other relaxed names. */
-  private static Set<ConfigurationPropertyName> below(String property, Set<ConfigurationPropertyName> changed) {
+  private static Set<ConfigurationPropertyName> below(String property, Set<ConfigurationPropertyName> changed, int depth) {
     String uniform = uniform(property);
     return changed.stream()
-        .filter(name -> !name.isEmpty() && name.getElement(0, Form.UNIFORM).equals(uniform))
-        .map(name -> name.subName(1)).collect(Collectors.toSet());
+        .filter(name -> name.getNumberOfElements() > depth && name.getElement(depth, Form.UNIFORM).equals(uniform))
+        .collect(Collectors.toSet());
   }
 
   static String uniform(String property) {

@@ -29,8 +29,6 @@ final class Rebinder {
   private final String prefix;
   private final CurrentRecords records;
   private final CompletableFuture<Void> started;
-  /** The properties of a partly applied change. The next change applies them again. */
-  private Set<ConfigurationPropertyName> unsettled = Set.of();
   private final StartupReads reads;
   private final LogLevels logLevels;
   private final PendingProperties pending;
@@ -73,23 +71,24 @@ final class Rebinder {
     RevisionEnvironment next =
         new RevisionEnvironment(application.getEnvironment(), FlatProperties.of(change.next().values(), prefix));
     Set<ConfigurationPropertyName> changed = ChangedNames.between(now, next);
-    changed.addAll(unsettled);
     if (changed.isEmpty()) return;
     try (TrialContext trial = new TrialContext(application, next)) {
       List<Bound> bound = bind(trial, changed);
       if (injections == null) injections = new ValueInjections(application.getBeanFactory());
       injections.check(now, next, changed);
+      if (changed.stream().anyMatch(reads::includes))
+        for (TypedRead read : new StartupCode(application.getBeanFactory()).typedReads())
+          if (changed.contains(read.name()) && reads.includes(read.name())) read.check(now, next, application.getClassLoader());
       Map<String, LogLevel> levels = logLevels.read(next);
       if (!isActive) return;
       Set<ConfigurationPropertyName> readOnce = readOnce(changed, bound, next);
+      group.replace(next.groupProperties());
+      bindInPlace(bound, trial, now);
+      for (Bound one : bound) if (one.fresh() != null) readOnce.addAll(takeEffect(one));
       changed.stream().filter(name -> !readOnce.contains(name)).forEach(pending::forget);
       pending.update(change, now, next, readOnce);
       pending.report(change);
-      group.replace(next.groupProperties());
-      unsettled = changed;
-      for (Bound one : bound) takeEffect(one, trial);
       logLevels.apply(levels);
-      unsettled = Set.of();
     } catch (RuntimeException misfit) {
       // Omit the cause. Its message contains the value, which may be a secret.
       throw new IllegalStateException(Misfit.reasonOf(misfit, next.groupProperties()));
@@ -100,8 +99,7 @@ final class Rebinder {
     List<Bound> bound = new ArrayList<>();
     for (ConfigurationPropertiesBean bean : beans()) {
       ConfigurationPropertyName at = ConfigurationPropertyName.of(bean.getAnnotation().prefix());
-      Set<ConfigurationPropertyName> below = changed.stream().filter(at::isAncestorOf)
-          .map(name -> name.subName(at.getNumberOfElements())).collect(Collectors.toSet());
+      Set<ConfigurationPropertyName> below = changed.stream().filter(at::isAncestorOf).collect(Collectors.toSet());
       if (!below.isEmpty()) bound.add(new Bound(bean, trial.make(bean), below));
     }
     return bound;
@@ -138,11 +136,34 @@ final class Rebinder {
     return beans;
   }
 
-  private void takeEffect(Bound bound, TrialContext trial) {
+  /** Binds the beans that cannot be copied. They can still reject the revision, so they precede all other beans. */
+  private void bindInPlace(List<Bound> bound, TrialContext trial, RevisionEnvironment now) {
+    List<ConfigurationPropertiesBean> touched = new ArrayList<>();
+    try {
+      for (Bound one : bound) {
+        if (one.fresh() != null) continue;
+        touched.add(one.bean());
+        trial.bind(one.bean().getInstance(), one.bean().getName());
+      }
+    } catch (RuntimeException rejection) {
+      group.replace(now.groupProperties());
+      try (TrialContext undo = new TrialContext(application, now)) {
+        for (ConfigurationPropertiesBean bean : touched) undo.bind(bean.getInstance(), bean.getName());
+      } catch (RuntimeException sealed) {
+        rejection.addSuppressed(sealed);
+      }
+      throw rejection;
+    }
+  }
+
+  /** Returns the names that the live bean did not accept. */
+  private Set<ConfigurationPropertyName> takeEffect(Bound bound) {
     ConfigurationPropertiesBean bean = bound.bean();
-    if (bound.fresh() == null) trial.bind(bean.getInstance(), bean.getName());
-    else if (bean.asBindTarget().getBindMethod() != BindMethod.VALUE_OBJECT)
-      BeanUpdate.carry(bound.fresh(), bean.getInstance(), bound.changed());
-    else records.replace(bean.getName(), bound.fresh());
+    if (bean.asBindTarget().getBindMethod() == BindMethod.VALUE_OBJECT) {
+      records.replace(bean.getName(), bound.fresh());
+      return Set.of();
+    }
+    int depth = ConfigurationPropertyName.of(bean.getAnnotation().prefix()).getNumberOfElements();
+    return BeanUpdate.carry(bound.fresh(), bean.getInstance(), bound.changed(), depth);
   }
 }

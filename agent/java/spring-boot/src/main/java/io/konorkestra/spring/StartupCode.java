@@ -19,6 +19,7 @@ import org.springframework.asm.AnnotationVisitor;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
 import org.springframework.asm.Handle;
+import org.springframework.asm.Label;
 import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.SpringAsmInfo;
@@ -49,6 +50,7 @@ final class StartupCode {
   private final Set<String> storedTypes = new HashSet<>();
   /** The classes of the singletons that implement each interface, or extend each class. */
   private final Map<String, Set<String>> implementations = new HashMap<>();
+  private final List<TypedRead> typedReads = new ArrayList<>();
   private boolean isIncomplete;
 
   StartupCode(ConfigurableListableBeanFactory factory) {
@@ -76,6 +78,8 @@ final class StartupCode {
       else {
         members.addAll(body.members);
         storedTypes.addAll(body.storedTypes);
+        // A method that catches exceptions may tolerate an invalid value.
+        if (!body.catches) typedReads.addAll(body.typedReads);
         queue.addAll(body.calls);
       }
     }
@@ -92,6 +96,10 @@ final class StartupCode {
   /** Returns whether startup code assigns a field of this type. */
   boolean stores(Class<?> type) {
     return storedTypes.contains(Type.getDescriptor(type));
+  }
+
+  List<TypedRead> typedReads() {
+    return typedReads;
   }
 
   boolean isApplication(String type) {
@@ -158,6 +166,12 @@ final class StartupCode {
     final Set<String> storedTypes = new HashSet<>();
     /** The lambda that the next call receives. */
     private List<Call> lambda = List.of();
+    final List<TypedRead> typedReads = new ArrayList<>();
+    /** The string constant on top of the stack, or null. */
+    private String text;
+    /** The last string constant and class constant that were loaded as a pair, or null. */
+    private TypedRead operands;
+    boolean catches;
     boolean isAnnotated;
 
     Body() {
@@ -182,7 +196,26 @@ final class StartupCode {
     }
 
     @Override
+    public void visitTryCatchBlock(Label start, Label end, Label handler, String type) {
+      catches |= type != null && type.matches(".*/(Runtime|Conversion\\w*)?Exception");
+    }
+
+    @Override
+    public void visitLdcInsn(Object value) {
+      if (text != null && value instanceof Type type) operands = new TypedRead(text, type.getClassName());
+      text = value instanceof String constant ? constant : null;
+    }
+
+    @Override
+    public void visitVarInsn(int opcode, int index) {
+      text = null;
+    }
+
+    @Override
     public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
+      // int.class compiles to Integer.TYPE.
+      if (name.equals("TYPE") && owner.startsWith("java/lang/")) visitLdcInsn(Type.getObjectType(owner));
+      text = null;
       if (opcode == Opcodes.GETFIELD) members.add(member(owner, name));
       if (opcode != Opcodes.PUTFIELD && opcode != Opcodes.PUTSTATIC) return;
       storedTypes.add(descriptor);
@@ -191,6 +224,11 @@ final class StartupCode {
 
     @Override
     public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+      if (operands != null && descriptor.startsWith("(Ljava/lang/String;Ljava/lang/Class;")) {
+        if (owner.startsWith("org/springframework/core/env/")) typedReads.add(operands);
+        operands = null;
+      }
+      text = null;
       if (descriptor.startsWith("()")) members.add(member(owner, name.replaceFirst("^(get|is)(?=[A-Z])", "")));
       calls.add(new Call(owner, name + descriptor));
       if (owner.matches("java/util/(Optional.*|stream/.*)")) calls.addAll(lambda);

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.annotation.Value;
@@ -21,14 +22,17 @@ import org.springframework.context.expression.StandardBeanExpressionResolver;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.convert.TypeDescriptor;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.config.TaskManagementConfigUtils;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Checks that the next start could resolve and convert each {@code @Value}. It includes beans that do not exist yet. */
+/** Checks that the next start accepts each {@code @Value} and {@code @Scheduled}. It includes beans that do not exist yet. */
 final class ValueInjections {
   private static final String ENVIRONMENT = ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME;
 
-  private record Injection(String bean, String expression, TypeDescriptor type) {}
+  /** {@code problem} returns null if the injection would succeed. */
+  private record Injection(String bean, String annotation, String expression, Function<RevisionEnvironment, String> problem) {}
 
   private final ConfigurableListableBeanFactory factory;
   private final List<Injection> injections = new ArrayList<>();
@@ -50,14 +54,16 @@ final class ValueInjections {
   void check(RevisionEnvironment now, RevisionEnvironment next, Set<ConfigurationPropertyName> changed) {
     for (Injection injection : injections) {
       String expression = injection.expression();
-      String inputs = next.placeholdersOf(expression).stream().filter(changed::contains)
+      String inputs = changed.stream().filter(next.placeholdersOf(expression)::contains)
           .map(Object::toString).sorted().collect(Collectors.joining(", "));
       if (inputs.isEmpty() && !(expression.contains("#{") && expression.contains(ENVIRONMENT))) continue;
-      String problem = problemOf(injection, next);
+      String problem = injection.problem().apply(next);
       // An injection that already fails here is unused, or has a placeholder source outside the Environment.
-      if (problem == null || problem.equals(problemOf(injection, now))) continue;
-      throw new IllegalStateException(
-          (inputs.isEmpty() ? "a value" : inputs) + " " + problem + " for a @Value of bean " + injection.bean());
+      if (problem == null || problem.equals(injection.problem().apply(now))) continue;
+      boolean isList = next.placeholdersOf(expression).stream()
+          .anyMatch(name -> next.valueOf(name) == null && next.valueOf(name.append("[0]")) != null);
+      throw new IllegalStateException((inputs.isEmpty() ? "a value" : inputs) + " " + problem + " for a " + injection.annotation()
+          + " of bean " + injection.bean() + (isList ? ". Write the list as one string with commas" : ""));
     }
   }
 
@@ -68,15 +74,15 @@ final class ValueInjections {
   }
 
   /** Returns null if the injection would succeed. Spring's own messages quote the value. */
-  private String problemOf(Injection injection, RevisionEnvironment environment) {
+  private String problemOf(String expression, TypeDescriptor target, RevisionEnvironment environment) {
     String problem = "cannot be resolved";
     try {
-      String text = environment.resolveRequiredPlaceholders(injection.expression());
+      String text = environment.resolveRequiredPlaceholders(expression);
       problem = "cannot be evaluated";
       Object value = evaluate(text, environment);
-      Class<?> type = injection.type().getType();
+      Class<?> type = target.getType();
       problem = "cannot be converted to " + type.getSimpleName();
-      Object converted = factory.getTypeConverter().convertIfNecessary(value, type, injection.type());
+      Object converted = factory.getTypeConverter().convertIfNecessary(value, type, target);
       return converted == null && type.isPrimitive() ? problem : null;
     } catch (RuntimeException failure) {
       return problem;
@@ -97,14 +103,28 @@ final class ValueInjections {
     try {
       ReflectionUtils.doWithFields(type, field -> {
         Value value = annotationOf(field);
-        if (value != null) injections.add(new Injection(bean, value.value(), new TypeDescriptor(field)));
+        if (value != null) addValue(bean, value, new TypeDescriptor(field));
       }, field -> !Modifier.isStatic(field.getModifiers()));
       // A @Bean method counts only through its definition, because a condition may have disabled it.
       ReflectionUtils.doWithMethods(type, method -> addParameters(bean, method),
           method -> !AnnotatedElementUtils.isAnnotated(method, Bean.class));
+      if (factory.containsBeanDefinition(TaskManagementConfigUtils.SCHEDULED_ANNOTATION_PROCESSOR_BEAN_NAME))
+        ReflectionUtils.doWithMethods(type, method -> addSchedules(bean, method), method -> method.getAnnotations().length > 0);
       if (isConstructed) for (Executable constructor : type.getDeclaredConstructors()) addParameters(bean, constructor);
     } catch (IllegalStateException | LinkageError missingDependency) {
       // Spring cannot inspect such a class either, so it injects nothing.
+    }
+  }
+
+  private void addValue(String bean, Value value, TypeDescriptor type) {
+    injections.add(new Injection(bean, "@Value", value.value(), environment -> problemOf(value.value(), type, environment)));
+  }
+
+  private void addSchedules(String bean, Method method) {
+    for (Scheduled one : AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class)) {
+      String texts = String.join(" ", one.cron(), one.zone(), one.fixedRateString(), one.fixedDelayString(), one.initialDelayString());
+      injections.add(new Injection(bean, "@Scheduled", texts, environment -> TrialSchedule.problemOf(
+          one, text -> Objects.toString(evaluate(environment.resolveRequiredPlaceholders(text), environment), null))));
     }
   }
 
@@ -113,7 +133,7 @@ final class ValueInjections {
       Value value = annotationOf(executable.getParameters()[index]);
       if (value == null) value = annotationOf(executable);
       if (value == null) continue;
-      injections.add(new Injection(bean, value.value(), new TypeDescriptor(MethodParameter.forExecutable(executable, index))));
+      addValue(bean, value, new TypeDescriptor(MethodParameter.forExecutable(executable, index)));
     }
   }
 

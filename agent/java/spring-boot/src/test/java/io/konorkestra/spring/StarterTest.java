@@ -185,8 +185,11 @@ class StarterTest {
     assertTrue(konor.push(Map.of("pool.size", 20)).ok());
     assertEquals(20, pool.size);
     assertEquals("pool: the pool does not grow that far", konor.prepare(Map.of("pool.size", 51)).reason());
-    assertEquals("the pool has its address", konor.push(Map.of("pool.address", "other")).reason());
+    assertTrue(konor.push(Map.of("pool.address", "other", "pool.size", 30)).ok());
+    assertEquals(List.of("pool.address"), konor.restartRequired());
+    assertEquals(30, pool.size);
     assertTrue(konor.push(Map.of()).ok());
+    assertEquals(List.of(), konor.restartRequired());
     assertEquals(1, pool.size);
     assertEquals("db", pool.address);
     assertEquals(0, Pool.made);
@@ -197,6 +200,8 @@ class StarterTest {
     Gate gate = context.getBean(Gate.class);
     assertTrue(konor.push(Map.of("gate.width", 20)).ok());
     assertEquals(20, gate.width);
-    assertEquals("gate: the localhost gate does not open that far", konor.push(Map.of("gate.width", 51)).reason());
+    assertEquals("gate: the localhost gate does not open that far", konor.push(Map.of("gate.width", 51, "mail.host", "mx")).reason());
+    assertEquals("localhost", context.getBean(Mail.class).getHost());
+    assertEquals("20", context.getEnvironment().getProperty("gate.width"));
   }
 }
