@@ -2,9 +2,9 @@
 
 import { existsSync } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, relative } from 'node:path'
 import { declaresDriver, type VolumeDefinition } from './attachments.ts'
-import { overlaps } from './folder-files.ts'
+import { isWithin, overlaps } from './folder-files.ts'
 import { hasFiles } from './persistent-mounts.ts'
 import type { Placement } from './place-mounts.ts'
 import { releasePathOf, writtenNames } from './release-files.ts'
@@ -16,6 +16,8 @@ export interface StorageChange extends Placement {
   readonly services: readonly string[]
   /** The application's recorded mounts. */
   readonly before: readonly Mount[]
+  /** The mounts that earlier releases dropped. */
+  readonly retired: readonly Mount[]
   /** The mounts of the applications that it may replace. */
   readonly inherited: readonly Mount[]
   readonly volumes: Volumes
@@ -50,7 +52,8 @@ function nameOf({ kind, source }: Mount): string {
 }
 
 /** Returns the earlier mounts whose place a mount takes. */
-function replacedBy(mount: Mount, { mounts, before, inherited, services, transfers }: StorageChange) {
+function replacedBy(mount: Mount, change: StorageChange): readonly Mount[] {
+  const { mounts, before, retired, inherited, services, transfers } = change
   const isKept = (old: Mount) =>
     isSameSlot(old, mount) &&
     old.kind === mount.kind &&
@@ -63,10 +66,28 @@ function replacedBy(mount: Mount, { mounts, before, inherited, services, transfe
   const isMounted = (old: Mount) =>
     transfers.some(({ from }) => from.path === old.source) ||
     mounts.some(({ service, source }) => service === mount.service && source === old.source)
-  return [
+  const isMoved = (old: Mount) =>
+    transfers.some(({ from, to }) => join(to.path, relative(from.path, old.source)) === mount.source)
+  const isNewSlot = !before.some(old => isSameSlot(old, mount))
+  const dropped = retired.filter(({ target }) => isNewSlot && target === mount.target)
+  const replaced = [
     ...before.filter(({ service }) => service === mount.service || !services.includes(service)),
-    ...inherited.filter(({ service, image }) => service === mount.service || image === mount.image),
+    ...[...inherited, ...dropped].filter(
+      ({ service, image }) => service === mount.service || image === mount.image,
+    ),
   ].filter(old => old.isWritable && isNear(old) && !isMounted(old))
+  return isNewSlot ? [...replaced, ...hiddenBy(mount, change).filter(old => !isMoved(old))] : replaced
+}
+
+/** A new mount inside an earlier one hides a folder of it. Returns that folder as a bind mount. */
+function hiddenBy(mount: Mount, { before, volumes }: StorageChange): readonly Mount[] {
+  return before.flatMap(old => {
+    if (old.service !== mount.service || !old.isWritable || !isWithin(old.target, mount.target)) return []
+    const root = old.kind === 'bind' ? old.source : volumes.get(old.source)?.mountpoint
+    if (root === undefined) return []
+    const source = join(root, relative(old.target, mount.target))
+    return existsSync(source) ? [{ ...old, kind: 'bind', source, target: mount.target }] : []
+  })
 }
 
 async function losesData(old: Mount, next: Mount, change: StorageChange): Promise<boolean> {

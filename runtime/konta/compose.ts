@@ -26,7 +26,7 @@ import {
 import { planStorage, type StoragePlan } from './plan-storage.ts'
 import { planTransfer, transferFiles } from './release-files.ts'
 import { type RunCompose, startServices, type UpFailure } from './start-services.ts'
-import { settledStorage, writeStorage } from './storage-record.ts'
+import { droppedMounts, settledStorage, writeStorage } from './storage-record.ts'
 import {
   isOurService,
   type Owner,
@@ -179,14 +179,10 @@ export class Compose {
       const started = (await listContainers(this.#owner, project)).filter(
         one => isOurService(one) && one.service in services,
       )
-      await writeStorage(
-        this.#owner.dataDir,
-        app,
-        settledStorage(
-          record,
-          started.flatMap(one => one.mounts),
-        ),
-      )
+      const mounts = started.flatMap(one => one.mounts)
+      await writeStorage(this.#owner.dataDir, app, settledStorage(record, mounts))
+      for (const { service, source, target } of droppedMounts(record, mounts, Object.keys(services)))
+        request.warn(`${service} no longer mounts ${source} at ${target}`)
       // An older konta stored only image IDs, so such an image may have had another name.
       const certain = Object.entries(names).flatMap(([service, name]) => {
         const known = kept[service] === undefined ? name : before.names?.[service]

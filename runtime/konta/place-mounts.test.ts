@@ -9,7 +9,7 @@ import { immovablePath, transferFiles } from './release-files.ts'
 import { Releases } from './releases.ts'
 import { writeFiles } from './repository.test.kit.ts'
 import { type KontaState, NEW_APP } from './state.ts'
-import { type Mount, settledStorage, type StorageRecord } from './storage-record.ts'
+import { droppedMounts, type Mount, settledStorage, type StorageRecord } from './storage-record.ts'
 
 const read = ({ source }: Mount, name: string) => readFileSync(join(source, name), 'utf8')
 
@@ -36,7 +36,7 @@ function server(t: ExecutionContext) {
     },
     async problem(old: Mount, next: Mount, pending: Mount[] = []): Promise<string> {
       const placed = await placeMounts(dataDir, [next], { mounts: [old], pending })
-      const rest = { services: [next.service], inherited: [], volumes: new Map(), declared: [] }
+      const rest = { services: [next.service], inherited: [], retired: [], volumes: new Map(), declared: [] }
       return (await abandonedData({ ...placed, ...rest, dataDir, before: [old] })) ?? ''
     },
   }
@@ -166,4 +166,30 @@ test('a refused release stays on disk, so that the user can move data into it', 
   const apps: KontaState['apps'] = { a: { ...NEW_APP, again } }
   await new Releases(dataDir).collect({ apps } as KontaState, [])
   t.deepEqual([existsSync(refused.source), existsSync(unused.source)], [true, false])
+})
+
+test('an empty volume cannot replace one that an earlier release dropped, or hide its folder', async t => {
+  const { dataDir } = server(t)
+  writeFiles(dataDir, { 'old/tables/users': 'rows' })
+  const old: Mount = {
+    service: 'db',
+    image: 'db',
+    kind: 'volume',
+    source: 'old',
+    target: '/data',
+    isWritable: true,
+  }
+  const volumes = new Map([['old', { name: 'old', project: 'a', mountpoint: join(dataDir, 'old') }]])
+  const rest = { dataDir, volumes, services: ['db'], inherited: [], declared: [], transfers: [] }
+  const problem = async ({ mounts: before, retired = [] }: StorageRecord, ...mounts: Mount[]) =>
+    (await abandonedData({ ...rest, before, retired, mounts })) ?? ''
+  const [record, next] = [{ mounts: [old] }, { ...old, source: 'new' }]
+  t.deepEqual(droppedMounts(record, [], ['db']), [old])
+  t.deepEqual(droppedMounts(record, [], []), [])
+  const dropped = settledStorage(record, [])
+  t.regex(await problem(dropped, next), /in volume old/)
+  t.is(await problem(dropped, old), '')
+  t.is(await problem(settledStorage(dropped, [next]), next), '')
+  t.regex(await problem(record, old, { ...next, target: '/data/tables' }), /old\/tables/)
+  t.is(await problem(record, old, { ...next, target: '/data/cache' }), '')
 })

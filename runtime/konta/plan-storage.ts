@@ -86,7 +86,7 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
   const change = { ...placed, dataDir, mounts, inherited, volumes, declared, before: record.mounts }
   const problem = request.allowEmpty
     ? undefined
-    : await abandonedData({ ...change, services: Object.keys(services) })
+    : await abandonedData({ ...change, retired: record.retired ?? [], services: Object.keys(services) })
   if (problem !== undefined)
     throw appFailedError(`${problem}, or run \`konta run ${app} --allow-empty\` to start without it`)
   const overrides: Record<string, ComposeVolume[]> = {}

@@ -23,7 +23,7 @@ export interface StorageRecord {
   readonly mounts: readonly Mount[]
   /** Mounts that unfinished deployments may have moved written files to. */
   readonly pending?: readonly Mount[]
-  /** The anonymous volumes and writable bind mounts that no service has now, newest first. A service may return. */
+  /** The anonymous volumes and writable mounts that no service has now, newest first. A service may return. */
   readonly retired?: readonly Mount[]
   /** Applications that left the repository when this one appeared. It may be one of them under a new name. */
   readonly predecessors?: readonly string[]
@@ -48,13 +48,26 @@ export async function writeStorage(dataDir: string, app: string, record: Storage
 /** Returns the record after a release became healthy with these mounts. */
 export function settledStorage(before: StorageRecord, mounts: readonly Mount[]): StorageRecord {
   const mayHoldData = (old: Mount) =>
-    old.kind === 'bind'
-      ? old.isWritable && !mounts.some(one => one.kind === 'bind' && isSameSlot(one, old))
-      : old.kind === 'anonymous'
+    old.kind === 'anonymous' ||
+    (old.isWritable && !mounts.some(one => one.kind === old.kind && isSameSlot(one, old)))
   const retired = [...before.mounts, ...(before.retired ?? [])].filter(
     old => mayHoldData(old) && mounts.every(({ source }) => source !== old.source),
   )
   return { ...before, mounts, pending: [], predecessors: [], retired: retired.slice(0, RETIRED_MAX) }
+}
+
+/** Returns the writable mounts that a remaining service has lost without a replacement. */
+export function droppedMounts(
+  before: StorageRecord,
+  mounts: readonly Mount[],
+  services: readonly string[],
+): readonly Mount[] {
+  return before.mounts.filter(
+    old =>
+      old.isWritable &&
+      services.includes(old.service) &&
+      !mounts.some(one => isSameSlot(one, old) || (one.service === old.service && one.source === old.source)),
+  )
 }
 
 export function isSameSlot(one: Mount, other: Mount): boolean {
