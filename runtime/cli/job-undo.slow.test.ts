@@ -99,3 +99,18 @@ test('a group that runs parts of two versions is reported so, and --from names w
   t.regex(err, /also changes x in group prod/)
   t.regex(err, /also changes pool, x in group shop/)
 })
+
+test('the end of an ID names a job, and config get takes a key as config set does', async t => {
+  const { konor, set } = await startShop(t)
+  const id = await set({ pool: 666 })
+  const short = id.slice(-6)
+  for (const line of [`job show ${short}`, `job show …${short}`, `job log ${short}`, `get job ${short}`])
+    t.is((await konor(`${line} -o name`)).out, `job/${id}\n`, line)
+  t.regex((await konor(`job undo ${id.slice(-5)}`)).err, /not found/)
+  t.is((await konor('config get /shop pool')).out, '666\n')
+  t.like(JSON.parse((await konor(`job undo ${short} --wait -o json`)).out), { undoes: id })
+  t.is((await konor('config get /shop pool')).out, '10\n')
+  t.is((await konor('config get /shop pool --at 2')).out, '666\n')
+  t.regex((await konor('config get /shop none')).err, /not found/)
+  t.regex((await konor('config get /shop a b')).err, /Run "konor config get --help"/)
+})

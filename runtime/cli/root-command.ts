@@ -1,4 +1,4 @@
-import { Command } from 'commander'
+import { type Command, Help } from 'commander'
 import { programVersion } from './program-version.ts'
 import { declareSettings } from './settings/resolve-settings.ts'
 import { refuseHelpOfUnknownCommands, suggestCommands } from './unknown-commands.ts'
@@ -20,25 +20,33 @@ export function createRootCommand(
       'Roll out configuration to the processes on your nodes, and roll it back when they reject it.',
     )
     .version(programVersion(), '-V, --version', 'Print the version.')
-    .showHelpAfterError('Run "konor COMMAND --help" for usage and examples.')
     .configureHelp({
       commandDescription: descriptionOf,
       // Omit the arguments, which would leave too little room for the summaries.
       subcommandTerm: command => [command.name(), ...command.aliases()].join('|'),
       sortSubcommands: false,
+      formatHelp,
     })
     .addHelpText('after', `\n${gettingStarted}`)
     .addHelpText('afterAll', ({ command }) => (command.parent === null ? '' : `\n${GLOBAL_OPTIONS}`))
   declareSettings(program, 'client')
   declareCommands(program)
-  throwUsageErrors(program)
+  throwUsageErrors(program, 'konor')
   refuseHelpOfUnknownCommands(program)
   suggestCommands(program)
   return program
 }
 
 /** Commander copies settings to a subcommand only at declaration, so set the override on each one. */
-function throwUsageErrors(command: Command): void {
-  command.exitOverride()
-  for (const subcommand of command.commands) throwUsageErrors(subcommand)
+function throwUsageErrors(command: Command, words: string): void {
+  command.exitOverride().showHelpAfterError(`Run "${words} --help" for usage and examples.`)
+  for (const subcommand of command.commands) throwUsageErrors(subcommand, `${words} ${subcommand.name()}`)
+}
+
+/** The help of `konor` itself lists the commands first. Its usage line and the global options follow. */
+function formatHelp(command: Command, help: Help): string {
+  const text = Help.prototype.formatHelp.call(help, command, help)
+  if (command.parent !== null) return text
+  const [usage, description, options, ...commands] = text.trimEnd().split('\n\n')
+  return `${[...commands, usage, description, options].join('\n\n')}\n`
 }

@@ -3483,6 +3483,7 @@ export interface GetJobsIdParameters {
   readonly diff?: boolean | undefined
   /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
+  /** the ID, or at least its last 6 characters */
   readonly id: string
 }
 
@@ -3493,6 +3494,7 @@ export interface GetJobsIdPlanParameters {
   readonly fresh?: boolean | undefined
   /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
+  /** the ID, or at least its last 6 characters */
   readonly id: string
 }
 
@@ -3503,6 +3505,7 @@ export interface PostJobsIdUndoParameters {
   readonly fresh?: boolean | undefined
   /** change nothing, and return the effective change in each group */
   readonly dryRun?: boolean | undefined
+  /** the ID, or at least its last 6 characters */
   readonly id: string
 }
 
@@ -3511,6 +3514,7 @@ export interface PostJobsIdCancelParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** the ID, or at least its last 6 characters */
   readonly id: string
   readonly body?: PostJobsIdCancelBody
 }
@@ -3520,6 +3524,7 @@ export interface PostJobsIdRetryParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** the ID, or at least its last 6 characters */
   readonly id: string
 }
 

@@ -79,16 +79,22 @@ function declareRead(config: CliCommand): void {
   config
     .command('get')
     .summary('print the entries of a ConfigSet, or one value')
-    .argument('<path>', 'PATH lists all entries; PATH/KEY prints only the value')
+    .argument('<path>', 'ConfigSet path, or PATH/KEY')
+    .argument('[key]', 'print only the value of this key')
     .option('--at <version>', 'read this version instead of the head')
     .option('--reveal', 'decrypt sealed values; requires the publisher role and is audited')
     .example('konor config get /teams/payments', 'List all entries')
-    .example('konor config get /teams/payments/rate-limit', 'Print one raw value')
-    .example('konor config get /teams/payments/password --reveal', 'Decrypt a sealed value')
+    .example('konor config get /teams/payments rate-limit', 'Print one raw value')
+    .example('konor config get /teams/payments password --reveal', 'Decrypt a sealed value')
     .next('konor config set PATH KEY=VALUE.')
-    .run((session, path: string, { at, reveal }: ReadOptions) =>
-      printConfig(session, session.client(), path, { version: at, reveal }),
-    )
+    .run(async (session, path: string, key: string | undefined, { at, reveal }: ReadOptions) => {
+      const [client, query] = [session.client(), { version: at, reveal }]
+      if (key === undefined) return printConfig(session, client, path, query)
+      // A URL with such a last segment names a ConfigSet.
+      if (['', '.', '..'].includes(key)) throw usageError(`${JSON.stringify(key)} is not a key`)
+      const view = await client.get<KeyView>(`${configRoute(path)}${encodeURIComponent(key)}`, query)
+      await printValue(session, `${view.path}/${key}`, view)
+    })
 
   config
     .command('history')
@@ -217,6 +223,10 @@ async function printConfig(
       throw missing
     })
   }
+  await printValue(session, path, view)
+}
+
+async function printValue(session: Session, path: string, view: KeyView): Promise<void> {
   for (const { groups, value } of view.running ?? [])
     session.io.note(
       `${groupsRunPhrase(groups)} ${value === undefined ? 'without this key' : runningText(view.key, value)}, but the newest version has:`,

@@ -17,6 +17,7 @@ import { RemoteError } from '../../client/remote-error.ts'
 import type { Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
 
+const ID_HELP = 'job ID, or its last 6 characters'
 const RECONNECT_MS = 500
 /** The stream has no heartbeat, so only a new connection shows whether central still responds. */
 const SILENCE_MS_MAX = 300_000
@@ -44,12 +45,12 @@ function declareShow(job: CliCommand): void {
   job
     .command('show')
     .summary('show a job')
-    .argument('<id>', 'job ID')
+    .argument('<id>', ID_HELP)
     .example('konor job show 01J… -o yaml', 'Print every field of a job')
     .next('konor describe job ID.')
     .run(async (session, id: string) => {
       const view = await session.client().get<JobView>(jobRoute(id))
-      await session.print(printableItem(view, jobColumns, `job/${id}`))
+      await session.print(printableItem(view, jobColumns, `job/${view.id}`))
       if (view.message !== undefined) session.io.note(`message: ${visibleText(view.message)}`)
       for (const line of requestLines(view.request)) session.io.note(line)
       if (
@@ -72,7 +73,7 @@ function declareUndo(job: CliCommand): void {
     .description(
       'Undo the values of a job, whether it is queued, running, committed or rolled back. Afterwards no node runs them and no ConfigSet declares them. It also restores the selectors and policies that the job changed. The undo does not wait for group order, soak times, windows, waves or a freeze. Later changes of other keys stay. If a later job changed the same key, the command names that job and exits with code 4. Repeating the command changes nothing.',
     )
-    .argument('<id>', 'job ID')
+    .argument('<id>', ID_HELP)
     .option('--wait', 'wait for the undo to finish')
     .option('--dry-run', 'print the effective change in each group without making it')
     .example('konor job undo 01J… --wait --message "checkout times out"', 'Undo a change and record why')
@@ -89,7 +90,7 @@ function declareCancel(job: CliCommand): void {
   job
     .command('cancel')
     .summary('cancel a job')
-    .argument('<id>', 'job ID')
+    .argument('<id>', ID_HELP)
     .option('--abort', 'also stop running rollouts, and roll back uncommitted revisions')
     .option('--wait', 'wait for the job to finish')
     .example('konor job cancel 01J…', 'Cancel a queued job')
@@ -110,7 +111,7 @@ function declareRetry(job: CliCommand): void {
   job
     .command('retry')
     .summary('retry a paused or failed job')
-    .argument('<id>', 'job ID')
+    .argument('<id>', ID_HELP)
     .option('--wait', 'wait for the job to finish')
     .example('konor job retry 01J… --wait', 'Retry a job and wait for it')
     .next('konor job show ID.')
@@ -129,7 +130,7 @@ function declareJobLog(job: CliCommand): void {
   job
     .command('log')
     .summary("print the engine output of a job's deployments")
-    .argument('<id>', 'job ID')
+    .argument('<id>', ID_HELP)
     .option('-f, --follow', 'stream the output until the job finishes')
     .example('konor job log 01J… --follow', 'Stream the output of the plan and the apply')
     .next('konor describe deployment PATH.')
@@ -145,7 +146,11 @@ function declareJobLog(job: CliCommand): void {
       if (options.follow === true && view.deployments !== undefined) return followLog(session, client, route)
       const data = await client.get<JobLogView>(`${route}/log`)
       const lines = data.parts.flatMap(({ lines, ...part }) => lines.map(line => ({ ...part, line })))
-      await session.print({ data, names: [`job/${id}`], text: () => lines.map(createLineText()).join('') })
+      await session.print({
+        data,
+        names: [`job/${view.id}`],
+        text: () => lines.map(createLineText()).join(''),
+      })
     })
 }
 

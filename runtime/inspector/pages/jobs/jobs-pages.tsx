@@ -129,8 +129,8 @@ export function JobPage({ id }: { readonly id: string }) {
     <>
       <Heading
         title={job.data === undefined ? id : titleOf(job.data)}
-        kind={job.data === undefined ? 'job' : `job ${id}`}
-        aside={<a href={addressHref(`job/${id}`)}>State and history</a>}
+        kind={job.data === undefined ? 'job' : `job ${job.data.id}`}
+        aside={<a href={addressHref(`job/${job.data?.id ?? id}`)}>State and history</a>}
       >
         {job.data !== undefined && <Status is={job.data.state} />}
       </Heading>

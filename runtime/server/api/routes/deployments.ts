@@ -13,6 +13,7 @@ import {
 } from '../../../core/manifest/json-schema.ts'
 import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
+import { fullJobId } from './jobs.ts'
 import { callerOf, clientOf, isCredentialValid } from '../authenticate.ts'
 import { atQuery, readsAt, disconnectSignal } from '../consistency.ts'
 import { type PageQuery, pageRequest, withOpaqueCursor } from '../cursor.ts'
@@ -218,8 +219,8 @@ export function jobLogRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: ref('JobLog') },
     produces: [JSON_TYPE, EVENT_STREAM],
     async handler(request, reply) {
-      const read = async (): Promise<JobLogView> =>
-        (await readsAt(context, request, reply)).jobLog(request.params.id)
+      const id = fullJobId(context, request)
+      const read = async (): Promise<JobLogView> => (await readsAt(context, request, reply)).jobLog(id)
       const log = await read()
       if (
         request.method === 'HEAD' ||

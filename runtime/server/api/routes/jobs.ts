@@ -2,6 +2,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import { previewResponse, respondWithJob } from '../respond-with-job.ts'
+import { jobIdSuffix } from '../../../core/contract/short-job-id.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import type { ApiContext } from '../api-context.ts'
@@ -26,7 +27,7 @@ interface ById {
 }
 
 const tag = 'jobs'
-const params = { id: text() }
+const params = { id: text('the ID, or at least its last 6 characters') }
 const states = oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled')
 
 export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -79,7 +80,10 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     query: query(atQuery),
     params,
     answers: { 200: ref('Plan') },
-    handler: async (request, reply) => (await readsAt(context, request, reply)).jobPlan(request.params.id),
+    async handler(request, reply) {
+      const reads = await readsAt(context, request, reply)
+      return reads.jobPlan(reads.job(request.params.id).id)
+    },
   })
   undoRoute(app, context)
   controlRoutes(app, context)
@@ -138,9 +142,15 @@ function controlRoutes(app: FastifyInstance, context: ApiContext): void {
   })
 }
 
+/** Expands a short ID, so that the journal records only full ones. */
+export function fullJobId(context: ApiContext, request: FastifyRequest<ById>): string {
+  const { id } = request.params
+  return jobIdSuffix(id) === undefined ? id : context.control.job(id, readerOf(context, request).seesJob).id
+}
+
 /** Authorize first, because a later rejection would name the paths of a hidden job. */
 function shownId(context: ApiContext, request: FastifyRequest<ById>): string {
-  const { id } = request.params
+  const id = fullJobId(context, request)
   if (readerOf(context, request).mentionsHidden(jobAddress(id))) throw viewDenied(`job ${id}`)
   return id
 }

@@ -1,5 +1,7 @@
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { jobIdSuffix } from '../../../core/contract/short-job-id.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { JobView } from '../../../core/contract/views.ts'
@@ -74,8 +76,22 @@ function jobRecord(
   id: string,
   keep?: (job: JobContext) => boolean,
 ): ActorRecord<'job'> {
-  const record = view.get(jobAddress(id))
+  const record = view.get(jobAddress(id)) ?? (keep && jobByShortId(view, id, keep))
   if (record === undefined || keep?.(contextOf(record)) === false)
-    throw notFound('job', id, 'older jobs appear only in the audit log')
+    throw notFound('job', id, 'use its ID or the last 6 characters; older jobs appear only in the audit log')
   return record
+}
+
+/** Considers only the jobs that the reader may see, so that an ambiguity reveals no other. */
+function jobByShortId(
+  view: PositionedState['view'],
+  id: string,
+  keep: (job: JobContext) => boolean,
+): ActorRecord<'job'> | undefined {
+  const suffix = jobIdSuffix(id)
+  if (suffix === undefined) return undefined
+  const found = view.list('job').filter(one => contextOf(one).id.endsWith(suffix) && keep(contextOf(one)))
+  if (found.length > 1)
+    throw new KonorError('KONOR_ENGINE_INVALID', `${found.length} job IDs end in ${suffix}: use the full ID`)
+  return found[0]
 }
