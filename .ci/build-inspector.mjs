@@ -11,6 +11,7 @@ import {
 } from 'node:fs'
 import { join } from 'node:path'
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
+import { licenseOf } from './package-licenses.mjs'
 
 const SOURCE = 'runtime/inspector'
 const TARGET = 'build/inspector'
@@ -44,6 +45,10 @@ export async function buildInspector() {
   // The statechart layout engine is by far the largest code and few pages need it, so a worker loads it on demand.
   copyFileSync('node_modules/elkjs/lib/elk-worker.min.js', join(TARGET, 'assets/elk-worker.js'))
   copyFileSync('node_modules/elkjs/LICENSE.md', join(TARGET, 'assets/elk-worker.js.LEGAL.txt'))
+  const packages = Object.keys(metafile.inputs).flatMap(
+    path => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? [],
+  )
+  writeFileSync(join(TARGET, 'assets/licenses.txt'), [...new Set(packages)].map(licenseOf).join('\n\n'))
   const made = Object.keys(metafile.outputs).map(path => path.split('/').at(-1))
   const main = extension => made.find(name => name.startsWith('main-') && name.endsWith(extension))
   const page = readFileSync(join(SOURCE, 'index.html'), 'utf8')

@@ -2,11 +2,12 @@
 // application". The download is that file, compressed behind a short shell stub
 // (docs/adr/0029-a-single-file-for-nodes.md).
 import { createHash } from 'node:crypto'
-import { readdirSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { bundleScript } from '../bundle-programs.mjs'
+import { licenseOf } from '../package-licenses.mjs'
 import { requiredGlibc } from './required-glibc.mjs'
 import { copy, put, run } from './tools.mjs'
 
@@ -99,15 +100,6 @@ function inlineEverything(version, packages) {
       })
     },
   }
-}
-
-function licenseOf(folder) {
-  const { name, version, license } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'))
-  const files = readdirSync(folder).filter(file => /^(licen[sc]e|notice)/i.test(file))
-  return [
-    `${name} ${version}, ${license}\n`,
-    ...files.map(file => readFileSync(join(folder, file), 'utf8')),
-  ].join('\n')
 }
 
 /** Writes the self-extracting `konor-linux-ARCH` and its licenses. */

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
-import { type Browser, type BrowserContext, chromium, type Page } from 'playwright-core'
+import { type Browser, type BrowserContext, chromium, type Locator, type Page } from 'playwright-core'
 import type { CrashCluster } from '../crash/crash-cluster.ts'
 import type { TeardownContext } from '../kit/teardown-context.test.kit.ts'
 
@@ -59,6 +59,14 @@ export class InspectorUser {
   /** Waits for the debounced preview of an unsent edit, if the page has one. */
   async waitForEditPreview(): Promise<void> {
     await this.page.getByText('Computing the effect in each group…').waitFor({ state: 'detached' })
+  }
+
+  /** Starts the edit of a file or JSON value, and waits until the editor has replaced the plain field. */
+  async openEditor(key: string): Promise<Locator> {
+    await this.page.getByRole('button', { name: `Edit ${key}`, exact: true }).click()
+    const editor = this.page.locator('.code-editor').getByLabel(`Value of ${key}`, { exact: true })
+    await editor.waitFor()
+    return editor
   }
 
   async waitForText(text: string | RegExp): Promise<void> {

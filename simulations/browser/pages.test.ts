@@ -8,8 +8,7 @@ const testInBrowser = testWith('chromium')
 const confirmsBeforeOverwrite: Scenario = async (t, { ben, person, page }) => {
   await ben('POST', 'apply', manifests('ConfigSet /edited { entries: { limits: { a: 1, b: 1 }, on: true } }'))
   await person.goTo('/config/edited')
-  await page.getByRole('button', { name: 'Edit limits' }).click()
-  await page.getByLabel('Value of limits').fill('{ "a": 2, "b": 1 }')
+  await (await person.openEditor('limits')).fill('{ "a": 2, "b": 1 }')
   await ben('PUT', 'config/edited/limits', { value: { a: 1, b: 2 } })
   await person.waitForText('Your edit would overwrite the new values')
   t.is(

@@ -63,8 +63,10 @@ for (const [title, way, label] of [
     await page.getByRole('main').getByRole('link', { name: '/teams/payments' }).first().click()
     await person.waitForText('rate-limit')
     t.is(page.url(), `${proxy.url}/config/teams/payments`)
-    await konor(['config', 'set', '/teams/payments', 'heard=live'])
+    await konor(['config', 'set', '/teams/payments', 'heard=[1]'])
     await person.waitForText('heard')
+    await person.openEditor('heard')
+    await page.getByRole('button', { name: 'Discard changes' }).click()
     await person.goTo('/policies/eventual')
     await page.locator('main svg').getByText('settled').first().waitFor()
     const links = await page

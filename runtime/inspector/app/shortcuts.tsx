@@ -29,7 +29,7 @@ export function listenForShortcuts(): () => void {
       metaKey ||
       ctrlKey ||
       altKey ||
-      (target as Element).closest('input, textarea, select, dialog') !== null
+      (target as Element).closest('input, textarea, select, dialog, .code-editor') !== null
     )
       return
     const section = isGoing ? INSPECTOR_SECTIONS.find(one => one.key === key) : undefined

@@ -16,12 +16,21 @@ interface JobWrite extends Write {
 
 interface PreviewedActionProps extends Omit<ActionProps, 'act' | 'isShown'> {
   readonly write: JobWrite
+  /** Shown before central's own warnings. */
+  readonly warnings?: ActionProps['effect']
   readonly isSecret?: (key: string) => boolean
   readonly done: (job: JobView) => void
 }
 
 /** An action whose dialog shows the effective change in each group. It can be confirmed only after a successful dry run. */
-export function PreviewedAction({ write, isSecret, done, effect, ...action }: PreviewedActionProps) {
+export function PreviewedAction({
+  write,
+  isSecret,
+  done,
+  effect,
+  warnings,
+  ...action
+}: PreviewedActionProps) {
   const [isShown] = useState(() => createStore(false))
   return (
     <Action
@@ -30,6 +39,7 @@ export function PreviewedAction({ write, isSecret, done, effect, ...action }: Pr
       effect={
         <>
           <p>{effect}</p>
+          {warnings}
           <Preview {...{ write, isSecret, isShown }} />
         </>
       }

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { rebasedBaseline, changedSince, changesOf, effectiveEdits } from './edits.ts'
+import { rebasedBaseline, changedSince, changesOf, effectiveEdits, mergedEdits } from './edits.ts'
 
 test('typing changes a secret, but opening its field does not', t => {
   const items = [
@@ -42,4 +42,13 @@ test('choosing another base version neither counts as a concurrent change nor hi
   const baseline = rebasedBaseline({ a: 2, theirs: 4, back: undefined }, shown, chosen)
   t.deepEqual(baseline, { a: 1, theirs: 4, back: 1 })
   t.deepEqual(changedSince(baseline, chosen), [{ key: 'theirs', op: 'changed', before: 4, after: 5 }])
+})
+
+test('JSON values merge whatever their layout, but not with a removal or into a duplicate key', t => {
+  const before = { a: 1, b: 1, c: 1 }
+  const merge = (text: string, after?: typeof before & { x?: number }) =>
+    mergedEdits({ k: { type: 'JSON', text } }, changedSince({ k: before }, [{ key: 'k', value: after }]))['k']
+  t.deepEqual(JSON.parse(merge('{"a":2,"b":1,"c":1}', { ...before, b: 2 })?.text ?? ''), { a: 2, b: 2, c: 1 })
+  t.is(merge('{"a":2,"b":1,"c":1}'), undefined)
+  t.is(merge('{"x":2,"a":1,"b":1,"c":1}', { ...before, x: 1 }), undefined)
 })

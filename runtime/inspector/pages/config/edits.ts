@@ -1,7 +1,8 @@
 import type { EntryDiff } from '../../../core/contract/views.ts'
+import { mergeLines } from '../../../core/diff/merge-lines.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
-import { isTypedSecret, type TypedText, parseTypedText } from './typed-value.ts'
+import { isTypedSecret, type TypedText, parseTypedText, typedTextOf } from './typed-value.ts'
 
 /** Unapplied edits by key. Null removes the key. */
 export type Edits = Readonly<Record<string, TypedText | null>>
@@ -18,19 +19,15 @@ export interface Draft {
 }
 
 /** Returns a draft that is safe for browser storage, without keys whose old or new value may be a secret. */
-export function withoutSecrets(
-  { edits, begun: baseline, dropped }: Draft,
-  isSecret: (key: string) => boolean,
-): Draft {
+export function withoutSecrets(draft: Draft, isSecret: (key: string) => boolean): Draft {
+  const { edits, begun: baseline, dropped } = draft
   const secret = Object.entries(edits)
     .filter(
       ([key, text]) =>
         isSecret(key) || isLikelySecret(key, baseline[key]) || (text !== null && isTypedSecret(key, text)),
     )
     .map(([key]) => key)
-  const others = <Value>(all: Readonly<Record<string, Value>>) =>
-    Object.fromEntries(Object.entries(all).filter(([key]) => !secret.includes(key)))
-  return { edits: others(edits), begun: others(baseline), dropped: [...new Set([...dropped, ...secret])] }
+  return { ...partOf(draft, key => !secret.includes(key)), dropped: [...new Set([...dropped, ...secret])] }
 }
 
 type Items = readonly { readonly key: string; readonly value: unknown }[]
@@ -81,4 +78,40 @@ export function changesOf(edits: Edits, items: Items): readonly EntryDiff[] {
     // A typed secret is always a new value. Only central re-seals an unchanged one.
     return [{ key, op: 'changed', before, after: read.value, resealed: false } as EntryDiff]
   })
+}
+
+/** Merges concurrent changes into the edits of text and JSON values. Omits the keys that cannot be merged. */
+export function mergedEdits(edits: Edits, concurrent: readonly EntryDiff[]): Edits {
+  return Object.fromEntries(
+    concurrent.flatMap(({ key, before, after }) => {
+      const edit = edits[key]
+      if (!edit || [before, after].some(value => value === undefined || isSealed(value))) return []
+      const read = parseTypedText(edit)
+      if ('problem' in read) return []
+      const [base, ours, theirs] = [typedTextOf(before), typedTextOf(read.value), typedTextOf(after)]
+      const { type } = base
+      if (ours.type !== type || theirs.type !== type) return []
+      const text = mergeLines(base.text, ours.text, theirs.text)
+      return text === undefined || 'problem' in parseTypedText({ type, text }) ? [] : [[key, { type, text }]]
+    }),
+  )
+}
+
+/** Returns the edits of some keys, with their baseline. */
+export function partOf({ edits, begun }: Draft, isIncluded: (key: string) => boolean): Draft {
+  const part = <Value>(all: Readonly<Record<string, Value>>) =>
+    Object.fromEntries(Object.entries(all).filter(([key]) => isIncluded(key)))
+  return { edits: part(edits), begun: part(begun), dropped: [] }
+}
+
+/** Combines two drafts. For a key in both, the second wins. */
+export function combined(first: Draft, second: Draft): Draft {
+  const { edits, begun } = partOf(first, key => !Object.hasOwn(second.edits, key))
+  return { edits: { ...edits, ...second.edits }, begun: { ...begun, ...second.begun }, dropped: [] }
+}
+
+/** Returns the text with which the edit of a value starts. */
+export function initialText(value: unknown): TypedText {
+  if (value === undefined) return { type: 'auto', text: '' }
+  return isSealed(value) ? { type: 'text', text: '' } : typedTextOf(value)
 }

@@ -11,7 +11,8 @@ import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { getJson } from '../../data/api.ts'
 import { byName, keyHref, namesText, valueText } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
-import { effectiveEdits } from './edits.ts'
+import { DiscardedEdits } from './discarded-edits.tsx'
+import { effectiveEdits, initialText } from './edits.ts'
 import { Review } from './review.tsx'
 import { type IsSecret, useSecrets } from './secrets.ts'
 import { BaseVersionChoice, useBaseVersion } from './base-version.tsx'
@@ -63,11 +64,13 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
             canEdit={canEdit}
             isSecret={isSecret}
             edit={edit}
+            discard={() => editing.discard([key])}
           />
         ))}
       </ul>
       {set.next !== null && <p class="quiet">Showing the first {set.items.length} keys.</p>}
-      {canEdit && <NewKey taken={[...known, ...added]} add={key => edit(key, { type: 'auto', text: '' })} />}
+      {canEdit && <DiscardedEdits editing={editing} />}
+      {canEdit && <NewKey taken={[...known, ...added]} add={key => edit(key, initialText(undefined))} />}
       {Object.keys(made).length > 0 && (
         <Review
           start={start}
@@ -95,6 +98,7 @@ interface EntryProps {
   readonly canEdit: boolean
   readonly isSecret: IsSecret
   readonly edit: (key: string, text: TypedText | null | undefined) => void
+  readonly discard: () => void
 }
 
 /** A flag has controls, unless the user asked to edit its JSON. */
@@ -127,7 +131,15 @@ function Entry(props: EntryProps) {
   )
 }
 
-function EntryActions({ path, name, text, canEdit, edit, open }: EntryProps & { readonly open: () => void }) {
+function EntryActions({
+  path,
+  name,
+  text,
+  canEdit,
+  edit,
+  discard,
+  open,
+}: EntryProps & { readonly open: () => void }) {
   return (
     <span class="entry-actions">
       <a href={keyHref(path, name)} aria-label={`History of ${name}`}>
@@ -143,7 +155,7 @@ function EntryActions({ path, name, text, canEdit, edit, open }: EntryProps & { 
               Remove
             </button>
           ) : (
-            <button type="button" onClick={() => edit(name, undefined)}>
+            <button type="button" onClick={discard}>
               Undo
             </button>
           )}
@@ -154,7 +166,7 @@ function EntryActions({ path, name, text, canEdit, edit, open }: EntryProps & { 
 }
 
 function PlainEntry(props: EntryProps) {
-  const { path, version, name, value, text, isSecret, edit } = props
+  const { path, version, name, value, text, isSecret, edit, discard } = props
   if (text === undefined || text === null)
     return (
       <li class={text === null ? 'removed' : undefined}>
@@ -168,12 +180,7 @@ function PlainEntry(props: EntryProps) {
             <small class="quiet">{typedTextOf(value).type}</small>
           </span>
         )}
-        {text === undefined && (
-          <EntryActions
-            {...props}
-            open={() => edit(name, isSealed(value) ? { type: 'text', text: '' } : typedTextOf(value))}
-          />
-        )}
+        {text === undefined && <EntryActions {...props} open={() => edit(name, initialText(value))} />}
         {text === null && (
           <button type="button" onClick={() => edit(name, undefined)}>
             Keep
@@ -190,7 +197,7 @@ function PlainEntry(props: EntryProps) {
         isSecret={isSecret(name) || isLikelySecret(name, value) || isTypedSecret(name, text)}
         edit={next => edit(name, next)}
       />
-      <button type="button" onClick={() => edit(name, undefined)}>
+      <button type="button" onClick={discard}>
         Undo
       </button>
     </li>

@@ -1,5 +1,5 @@
 import { useState, useEffect } from 'preact/hooks'
-import type { EntryDiff, DiffView } from '../../../core/contract/views.ts'
+import type { DiffView, GroupView } from '../../../core/contract/views.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { navigate } from '../../app/route.ts'
 import { send, Problem, problemOf } from '../../data/api.ts'
@@ -10,6 +10,8 @@ import { namesText, plural } from '../../parts/format-text.ts'
 import { PreviewedAction } from '../../parts/previewed-action.tsx'
 import { layersOf, useAffectedGroups } from '../groups/affected-groups.ts'
 import { type Change, changeCommands } from './change-commands.ts'
+import { ConcurrentChanges } from './concurrent-changes.tsx'
+import { SyntaxWarnings } from './editor/syntax-warnings.tsx'
 import { changesOf, type Edits } from './edits.ts'
 import { Rehearsal } from './rehearsal.tsx'
 import type { IsSecret } from './secrets.ts'
@@ -32,6 +34,7 @@ interface ReviewProps {
 const DEBOUNCE_MS = 500
 
 interface EditEffectProps {
+  readonly groups: readonly GroupView[]
   readonly start: BaseVersion
   readonly change: Change
   readonly isSecret: IsSecret
@@ -40,7 +43,7 @@ interface EditEffectProps {
 /** Shows the changes, their impact and a rehearsal before anything is sent. */
 export function Review({ start, edits, editing, isSecret, approvals }: ReviewProps) {
   const { set, from } = start
-  const { forget: done, acceptConcurrentChanges } = editing
+  const { forget: done } = editing
   const reach = useAffectedGroups(group => layersOf(group).includes(set.path))
   const changes = changesOf(edits, set.items)
   const wrong = Object.entries(edits).find(([, text]) => text !== null && 'problem' in parseTypedText(text))
@@ -71,7 +74,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
     <section class="review">
       <h3>Review changes</h3>
       <EntryChanges changes={changes} isSecret={isSecret} />
-      <ConcurrentChanges changes={concurrentChanges} isSecret={isSecret} accept={acceptConcurrentChanges} />
+      <ConcurrentChanges changes={concurrentChanges} isSecret={isSecret} editing={editing} />
       {open.length > 0 && <SealChoice open={open} isSealing={isSealing} setSealing={setSealing} />}
       <p>{reach.text}</p>
       {approvals > 0 && (
@@ -101,12 +104,12 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
           done={done}
         />
         {reach.groups.length > 0 && wrong === undefined && <Rehearsal set={set} change={body} />}
-        <button type="button" onClick={done}>
+        <button type="button" onClick={() => editing.discard(Object.keys(editing.edits))}>
           Discard changes
         </button>
       </div>
       {/* The effect loads late, and must not move the buttons. */}
-      {wrong === undefined && <EditEffect {...{ start, isSecret }} change={body} />}
+      {wrong === undefined && <EditEffect {...{ start, isSecret }} groups={reach.groups} change={body} />}
     </section>
   )
 }
@@ -141,6 +144,7 @@ function ApplyAction({
         action.disabledReason ?? (isUrgent && message === '' ? 'an urgent change needs a message' : undefined)
       }
       effect={isUrgent ? URGENT_EFFECT : action.effect}
+      warnings={<SyntaxWarnings values={change.set} />}
       write={{ method: 'PATCH', path: `/config${set.path}/`, query, body: change, ifMatch, message }}
     />
   )
@@ -234,7 +238,15 @@ function RequestAction({
       verb="request"
       object={`${plural(count, 'change')} to ${set.path}`}
       disabledReason={disabledReason}
-      effect="This submits a change request for review. Nothing changes until the request is approved and published."
+      effect={
+        <>
+          <p>
+            This submits a change request for review. Nothing changes until the request is approved and
+            published.
+          </p>
+          <SyntaxWarnings values={change.set} />
+        </>
+      }
       command={command}
       act={async () => {
         const { id } = await send<{ readonly id: string }>('POST', '/requests', {
@@ -247,30 +259,14 @@ function RequestAction({
   )
 }
 
-interface ConcurrentChangesProps {
-  readonly changes: readonly EntryDiff[]
-  readonly isSecret: IsSecret
-  readonly accept: () => void
-}
-
-/** Shows concurrent changes to the same keys and prompts before overwriting them. */
-function ConcurrentChanges({ changes, isSecret, accept }: ConcurrentChangesProps) {
-  if (changes.length === 0) return null
-  return (
-    <div class="note warn" role="status">
-      <p>These keys changed while you were editing. Your edit would overwrite the new values:</p>
-      <EntryChanges changes={changes} isSecret={isSecret} />
-      <button type="button" onClick={accept}>
-        Overwrite
-      </button>
-    </div>
-  )
-}
-
 /** Shows what an unsent edit changes in each group. It previews a request, which needs no approval or publisher role. */
-function EditEffect({ start: { set, from }, change, isSecret }: EditEffectProps) {
+function EditEffect({ start: { set, from }, groups, change, isSecret }: EditEffectProps) {
   const body = { changes: [{ path: set.path, ...change, from }] }
   const id = JSON.stringify([body, set.version])
+  // The effect is relative to each group's revision, which can change long after the ConfigSet's version.
+  const revisions = JSON.stringify(
+    groups.map(one => [one.specDigest, one.committed, one.candidate, one.held]),
+  )
   const [result, setResult] = useState<{ readonly id: string; readonly found: DiffView | Problem }>()
   useEffect(() => {
     const superseded = new AbortController()
@@ -287,7 +283,7 @@ function EditEffect({ start: { set, from }, change, isSecret }: EditEffectProps)
       window.clearTimeout(timer)
       superseded.abort()
     }
-  }, [id])
+  }, [id, revisions])
   if (result?.id !== id) return <p class="quiet">Computing the effect in each group…</p>
   const { found } = result
   if (found instanceof Problem)

@@ -1,5 +1,6 @@
 import { isSecretName, isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { inferValue } from '../../../core/manifest/infer-value.ts'
+import { hasEachKeyOnce } from '../../../core/manifest/read-json.ts'
 
 /** A value being typed: its text and its type. */
 export interface TypedText {
@@ -46,7 +47,8 @@ export function parseTypedText({
       : { value: number }
   }
   try {
-    return { value: JSON.parse(text) }
+    const value: unknown = JSON.parse(text)
+    return hasEachKeyOnce(text, value) ? { value } : { problem: 'duplicate key in one object' }
   } catch (thrown) {
     return { problem: thrown instanceof Error ? thrown.message : 'expected JSON' }
   }

@@ -2,7 +2,16 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { EntryDiff } from '../../../core/contract/views.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { usePointInTime } from '../../data/point-in-time.ts'
-import { rebasedBaseline, changedSince, type Draft, type Edits, withoutSecrets } from './edits.ts'
+import {
+  rebasedBaseline,
+  changedSince,
+  combined,
+  initialText,
+  partOf,
+  type Draft,
+  type Edits,
+  withoutSecrets,
+} from './edits.ts'
 import type { IsSecret } from './secrets.ts'
 import type { TypedText } from './typed-value.ts'
 import type { BaseVersion } from './base-version.tsx'
@@ -12,10 +21,17 @@ export interface Editing {
   readonly dropped: Draft['dropped']
   /** Concurrent changes to the edited keys. */
   readonly concurrentChanges: readonly EntryDiff[]
-  /** Undefined discards the key's edit. */
+  /** Undefined ends the key's edit. */
   edit(key: string, text: TypedText | null | undefined): void
-  /** Accepts the current values as the baseline. */
-  acceptConcurrentChanges(): void
+  /** Sets these edits, and accepts the current values of their keys as the baseline. */
+  rebase(edits: Edits): void
+  /** The last discarded edit of each key. */
+  readonly discarded: Edits
+  /** Ends the edits of these keys, and keeps them for `restore`. */
+  discard(keys: readonly string[]): void
+  /** Restores the discarded edits. Newer edits of the same keys become the discarded ones. */
+  restore(): void
+  forgetDiscarded(): void
   forget(): void
 }
 
@@ -26,10 +42,22 @@ export function draftName(path: string): string {
   return `edits${path}`
 }
 
+/** A reload discards the edits of possible secrets, so the browser asks first. */
+function useUnloadPrompt(isNeeded: boolean): void {
+  useLayoutEffect(() => {
+    if (!isNeeded) return undefined
+    const prompt = (event: Event): void => event.preventDefault()
+    window.addEventListener('beforeunload', prompt)
+    return () => window.removeEventListener('beforeunload', prompt)
+  }, [isNeeded])
+}
+
 /** Tracks the user's edits, each with the value that the user saw at its start. The edits survive navigation. */
 export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, isSecret: IsSecret): Editing {
   const [kept = NONE, keep] = useStoredDraft<Draft>(draftName(path))
-  const { edits, begun: stored, dropped } = usePointInTime().seq === undefined ? kept : NONE
+  const [discarded = NONE, keepDiscarded] = useStoredDraft<Draft>(`discarded${path}`)
+  const current = usePointInTime().seq === undefined ? kept : NONE
+  const { edits, begun: stored, dropped } = current
   // JSON omits undefined, which marks a key that did not exist.
   const baseline = Object.fromEntries(
     Object.keys(edits).map(key => [key, Object.hasOwn(stored, key) ? stored[key] : undefined]),
@@ -48,6 +76,12 @@ export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, 
     set({ edits, begun: rebasedBaseline(baseline, before, items) })
   }, [from, items, isLoaded])
   const currentValueOf = (key: string): unknown => items.find(one => one.key === key)?.value
+  const setDiscarded = (draft: Draft): void =>
+    keepDiscarded(Object.keys(draft.edits).length === 0 ? undefined : draft, withoutSecrets(draft, isSecret))
+  // A field that was only opened must not replace a discarded edit.
+  const touched = (keys: readonly string[]): Draft =>
+    partOf(current, key => keys.includes(key) && edits[key]?.text !== initialText(baseline[key]).text)
+  useUnloadPrompt(withoutSecrets(touched(Object.keys(edits)), isSecret).dropped.length > 0)
   return {
     edits,
     dropped,
@@ -57,10 +91,22 @@ export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, 
       const { [key]: seen, ...seenOfOthers } = baseline
       if (text === undefined) return set({ edits: others, begun: seenOfOthers })
       const before = Object.hasOwn(baseline, key) ? seen : currentValueOf(key)
-      set({ edits: { ...others, [key]: text }, begun: { ...seenOfOthers, [key]: before } })
+      set({ edits: { ...edits, [key]: text }, begun: { ...seenOfOthers, [key]: before } })
     },
-    acceptConcurrentChanges: () =>
-      set({ edits, begun: Object.fromEntries(Object.keys(edits).map(key => [key, currentValueOf(key)])) }),
+    rebase(next) {
+      const seen = Object.fromEntries(Object.keys(next).map(key => [key, currentValueOf(key)]))
+      set({ edits: { ...edits, ...next }, begun: { ...baseline, ...seen } })
+    },
+    discarded: discarded.edits,
+    discard(keys) {
+      setDiscarded(combined(discarded, touched(keys)))
+      set(partOf(current, key => !keys.includes(key)))
+    },
+    restore() {
+      setDiscarded(touched(Object.keys(discarded.edits)))
+      set(combined(current, discarded))
+    },
+    forgetDiscarded: () => setDiscarded(NONE),
     forget: () => set(NONE),
   }
 }

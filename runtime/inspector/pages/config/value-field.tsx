@@ -1,9 +1,8 @@
-import { useLayoutEffect, useRef, useState } from 'preact/hooks'
+import { useState } from 'preact/hooks'
 import { type TypedText, typedTextOf, VALUE_TYPES, type ValueType, parseTypedText } from './typed-value.ts'
 import { Options } from '../../parts/inputs.tsx'
-
-/** Longer text scrolls. */
-const ROWS_MAX = 20
+import { syntaxOf } from './editor/syntax.ts'
+import { TextInput } from './editor/text-input.tsx'
 
 interface ValueFieldProps {
   readonly name: string
@@ -12,21 +11,14 @@ interface ValueFieldProps {
   readonly edit: (text: TypedText) => void
 }
 
-/**
- * The input for a value. A secret is masked until the user shows it. This is a textarea, because secrets such as keys
- * have several lines, which a password field does not accept. Autocomplete is off so that the browser does not restore
- * the text, and spell checking is off because some browsers do it remotely.
- */
+/** The input for a value. A secret is masked until the user shows it. */
 export function ValueField({ name, text, isSecret, edit }: ValueFieldProps) {
   const [isShown, setShown] = useState(false)
   const isMasked = isSecret && !isShown
-  const field = useRef<HTMLTextAreaElement>(null)
-  // The button that opened this field is gone, so restore the keyboard focus.
-  useLayoutEffect(() => field.current?.focus(), [])
   const read = parseTypedText(text)
   const isWrong = 'problem' in read
   return (
-    <span>
+    <div>
       <TypeSelect of={name} text={text} choose={type => edit({ ...text, type })} />{' '}
       {isSecret && (
         <button
@@ -37,22 +29,19 @@ export function ValueField({ name, text, isSecret, edit }: ValueFieldProps) {
           {isShown ? 'Hide' : 'Show'}
         </button>
       )}
-      <textarea
-        ref={field}
-        aria-label={`Value of ${name}`}
-        aria-invalid={isWrong}
-        class={isMasked ? 'covered' : undefined}
-        autocomplete="off"
-        spellcheck={!isSecret}
-        rows={Math.min(ROWS_MAX, Math.max(text.type === 'JSON' ? 6 : 1, text.text.split('\n').length))}
-        value={text.text}
-        onInput={event => edit({ ...text, text: event.currentTarget.value })}
+      <TextInput
+        label={`Value of ${name}`}
+        text={text.text}
+        syntax={text.type === 'JSON' ? 'JSON' : syntaxOf(name)}
+        isMasked={isMasked}
+        isInvalid={isWrong}
+        edit={next => edit({ ...text, text: next })}
       />
       {/* JSON parser errors quote the text. */}
       {isWrong && (
         <span class="wrong">{isMasked && text.type !== 'auto' ? `expected ${text.type}` : read.problem}</span>
       )}
-    </span>
+    </div>
   )
 }
 
