@@ -77,7 +77,10 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
 
 test('prints the resume hint for a paused rollout once, and again in the timeout error', async t => {
   const candidate = { ...revision(2, 'pending'), kind: 'apply', job: 'j' }
-  const paused: GroupView = { ...steady, state: 'paused', reason: 'paused by an admin', candidate }
+  const statuses = [
+    { subject: 'rollout', phase: 'paused', job: 'j', actions: ['resume', 'undo', 'abort'] },
+  ] as const
+  const paused: GroupView = { ...steady, state: 'paused', reason: 'paused by an admin', candidate, statuses }
   const resumed = setUp(paused, paused, { ...steady, committed: candidate })
   await resumed.follow(60_000)
   t.deepEqual(resumed.notes, [
@@ -102,6 +105,7 @@ test('a steady group that is failing is no success', async t => {
 test('reports the held paths of a steady group', async t => {
   const { notes, follow } = setUp({
     ...steady,
+    statuses: [{ subject: 'held', phase: 'held', actions: ['retry', 'keep'] }],
     held: [
       { path: '/teams/payments', pinned: 2, head: 3 },
       { path: '/teams/new', pinned: null, head: 1 },

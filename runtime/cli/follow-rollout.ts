@@ -1,6 +1,5 @@
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupNodeView, GroupView, RevisionView, WaveView } from '../core/contract/views.ts'
-import { stopCommand } from '../core/contract/stop-command.ts'
 import { waveText } from '../core/contract/wave-text.ts'
 import { groupColumns } from '../core/kinds/group/columns.ts'
 import { describeUnhealthyProcess } from '../core/kinds/group/revision-progress.ts'
@@ -15,9 +14,10 @@ import { type CliIo, type Style, withInterruptHint } from './cli-io.ts'
 import { queuedJob } from './condition.ts'
 import { progressText, RolloutProgress } from './output/rollout-progress.ts'
 import { timeOfDay } from './output/waiting-text.ts'
-import type { WaitView } from '../core/contract/group-views.ts'
+import type { GroupStatus } from '../core/contract/group-views.ts'
 import { groupRoute } from './client/routes.ts'
 import { causeField } from '../core/contract/cause.ts'
+import { commandOf, REVERSALS, statusOf } from '../core/contract/group-status.ts'
 
 const POLL_MS = 200
 
@@ -47,11 +47,10 @@ export async function followRollout(
   if (group.frozen !== undefined && group.frozen !== group.rollout?.waitsFor)
     io.note(`${name}: ${group.frozen}`)
   for (const held of group.held) io.note(heldText(held, isStopped(group)))
-  if (group.waiting !== undefined) io.note(waitText(group.name, group.waiting))
-  if (group.held.some(({ job }) => job === undefined)) {
-    const discard = discardCommand(group)
-    io.note(`set a new value, or run one of: konor rollout retry ${name}, ${discard}`)
-  }
+  for (const line of waitLines(group)) io.note(line)
+  if (hintOf(group) !== '') io.note(hintOf(group))
+  const remedies = [commandOf(name, statusOf(group, 'held'), 'retry'), discardCommand(group)].filter(Boolean)
+  if (remedies.length > 0) io.note(`set a new value, or run one of: ${remedies.join(', ')}`)
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
   const { wentBack, failure } = group
@@ -139,10 +138,24 @@ async function untilSettled(
   return { group, rolled }
 }
 
-function waitText(group: string, { job, reason, until, needsPerson, blockedBy }: WaitView): string {
-  if (needsPerson === true || blockedBy !== undefined) return `job ${job} is ${reason}`
-  const end = until === undefined ? '' : `, until ${timeOfDay(until)}`
-  return `job ${job} is ${reason}${end}; to start it now, run konor rollout skip-wait ${group}`
+/** Describes each change that waits for its rollout. An older central reports only `waiting`. */
+function waitLines({ name, statuses, waiting }: GroupView): readonly string[] {
+  if (statuses === undefined) return waiting === undefined ? [] : [`job ${waiting.job} is ${waiting.reason}`]
+  return statuses.filter(({ subject }) => subject === 'pending').map(status => waitText(name, status))
+}
+
+function waitText(group: string, status: GroupStatus): string {
+  const { job, phase, reason = phase, until, needsPerson } = status
+  // The reason of a paused wait names its commands.
+  if (needsPerson === true) return `job ${job} is ${reason}`
+  const [skip, stop] = [commandOf(group, status, 'skip-wait'), commandOf(group, status, ...REVERSALS)]
+  return [
+    `job ${job} is ${reason}${until === undefined ? '' : `, until ${timeOfDay(until)}`}`,
+    skip && `to start it now, run ${skip}`,
+    stop && `to stop it, run ${stop}`,
+  ]
+    .filter(Boolean)
+    .join('; ')
 }
 
 /** Whether the latest change ended before it reached the group. */
@@ -156,16 +169,22 @@ function isInProgress({ state }: GroupView): boolean {
 
 /** Returns the lines above a rollout's progress: why it has not started, and how to continue it. */
 function statusLines(group: GroupView): readonly string[] {
-  if (group.waiting !== undefined) return [group.frozen ?? waitText(group.name, group.waiting)]
+  if (group.waiting !== undefined) return group.frozen === undefined ? waitLines(group) : [group.frozen]
   if (!isInProgress(group)) return [group.frozen ?? `waiting for job ${queuedJob(group)} to start`]
   return [group.rollout === undefined ? progressText(group) : '', hintOf(group)].filter(line => line !== '')
 }
 
 /** Returns the commands that resume or stop a paused rollout. */
-function hintOf({ name, state, candidate }: GroupView): string {
-  return state === 'paused'
-    ? `continue with: konor rollout resume ${name}; or roll back with: ${stopCommand(name, candidate)}`
-    : ''
+function hintOf(group: GroupView): string {
+  const status = statusOf(group, 'rollout')
+  if (status?.phase !== 'paused') return ''
+  const [resume, stop] = [
+    commandOf(group.name, status, 'resume'),
+    commandOf(group.name, status, ...REVERSALS),
+  ]
+  return [resume && `continue with: ${resume}`, stop && `roll back with: ${stop}`]
+    .filter(Boolean)
+    .join('; or ')
 }
 
 /** Maximum number of nodes that the tree lists. The rest are only counted. */

@@ -551,6 +551,22 @@ export interface Group {
   readonly namespace?: string
   /** identifies the declared fields, for use as `ifSpec` */
   readonly specDigest?: string
+  /** the rollout, a failure, the first pending changes and a held change; or else the last committed change */
+  readonly statuses?: ReadonlyArray<{
+    /** rollout, failure, pending, held, committed */
+    readonly subject: string
+    /** rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady */
+    readonly phase: string
+    /** what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group */
+    readonly actions: ReadonlyArray<string>
+    readonly job?: string
+    /** what a pending change is waiting for */
+    readonly reason?: string
+    /** the end of the soak, or the next deadline of the rollout */
+    readonly until?: string
+    /** true if the change continues only after an action in this group */
+    readonly needsPerson?: boolean
+  }>
   readonly merge?: "replace" | "deep"
   readonly overrides?: ReadonlyArray<{
     readonly where: { readonly [key: string]: string }
@@ -1870,6 +1886,8 @@ export interface GetNeedsAnswer {
       readonly waits?: string
       readonly nodes?: ReadonlyArray<string>
       readonly verbs?: ReadonlyArray<"promote" | "resume" | "retry" | "abort" | "keep">
+      /** what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group */
+      readonly actions?: ReadonlyArray<string>
       readonly revision?: number
       readonly committed?: number
       readonly held?: ReadonlyArray<{

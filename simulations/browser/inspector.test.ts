@@ -1,4 +1,3 @@
-import type { JobView } from '../../runtime/core/contract/views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
@@ -82,27 +81,25 @@ testInBrowser(
     await person.waitForText('steady')
     const promoted = await control.group('web')
 
-    // The next change is paused and then aborted. The dialog shows how many nodes that affects.
+    // The next change is paused and then undone. Undo is the only button that removes it.
     const second = control.put('web/limit', 2)
     await person.waitForText('wave 1/2')
     await person.clickAndConfirm('Pause')
-    await person.waitForText('paused')
-    t.regex(
-      await person.clickAndConfirm('Abort'),
-      /stops\. The group rolls back to revision \d+, which affects up to 1 node/,
-    )
-    const given = (await second)?.id ?? ''
-    await pollUntil('the job has ended', async () => {
-      const { state } = await control.get<JobView>(`/api/v1/jobs/${given}`)
-      return state === 'failed'
-    })
-    await person.waitForText('steady')
+    await person.waitForText('is paused')
+    t.deepEqual(await page.locator('.rollout-now').getByRole('button').allInnerTexts(), ['Resume', 'Undo'])
+    await person.clickAndConfirm('Undo')
+    await second
+    await page.locator('.heading').getByText('succeeded').waitFor()
 
-    // A job can also be canceled from its own page.
+    // If central rejects the undo, its dialog offers to cancel the job.
     const cancelled = control.put('web/limit', 2)
     const job = await pollUntil('it rolls out', async () => (await control.group('web')).rollout?.job)
     await person.goTo(`/jobs/${job}`)
-    t.regex(await person.clickAndConfirm('Cancel'), /konor job cancel \S+ --abort/)
+    await page.route('**/undo?dryRun=true', route => route.fulfill({ status: 409, json: {} }), { times: 1 })
+    for (const name of ['Undo', 'Cancel job', 'Cancel this job'])
+      await page.getByRole('button', { name, exact: true }).click()
+    await page.getByRole('button', { name: 'Cancel this job' }).waitFor({ state: 'detached' })
+    await page.getByRole('button', { name: 'Cancel', exact: true }).click()
     t.is((await cancelled)?.state, 'failed')
 
     // The aborted change is no longer rolling out but is still shown. Navigation works with only the keyboard.
@@ -116,7 +113,8 @@ testInBrowser(
     await page.getByRole('button', { name: 'Retry', exact: true }).waitFor()
 
     // Another user was faster. An action on a revision other than the displayed one is rejected.
-    await page.getByRole('button', { name: 'Roll back', exact: true }).click()
+    await person.goTo('/groups/web?from=1')
+    await page.getByRole('button', { name: 'Restore revision 1' }).click()
     const third = control.put('web/limit', 3)
     await pollUntil(
       'the next rollout has begun',
@@ -124,7 +122,7 @@ testInBrowser(
     )
     await page
       .getByRole('dialog')
-      .getByRole('button', { name: /^Roll back / })
+      .getByRole('button', { name: /^Restore / })
       .click()
     await person.waitForText(/is now at revision \d+, not \d+/)
     await page.getByRole('button', { name: 'Cancel' }).click()
@@ -197,8 +195,10 @@ testInBrowser(
     }
     await viewer.goTo(`/actors/group/web?at=${seq}`)
     await viewer.page.getByRole('slider', { name: 'Journal record to view' }).waitFor()
+    await cluster.control.send('PUT', '/api/v1/config/web/limit', { value: 1 })
     await viewer.goTo('/groups/web')
-    t.is(await viewer.page.getByRole('button', { name: /unavailable, your API key is read-only/ }).count(), 4)
+    await viewer.page.locator('.rollout-now').getByText('limit').first().waitFor()
+    t.is(await viewer.page.locator('.rollout-now .actions button').count(), 0)
     await viewer.goTo('/config/web')
     t.is(await viewer.page.getByRole('button', { name: /^Edit/ }).count(), 0)
 

@@ -6,7 +6,7 @@ import { openBrowser, InspectorUser } from './browse.ts'
 const KEEP = 'Keep the running version'
 const testInBrowser = testWith('chromium')
 
-testInBrowser('after a rollback, keeping the running version is the primary action', async (t, chromium) => {
+testInBrowser('after a rollback, Keep appears only if Undo fails', async (t, chromium) => {
   t.timeout(5 * 60_000)
   const groups = [{ name: 'pay', uses: 'strong' }] as const
   const cluster = await CrashCluster.start(t, { groups, nodes: 2, processesPerNode: 1 })
@@ -16,15 +16,14 @@ testInBrowser('after a rollback, keeping the running version is the primary acti
   const { committed } = await control.group('pay')
   const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
   const { page } = person
-  const weightOf = (name: string) =>
-    page
-      .getByRole('button', { name, exact: true })
-      .evaluate(button => Number(button.ownerDocument.defaultView.getComputedStyle(button).fontWeight))
   for (const path of ['/', `/jobs/${failed?.id}`, '/groups/pay']) {
     await person.goTo(path)
-    t.true((await weightOf(KEEP)) > (await weightOf('Retry')), path)
+    const names = await page.getByRole('button', { name: /^(Undo|Retry|Keep|Abort|Cancel)/ }).allInnerTexts()
+    t.deepEqual(names.sort(), ['Retry', 'Undo'], path)
     t.deepEqual(await person.accessibilityViolations(), [], path)
   }
+  await page.route('**/undo?dryRun=true', route => route.fulfill({ status: 409, json: {} }))
+  await page.getByRole('button', { name: 'Undo', exact: true }).click()
   await page.getByRole('button', { name: KEEP, exact: true }).click()
   await person.waitForText('konor rollout keep pay')
   await page

@@ -60,8 +60,8 @@ const TASKS: readonly (readonly [
     3,
     async ({ page, click, fleet }) => {
       await click('link', 'checkout')
-      await click('button', 'Roll back')
-      await click('button', /^Roll back /, page.getByRole('dialog'))
+      await click('button', 'Undo')
+      await click('button', /^Undo /, page.getByRole('dialog'))
       await pollUntil(
         'it has rolled back',
         async () => (await fleet.request<GroupView>('GET', 'groups/checkout')).rollout === undefined,

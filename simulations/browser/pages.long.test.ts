@@ -124,6 +124,7 @@ const showsCauseAndRemedy: Scenario = async (t, { person, page }) => {
     sets: [],
     policy: 'eventual',
     state: 'degraded',
+    statuses: [{ subject: 'failure', phase: 'degraded', actions: ['retry'] }],
     committed: null,
     held: [],
     counts,

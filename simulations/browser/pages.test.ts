@@ -21,22 +21,45 @@ const confirmsBeforeOverwrite: Scenario = async (t, { ben, person, page }) => {
 }
 
 /** A rollback restores the previewed content, even if that is not the previous revision. */
-const rollsBackToPreview: Scenario = async (t, { ben, person, page }) => {
+const rollsBackToPreview: Scenario = async (t, { ben, person }) => {
   const group = 'Group undone { sets: [/undone], policy: eventual }'
   await ben('POST', 'apply', manifests('ConfigSet /undone { entries: { a: 1 } }', group))
   for (const value of [2, 3]) await ben('PUT', 'config/undone/a', { value })
-  await page.route('**/api/v1/groups/undone/undo', route => route.fulfill({ json: { to: 1 } }))
-  await person.goTo('/groups/undone')
-  const dialogText = await person.clickAndConfirm('Roll back')
-  t.regex(dialogText, /content of revision 1/)
+  await person.goTo('/groups/undone?from=1')
+  t.regex(await person.clickAndConfirm('Restore revision 1'), /content of revision 1/)
   t.is((await ben('GET', 'config/undone/a')).body.running[0].value, 1)
+}
 
-  // An older central has no rollback preview, but the rollback still works.
-  await page.route('**/api/v1/groups/undone/undo', route => route.fulfill({ status: 404, json: {} }))
-  await person.goTo('/groups/undone')
-  const rollback = page.waitForRequest('**/groups/undone/rollback')
-  const [observed] = await Promise.all([rollback, person.clickAndConfirm('Roll back')])
-  t.is(observed.postData(), null)
+/** The overview and the group's page show a soaking change with its diff, its end and Undo. */
+const undoesSoakingChange: Scenario = async (t, { ben, person, page }) => {
+  await ben(
+    'POST',
+    'apply',
+    manifests(
+      'ConfigSet /ledger { entries: { pool: 10 } }',
+      'Group ledger-staging { sets: [/ledger], policy: eventual }',
+      'Group ledger-prod { sets: [/ledger], policy: eventual, after: { groups: [ledger-staging], soak: 2h } }',
+    ),
+  )
+  const { body: job } = await ben('PUT', 'config/ledger/pool', { value: 20 }, { prefer: 'wait=0' })
+  const hasText = /soaking.*pool\s*10\s*20.*The soak ends at/s
+  for (const [path, selector, buttons] of [
+    ['/', '.card', ['Undo']],
+    ['/groups/ledger-prod', '.rollout-now', ['Skip the wait', 'Undo']],
+  ] as const) {
+    await person.goTo(path)
+    const change = page.locator(selector).filter({ hasText })
+    await change.waitFor()
+    t.deepEqual(await change.getByRole('button').allInnerTexts(), [...buttons])
+  }
+  t.regex(await person.clickAndConfirm('Undo'), new RegExp(`konor job undo ${job.id}`))
+  t.is((await ben('GET', 'config/ledger/pool')).body.value, 10)
+
+  // The Jobs filter accepts a part of a group's name.
+  await person.goTo('/jobs?group=ledger')
+  await person.waitForText('These are the jobs of ledger-prod, ledger-staging')
+  await page.locator(`a[href="/jobs/${job.id}"]`).first().waitFor()
+  t.is(await page.getByRole('row', { name: /\/undone/ }).count(), 0)
 }
 
 /** Tabs share a session. A tab adopts a new session and reports when the session ends. */
@@ -155,6 +178,7 @@ const stylesDiagrams: Scenario = async (t, { ben, person, page }) => {
 const SCENARIOS = [
   confirmsBeforeOverwrite,
   rollsBackToPreview,
+  undoesSoakingChange,
   showsPolicyCounterexample,
   stylesDiagrams,
   // Must run last, because it signs out.

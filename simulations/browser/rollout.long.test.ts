@@ -79,10 +79,9 @@ testInBrowser(
     await name.and(page.locator(':focus')).waitFor()
 
     // The job page still shows the timeline after the rollback.
-    await person.goTo('/groups/checkout')
-    await person.clickAndConfirm('Roll back')
+    await fleet.request('POST', 'groups/checkout/rollback', {})
     await person.goTo(`/jobs/${rollout?.job}`)
-    await page.getByRole('listitem').filter({ hasText: 'ana rolled back the revision' }).waitFor()
+    await page.getByRole('listitem').filter({ hasText: 'rolled back the revision' }).first().waitFor()
     await wave.getByRole('button', { name: refusing }).click()
     await why.getByText('This node rejected revision 2').waitFor()
 

@@ -106,7 +106,7 @@ testInBrowser('an urgent switch of a flag needs a message, and skips the waves',
 })
 
 testInBrowser(
-  'after an automatic rollback, Roll back warns and the overview offers Undo',
+  'after an automatic rollback, Restore warns and the overview offers Undo',
   async (t, chromium) => {
     let isRefusing = false
     const { fleet, person, page, commit, succeeds } = await startShop(t, chromium, {
@@ -115,8 +115,8 @@ testInBrowser(
     await commit({ currency: 'USD' })
     isRefusing = true
     const { wentBack } = await fleet.change(0)
-    await person.goTo('/groups/checkout')
-    await page.getByRole('button', { name: 'Roll back', exact: true }).click()
+    await person.goTo('/groups/checkout?from=1')
+    await page.getByRole('button', { name: 'Restore revision 1', exact: true }).click()
     t.regex(
       await page.getByRole('dialog').getByRole('alert').innerText(),
       new RegExp(`konor job undo ${wentBack?.job}`),

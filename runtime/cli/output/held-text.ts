@@ -5,6 +5,7 @@ import { finishWrite, untilEnded } from '../follow-job.ts'
 import type { Session } from '../session.ts'
 import { jobRoute } from '../client/routes.ts'
 import { versionText } from '../../lib/text/version-text.ts'
+import { commandOf, REVERSALS, statusOf } from '../../core/contract/group-status.ts'
 
 /** Describes a held path in one line: the head version, why it is not running, and the version that nodes run. */
 export function heldText({ path, pinned, head, job, plus, missingJob }: HeldView, isStopped = false): string {
@@ -29,15 +30,14 @@ export function rolledBackText({ job, outcome, revision, reason }: RolledBackVie
 }
 
 /** Returns the command that removes a held change from its ConfigSets. */
-export function discardCommand({ name, wentBack, held }: GroupView): string {
-  const job = wentBack?.job ?? held.find(one => one.missingJob !== undefined)?.missingJob
-  return job === undefined ? `konor rollout keep ${name}` : `konor job undo ${job}`
+export function discardCommand(group: GroupView): string | undefined {
+  return commandOf(group.name, statusOf(group, 'held'), ...REVERSALS)
 }
 
 /** A ConfigSet that was just applied but that a group does not run. */
 interface HeldPath extends HeldView {
   readonly group: string
-  readonly discard: string
+  readonly discard: string | undefined
   /** The version is in the group's candidate. Central's warning names its job. */
   readonly isRolling?: true
 }
@@ -136,7 +136,7 @@ export function printHeld({ io }: Pick<Session, 'io'>, held: readonly HeldPath[]
     if (job === undefined) {
       io.note(`${group}: ${heldText(one)}`)
       io.note(`  retry the rollout with: konor rollout retry ${group}`)
-      if (one.pinned !== null) io.note(`  or discard the change with: ${one.discard}`)
+      if (one.discard !== undefined) io.note(`  or discard the change with: ${one.discard}`)
     } else if (one.isRolling !== true)
       io.note(`${group}: version ${head} of ${path} is already queued in job ${job}`)
   }

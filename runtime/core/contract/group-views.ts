@@ -20,6 +20,14 @@ import { owningNamespace, specDigest } from './document-views.ts'
 import type { GroupOutcome } from './job-views.ts'
 import { processSchema } from './process-view.ts'
 import { cause } from './cause.ts'
+import {
+  GROUP_ACTIONS,
+  GROUP_PHASES,
+  type GroupAction,
+  type GroupPhase,
+  STATUS_SUBJECTS,
+  type StatusSubject,
+} from './group-status.ts'
 
 export const heldSchema = object(
   { path: text(), pinned: nullable(integer), head: integer },
@@ -138,6 +146,28 @@ export const waitSchema = object(
 /** A change that waits for the groups in `spec.after`. */
 export interface WaitView extends Infer<typeof waitSchema> {}
 
+export const groupActions = {
+  ...array(narrow<GroupAction>(text(GROUP_ACTIONS.join(', ')))),
+  description:
+    'what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group',
+}
+
+const status = object(
+  {
+    subject: narrow<StatusSubject>(text(STATUS_SUBJECTS.join(', '))),
+    phase: narrow<GroupPhase>(text(GROUP_PHASES.join(', '))),
+    actions: groupActions,
+  },
+  {
+    job: text(),
+    reason: text('what a pending change is waiting for'),
+    until: { ...time, description: 'the end of the soak, or the next deadline of the rollout' },
+    needsPerson: flag('true if the change continues only after an action in this group'),
+  },
+)
+/** The status of one change in a group. */
+export interface GroupStatus extends Infer<typeof status> {}
+
 export const groupSchema = object(
   {
     name: text(),
@@ -171,6 +201,11 @@ export const groupSchema = object(
   {
     namespace: owningNamespace,
     specDigest,
+    statuses: {
+      ...array(status),
+      description:
+        'the rollout, a failure, the first pending changes and a held change; or else the last committed change',
+    },
     merge: oneOf('replace', 'deep'),
     overrides: array(object({ where: mapOf(text()), set: text() })),
     absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),

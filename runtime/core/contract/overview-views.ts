@@ -14,7 +14,7 @@ import {
 } from '../manifest/json-schema.ts'
 import type { DeploymentState } from './deployment-states.ts'
 import type { DeploymentView } from './deployment-views.ts'
-import { type GroupView, heldSchema } from './group-views.ts'
+import { groupActions, type GroupView, heldSchema } from './group-views.ts'
 import { NEED_TONES, type NeedKind } from './need-kinds.ts'
 import type { Liveness } from './node-views.ts'
 import type { PublishedRequest } from './job-views.ts'
@@ -35,6 +35,8 @@ const needCase = object(
     nodes: array(text('a node that the reason mentions')),
     /** The `konor rollout` commands that its state allows, with the most likely one last. */
     verbs: array(oneOf('promote', 'resume', 'retry', 'abort', 'keep')),
+    /** For a group, the actions of the status that the case is about. */
+    actions: groupActions,
     /** The affected revision, and the committed one. */
     revision: integer,
     committed: integer,
@@ -71,7 +73,7 @@ export const overviewSchema = object({
     /** Groups that are steady and need no attention. */
     steady: integer,
     moving: integer,
-    /** The first few groups with a rollout in progress. */
+    /** The first few groups with a rollout or a pending change. */
     items: array(ref<GroupView>('Group')),
   }),
   deployments: object({

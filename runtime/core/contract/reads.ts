@@ -158,6 +158,8 @@ export interface AccessReads {
   principalOf(holder: CredentialHolder): AuthenticatedCaller | undefined
   /** Returns the reader that decides what a principal may see now. */
   readerOf(principal: string): Reader
+  /** Whether the principal's roles allow an undo of the job. */
+  mayUndo(principal: string, job: string): boolean
   whoAmI(caller: Pick<Caller, 'principal' | 'scopes'>): WhoView
   /** Returns why a principal may not change the resource at an address. */
   blocker(principal: string, about: string): string | undefined

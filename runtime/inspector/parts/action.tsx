@@ -19,6 +19,8 @@ export interface ActionProps {
   readonly command?: string | undefined
   /** Why the action is unavailable. */
   readonly disabledReason?: string | undefined
+  /** Removes the button. An open dialog stays, so that central can explain why it rejects the action. */
+  readonly isHidden?: boolean
   readonly isDestructive?: boolean
   /** For an effect that loads after the dialog opens. The user cannot confirm until it is shown. */
   readonly isShown?: Store<boolean>
@@ -35,6 +37,7 @@ export function Action(props: ActionProps) {
   const button = useRef<HTMLButtonElement>(null)
   const dialog = useRef<HTMLDialogElement>(null)
   useEffect(() => () => moveFocus(button.current), [])
+  if (props.isHidden === true) moveFocus(button.current)
   // Snapshot the props, because the page keeps updating behind the dialog and the user must confirm what they read.
   const [confirming, setConfirming] = useState<ActionProps>()
   const [isReasonShown, setReasonShown] = useState(false)
@@ -45,17 +48,19 @@ export function Action(props: ActionProps) {
   }
   return (
     <>
-      <button
-        ref={button}
-        type="button"
-        class={isDestructive ? 'grave' : undefined}
-        aria-disabled={why !== undefined}
-        title={why ?? `${verb} ${object}`}
-        onClick={open}
-      >
-        {label}
-        {why !== undefined && <span class="unseen">: unavailable, {why}</span>}
-      </button>
+      {props.isHidden !== true && (
+        <button
+          ref={button}
+          type="button"
+          class={isDestructive ? 'grave' : undefined}
+          aria-disabled={why !== undefined}
+          title={why ?? `${verb} ${object}`}
+          onClick={open}
+        >
+          {label}
+          {why !== undefined && <span class="unseen">: unavailable, {why}</span>}
+        </button>
+      )}
       {isReasonShown && why !== undefined && (
         <span class="quiet" role="status">
           Unavailable: {why}.

@@ -14,13 +14,15 @@ import { Value } from './redacted.tsx'
 import { ProblemNotice } from './panel.tsx'
 import { deploymentHref, plural, groupHref } from './format-text.ts'
 import { UnknownChanges, ApprovalEffect } from '../pages/deployments/engine-plan.tsx'
+import { type GroupAction, statusOf } from '../../core/contract/group-status.ts'
 
-export type ControlAction = 'promote' | 'resume' | 'retry' | 'abort' | 'keep'
+export type ControlAction = Exclude<GroupAction, 'undo'>
 
 interface ControlButtonProps {
   readonly verb: ControlAction
   /** A group's name or a deployment's path. */
   readonly of: string
+  readonly isHidden?: boolean
 }
 
 /** The dialog's content, and the revision or plan that the confirmation is bound to. */
@@ -31,9 +33,10 @@ interface ConfirmationTarget {
 
 /**
  * The button for `konor rollout VERB NAME`, usable on any page. It fetches the group or deployment only when pressed,
- * so a list can have many. Central rejects the action if the revision, wave or plan has changed since.
+ * so a list can have many. Central rejects the action if the revision, wave or plan has changed since. For a
+ * group, show it only if a status lists the action, which covers the user's permissions.
  */
-export function ControlButton({ verb, of }: ControlButtonProps) {
+export function ControlButton({ verb, of, isHidden = false }: ControlButtonProps) {
   const seen = useRef<ConfirmationTarget | undefined>(undefined)
   const path = of.startsWith('/') ? deploymentHref(of) : groupHref(of)
   const [isShown] = useState(() => createStore(false))
@@ -45,11 +48,10 @@ export function ControlButton({ verb, of }: ControlButtonProps) {
   return (
     <span class="steer" data-verb={verb}>
       <Action
-        {...{ verb, act, isShown }}
-        object={verb === 'keep' ? `the running version of ${of}` : of}
-        label={verb === 'keep' ? 'Keep the running version' : undefined}
+        {...{ act, isShown, isHidden }}
+        {...wordingOf(verb, of)}
         isDestructive={verb === 'abort'}
-        disabledReason={usePermissionBlocker(of.startsWith('/') ? `deployment${of}` : `group/${of}`)}
+        disabledReason={usePermissionBlocker(of.startsWith('/') ? `deployment${of}` : undefined)}
         command={`konor rollout ${verb} ${of}`}
         effect={<Effect {...{ verb, of, path, onLoaded }} />}
       />
@@ -57,12 +59,18 @@ export function ControlButton({ verb, of }: ControlButtonProps) {
   )
 }
 
+function wordingOf(verb: ControlAction, of: string) {
+  if (verb === 'keep')
+    return { verb, object: `the running version of ${of}`, label: 'Keep the running version' }
+  if (verb === 'skip-wait') return { verb: 'skip', object: `the wait of ${of}`, label: 'Skip the wait' }
+  return { verb, object: of }
+}
+
 /** Shows Resume or Promote if a group's rollout waits for a user. */
-export function ContinueRollout({ group: { name, state, rollout, frozen } }: { readonly group: GroupView }) {
-  if (state === 'paused' || hasLostNodes(rollout?.waitCause)) return <ControlButton verb="resume" of={name} />
-  return rollout?.needsPerson === true && frozen === undefined ? (
-    <ControlButton verb="promote" of={name} />
-  ) : null
+export function ContinueRollout({ group }: { readonly group: GroupView }) {
+  const { needsPerson, actions = [] } = statusOf(group, 'rollout') ?? {}
+  const verb = actions.find(action => action === 'resume' || action === 'promote')
+  return needsPerson && verb ? <ControlButton verb={verb} of={group.name} /> : null
 }
 
 /** Shows Promote if a deployment waits for a user. */
@@ -104,15 +112,33 @@ async function readGroup(
   path: string,
   signal: AbortSignal,
 ): Promise<ConfirmationTarget> {
-  const { name, candidate, committed, rollout, counts, held, policy } = await getJson<GroupView>(path, signal)
+  const { name, candidate, committed, rollout, counts, held, policy, waiting } = await getJson<GroupView>(
+    path,
+    signal,
+  )
+  if (verb === 'skip-wait') {
+    const text =
+      waiting &&
+      `The change is ${waiting.reason}. It rolls out to ${name} now. The audit log records the skip.`
+    return { effect: <p>{text ?? 'The wait has already ended.'}</p>, write: {} }
+  }
   const revision = candidate?.revision ?? committed?.revision
+  if (verb === 'abort' && rollout === undefined && waiting !== undefined)
+    return {
+      effect: <p>No change that is waiting for {name} rolls out to it.</p>,
+      write: { ifMatch: revision?.toString() },
+    }
   const reached = plural(rollout?.wave?.nodes ?? counts.live, 'node')
-  const versions = held.map(one => `${one.path} version ${one.head}`).join(', ')
+  const versions = held
+    .filter(one => one.job === undefined)
+    .map(one => `${one.path} version ${one.head}`)
+    .join(', ')
   const running = held.flatMap(({ path, pinned, plus }) =>
     pinned === null ? [] : `${path} ${versionText(pinned, plus)}`,
   )
   const sentence = {
     promote: `The rollout of revision ${revision} advances to its next step. It has reached up to ${reached}.`,
+    pause: `No more nodes receive revision ${revision}. It has reached up to ${reached}, and it stays there.`,
     resume: resumeText(revision, rollout, reached),
     abort: abortText(revision, committed?.revision, reached),
     retry: `Central rolls out the rejected or rolled-back change again with policy ${policy}${versions && `: ${versions}`}.`,
@@ -136,25 +162,17 @@ async function readGroup(
 }
 
 /** Names the displayed wave, so that central does not promote another one. */
-export function promotionOf(rollout: GroupView['rollout']): Write {
+function promotionOf(rollout: GroupView['rollout']): Write {
   return rollout?.wave === undefined ? {} : { body: { wave: rollout.wave.index } }
 }
 
-export function resumeText(
-  revision: number | undefined,
-  rollout: GroupView['rollout'],
-  nodes: string,
-): string {
+function resumeText(revision: number | undefined, rollout: GroupView['rollout'], nodes: string): string {
   return hasLostNodes(rollout?.waitCause)
     ? `Other nodes take the places of the lost nodes, and receive revision ${revision}. If the change is the cause, they are lost too.`
     : `The rollout of revision ${revision} continues. It has reached up to ${nodes}.`
 }
 
-export function abortText(
-  revision: number | undefined,
-  committed: number | undefined,
-  nodes: string,
-): string {
+function abortText(revision: number | undefined, committed: number | undefined, nodes: string): string {
   const stops = `The rollout of revision ${revision} stops.`
   return committed === undefined
     ? `${stops} The group has no committed revision to roll back to.`

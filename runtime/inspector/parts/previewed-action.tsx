@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { DiffView, JobView } from '../../core/contract/views.ts'
 import { Problem, problemOf, send, type Write } from '../data/api.ts'
@@ -19,6 +20,8 @@ interface PreviewedActionProps extends Omit<ActionProps, 'act' | 'isShown'> {
   /** Shown before central's own warnings. */
   readonly warnings?: ActionProps['effect']
   readonly isSecret?: (key: string) => boolean
+  /** Another action, which the dialog offers if the dry run fails. */
+  readonly fallback?: ComponentChildren
   readonly done: (job: JobView) => void
 }
 
@@ -29,6 +32,7 @@ export function PreviewedAction({
   done,
   effect,
   warnings,
+  fallback,
   ...action
 }: PreviewedActionProps) {
   const [isShown] = useState(() => createStore(false))
@@ -40,7 +44,7 @@ export function PreviewedAction({
         <>
           <p>{effect}</p>
           {warnings}
-          <Preview {...{ write, isSecret, isShown }} />
+          <Preview {...{ write, isSecret, isShown, fallback }} />
         </>
       }
       act={async () => done(await sendWrite<JobView>(write))}
@@ -54,12 +58,13 @@ function sendWrite<Body>({ method, path, query, ...write }: JobWrite): Promise<B
 }
 
 interface PreviewProps {
+  readonly fallback: ComponentChildren
   readonly write: JobWrite
   readonly isSecret: PreviewedActionProps['isSecret']
   readonly isShown: Store<boolean>
 }
 
-function Preview({ write, isSecret, isShown }: PreviewProps) {
+function Preview({ write, isSecret, isShown, fallback }: PreviewProps) {
   const [found, setFound] = useState<DiffView | Problem>()
   useEffect(() => {
     const closed = new AbortController()
@@ -77,7 +82,13 @@ function Preview({ write, isSecret, isShown }: PreviewProps) {
     }
   }, [])
   if (found === undefined) return <p class="quiet">Loading…</p>
-  if (found instanceof Problem) return <ProblemNotice problem={found} />
+  if (found instanceof Problem)
+    return (
+      <>
+        <ProblemNotice problem={found} />
+        {fallback}
+      </>
+    )
   return <EffectiveChanges diff={found} isSecret={isSecret} />
 }
 

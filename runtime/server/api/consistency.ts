@@ -7,8 +7,9 @@ import { integer } from '../../core/manifest/json-schema.ts'
 import type { ApiContext } from './api-context.ts'
 import { sendProblem } from './error-handler.ts'
 import { authenticatedCallerOf } from './authenticate.ts'
-import { guardReads } from './guard-reads.ts'
+import { guardReads, mapGroups } from './guard-reads.ts'
 import { recordAccessStep } from './route-access.ts'
+import { withPermittedActions } from './guard-actions.ts'
 
 interface ConsistencyQuery {
   readonly index?: string
@@ -85,7 +86,9 @@ export async function readsAt(
   const { at } = request.query as { readonly at?: number }
   const reads =
     at === undefined ? context.control : await context.control.at(at, disconnectSignal(context, reply))
-  return guardReads(reads, readerOf({ control: reads }, request))
+  return mapGroups(guardReads(reads, readerOf({ control: reads }, request)), group =>
+    withPermittedActions(context.control, authenticatedCallerOf(request), group),
+  )
 }
 
 /** Returns the sender's read permissions. Current permissions also apply to past states. */

@@ -21,6 +21,7 @@ import type { Plan } from '../../core/planner/plan.ts'
 import { hostOf, shownAddress } from '../../lib/sealing/sealed-address.ts'
 import { guardDeployments } from './guard-deployments.ts'
 import { redactGroup, redactGroupNode, redactNode, redactRevision, redactVersion } from './redact.ts'
+import type { GroupView } from '../../core/contract/group-views.ts'
 
 /** Applies a reader's permissions to all reads. Denies hidden resources, and filters lists before pagination. */
 export function guardReads(reads: StateReads, reader: Reader): StateReads {
@@ -82,6 +83,14 @@ export function guardReads(reads: StateReads, reader: Reader): StateReads {
     // A job that is hidden from the reader is not found.
     jobPlan: async id => shownPlan(reads, reader, await reads.jobPlan(always.job(id).id)),
     ...always,
+  })
+}
+
+/** Passes every group that is read through `change`. */
+export function mapGroups(reads: StateReads, change: (group: GroupView) => GroupView): StateReads {
+  return over(reads, {
+    group: name => change(reads.group(name)),
+    groups: (...query) => mapPage(reads.groups(...query), change),
   })
 }
 

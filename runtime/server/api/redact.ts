@@ -48,6 +48,10 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
     ...(reader.mayReadText(groupAddress(name)) ? visible : redactFields(visible, 'reason')),
     ...(rolledBack && !isReader && { wentBack: redactFields(rolledBack, 'reason') }),
     ...(group.failure && !reader.mayReadText(groupAddress(name)) && { failure: { summary: WITHHELD } }),
+    ...(group.statuses &&
+      !reader.mayReadText(groupAddress(name)) && {
+        statuses: group.statuses.map(one => redactFields(one, 'reason')),
+      }),
     ...(waiting && !reader.mayReadText(groupAddress(name)) && { waiting: redactFields(waiting, 'reason') }),
     ...(rollout &&
       !reader.mayReadText(groupAddress(name)) && {

@@ -4,6 +4,7 @@ import type { GroupNodeView, GroupView, RevisionView } from '../../contract/view
 import { type ProcessView, restartKeysOf } from '../../contract/process-view.ts'
 import type { Column } from '../column.ts'
 import { isUnhealthy, isWaitingToStart, describeUnhealthyProcess } from './revision-progress.ts'
+import { phasesOf } from '../../contract/group-status.ts'
 
 export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'NAME', cell: group => group.name },
@@ -22,8 +23,10 @@ export const groupColumns: readonly Column<GroupView>[] = [
   { title: 'SELECTOR', cell: ({ selector }) => selector && labelsText(selector) },
   {
     title: 'NOTE',
-    cell: ({ held, waiting }) =>
-      held.some(({ job }) => job === undefined) ? 'held' : waiting && 'waiting for upstream',
+    cell: group =>
+      phasesOf(group)
+        .filter(phase => phase !== group.state)
+        .join(',') || undefined,
     sparse: true,
   },
 ]

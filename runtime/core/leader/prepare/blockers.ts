@@ -7,6 +7,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import type { StepBlockers } from '../../contract/request-views.ts'
 import { authorizeCommand, type RegisteredState } from '../commands/authorize.ts'
 import { lacksApprovals, whyPublisherRefused, whyStepRefused } from '../commands/requests.ts'
+import { UNDO_ACTION } from '../commands/declare-body.ts'
 
 const STEPS = ['submit', 'approve', 'reject', 'withdraw'] as const
 
@@ -42,6 +43,12 @@ export function blockerAt(state: RegisteredState, principal: string, about: stri
   const refusal = authorizeCommand(state, { ...probe, by: principal, scopes: [] })
   // A need for approvals does not block the request.
   return refusal?.code === 'KONOR_ENGINE_DENIED' ? refusal.message : undefined
+}
+
+export function mayUndo(state: RegisteredState, principal: string, undoes: string): boolean {
+  const job = { undoes, groups: [], touched: [], relayered: [] }
+  const body = { job, sets: [], groups: [], policies: [], retry: [], action: UNDO_ACTION }
+  return authorizeCommand(state, { route: 'declare', body, by: principal, scopes: [] }) === undefined
 }
 
 const PROBE_INPUTS: Readonly<

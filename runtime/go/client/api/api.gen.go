@@ -4195,6 +4195,9 @@ type GetMomentAnswer struct {
 type GetNeedsAnswer struct {
 	Items []struct {
 		Cases []struct {
+			// Actions what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group
+			Actions []string `json:"actions,omitempty"`
+
 			// At ISO 8601, UTC
 			At        *time.Time `json:"at,omitempty"`
 			By        *string    `json:"by,omitempty"`
@@ -4614,6 +4617,28 @@ type Group struct {
 	// SpecDigest identifies the declared fields, for use as `ifSpec`
 	SpecDigest *string    `json:"specDigest,omitempty"`
 	State      GroupState `json:"state"`
+
+	// Statuses the rollout, a failure, the first pending changes and a held change; or else the last committed change
+	Statuses []struct {
+		// Actions what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group
+		Actions []string `json:"actions"`
+		Job     *string  `json:"job,omitempty"`
+
+		// NeedsPerson true if the change continues only after an action in this group
+		NeedsPerson *bool `json:"needsPerson,omitempty"`
+
+		// Phase rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady
+		Phase string `json:"phase"`
+
+		// Reason what a pending change is waiting for
+		Reason *string `json:"reason,omitempty"`
+
+		// Subject rollout, failure, pending, held, committed
+		Subject string `json:"subject"`
+
+		// Until the end of the soak, or the next deadline of the rollout
+		Until *time.Time `json:"until,omitempty"`
+	} `json:"statuses,omitempty"`
 
 	// Waiting the change that is waiting for the groups in `after`
 	Waiting *struct {

@@ -6,7 +6,6 @@ import { describeUnhealthyProcess } from '../../../core/kinds/group/revision-pro
 import { isAwaited, nodeStatusOf, urgencyOf } from '../../../core/contract/node-status.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
-import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { addressHref, pathHref, groupHref } from '../../parts/format-text.ts'
 import { NodeMap } from '../nodes/node-map.tsx'
@@ -15,7 +14,7 @@ import { STATUS_STYLES, NodeStatusTag } from '../nodes/node-statuses.tsx'
 import { RolloutTimeline } from './rollout-timeline.tsx'
 import { isOpen, isRolling } from './is-open.ts'
 import { Revisions } from './revisions.tsx'
-import { stateLabel } from './rollout-card.tsx'
+import { GroupPhases } from './rollout-card.tsx'
 import { CurrentRollout } from './current-rollout.tsx'
 import { ConfigStatus } from './config-status.tsx'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
@@ -37,12 +36,11 @@ export function GroupPage({ name }: { readonly name: string }) {
           </>
         }
       >
-        {group.data !== undefined && <Status is={stateLabel(group.data)} />}
+        {group.data !== undefined && <GroupPhases group={group.data} />}
       </Heading>
       <Loaded of={group}>
         {found => (
           <>
-            {found.failure !== undefined && <p class="note bad">{found.failure.summary}</p>}
             {found.failure === undefined && found.rollout === undefined && found.reason !== undefined && (
               <p class="note warn">{found.reason}</p>
             )}

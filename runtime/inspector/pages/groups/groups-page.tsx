@@ -3,12 +3,12 @@ import type { GroupView } from '../../../core/contract/views.ts'
 import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
 import { useAll } from '../../app/list.ts'
 import { Heading } from '../../parts/panel.tsx'
-import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { isOpen, isRolling } from './is-open.ts'
-import { stateLabel } from './rollout-card.tsx'
+import { GroupPhases } from './rollout-card.tsx'
 import { StepLink, GroupLink } from '../../parts/links.tsx'
 import { ListTable } from '../../parts/table.tsx'
+import { isInProgress, phasesOf } from '../../../core/contract/group-status.ts'
 
 export function GroupsPage() {
   const groups = useAll<GroupView>('/groups', {
@@ -27,15 +27,7 @@ export function GroupsPage() {
         statesOf={statesOf}
         columns={[
           { title: 'Group', cell: ({ name }) => <GroupLink name={name} /> },
-          {
-            title: 'State',
-            cell: group => (
-              <span>
-                <Status is={stateLabel(group)} detail={group.reason} />{' '}
-                {group.held.length > 0 && <Status is="held" />}
-              </span>
-            ),
-          },
+          { title: 'State', cell: group => <GroupPhases group={group} /> },
           {
             title: 'Committed',
             cell: ({ committed }) => committed?.revision ?? 'none',
@@ -58,15 +50,17 @@ export function GroupsPage() {
   )
 }
 
-function statesOf({ state, held, rollout, wentBack }: GroupView): readonly string[] {
+function statesOf(group: GroupView): readonly string[] {
+  const { statuses = [], wentBack } = group
   return [
-    state,
-    ...(rollout?.needsPerson || state === 'paused' ? ['waits for a person'] : []),
-    ...(held.length > 0 ? ['held'] : []),
+    ...phasesOf(group),
+    ...(statuses.some(isInProgress) ? ['in progress'] : []),
+    ...(statuses.some(({ needsPerson }) => needsPerson) ? ['waits for a person'] : []),
     ...(wentBack?.outcome === 'rolled-back' ? ['rolled-back'] : []),
   ]
 }
 
-function searchTextOf({ name, state, reason = '', policy, held, labels }: GroupView): string {
-  return [name, state, policy, labelsText({ labels }), reason, held.length === 0 ? '' : 'held'].join(' ')
+function searchTextOf(group: GroupView): string {
+  const { name, reason = '', policy, labels } = group
+  return [name, ...phasesOf(group), policy, labelsText({ labels }), reason].join(' ')
 }

@@ -5,7 +5,10 @@ export function isRolling({ state }: GroupView): boolean {
   return state === 'rolling'
 }
 
-/** Whether nodes may still be converging. Slow nodes apply a revision after it is committed. */
-export function isOpen({ state, counts }: GroupView): boolean {
-  return state === 'paused' || !isFullyRolledOut({ counts })
+/** Whether the group can change without an event. Slow nodes apply a revision after it is committed. */
+export function isOpen({ statuses = [], counts }: GroupView): boolean {
+  return (
+    statuses.some(({ subject }) => subject === 'rollout' || subject === 'pending') ||
+    !isFullyRolledOut({ counts })
+  )
 }

@@ -8,7 +8,7 @@ import { LongTable } from '../../parts/table.tsx'
 import { Loaded, Panel } from '../../parts/panel.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
-import { Undo } from './undo.tsx'
+import { RestoreRevision } from './restore-revision.tsx'
 import { QuerySelect } from '../../parts/inputs.tsx'
 
 /** Lists a group's revisions with their outcomes, and compares any two. The URL stores the selection. */
@@ -99,7 +99,7 @@ function Comparison({ path, group, among }: ComparisonProps) {
       <p class="fields">
         <QuerySelect label="Compare" name="from" value={from} choices={choices} />
         <QuerySelect label="with" name="to" value={to} choices={choices} />
-        {isGood && isOther && <Undo group={group} to={from} />}
+        {isGood && isOther && <RestoreRevision group={group} to={from} />}
       </p>
       {isTwo && (
         <Loaded of={diff}>

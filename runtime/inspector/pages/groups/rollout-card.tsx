@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { countedNodes, revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
@@ -7,15 +8,17 @@ import { ContinueRollout } from '../../parts/control-button.tsx'
 import { useNow } from '../../parts/time.tsx'
 import { clockTime, namesText, plural, formatSpan, groupHref } from '../../parts/format-text.ts'
 import { GroupLink } from '../../parts/links.tsx'
+import { phasesOf, statusOf } from '../../../core/contract/group-status.ts'
 
 interface RolloutCardProps {
   readonly group: GroupView
   /** Omits the heading and buttons, which the group's own page already has. */
   readonly hidesHeader?: boolean
+  readonly children?: ComponentChildren
 }
 
 /** Summarizes a rollout: its progress, what it waits for, and its next deadline. */
-export function RolloutCard({ group, hidesHeader = false }: RolloutCardProps) {
+export function RolloutCard({ group, hidesHeader = false, children }: RolloutCardProps) {
   const { name, rollout, counts } = group
   if (rollout === undefined) return null
   const { wave, policy, waitsFor, until, reason, revision } = rollout
@@ -32,7 +35,7 @@ export function RolloutCard({ group, hidesHeader = false }: RolloutCardProps) {
           <span class="quiet">
             revision {revision}, policy {policy}
           </span>
-          <Status is={stateLabel(group)} />
+          <Status is={statusOf(group, 'rollout')?.phase ?? group.state} />
         </header>
       )}
       <Progress applied={applied} reached={reached} all={counted} failed={failed} />
@@ -64,6 +67,7 @@ export function RolloutCard({ group, hidesHeader = false }: RolloutCardProps) {
         </p>
       )}
       {until !== undefined && <Countdown at={until} />}
+      {children}
     </article>
   )
 }
@@ -88,9 +92,12 @@ function WaitingFor({ group, revision }: { readonly group: string; readonly revi
   return <span>waiting for {text}</span>
 }
 
-/** A rollout that waits for a user is not labeled as rolling. */
-export function stateLabel({ state, rollout }: GroupView): string {
-  return rollout?.needsPerson && state === 'rolling' ? 'waits for a person' : state
+export function GroupPhases({ group }: { readonly group: GroupView }) {
+  return (
+    <span>
+      {phasesOf(group).map(phase => [<Status key={phase} is={phase} detail={group.reason} />, ' '])}
+    </span>
+  )
 }
 
 interface ProgressProps {

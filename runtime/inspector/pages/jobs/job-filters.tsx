@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { Options, Select } from '../../parts/inputs.tsx'
+import type { GroupView, JobView } from '../../../core/contract/views.ts'
 
 const PERIODS: ReadonlyMap<string, string> = new Map([
   ['', 'any time'],
@@ -16,6 +17,40 @@ export function useJobQuery(): string {
     ([name, value]) => ['group', 'path', 'since', 'cursor'].includes(name) && value !== '',
   )
   return new URLSearchParams(given).toString()
+}
+
+/** Maximum groups that the note links to. */
+const SIMILAR_MAX = 12
+
+/**
+ * Treats a group filter that names no group as part of a name, so `ledger` finds the jobs of `ledger-prod`.
+ * @param isUnmatched whether the exact name has no jobs. A deleted group can still have some.
+ */
+export function useSimilarGroups(isUnmatched: boolean) {
+  const route = useRoute()
+  const query = new URLSearchParams(useJobQuery())
+  const typed = query.get('group') ?? ''
+  const groups = useAll<GroupView>(isUnmatched && typed !== '' ? '/groups' : undefined).data?.items
+  const isSimilar = (name: string): boolean => name.includes(typed.toLowerCase())
+  const names = groups?.map(({ name }) => name).filter(isSimilar) ?? []
+  const isPartial = groups !== undefined && !names.includes(typed)
+  for (const name of ['group', 'cursor']) query.delete(name)
+  const all = useAll<JobView>(isPartial ? ['/jobs', query.toString()].filter(Boolean).join('?') : undefined)
+  if (!isPartial) return undefined
+  const items = all.data?.items.filter(job => job.groups.some(({ group }) => isSimilar(group))) ?? []
+  const note = (
+    <p class="note">
+      No group is named “{typed}”.{names.length > 0 && ' These are the jobs of '}
+      {names.slice(0, SIMILAR_MAX).map((name, at) => [
+        at > 0 && ', ',
+        <a key={name} href={withQuery(route, { group: name })}>
+          {name}
+        </a>,
+      ])}
+      {names.length > SIMILAR_MAX && ` and ${names.length - SIMILAR_MAX} more`}
+    </p>
+  )
+  return { note, jobs: { ...all, data: all.data && { ...all.data, items } } }
 }
 
 export function JobFilters() {

@@ -1,13 +1,11 @@
 import type { GroupView, JobView, StepView } from '../../../core/contract/views.ts'
-import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { usePermissionBlocker } from '../../data/session.ts'
-import { Action } from '../../parts/action.tsx'
 import { Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { Time } from '../../parts/time.tsx'
 import { plural, groupHref } from '../../parts/format-text.ts'
 import { GroupLink } from '../../parts/links.tsx'
+import { ControlButton } from '../../parts/control-button.tsx'
 
 /** Shows an ordered job's way through its groups. Each stage holds the groups that can roll out together. */
 export function JobStages({ job }: { readonly job: JobView }) {
@@ -75,10 +73,9 @@ function StageGroup({ job, step }: { readonly job: JobView; readonly step: StepV
 }
 
 function Wait({ job, name }: { readonly job: string; readonly name: string }) {
-  const path = groupHref(name)
-  const waiting = useResource<GroupView>(path).data?.waiting
-  const blocker = usePermissionBlocker(`group/${name}`)
-  if (waiting?.job !== job || waiting.blockedBy !== undefined) return null
+  const { data } = useResource<GroupView>(groupHref(name))
+  const waiting = data?.statuses?.find(one => one.subject === 'pending' && one.job === job)
+  if (waiting === undefined) return null
   return (
     <>
       {waiting.until !== undefined && (
@@ -86,17 +83,11 @@ function Wait({ job, name }: { readonly job: string; readonly name: string }) {
           Starts at <Time at={waiting.until} />
         </p>
       )}
-      <div class="actions">
-        <Action
-          verb="skip"
-          object={`the wait of ${name}`}
-          label="Skip the wait"
-          disabledReason={blocker}
-          command={`konor rollout skip-wait ${name}`}
-          effect={`The change is ${waiting.reason}. It rolls out to ${name} now. The audit log records the skip.`}
-          act={() => send('POST', `${path}/rollout/skip-wait`)}
-        />
-      </div>
+      {waiting.actions.includes('skip-wait') && (
+        <div class="actions">
+          <ControlButton verb="skip-wait" of={name} />
+        </div>
+      )}
     </>
   )
 }

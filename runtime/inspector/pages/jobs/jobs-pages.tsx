@@ -3,13 +3,12 @@ import type { DeploymentOutcome, DeploymentView } from '../../../core/contract/d
 import type { Page, PlanView } from '../../../core/contract/views.ts'
 import type { GroupOutcome, GroupView, JobView, StepView } from '../../../core/contract/views.ts'
 import { undoCommand } from '../../../core/contract/stop-command.ts'
-import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import type { Plan } from '../../../core/planner/plan.ts'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
-import { Action } from '../../parts/action.tsx'
+import { Action, useBlocker } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { JsonView } from '../../parts/json-view.tsx'
 import { Table, ListTable } from '../../parts/table.tsx'
@@ -29,7 +28,8 @@ import { UndoJob } from './undo-job.tsx'
 import { GroupLink } from '../../parts/links.tsx'
 import { Authors, RequestLink } from './authors.tsx'
 import { SetDiffs } from './job-diff.tsx'
-import { JobFilters, useJobQuery } from './job-filters.tsx'
+import { JobFilters, useJobQuery, useSimilarGroups } from './job-filters.tsx'
+import { statusOf } from '../../../core/contract/group-status.ts'
 
 /** The end of a job ID is random, so it is enough to recognize the job. */
 const ID_CHARACTERS = 6
@@ -44,13 +44,15 @@ export function JobsPage() {
   const filtered = useResource<Page<JobView>>(
     query === '' ? undefined : `/jobs?${query}&diff=true&limit=${FILTERED_MAX}`,
   )
+  const similar = useSimilarGroups(filtered.data?.items.length === 0)
   const older = filtered.data?.next
   return (
     <>
       <Heading title="Jobs" />
       <JobFilters />
+      {similar?.note}
       <ListTable
-        of={query === '' ? all : filtered}
+        of={query === '' ? all : (similar?.jobs ?? filtered)}
         caption="Jobs, newest first"
         empty={
           query === '' ? 'No jobs yet. Every change creates a job.' : 'No retained job matches these filters.'
@@ -301,7 +303,8 @@ function KeepPathAction({
   readonly isNamed: boolean
 }) {
   const { data } = useResource<GroupView>(groupHref(name))
-  if (data?.wentBack?.job !== job || !canKeepRunning(data)) return null
+  const held = data && statusOf(data, 'held')
+  if (held?.job !== job || !held.actions.includes('keep')) return null
   return (
     <span>
       {isNamed && `${name}: `}
@@ -321,9 +324,12 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
   const stopped = isEnded
     ? groups.filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')
     : []
-  return (
-    <div class="actions">
-      {undoCommand({ kind, job: id }) !== undefined && <UndoJob id={id} />}
+  const isReadOnly = useBlocker(undefined) !== undefined
+  const canUndo = undoCommand({ kind, job: id }) !== undefined && job.undoneBy === undefined
+  const canRetry =
+    state === 'failed' && job.undoneBy === undefined && (groups.length === 1 || deployments !== undefined)
+  const otherReversals = (
+    <>
       {stopped.slice(0, ROLLOUTS_MAX).map(({ group }) => (
         <KeepPathAction key={group} job={id} name={group} isNamed={groups.length > 1} />
       ))}
@@ -335,16 +341,26 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
       <Action
         verb="cancel"
         object="this job"
+        label="Cancel job"
         isDestructive
-        disabledReason={isEnded ? 'the job has already ended' : undefined}
+        isHidden={isEnded}
         command={`konor job cancel ${id} --abort`}
         effect={effects.join(' ') || 'The job stops without further changes.'}
         act={() => send('POST', `${path}/cancel`, { body: { mode: 'abort-and-observe' } })}
       />
+    </>
+  )
+  if (isReadOnly) return null
+  // An undo leaves deployments as they are.
+  const isUndoEnough = canUndo && deployments === undefined
+  return (
+    <div class="actions">
+      {canUndo && <UndoJob id={id} fallback={isUndoEnough && otherReversals} />}
+      {!isUndoEnough && otherReversals}
       <Action
         verb="retry"
         object="this job"
-        disabledReason={state === 'failed' ? undefined : 'only a failed job can be retried'}
+        isHidden={!canRetry}
         command={`konor job retry ${id}`}
         effect={`Central tries the change again for ${namesText(targetsOf(job))}.`}
         act={async () => {

@@ -63,9 +63,12 @@ function versionText({ version = '', versionSkew }: NodeView): string {
   return versionSkew === undefined ? version : `${version} (${versionSkew})`
 }
 
-function isHealthy({ liveness, lifecycle, processes }: NodeView): boolean {
+function isHealthy({ liveness, lifecycle, groups, processes }: NodeView): boolean {
   return (
-    liveness === 'alive' && lifecycle === 'operating' && describeUnhealthyProcess(processes) === undefined
+    liveness === 'alive' &&
+    lifecycle === 'operating' &&
+    !groups.some(({ stale }) => stale) &&
+    describeUnhealthyProcess(processes) === undefined
   )
 }
 

@@ -5,11 +5,11 @@ import { Changed, ControlButton } from '../../parts/control-button.tsx'
 import { Time } from '../../parts/time.tsx'
 import { Thaw } from './freeze.tsx'
 import { HeldPaths } from '../groups/config-status.tsx'
-import { UndoJob } from '../jobs/undo-job.tsx'
 import { NodeLink } from '../../parts/links.tsx'
 import { Authors, RequestLink } from '../jobs/authors.tsx'
 import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
 import { deploymentHref, offerHref, groupHref } from '../../parts/format-text.ts'
+import { GroupActions } from '../groups/group-actions.tsx'
 
 /** Number of changed keys that an item shows. Its confirmation dialog shows more. */
 const KEYS_MAX = 3
@@ -32,7 +32,7 @@ const NEED_TEXTS: Readonly<Record<NeedKind, NeedTexts>> = {
   'rollout-refused': {
     one: 'has nodes that rejected a change',
     many: 'groups have nodes that rejected a change',
-    list: '/groups?state=rolling',
+    list: '/groups?state=in+progress,waits+for+a+person',
   },
   'deployment-unknown': {
     one: 'is in an unknown state',
@@ -243,29 +243,17 @@ function Origin({ of: { revision, by, message, request, job, at } }: { readonly 
   return parts.length === 0 ? null : <p class="origin">{parts.map((part, at) => [at > 0 && ' · ', part])}</p>
 }
 
-/** The items whose cause may be a bad change. */
-const UNDOABLE: ReadonlySet<NeedKind> = new Set([
-  'group-failing',
-  'group-degraded',
-  'rollout-refused',
-  'rollout-waits',
-  'went-back',
-])
-
-function UndoCause({ kind, of: { job } }: NeedProps) {
-  return job !== undefined && UNDOABLE.has(kind) ? <UndoJob id={job} /> : null
-}
-
 function Buttons({ kind, of }: NeedProps) {
-  const { name, verbs = [] } = of
+  const { name, verbs = [], actions } = of
   const { href } = subjectOf(kind, of)
   return (
     <div class="buttons">
       {kind === 'frozen' && <Thaw />}
-      <UndoCause kind={kind} of={of} />
-      {verbs.map(verb => (
-        <ControlButton key={verb} verb={verb} of={name} />
-      ))}
+      {actions === undefined ? (
+        verbs.map(verb => <ControlButton key={verb} verb={verb} of={name} />)
+      ) : (
+        <GroupActions group={name} of={{ ...of, actions }} />
+      )}
       {verbs.length === 0 && href !== undefined && (
         <a class="button" href={href}>
           {kind === 'request-to-review' ? 'Review' : 'Open'}

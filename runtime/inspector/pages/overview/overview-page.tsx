@@ -1,5 +1,5 @@
 import type { OverviewView } from '../../../core/contract/overview-views.ts'
-import type { JobView } from '../../../core/contract/views.ts'
+import type { GroupView, JobView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { useNeeds } from '../../data/needs.ts'
 import { useResource } from '../../data/resource.ts'
@@ -13,14 +13,18 @@ import { RolloutCard } from '../groups/rollout-card.tsx'
 import { JobChange } from '../jobs/job-change.tsx'
 import { Freeze } from './freeze.tsx'
 import { NeedList } from './needs.tsx'
-import { NodeLink } from '../../parts/links.tsx'
+import { GroupLink, NodeLink } from '../../parts/links.tsx'
 import { Authors } from '../jobs/authors.tsx'
+import { isInProgress, REVERSALS } from '../../../core/contract/group-status.ts'
+import { GroupActions } from '../groups/group-actions.tsx'
+import { PendingChange } from '../groups/pending-change.tsx'
+import { isRolling } from '../groups/is-open.ts'
 
 /** Shows items that need attention, then work in progress, then healthy resources. */
 export function OverviewPage() {
   const needs = useNeeds()
   const overview = useResource<OverviewView>('/overview', {
-    changesContinuously: ({ groups }) => groups.moving > 0,
+    changesContinuously: ({ groups }) => groups.items.some(isRolling),
     isOpen: () => true,
   })
   const mayFreeze = needs.data?.items.every(({ kind }) => kind !== 'frozen') === true
@@ -76,7 +80,7 @@ function InProgress({ groups, deployments }: OverviewView) {
     <Panel title="In progress">
       <div class="cards">
         {groups.items.map(group => (
-          <RolloutCard key={group.name} group={group} />
+          <GroupCards key={group.name} group={group} />
         ))}
         {deployments.items.map(one => (
           <article class="card" key={one.path}>
@@ -94,7 +98,7 @@ function InProgress({ groups, deployments }: OverviewView) {
       </div>
       {moreGroups > 0 && (
         <p>
-          <a href="/groups?state=rolling">and {plural(moreGroups, 'more rollout')}</a>
+          <a href="/groups?state=in+progress">and {plural(moreGroups, 'more group')}</a>
         </p>
       )}
       {moreDeployments > 0 && (
@@ -104,6 +108,34 @@ function InProgress({ groups, deployments }: OverviewView) {
       )}
     </Panel>
   )
+}
+
+/** One card for each change. A change that needs no decision offers only to remove it. */
+function GroupCards({ group }: { readonly group: GroupView }) {
+  const shown = group.statuses?.filter(
+    one => isInProgress(one) || (one.subject === 'rollout' && !group.candidate),
+  )
+  return shown?.map(status => {
+    const actions = status.actions.filter(action => REVERSALS.includes(action))
+    const buttons = actions.length > 0 && (
+      <div class="actions">
+        <GroupActions group={group.name} of={{ ...status, actions }} />
+      </div>
+    )
+    return status.subject === 'rollout' ? (
+      <RolloutCard key="rollout" group={group}>
+        {buttons}
+      </RolloutCard>
+    ) : (
+      <article class="card" key={status.job}>
+        <header>
+          <GroupLink name={group.name} /> <Status is={status.phase} />
+        </header>
+        <PendingChange group={group} of={status} />
+        {buttons}
+      </article>
+    )
+  })
 }
 
 /** Reports only what was counted, and never claims that everything else is healthy. */

@@ -24,11 +24,12 @@ test('a live node that stays on another revision has diverged', t => {
 
 test('a rejection outranks a waiting rollout, and a freeze is not reported per group', t => {
   const rollout = { revision: 5, job: 'j', needsPerson: true, counts: { rejected: 1 } }
-  const waiting = { state: 'rolling', candidate: { revision: 5 }, rollout }
+  const statuses = [{ subject: 'rollout', needsPerson: true, actions: ['promote', 'pause', 'abort'] }]
+  const waiting = { statuses, state: 'rolling', candidate: { revision: 5 }, rollout }
   t.like(caseOf(waiting, { progress: { revision: 5, phase: 'rejected', reason: 'billing: too much' } }), {
     kind: 'rollout-refused',
     view: { reason: 'n0: billing: too much', verbs: ['abort', 'promote'] },
   })
   t.is(caseOf(waiting)?.kind, 'rollout-waits')
-  t.is(caseOf({ ...waiting, frozen: 'frozen since noon' }), undefined)
+  t.is(caseOf({ ...waiting, statuses: [{ subject: 'rollout', phase: 'frozen', actions: [] }] }), undefined)
 })

@@ -4,10 +4,10 @@ import type { StateReads } from '../../../core/contract/reads.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { waveText } from '../../../core/contract/wave-text.ts'
 import type { NeedKind } from '../../../core/contract/need-kinds.ts'
-import { canKeepRunning } from '../../../core/kinds/group/held.ts'
 import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 import { type Cause, hasLostNodes, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
+import { type GroupAction, statusOf } from '../../../core/contract/group-status.ts'
 
 /** A problem that needs attention. Cases with the same kind and cause form one item. */
 export interface Case {
@@ -28,46 +28,52 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     cause: view.job ?? name,
     view: { name, ...(committed && { committed: committed.revision }), ...view },
   })
-  const afterRollback = canKeepRunning(group) ? (['retry', 'keep'] as const) : (['retry'] as const)
+  const heldStatus = statusOf(group, 'held')
   if (state === 'degraded') {
-    const job = undoableJob(group) ?? rolledBack?.job
+    const failure = statusOf(group, 'failure')
+    const suspect = failure?.actions.includes('undo') === true ? failure.job : undefined
+    const job = suspect ?? heldStatus?.job ?? undoableJob(group) ?? rolledBack?.job
     return one('group-degraded', {
       reason: group.failure?.summary ?? group.reason ?? '',
       nodes: nodesOf(group.cause),
-      verbs: afterRollback,
+      ...actionFields([...new Set([failure, heldStatus].flatMap(status => status?.actions ?? []))]),
       ...(job && { job }),
     })
   }
   if (rollout !== undefined && candidate !== undefined) {
-    const { revision, job, startedAt: at, needsPerson, waitsFor } = rollout
+    const { revision, job, startedAt: at, waitsFor } = rollout
+    const { needsPerson, actions = [] } = statusOf(group, 'rollout') ?? {}
     const refusing =
       (rollout.counts['rejected'] ?? 0) > 0 ? listNodeFindings(reads, name, refusalOf(revision)) : undefined
-    const about = { revision, job, at }
+    const decisions = actions.filter(action => action !== 'pause' && (needsPerson || action !== 'promote'))
+    const about = { revision, job, at, ...actionFields(decisions) }
     const isLost = hasLostNodes(rollout.waitCause)
-    const isResumable = state === 'paused' || isLost
     // A freeze is reported once, not for each group that it blocks.
-    if (!isResumable && (!needsPerson || group.frozen !== undefined))
-      return refusing === undefined
-        ? undefined
-        : one('rollout-refused', { ...about, ...refusing, verbs: ['abort'] })
+    if (!needsPerson)
+      return refusing === undefined ? undefined : one('rollout-refused', { ...about, ...refusing })
     const why = state === 'paused' && !isLost ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
     const waits = `${progressText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`
-    const verbs = ['abort', isResumable ? 'resume' : 'promote'] as const
     return refusing === undefined
-      ? one('rollout-waits', { ...about, reason: waits, verbs })
-      : one('rollout-refused', { ...about, ...refusing, waits, verbs })
+      ? one('rollout-waits', { ...about, reason: waits })
+      : one('rollout-refused', { ...about, ...refusing, waits })
   }
-  if (group.waiting?.needsPerson === true)
-    return one('rollout-waits', { job: group.waiting.job, reason: `the change is ${group.waiting.reason}` })
+  const paused = group.statuses?.find(({ subject, needsPerson }) => subject === 'pending' && needsPerson)
+  if (paused?.job !== undefined)
+    return one('rollout-waits', {
+      job: paused.job,
+      reason: `the change is ${paused.reason}`,
+      actions: paused.actions,
+    })
   if (state !== 'steady') return undefined
   const held = group.held.filter(({ job }) => job === undefined)
   if (held.length > 0) {
-    const { job, revision, reason = '', cause, outcome } = rolledBack ?? {}
+    const job = heldStatus?.job
+    const { revision, reason = '', cause, outcome } = rolledBack ?? {}
     const isAutomatic = (outcome === 'rolled-back' || outcome === 'failed') && !isUserRollback(cause)
     return one(isAutomatic ? 'went-back' : 'group-held', {
       reason: isAutomatic ? reason : '',
       nodes: nodesOf(cause),
-      verbs: afterRollback,
+      ...actionFields(heldStatus?.actions),
       held,
       ...(job !== undefined && { job }),
       ...(revision !== undefined && { revision }),
@@ -78,6 +84,12 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   return drift === undefined ? undefined : one('group-drifted', drift)
 }
 
+const VERBS = ['abort', 'retry', 'keep', 'resume', 'promote'] as const
+
+function actionFields(actions: readonly GroupAction[] = []): Pick<CaseView, 'actions' | 'verbs'> {
+  return { actions, verbs: VERBS.filter(verb => actions.includes(verb)) }
+}
+
 /** A failure on committed values is a case of its own, because a later rollout may need a user at the same time. */
 export function failingCase(group: GroupView): Case | undefined {
   const { name, state, failure } = group
@@ -86,7 +98,12 @@ export function failingCase(group: GroupView): Case | undefined {
   return {
     kind: 'group-failing',
     cause: job ?? name,
-    view: { name, reason: failure.summary, ...(job && { job }) },
+    view: {
+      name,
+      reason: failure.summary,
+      actions: statusOf(group, 'failure')?.actions ?? [],
+      ...(job && { job }),
+    },
   }
 }
 

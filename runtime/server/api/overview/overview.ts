@@ -2,19 +2,26 @@ import type { OverviewView } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { ALL, groupCase } from './group-cases.ts'
+import { isInProgress } from '../../../core/contract/group-status.ts'
 
 /** Maximum rollouts, and deployments, listed individually. */
 const IN_PROGRESS_MAX = 6
 const UNREACHABLE_MAX = 5
 
 /**
- * Returns what is in progress, and counts of the rest. A group that needs attention counts as neither moving nor
- * steady.
+ * Returns what is in progress, and counts of the rest. A group that needs attention is not steady, and counts as
+ * moving only if another change is pending.
  */
 export async function buildOverview(reads: StateReads): Promise<OverviewView> {
   const all = reads.groups(ALL).items
-  const groups = all.filter(group => groupCase(reads, group) === undefined)
-  const moving = groups.filter(({ state }) => state !== 'steady')
+  const unreported = new Set(all.filter(group => groupCase(reads, group) === undefined))
+  const moving = all
+    .filter(group =>
+      group.statuses?.some(one =>
+        one.subject === 'pending' ? isInProgress(one) : one.subject === 'rollout' && unreported.has(group),
+      ),
+    )
+    .sort((one, other) => Number(one.rollout === undefined) - Number(other.rollout === undefined))
   const nodes = reads.nodeBriefs()
   const counts = { alive: 0, suspect: 0, offline: 0, left: 0 }
   for (const { liveness } of nodes) counts[liveness]++
@@ -30,7 +37,7 @@ export async function buildOverview(reads: StateReads): Promise<OverviewView> {
   return {
     groups: {
       all: all.length,
-      steady: groups.length - moving.length,
+      steady: [...unreported].filter(({ statuses }) => statuses?.[0]?.phase === 'steady').length,
       moving: moving.length,
       items: moving.slice(0, IN_PROGRESS_MAX),
     },

@@ -1,6 +1,6 @@
 import type { FastifyInstance } from 'fastify'
 import type { ApiContext } from '../api-context.ts'
-import { clientOf, isCredentialValid } from '../authenticate.ts'
+import { authenticatedCallerOf, clientOf, isCredentialValid } from '../authenticate.ts'
 import { EVENT_ID_PATTERN, EVENT_STREAM, sinceSchema, beginStream, streamEvents } from '../event-stream.ts'
 import { redactEvent } from '../redact.ts'
 import { negotiate } from '../representations.ts'
@@ -8,6 +8,7 @@ import { readerOf } from '../consistency.ts'
 import { query, addRoute } from '../schemas/route-schema.ts'
 import { boolean, text } from '../../../core/manifest/json-schema.ts'
 import { invalidRequest } from '../error-handler.ts'
+import { withPermittedActions } from '../guard-actions.ts'
 
 const STREAM =
   'Each message has an `id`, the event type in `event`, and an `Event` in `data`. ' +
@@ -59,7 +60,12 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
         events,
         signal,
         mayRead,
-        redact: event => redactEvent(readerOf(context, request), event),
+        redact(event) {
+          const shown = redactEvent(readerOf(context, request), event)
+          if (shown === undefined || !('reset' in shown)) return shown
+          const caller = authenticatedCallerOf(request)
+          return { ...shown, groups: shown.groups.map(one => withPermittedActions(control, caller, one)) }
+        },
         group,
         isTyped,
         clock,

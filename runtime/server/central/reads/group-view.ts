@@ -31,6 +31,7 @@ import { storedText } from '../../../../actors/domain/stored-text.ts'
 import { causeField } from '../../../core/contract/cause.ts'
 import { rejectionCode } from '../../../core/leader/parse-cause.ts'
 import { alertedFailure, lastChange, suspectOf, withSuspect } from '../../../core/leader/suspected-change.ts'
+import { groupStatuses } from './group-statuses.ts'
 
 /** @param wallMs the current time, for ages. `now` may be as old as the newest record. */
 export function groupView(
@@ -50,7 +51,7 @@ export function groupView(
   const rollout = isMoving ? rolloutView(view, group, now, counts.absent ?? 0) : undefined
   const why = group.reason === null ? {} : reasonOf(view, group, group.reason)
   const waiting = waitView(view, group.name, now)
-  return {
+  const shown: GroupView = {
     name: group.name,
     ...ownerField(group),
     ...specOfLayers(group),
@@ -74,6 +75,7 @@ export function groupView(
     ...(group.after && { after: group.after }),
     ...(waiting && { waiting }),
   }
+  return { ...shown, statuses: groupStatuses({ view, record, group: shown, now }) }
 }
 
 /** @param degraded the reason, if the group is degraded. */

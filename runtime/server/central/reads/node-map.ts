@@ -116,9 +116,16 @@ function splitIntoParts(
     names.push(cell.node.name)
     part.set(cell.is, names)
   }
-  const named = [...parts].sort(([a], [b]) => BY_NAME.compare(a, b))
+  const named = [...parts].sort(
+    ([a, one], [b, other]) => rankOf(one) - rankOf(other) || BY_NAME.compare(a, b),
+  )
   return [...named, ...(others.size > 0 ? [['all others', others] as const] : [])].map(([title, part]) => ({
     title,
     standings: [...part].map(([is, nodes]) => ({ is, nodes })),
   }))
+}
+
+/** Parts with problems come first. All others share one rank, so that they keep their places during a rollout. */
+function rankOf(part: ReadonlyMap<NodeRolloutStatus, unknown>): number {
+  return Math.min(Number.MAX_SAFE_INTEGER, ...[...part.keys()].filter(isUnhealthyStatus).map(urgencyOf))
 }

@@ -11,9 +11,14 @@ import { isWaitPaused, missingEvidence, pausedWaitText } from '../../../core/lea
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 
-/** Returns the oldest change that waits for a group's upstream groups, if there is one. */
-export function waitView(view: StateView, group: string, now: TimeReference): WaitView | undefined {
-  const record = waitRecordOf(view, waitOf(view, group)?.job, group)
+/** Returns a job's wait for a group's upstream groups, if it has one. The default is the oldest waiting job. */
+export function waitView(
+  view: StateView,
+  group: string,
+  now: TimeReference,
+  job = waitOf(view, group)?.job,
+): WaitView | undefined {
+  const record = waitRecordOf(view, job, group)
   if (record === undefined) return undefined
   const [deadline] = isInState(record, 'soaking') ? Object.values(record.deadlines) : []
   const wait = contextOf(record)

@@ -1,0 +1,23 @@
+import test from 'ava'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import { DENIED, type Member, outcome, twoTeams } from '../../core/governance/two-teams.test.kit.ts'
+
+test('a group lists only the actions that the caller may take', async t => {
+  const { root, shop, bank } = await twoTeams(t, [
+    'ConfigSet /shop/base { entries: { a: 1 } }',
+    'Group staging { sets: [/shop/base], policy: eventual }',
+    'Group prod { sets: [/shop/base], policy: eventual, after: { groups: [staging], soak: 2h } }',
+  ])
+  const statusFor = async ({ ask }: Member) => (await ask('GET', 'groups/prod')).body.statuses[0]
+  const { body: job } = await root.ask('PUT', 'config/shop/base/a', { value: 2 }, { prefer: 'wait=0' })
+  await pollUntil('the change soaks', async () => (await statusFor(root)).phase === 'soaking')
+  t.deepEqual((await statusFor(shop.publisher)).actions, ['skip-wait', 'undo', 'abort'])
+  const foreign = await statusFor(bank.admin)
+  t.deepEqual([foreign.phase, foreign.actions], ['soaking', []])
+  t.notRegex(foreign.reason, /staging/)
+  t.deepEqual((await bank.admin.ask('GET', 'overview')).body.groups.items[0].statuses, [foreign])
+  for (const member of [shop.editor, shop.publisher, bank.admin]) {
+    const expected = (await statusFor(member)).actions.includes('undo') ? 'ok' : DENIED
+    t.is(outcome(await member.ask('POST', `jobs/${job.id}/undo?dryRun=true`)), expected)
+  }
+})

@@ -1,0 +1,23 @@
+import { groupAddress } from '../../../actors/domain/addresses.ts'
+import type { Caller } from '../../core/contract/caller.ts'
+import type { AccessReads } from '../../core/contract/reads.ts'
+import type { GroupView } from '../../core/contract/views.ts'
+
+/** Removes the actions that a caller may not take. An undo needs rights to the job's paths, and not to the group. */
+export function withPermittedActions(
+  access: Pick<AccessReads, 'blocker' | 'mayUndo'>,
+  { principal, scopes }: Pick<Caller, 'principal' | 'scopes'>,
+  group: GroupView,
+): GroupView {
+  let mayControl: boolean | undefined
+  const statuses = (group.statuses ?? []).map(status => ({
+    ...status,
+    actions: status.actions.filter(action => {
+      if (!scopes.includes('admin')) return false
+      if (action === 'undo') return status.job !== undefined && access.mayUndo(principal, status.job)
+      mayControl ??= access.blocker(principal, groupAddress(group.name)) === undefined
+      return mayControl
+    }),
+  }))
+  return { ...group, statuses }
+}
