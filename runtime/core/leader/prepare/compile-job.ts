@@ -186,7 +186,8 @@ function* compileUnordered(
       ? yield* compilePlanSliced(desired, observed, entriesOf)
       : planRetry(retry, observed, entriesOf, touched, desired.pinFor)
   // Waves and bakes for a bundle that every node already runs would only delay the next change.
-  if (request.skipsPolicyIfSame === true && keepsEveryBundle(regular))
+  const isCorrection = retry === undefined && immediate === undefined && followsRollback(view, regular)
+  if ((request.skipsPolicyIfSame === true || isCorrection) && keepsEveryBundle(regular))
     return yield* compilePlanSliced({ ...desired, policyFor: () => eventualPolicy() }, observed, entriesOf)
   if (immediate !== 'undo') refuseTooManyNodes(view, regular.groupPlans)
   return immediate === 'urgent'
@@ -237,6 +238,11 @@ function predecessorsOf(view: StateView, plan: GroupPlan): readonly (readonly [D
     digest,
     (committed.variants?.[name] ?? bundleFor(committed)).digest,
   ])
+}
+
+/** Whether the last rollout of a planned group was rolled back. */
+function followsRollback(view: StateView, { plan: { groups } }: Compiled): boolean {
+  return groups.some(({ group }) => groupNamed(view, group)?.attempt?.outcome === 'rolled-back')
 }
 
 function keepsEveryBundle({ plan }: Compiled): boolean {

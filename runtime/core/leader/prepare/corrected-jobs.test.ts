@@ -66,3 +66,23 @@ test('an undo keeps a value of a rejected job that a user had set again on its o
   await pipeline.undo(job)
   t.deepEqual(await pipeline.committed('dev'), { pool: 1, color: 'red', name: 'test' })
 })
+
+for (const [name, state] of [
+  ['dev', 'succeeded'],
+  ['other', 'running'],
+] as const)
+  test(`a correction skips the bake only if nodes already run its value: ${name}`, async t => {
+    const pipeline = await Pipeline.start(t)
+    await pipeline.core.apply(
+      manifests(
+        'Policy slow { uses: gradual, with: { waves: [100%], bake: 10m } }',
+        'Group dev { sets: [/base, /dev], policy: slow }',
+      ),
+    )
+    await pipeline.set('/dev', { name: 'typo' })
+    await pipeline.reject('dev')
+    await pipeline.accept('dev')
+    const job = await pipeline.set('/dev', { name })
+    await pipeline.accept('dev')
+    t.is(pipeline.view(job).state, state)
+  })
