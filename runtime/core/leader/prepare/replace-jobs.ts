@@ -86,7 +86,9 @@ export function replacementFor(
   const ended: JobContext[] = []
   const replans = new Map<string, Replan>()
   for (const job of others) {
-    const kept = keptParts(preparation, own, job)
+    // A job releases only the last job that queued behind it, so no part of an earlier one may remain.
+    const losesPlace = ahead.some(({ next }) => next === job.id)
+    const kept = losesPlace ? new Set<string>() : keptParts(preparation, own, job)
     for (const path of pathsOfJob(job).filter(one => !kept.has(one)))
       changes.set(path, unionOf([changeOfJob(preparation, job, path), changes.get(path) ?? []].flat()))
     for (const group of layersOfJob(job).filter(one => !kept.has(one))) layers.add(group)
