@@ -13,6 +13,7 @@ const RELEASED = {
   'gradual@2': 'e50a2533d387ba9c',
   'gradual@3': '6ac2b510e72e8127',
   'gradual@4': '6071eaaf6268767d',
+  'gradual@5': '1f5576603a6c4efa',
 }
 
 test('released statecharts are unchanged, apart from their descriptions', t => {

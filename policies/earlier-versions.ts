@@ -65,8 +65,20 @@ const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
 
 const applied = { guard: 'offered-applied', target: 'applied' } as const
 
+/** In this version, the nodes that no wave names get the candidate only at the commit. */
+const gradual5 = withStates(gradual, 5, {
+  offering: { entry: [{ type: 'offer', params: { to: { nextOf: 'waves' } } }, 'activate'] },
+  applied: withoutFirstTransition('applied'),
+  promoting: withoutFirstTransition('promoting'),
+})
+
+function withoutFirstTransition(state: string): State {
+  const always = gradual.machine.states?.[state]?.always
+  return Array.isArray(always) ? { always: always.slice(1) } : {}
+}
+
 /** This version judges no requests, and skips no wave. */
-const gradual4 = withStates(gradual, 4, {
+const gradual4 = withStates(gradual5, 4, {
   applying: { always: [tooManyFailed, applied] },
   listening: {
     always: [tooManyFailed, applied, { guard: 'made-progress', target: 'listening', reenter: true }],
@@ -179,4 +191,5 @@ export const earlierPolicies: readonly PolicyDefinition[] = [
   gradual2,
   gradual3,
   gradual4,
+  gradual5,
 ]

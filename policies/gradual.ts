@@ -1,5 +1,5 @@
 import type { CborValue } from '../actors/domain/canonical/cbor-value.ts'
-import type { WaveSize } from '../actors/domain/cohort.ts'
+import { isRepeating, type WaveSize } from '../actors/domain/cohort.ts'
 import { MAX_RESTARTS_DEFAULT, maxRestarts } from './kit/bake-options.ts'
 import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
 import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
@@ -10,7 +10,7 @@ import {
   onTimeout,
   PROCESS_TIMEOUTS,
   processTimeouts,
-  waveSize,
+  waveList,
   WAVE_SIZE_FORMS,
   timeout,
 } from './kit/option-schemas.ts'
@@ -28,6 +28,7 @@ import {
   verdictIs,
 } from './kit/shared-transitions.ts'
 import type { OptionProblem, PolicyDefinition } from './vocabulary/policy-definition.ts'
+import { describeWave } from './kit/describe-wave.ts'
 
 const lastWave = { type: 'last-wave', params: { of: 'waves' } } as const
 const optionGiven = (name: string) => ({ type: 'option-given', params: { name } }) as const
@@ -73,7 +74,7 @@ function controlComparisonProblems(checks: CborValue): readonly OptionProblem[] 
  */
 export const gradual: PolicyDefinition = {
   name: 'gradual',
-  version: 5,
+  version: 6,
   agreedAs: { version: 1, defaults: { onTimeout: 'rollback' }, without: Object.keys(LATER_DEFAULTS) },
   summary: 'rolls out in waves, and commits when the last wave has stayed up for its bake time',
   options: {
@@ -81,11 +82,8 @@ export const gradual: PolicyDefinition = {
     additionalProperties: false,
     properties: {
       waves: {
-        type: 'array',
-        minItems: 1,
-        maxItems: 50,
-        items: waveSize,
-        description: `the cumulative size of each wave: ${WAVE_SIZE_FORMS}`,
+        ...waveList,
+        description: `the cumulative size of each wave: ${WAVE_SIZE_FORMS}. \`{ each: LABEL }\` and \`{ where: LABELS, step: N }\` repeat`,
       },
       bake: { ...duration, description: 'how long each process must stay up before the next wave starts' },
       maxRestarts,
@@ -140,7 +138,7 @@ export const gradual: PolicyDefinition = {
         always: [{ guard: 'no-nodes', target: 'settled', actions: 'commit' }, { target: 'offering' }],
       },
       offering: {
-        entry: [{ type: 'offer', params: { to: { nextOf: 'waves' } } }, 'activate'],
+        entry: [{ type: 'offer', params: { to: { nextOf: 'waves', rest: true } } }, 'activate'],
         always: { target: 'offered' },
       },
       // Clear check results from the previous wave or from before a pause, which do not apply to this wave.
@@ -172,6 +170,7 @@ export const gradual: PolicyDefinition = {
       applied: {
         entry: 'forget',
         always: [
+          { guard: 'rest-wave', target: 'promoting' },
           { guard: watchesRequests, target: 'guarding' },
           { guard: optionGiven('checks'), target: 'watching' },
           { target: 'baking' },
@@ -274,6 +273,8 @@ export const gradual: PolicyDefinition = {
       },
       promoting: {
         always: [
+          // The commit would reach the remaining nodes anyway. As a wave, they can still reject the candidate.
+          { guard: allOf(lastWave, 'nodes-remain'), target: 'offering' },
           { guard: lastWave, target: 'settled', actions: 'commit' },
           { guard: optionIs('promote', 'automatic'), target: 'offering' },
           { guard: optionIs('promote', 'manual'), target: 'waiting' },
@@ -306,8 +307,8 @@ function shrinkingWaves(waves: readonly WaveSize[]): readonly OptionProblem[] {
     const before = waves.slice(0, index).findIndex(one => isAlwaysSmaller(wave, one))
     if (before === -1) return []
     const [fewer, more] = [
-      `wave ${index + 1} (${describeWave(wave)})`,
-      `wave ${before + 1} (${describeWave(waves[before])})`,
+      `wave ${index + 1} (${sizeText(wave)})`,
+      `wave ${before + 1} (${sizeText(waves[before])})`,
     ]
     const message = `${fewer} reaches fewer nodes than ${more}, so it would add no node: put the smaller wave first`
     return [{ at: ['waves', index], message }]
@@ -323,6 +324,7 @@ function isAlwaysSmaller(wave: WaveSize, before: WaveSize): boolean {
   return areShares && Number.parseInt(wave, 10) < Number.parseInt(before, 10)
 }
 
-function describeWave(wave: WaveSize | undefined): string {
+function sizeText(wave: WaveSize | undefined): string {
+  if (isRepeating(wave)) return describeWave(wave)
   return typeof wave === 'object' ? 'by labels' : String(wave)
 }

@@ -5,17 +5,77 @@ import type { Place } from './places.ts'
 /** A number of nodes, or a percentage (`10%`). */
 export type Amount = number | string
 
-/** The nodes that a wave covers: an amount, all nodes with given labels, or an amount per value of a label. */
+type Labels = Readonly<Record<string, string>>
+
+/** One wave for each value of a label, in name order. */
+export type EachWave = { readonly each: string }
+
+/** Waves that each add an amount of the matching nodes, until no online one remains. */
+export type StepWave = { readonly where?: Labels; readonly step: Amount }
+
+/** The nodes that a wave covers: an amount, nodes with given labels, an amount per label value, or a repetition. */
 export type WaveSize =
   | Amount
-  | { readonly where: Readonly<Record<string, string>> }
+  | { readonly where: Labels; readonly count?: Amount }
   | { readonly perLabel: string; readonly count: Amount }
+  | EachWave
+  | StepWave
+
+/** A stored policy may have any other field next to `where`, so only a valid amount has an effect. */
+export function isAmount(value: unknown): value is Amount {
+  if (typeof value === 'string') return /^(100|[1-9][0-9]?)%$/.test(value)
+  return Number.isInteger(value) && Number(value) > 0
+}
+
+export function isStepWave(to: unknown): to is StepWave {
+  return typeof to === 'object' && to !== null && 'step' in to && isAmount(to.step)
+}
+
+export function isEachWave(to: unknown): to is EachWave {
+  return typeof to === 'object' && to !== null && 'each' in to && !('where' in to)
+}
+
+export function isRepeating(to: unknown): to is EachWave | StepWave {
+  return isEachWave(to) || isStepWave(to)
+}
+
+/** Waves whose number depends on the group's nodes. */
+export type WaveList = {
+  readonly waves: readonly WaveSize[]
+  /** The online nodes that no wave names form a last wave. */
+  readonly hasRest: boolean
+}
+
+/** The furthest index that a rollout has reached in a `WaveList`, and the furthest label value of an `each` there. */
+export interface WavePosition {
+  readonly entry: number
+  readonly value?: string
+}
+
+/** One wave of a `WaveList`. An `each` has become a `where`, and a `step` is a number. */
+export interface ResolvedWave {
+  readonly to: WaveSize
+  readonly position: WavePosition
+  readonly kind: 'listed' | 'repeated' | 'rest'
+}
+
+/** The wave that an offer resolved to, and what follows it if no node changes. */
+export interface WavePlan extends ResolvedWave {
+  readonly offer: number
+  /** The expected total number of waves. */
+  readonly of: number
+  readonly next: 'wave' | 'rest' | 'none'
+  /** The first few of the later waves, for display. */
+  readonly later: readonly Pick<ResolvedWave, 'to' | 'kind'>[]
+}
 
 /** A policy's request to extend the candidate to more nodes. */
 export interface WaveRequest {
   /** Increases with each offer in a rollout, so that counts for an older offer can be detected. */
   readonly offer: number
   readonly to: WaveSize
+  /** If set, the selection replaces `to` and `of` with the next wave of this list. */
+  readonly list?: WaveList
   /** The control nodes, which are guaranteed to keep their current revision for comparison. */
   readonly control?: WaveSize
   /** Combined with node names, it determines the selection order. */
@@ -32,6 +92,8 @@ export interface Cohort extends WaveRequest {
   /** The exceptions to "every node": those that joined while the rollout waited for lost nodes. Sorted by name. */
   readonly withheld?: readonly string[] | undefined
   readonly controls: readonly string[]
+  /** Only with `list`. Until an offer's first selection, it is the plan of the previous offer. */
+  readonly plan?: WavePlan
   /** The number of nodes that the offer requests. */
   readonly wanted: number
   /** The members' progress. Null until the nodes for this offer are selected. */
@@ -45,7 +107,7 @@ export interface Cohort extends WaveRequest {
 /** The result of a cohort selection. */
 export interface CohortSelection extends Pick<
   Cohort,
-  'members' | 'controls' | 'wanted' | 'counts' | 'programs'
+  'members' | 'controls' | 'wanted' | 'counts' | 'programs' | 'plan'
 > {
   /** The places that the selection changed. */
   readonly places?: readonly Place[]

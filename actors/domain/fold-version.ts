@@ -162,6 +162,8 @@ export const SINCE = {
 
   // Version 23. A report can name keys that need a restart, and a wait counts them as untested.
   // A failed key check stalls a wait.
+  /** A wave with `each` or `step` repeats. */
+  wavesRepeat: 23,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -1,6 +1,6 @@
 import { groupAddress, policyRunAddress, rolloutAddress, subscriptionAddress } from '../domain/addresses.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
-import { type Cohort, isOffered, needsMoreMembers } from '../domain/cohort.ts'
+import { type Cohort, isOffered, isRepeating, needsMoreMembers, type WaveList } from '../domain/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { PAUSED_BY_USER } from '../domain/start-group.ts'
@@ -11,6 +11,7 @@ import type { RolloutContext, RolloutEvent } from './context.ts'
 import { awaitedNodes, exposedNodes, nodesText } from './judge-losses.ts'
 import { rosterUpdates } from './roster-updates.ts'
 import { isTracked, newRoster } from './track-places.ts'
+import { digestOf } from '../domain/canonical/digest.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
 const RESTORE_SETTLE_MS = 60_000
@@ -80,7 +81,15 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
             ],
           },
           OFFER: { actions: ['markWavePassed', 'startWave', 'announceWave', 'requestCohortIfPending'] },
-          CHOSEN: { actions: ['setCohort', 'setPlaces', 'sendCountsToPolicy', 'markReplacedNodesAbsent'] },
+          CHOSEN: {
+            actions: [
+              'announcePlannedWave',
+              'setCohort',
+              'setPlaces',
+              'sendCountsToPolicy',
+              'markReplacedNodesAbsent',
+            ],
+          },
           REFILL: { actions: ['releaseOpenPlaces', 'requestCohortIfPending'] },
           LABELLED: {
             guard: 'selectsCohortByLabel',
@@ -143,7 +152,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       cohort !== undefined &&
       cohort.askedSeq === null &&
       cohort.members !== null &&
-      typeof cohort.to === 'object',
+      (typeof cohort.to === 'object' || cohort.list !== undefined),
     changesRejectionCount: (wanted, { before, after }: SubscriptionChanged) =>
       (before !== null && phaseFor(before, wanted) === 'rejected') !==
       (after !== null && phaseFor(after, wanted) === 'rejected'),
@@ -164,7 +173,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       ...(context.cohort === undefined ? {} : { cohort: undefined }),
       ...recordFirstOffer(context, at),
     }),
-    startWave: (context, { offer, to, control, salt, wave, of, at }: On<RolloutEvent, 'OFFER'>) => ({
+    startWave: (context, { offer, to, list, control, salt, wave, of, at }: On<RolloutEvent, 'OFFER'>) => ({
       stage: true,
       ...recordFirstOffer(context, at),
       cohort: {
@@ -174,6 +183,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         wave,
         of,
         ...(control === undefined ? {} : { control }),
+        ...(list && { list, ...continuedPlan(context.cohort, list, wave) }),
         members: context.cohort === undefined ? firstMembers(context) : context.cohort.members,
         controls: [],
         wanted: 0,
@@ -183,7 +193,10 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     }),
     markCohortPending: ({ cohort }, { at }: On<RolloutEvent, 'LABELLED'>) =>
       cohort === undefined ? {} : { cohort: { ...cohort, askedSeq: at.seq } },
-    setCohort: ({ cohort }, { members, controls, wanted, counts, programs }: On<RolloutEvent, 'CHOSEN'>) =>
+    setCohort: (
+      { cohort },
+      { members, controls, wanted, counts, programs, plan }: On<RolloutEvent, 'CHOSEN'>,
+    ) =>
       cohort === undefined
         ? {}
         : {
@@ -192,6 +205,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
               members,
               controls,
               wanted,
+              ...(plan && { plan, to: plan.to, of: plan.of }),
               counts,
               ...(programs === undefined ? {} : { programs }),
               askedSeq: null,
@@ -239,8 +253,23 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   instructions: {
     announceStarted: ({ group, revision, job, policy }) =>
       emit('rollout.started', { group, revision, job, policy: policy?.name ?? '' }),
-    announceWave: ({ group, revision }, { wave, of, at }: On<RolloutEvent, 'OFFER'>) =>
-      at.fold < SINCE.processHealth ? [] : emit('rollout.wave', { group, revision, wave, of }),
+    announceWave({ group, revision, cohort }, { wave, of, list, at }: On<RolloutEvent, 'OFFER'>) {
+      if (at.fold < SINCE.processHealth || list?.waves.some(isRepeating)) return []
+      const total = list === undefined ? of : Math.max(wave, cohort?.of ?? of)
+      return emit('rollout.wave', { group, revision, wave, of: total })
+    },
+    // Only the selection knows the target and the number of waves that repeat.
+    announcePlannedWave: ({ group, revision, cohort }, { plan }: On<RolloutEvent, 'CHOSEN'>) =>
+      plan === undefined || !cohort?.list?.waves.some(isRepeating) || cohort.plan?.offer === plan.offer
+        ? []
+        : emit('rollout.wave', {
+            group,
+            revision,
+            wave: cohort.wave,
+            of: plan.of,
+            to: plan.to,
+            kind: plan.kind,
+          }),
     announceNextPolicy: ({ group, revision, policy }, { at }: On<RolloutEvent, 'PROCEED'>) =>
       at.fold < SINCE.processHealth
         ? []
@@ -331,7 +360,8 @@ function sendCountsToPolicy(
     counts: { ...cohort.counts },
     ...(cohort.programs === undefined ? {} : { programs: { ...cohort.programs } }),
   }
-  const offered = { offer: cohort.offer, ...(cohort.members === null ? all : members) }
+  const plan = cohort.plan && { kind: cohort.plan.kind, next: cohort.plan.next }
+  const offered = { offer: cohort.offer, ...(plan && { plan }), ...(cohort.members === null ? all : members) }
   return send(policyRunAddress(group, revision), { ...facts, offered })
 }
 
@@ -339,6 +369,12 @@ function sendCountsToPolicy(
 function countAwaitedNodes(counts: Counts): number {
   const { nodes, offline, applied, appliedOffline, rejected, rejectedOffline, missing = 0 } = counts
   return nodes - offline - (applied - appliedOffline) - (rejected - rejectedOffline) - missing
+}
+
+/** A policy that offers the same list again continues at its position. */
+function continuedPlan(before: Cohort | undefined, list: WaveList, wave: number): Partial<Cohort> {
+  const isContinued = wave > 1 && digestOf(before?.list?.waves ?? null) === digestOf(list.waves)
+  return isContinued && before?.plan ? { plan: before.plan, of: before.of } : {}
 }
 
 function firstMembers({ firstWave = [] }: RolloutContext): Cohort['members'] {
@@ -379,10 +415,11 @@ function countMember(context: RolloutContext, event: SubscriptionChanged): Parti
  * Returns whether the cohort must be selected again. A new node may replace one that left, and a reconnected node may
  * fill a gap. A selection in progress already includes them.
  */
-function mustReselectCohort(cohort: Cohort, { before, after }: SubscriptionChanged): boolean {
+function mustReselectCohort(cohort: Cohort, { node, before, after }: SubscriptionChanged): boolean {
   if (cohort.askedSeq !== null) return false
   const isOther = after === null || before?.offline !== after.offline
-  return before === null || (isOther && needsMoreMembers(cohort))
+  const changesPlan = cohort.list !== undefined && !isOffered(cohort, node)
+  return before === null || (isOther && (changesPlan || needsMoreMembers(cohort)))
 }
 
 function recordRejection(

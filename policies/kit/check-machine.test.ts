@@ -30,27 +30,9 @@ test('a state may be named constructor, but not __proto__, empty, or with . or #
   }
 })
 
-test('rejects an offer whose reach is invalid or names an unknown option', t => {
+test('rejects an offer with an unknown field or option', t => {
   const offer = (to: unknown) => problemsOf({ entry: { type: 'offer', params: { to } } }, { waves: [1] })
-  for (const to of [
-    1,
-    '10%',
-    { where: { zone: 'eu-1' } },
-    { perLabel: 'zone', count: 1 },
-    { nextOf: 'waves' },
-  ])
-    t.deepEqual(offer(to), [])
-  for (const to of [
-    0,
-    1.5,
-    '0%',
-    '700%',
-    'all',
-    {},
-    { where: {} },
-    { perLabel: 'zone' },
-    { perLabel: 'zone', count: 0 },
-  ])
-    t.regex(offer(to)[0] ?? '', /params\/to: expected a number of nodes, a percentage/, JSON.stringify(to))
+  t.deepEqual(offer({ nextOf: 'waves' }), [])
+  t.regex(offer({ nextOf: 'waves', count: 1 })[0] ?? '', /unknown field count/)
   t.regex(offer({ nextOf: 'wavs' })[0] ?? '', /params\/to: unknown option wavs; expected one of waves$/)
 })

@@ -66,7 +66,23 @@ export function checkMachine(written: unknown, options: Fields): readonly Machin
   ]
 }
 
+/** A parameter of an `offer` action. The schemas in `option-schemas.ts` validate its waves. */
+export interface OfferParameter {
+  readonly name: 'to' | 'control'
+  readonly to: unknown
+  readonly at: Path
+}
+
+/** Returns the parameters of every offer in a statechart that passed `checkMachine`, in written order. */
+export function offersIn(written: object, options: Fields): readonly OfferParameter[] {
+  const machine = plainMachine({ ...written }, options)
+  const reader = new MachineReader(options, machine['states'] as Fields, [])
+  reader.state(machine, [], {})
+  return reader.offers.map(offer => ({ ...offer, at: writtenPath({ ...written }, offer.at) }))
+}
+
 class MachineReader {
+  readonly offers: OfferParameter[] = []
   readonly problems: MachineProblem[] = []
   readonly #options: Fields
   readonly #outermost: Fields
@@ -215,14 +231,16 @@ class MachineReader {
 
   /** A typo here would offer the candidate to all nodes or to none. */
   #offer(params: Fields, at: Path): void {
-    for (const [name, to] of Object.entries(params)) {
-      const option = isFields(to) ? (to['option'] ?? to['nextOf']) : undefined
-      if (typeof option === 'string') this.#name([...at, name], 'option', option, Object.keys(this.#options))
-      else if (!isWaveSize(to))
-        this.#add(
-          [...at, name],
-          'expected a number of nodes, a percentage such as 10%, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`',
-        )
+    this.#fields(params, ['to', 'control'], at)
+    for (const name of ['to', 'control'] as const) {
+      const to = params[name]
+      if (to === undefined) continue
+      this.offers.push({ name, to, at: [...at, name] })
+      if (!isFields(to) || !('option' in to || 'nextOf' in to)) continue
+      this.#fields(to, 'option' in to ? ['option'] : ['nextOf', 'rest'], [...at, name])
+      this.#name([...at, name], 'option', String(to['option'] ?? to['nextOf']), Object.keys(this.#options))
+      if (typeof (to['rest'] ?? false) !== 'boolean')
+        this.#add([...at, name, 'rest'], 'expected true or false')
     }
   }
 
@@ -259,19 +277,6 @@ class MachineReader {
 function paramsOf(name: string): readonly string[] {
   const all: Readonly<Record<string, Description>> = { ...GUARD_DESCRIPTIONS, ...ACTION_DESCRIPTIONS }
   return Object.keys((Object.hasOwn(all, name) ? all[name]?.params : undefined) ?? {})
-}
-
-/** Validates a `Reach`, with the same forms as the built-in policy options. */
-function isWaveSize(to: unknown): boolean {
-  if (typeof to === 'number') return Number.isInteger(to) && to > 0
-  if (typeof to === 'string') return /^(100|[1-9][0-9]?)%$/.test(to)
-  if (isFields(to) && !('where' in to)) {
-    const { perLabel, count, ...others } = to
-    const isNamed = typeof perLabel === 'string' && perLabel !== ''
-    return isNamed && !isFields(count) && isWaveSize(count) && Object.keys(others).length === 0
-  }
-  const labels = isFields(to) && isFields(to['where']) ? Object.values(to['where']) : []
-  return labels.length > 0 && labels.every(label => typeof label === 'string')
 }
 
 /**

@@ -1,5 +1,12 @@
 import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
-import type { Amount, Cohort, WaveSize } from '../../actors/domain/cohort.ts'
+import {
+  type Amount,
+  type Cohort,
+  isAmount,
+  isStepWave,
+  type StepWave,
+  type WaveSize,
+} from '../../actors/domain/cohort.ts'
 import type { ProcessPresence } from '../../actors/domain/counts.ts'
 
 /** The fields of a node that cohort selection uses. */
@@ -27,10 +34,13 @@ export interface EligibleNode {
  * never selects a node without the label.
  *
  * Affected nodes rank first. A wave without one would prove nothing, so it gains one, even from outside its reach.
+ * A repeated wave never does, because its order is the purpose of the policy.
+ * @param passed only for a repeated wave: the members of the earlier waves.
  */
 export function chooseNodes(
   nodes: readonly EligibleNode[],
   { to, control, salt, members: before }: Pick<Cohort, 'to' | 'control' | 'salt' | 'members'>,
+  passed?: readonly string[],
 ): Pick<Cohort, 'members' | 'controls' | 'wanted'> {
   if (before === null || to === '100%') return { members: null, controls: [], wanted: nodes.length }
   const rankedWith = (programs: ProcessPresence) =>
@@ -38,18 +48,26 @@ export function chooseNodes(
   const there = [rankedWith('running'), rankedWith('none')]
   // Nodes with a missing process cannot evaluate the candidate, so they wait for the last wave, which includes all
   // nodes.
-  const lists = there.flat().length > 0 && !selectsByLabel(to) ? there : [...there, rankedWith('missing')]
+  const lists =
+    there.flat().length > 0 && !selectsByLabel(to) && !isStepWave(to)
+      ? there
+      : [...there, rankedWith('missing')]
   const amount = amountOf(to)
-  const parts = poolsOf(to, lists).flatMap(some => (typeof amount === 'string' ? some : [some.flat()]))
   const known = new Set(before)
+  const parts = isStepWave(to)
+    ? [stepPoolOf(to, lists, known, new Set(passed))]
+    : poolsOf(to, lists).flatMap(some => (typeof amount === 'string' ? some : [some.flat()]))
   for (const part of parts) for (const { name } of nodesToAdd(part, to, known)) known.add(name)
   const affected = [...there.flat(), ...(lists[2] ?? [])].filter(one => one.isAffected === true && one.counts)
   const witness = affected.find(({ name }) => known.has(name)) ?? affected.find(({ offline }) => !offline)
-  if (witness !== undefined) known.add(witness.name)
+  if (witness !== undefined && passed === undefined) known.add(witness.name)
   return {
     members: [...known].sort(),
     controls: control === undefined ? [] : controlsOf(lists, control, known),
-    wanted: parts.reduce((sum, part) => sum + countOf(part, amount), 0),
+    wanted: parts.reduce(
+      (sum, part) => sum + countOf(part, amount),
+      isStepWave(to) ? (passed?.length ?? 0) : 0,
+    ),
   }
 }
 
@@ -62,11 +80,11 @@ type RankedLists = readonly (readonly EligibleNode[])[]
 function poolsOf(to: WaveSize, lists: RankedLists): readonly RankedLists[] {
   if (typeof to !== 'object') return [lists]
   if (selectsByLabel(to)) return [[lists.flat().filter(matching(to.where))]]
+  if (!('perLabel' in to)) return [lists]
   const byValue = new Map<string, EligibleNode[][]>()
   for (const [index, list] of lists.entries())
     for (const node of list) {
-      const labels = node.labels()
-      const value = Object.hasOwn(labels, to.perLabel) ? labels[to.perLabel] : undefined
+      const value = labelOf(node, to.perLabel)
       if (value === undefined) continue
       const own = byValue.get(value) ?? lists.map((): EligibleNode[] => [])
       own[index]?.push(node)
@@ -75,13 +93,28 @@ function poolsOf(to: WaveSize, lists: RankedLists): readonly RankedLists[] {
   return [...byValue.values()]
 }
 
+/** A step counts only its own members. They stay in its pool when their labels change, so that it does not grow. */
+function stepPoolOf(
+  { where }: StepWave,
+  lists: RankedLists,
+  known: ReadonlySet<string>,
+  passed: ReadonlySet<string>,
+): readonly EligibleNode[] {
+  return lists.flat().filter(node => (known.has(node.name) ? !passed.has(node.name) : matching(where)(node)))
+}
+
+export function labelOf(node: EligibleNode, label: string): string | undefined {
+  const labels = node.labels()
+  return Object.hasOwn(labels, label) ? labels[label] : undefined
+}
+
 function nodesToAdd(
   list: readonly EligibleNode[],
   to: WaveSize,
   known: ReadonlySet<string>,
 ): readonly EligibleNode[] {
   const others = list.filter(({ name }) => !known.has(name))
-  if (selectsByLabel(to)) return others
+  if (selectsByLabel(to) && amountOf(to) === '100%') return others
   const there = list.filter(({ name, counts }) => counts && known.has(name)).length
   return others.filter(({ offline }) => !offline).slice(0, Math.max(0, countOf(list, amountOf(to)) - there))
 }
@@ -101,17 +134,18 @@ function selectsByLabel(to: WaveSize): to is Extract<WaveSize, { readonly where:
 }
 
 function amountOf(to: WaveSize): Amount {
-  if (selectsByLabel(to)) return '100%'
-  return typeof to === 'object' ? to.count : to
+  if (typeof to !== 'object') return to
+  if (isStepWave(to)) return to.step
+  return 'count' in to && isAmount(to.count) ? to.count : '100%'
 }
 
 /** A percentage rounds up, so it selects at least one node. */
-function countOf({ length }: readonly EligibleNode[], amount: Amount): number {
+export function countOf({ length }: readonly EligibleNode[], amount: Amount): number {
   const count = typeof amount === 'number' ? amount : Math.ceil((length * Number.parseInt(amount, 10)) / 100)
   return Math.min(length, count)
 }
 
-function matching(where: Readonly<Record<string, string>>) {
+export function matching(where: Readonly<Record<string, string>> = {}) {
   return (node: EligibleNode): boolean => {
     const labels = node.labels()
     return Object.entries(where).every(([label, value]) => labels[label] === value)

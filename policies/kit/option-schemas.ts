@@ -26,6 +26,8 @@ const amounts = [
   { type: 'string', pattern: '^(100|[1-9][0-9]?)%$', examples: ['10%'] },
 ] as const
 
+const where = { type: 'object', minProperties: 1, additionalProperties: { type: 'string' } } as const
+
 /** A set of nodes: a count, a percentage, a label selector, or an amount per label value. */
 export const waveSize = {
   anyOf: [
@@ -35,7 +37,11 @@ export const waveSize = {
       additionalProperties: false,
       required: ['where'],
       properties: {
-        where: { type: 'object', minProperties: 1, additionalProperties: { type: 'string' } },
+        where,
+        count: {
+          anyOf: amounts,
+          description: 'the number or percentage of the matching nodes. Default: all',
+        },
       },
     },
     {
@@ -53,9 +59,38 @@ export const waveSize = {
   ],
 } as const
 
+/** A set of nodes, or a wave that repeats. This validates the waves of both built-in and custom policies. */
+export const anyWave = {
+  anyOf: [
+    ...waveSize.anyOf,
+    {
+      type: 'object',
+      additionalProperties: false,
+      required: ['each'],
+      properties: {
+        each: { type: 'string', minLength: 1, description: 'a node label. Each of its values gets one wave' },
+      },
+    },
+    {
+      type: 'object',
+      additionalProperties: false,
+      required: ['step'],
+      properties: {
+        where,
+        step: {
+          anyOf: amounts,
+          description: 'the number or percentage of the matching nodes that each wave adds',
+        },
+      },
+    },
+  ],
+} as const
+
+export const waveList = { type: 'array', minItems: 1, maxItems: 50, items: anyWave } as const
+
 /** The forms of a reach, for help text. */
 export const WAVE_SIZE_FORMS =
-  'a number of nodes, a percentage, `{ where: LABELS }` or `{ perLabel: LABEL, count: N }`'
+  'a number of nodes, a percentage, `{ where: LABELS }`, `{ where: LABELS, count: N }` or `{ perLabel: LABEL, count: N }`'
 
 /** A failure budget: a number or percentage of nodes. */
 export const budget = { anyOf: [{ type: 'integer', minimum: 0 }, share] } as const

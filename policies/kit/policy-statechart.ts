@@ -9,7 +9,7 @@ import { durationMs, isDuration } from '../../actors/domain/duration.ts'
 import { SINCE } from '../../actors/domain/fold-version.ts'
 import type { Stamp } from '../../actors/domain/instruction.ts'
 import { policyGuards, progressSteps } from '../vocabulary/guards.ts'
-import { policyIntents } from '../vocabulary/intents.ts'
+import { type OfferTo, plannedListOf, policyIntents } from '../vocabulary/intents.ts'
 import { statechartNameOf, type PolicyDefinition } from '../vocabulary/policy-definition.ts'
 import { withRequestResult } from '../vocabulary/request-record.ts'
 import { BAKE_TIMEOUT_PARTS } from './bake-options.ts'
@@ -45,9 +45,10 @@ function statechartOfMachine(
       'mark-progress': markProgress,
       listen: markProgress,
       // Each request clears the previous result, so that no guard decides on stale data.
-      offer: ({ offers = 0, wave = 0 }) => ({
-        offers: offers + 1,
-        wave: wave + 1,
+      offer: (context, { at }: Stamped, { to }: { readonly to: OfferTo }) => ({
+        offers: (context.offers ?? 0) + 1,
+        wave: (context.wave ?? 0) + 1,
+        plan: plannedListOf(context, to, at) && null,
         offered: null,
         reach: undefined,
         checksDueMs: undefined,
@@ -94,6 +95,7 @@ function observe(context: PolicyContext, event: PolicyEvent & Stamped): Partial<
       return {
         ...all,
         offered: offered.counts,
+        ...(offered.plan && { plan: offered.plan }),
         ...(reach && { reach }),
         ...(reach === 'empty' && offered.counts.nodes === 0 && { emptyFirstWaves: context.wave ?? 0 }),
         ...(offered.programs === undefined ? {} : { offeredPrograms: offered.programs }),

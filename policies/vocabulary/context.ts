@@ -1,6 +1,6 @@
 import type { Address } from '../../actors/domain/address.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
-import type { WaveReach } from '../../actors/domain/cohort.ts'
+import type { WavePlan, WaveReach } from '../../actors/domain/cohort.ts'
 import type { Counts } from '../../actors/domain/counts.ts'
 import type { ActorEvent } from '../../actors/domain/instruction.ts'
 import type { Losses } from '../../actors/domain/places.ts'
@@ -42,6 +42,8 @@ export interface PolicyContext {
   readonly requests?: RequestRecord
   /** What the current wave's selection found. Only a policy with `skipEmptyWaves` receives it. */
   readonly reach?: WaveReach | undefined
+  /** Set if the number of waves depends on the nodes. Null until a new offer's nodes are selected. */
+  readonly plan?: Pick<WavePlan, 'kind' | 'next'> | null | undefined
   /** The number of waves before the first one that had a node. */
   readonly emptyFirstWaves?: number
   readonly calendar?: CalendarStatus | null | undefined
@@ -80,7 +82,12 @@ export interface Facts {
   readonly counts: Counts
   readonly programs?: Counts
   /** The counts of the cohort, and the offer that they belong to. */
-  readonly offered?: { readonly offer: number; readonly counts: Counts; readonly programs?: Counts }
+  readonly offered?: {
+    readonly offer: number
+    readonly counts: Counts
+    readonly programs?: Counts
+    readonly plan?: Pick<WavePlan, 'kind' | 'next'>
+  }
   readonly losses?: Losses
   /** Nodes have just taken open places. */
   readonly isRefilled?: true

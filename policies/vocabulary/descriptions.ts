@@ -32,8 +32,15 @@ export const GUARD_DESCRIPTIONS: Readonly<Record<keyof typeof policyGuards, Desc
     means: 'more nodes than option `failureBudget` allows have rejected the candidate or failed their bake',
   },
   'last-wave': {
-    means: 'the number of offers has reached the length of a list option, or `skipEmptyWaves` skips the rest',
+    means: 'a list option has no further wave, or `skipEmptyWaves` skips the rest',
     params: { of: 'the name of the option' },
+  },
+  'nodes-remain': {
+    means:
+      'an online node was not yet offered the candidate. After an `each` or `step`, only the nodes of its further waves count',
+  },
+  'rest-wave': {
+    means: 'the last offer had `{ nextOf: OPTION, rest: true }`, and selected the nodes that the list omits',
   },
   'first-wave': { means: 'the policy has made exactly one offer' },
   'empty-wave': { means: 'the option `skipEmptyWaves` is set, and the last offer added no node' },

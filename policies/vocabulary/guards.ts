@@ -50,11 +50,20 @@ export const policyGuards = {
       failuresOf(context, offered) > budgetOf(offered, context.options['failureBudget'] ?? 0)
     )
   },
-  /** The number of offers has reached the length of the list option `of`. */
+  /** The list option `of` has no further wave. */
   'last-wave': (context: PolicyContext, _: unknown, { of }: { readonly of: string }) => {
-    const waves = context.options[of]
+    const {
+      plan,
+      options: { [of]: waves },
+    } = context
+    if (plan !== undefined) return plan !== null && (plan.next !== 'wave' || skipsRemainingWaves(context))
     return !Array.isArray(waves) || (context.wave ?? 0) >= waves.length || skipsRemainingWaves(context)
   },
+  /** An online node still needs an offer. After a repeating wave, only the nodes that it will select count. */
+  'nodes-remain': ({ plan, offered, counts }: PolicyContext) =>
+    plan?.next !== 'none' && counts.nodes - counts.offline > (offered ? offered.nodes - offered.offline : 0),
+  /** The current wave has the nodes that the list of waves omits. */
+  'rest-wave': ({ plan }: PolicyContext) => plan?.kind === 'rest',
   /** The policy has made exactly one offer, apart from those that it skipped. */
   'first-wave': ({ wave, emptyFirstWaves = 0 }: PolicyContext) => wave === emptyFirstWaves + 1,
   /** The option `skipEmptyWaves` is set, and the last offer added no node. */

@@ -1,9 +1,10 @@
 import { policyRunAddress, rolloutAddress } from '../../actors/domain/addresses.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
-import type { WaveSize } from '../../actors/domain/cohort.ts'
+import { isRepeating, type WaveList, type WaveSize } from '../../actors/domain/cohort.ts'
 import { durationMs, isDuration } from '../../actors/domain/duration.ts'
 import { emit, type EventOf, type Instruction, type Stamp, send } from '../../actors/domain/instruction.ts'
 import type { PolicyContext } from './context.ts'
+import { SINCE } from '../../actors/domain/fold-version.ts'
 
 type TriggerEvent = { readonly expectsReply?: boolean; readonly at: Stamp }
 type ReasonParams = { readonly reason: string }
@@ -14,8 +15,14 @@ const REASONS_WITH_FINDINGS = new Set(['check-failed', 'inconclusive'])
 /** The reason of a pause after the requests of a wave gave no verdict in time. */
 export const REQUESTS_UNCLEAR = 'requests-unclear'
 
-/** The nodes for an offer: a literal reach, an option, or the next item of a list option. */
-export type OfferTo = WaveSize | { readonly option: string } | { readonly nextOf: string }
+/**
+ * The nodes for an offer: a literal reach, an option, or the next item of a list option.
+ * With `rest`, the nodes that the list omits follow it.
+ */
+export type OfferTo =
+  | WaveSize
+  | { readonly option: string }
+  | { readonly nextOf: string; readonly rest?: boolean }
 
 /** The intents that a policy may emit. The rollout executes them. */
 export const policyIntents = {
@@ -23,14 +30,16 @@ export const policyIntents = {
    * Adds nodes to the cohort. Every rollout of a group selects nodes in the same order. Until the selection completes,
    * no guard on cohort progress passes.
    */
-  offer: (context: PolicyContext, _: unknown, { to, control }: OfferParams) => {
+  offer: (context: PolicyContext, { at }: TriggerEvent, { to, control }: OfferParams) => {
     const { group, options, offers = 0, wave = 0 } = context
+    const list = plannedListOf(context, to, at)
     const compared = control === undefined ? null : waveSizeOf(context, control)
     return sendToRollout(context, {
       type: 'OFFER',
       offer: offers + 1,
       to: waveSizeOf(context, to) ?? '100%',
       ...(compared === null ? {} : { control: compared }),
+      ...(list && { list }),
       salt: String(options['salt'] ?? group),
       wave: wave + 1,
       of: wavesOf(context, to),
@@ -112,8 +121,26 @@ function checkEffect(
   }
 }
 
+/** Returns every wave that an offer can name. */
+export function waveListOf(options: PolicyContext['options'], to: OfferTo): WaveList {
+  if (isLiteral(to)) return { waves: [to], hasRest: false }
+  const waves = [options['option' in to ? to.option : to.nextOf] ?? '100%'].flat() as readonly WaveSize[]
+  return { waves, hasRest: 'nextOf' in to && to.rest === true }
+}
+
+/** Returns the list of an offer if only the selection can count its waves. */
+export function plannedListOf({ options }: PolicyContext, to: OfferTo, at: Stamp): WaveList | undefined {
+  if (at.fold < SINCE.wavesRepeat) return undefined
+  const list = waveListOf(options, to)
+  return list.waves.some(isRepeating) || (list.hasRest && !list.waves.includes('100%')) ? list : undefined
+}
+
+function isLiteral(to: OfferTo): to is WaveSize {
+  return typeof to !== 'object' || 'where' in to || 'perLabel' in to || !('option' in to || 'nextOf' in to)
+}
+
 function waveSizeOf({ options, wave = 0 }: PolicyContext, to: OfferTo): WaveSize | null {
-  if (typeof to !== 'object' || 'where' in to || 'perLabel' in to) return to
+  if (isLiteral(to)) return to
   if ('option' in to) return (options[to.option] ?? null) as WaveSize | null
   const waves = options[to.nextOf] as readonly WaveSize[] | undefined
   return waves?.[wave] ?? null

@@ -417,6 +417,11 @@ export interface Diff {
     readonly joining: ReadonlyArray<string>
     readonly leaving: ReadonlyArray<string>
   }>
+  /** in a plan, the waves that each policy would form from the current nodes */
+  readonly waves?: ReadonlyArray<{
+    readonly group: string
+    readonly waves: ReadonlyArray<string>
+  }>
   readonly hidden?: ReadonlyArray<string>
   readonly mergedFrom?: ReadonlyArray<string>
   readonly warnings?: ReadonlyArray<string>
@@ -1223,6 +1228,11 @@ export interface PolicyVerdict {
         }>
       }>
     }>
+    /** the waves of a sample group, if the policy selects nodes by label or in steps */
+    readonly example?: {
+      readonly nodes: ReadonlyArray<string>
+      readonly waves: ReadonlyArray<string>
+    }
     readonly scenarios?: ReadonlyArray<{
       readonly name: string
       readonly passed: boolean
@@ -1437,6 +1447,8 @@ export interface Rollout {
     readonly has: number
     readonly applied: number
     readonly failed: number
+    /** the targets of up to 20 later waves, if they depend on the nodes */
+    readonly later?: ReadonlyArray<string>
   }
   /** when the rollout automatically continues or times out */
   readonly until?: string

@@ -58,6 +58,17 @@ function advancesOf({ topology, records }: Evidence): Advance[] {
       if (!(policy.uses === 'canary' ? type === 'rollout.handed-over' : isGradualStep)) return []
       const during = records.slice(start, index + 1)
       if (during.some(one => isPromotion(one, group))) return []
+      // The nodes that no wave names need no bake.
+      const { length } = [policy.with['waves']].flat()
+      const hasRest = during.some(one =>
+        one.outputs.some(
+          event =>
+            event.data['group'] === group &&
+            event.type === 'rollout.wave' &&
+            Number(event.data['wave']) > length,
+        ),
+      )
+      if (type === 'group.committed' && hasRest) return []
       const bakeMs = durationMs(String(policy.with['bake']))
       return [{ group, revision, bakeMs, startedMs: during[0]?.atMs ?? 0, atMs, records: during }]
     }),

@@ -97,7 +97,8 @@ function waveRules(history: RolloutHistory, event: JournalEvent, earlier: readon
       (Number(event.data['wave']) <= Number(event.data['of']) ||
         customGroups(history.evidence.topology).includes(event.group)) &&
       (Array.isArray(waves)
-        ? event.data['of'] === waves.length
+        ? event.data['of'] === waves.length ||
+          (!waves.includes('100%') && event.data['of'] === waves.length + 1)
         : policy?.uses !== 'canary' || event.data['of'] === 1),
   }
 }

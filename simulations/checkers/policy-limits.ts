@@ -4,6 +4,7 @@ import {
   calendarOpensAt,
   failsAt,
   isLastWave,
+  isRestWave,
   needsPromotion,
   nodesIn,
   reachOf,
@@ -90,6 +91,7 @@ function ignoredFailureBudget(history: RolloutHistory, step: Step): string | und
 /** A high error rate and a missing measurement both prevent an advance, unless a user promotes the rollout. */
 function ignoredChecks(history: RolloutHistory, step: Step): string | undefined {
   const { to, policy } = step
+  if (isRestWave(step)) return undefined
   const reactions = history.reactionsIn(step).filter(({ phase }) => phase !== 'prepare')
   if (!('checks' in policy.with) || !isAdvance(to) || reactions.length === 0 || isPromoted(history, step))
     return undefined

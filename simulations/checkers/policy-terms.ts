@@ -14,7 +14,12 @@ export function reachOf({ policy, wave }: Step): Reach {
 }
 
 export function isLastWave({ policy, wave }: Step): boolean {
-  return isGradual(policy) && wave === (policy.with['waves'] as readonly unknown[]).length
+  return isGradual(policy) && wave >= (policy.with['waves'] as readonly unknown[]).length
+}
+
+/** The nodes that no wave names follow the list, without a bake or checks. */
+export function isRestWave(step: Step): boolean {
+  return isLastWave({ ...step, wave: step.wave - 1 })
 }
 
 /** Returns how many of `total` nodes a number or a percentage selects. */

@@ -159,7 +159,7 @@ export function fakeCentrals(leaderUrl?: string): Centrals {
 export async function joinNode(
   t: TeardownContext,
   group: string,
-  node: Pick<AgentOptions, 'name' | 'tokens' | 'apps'>,
+  node: Pick<AgentOptions, 'name' | 'tokens' | 'apps' | 'labels'>,
 ) {
   const dataDir = tempDir(t)
   const agent = await startAgent({

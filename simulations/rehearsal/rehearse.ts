@@ -22,6 +22,8 @@ import {
 import { ModelledNode } from './modelled-node.ts'
 import { RolloutWatch } from './rollout-watch.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
+import { describeResolvedWave } from '../../policies/kit/describe-wave.ts'
+import type { ResolvedWave } from '../../actors/domain/cohort.ts'
 
 const JOB = 'rehearsed'
 const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
@@ -391,8 +393,9 @@ type Data = Readonly<Record<string, CborValue>>
 const LINES: Readonly<Record<string, (data: Data) => string>> = {
   'rollout.started': ({ group, revision, policy }) =>
     `starts to roll out revision ${text(revision)} of ${text(group)} with policy ${text(policy)}`,
-  'rollout.wave': ({ group, wave, of }) =>
-    `starts ${waveText({ index: Number(wave), of: Number(of) })} in ${text(group)}`,
+  'rollout.wave': ({ group, wave, of, to, kind }) =>
+    `starts ${waveText({ index: Number(wave), of: Number(of) })} in ${text(group)}` +
+    (to === undefined ? '' : `: ${describeResolvedWave({ to, kind } as ResolvedWave)}`),
   'rollout.soaking': ({ group }) => `starts the soak before ${text(group)}`,
   'rollout.stalled': ({ group }) =>
     `pauses before ${text(group)}, because no upstream process runs the change`,

@@ -183,6 +183,7 @@ function verdictDetails({
   verdict,
   moments,
   bounded,
+  example,
   warnings = [],
 }: PolicyVerdict): string {
   const traceLines = (title: string, trace: readonly string[] = []) => [
@@ -197,6 +198,9 @@ function verdictDetails({
   }
   return [
     heads[verdict],
+    ...(example
+      ? ['', `  in a group of ${example.nodes.join(', ')}:`, ...example.waves.map(line => `    ${line}`)]
+      : []),
     ...guarantees.flatMap(({ name, counterExample }) =>
       counterExample ? traceLines(`${name} is violated`, counterExample) : [],
     ),

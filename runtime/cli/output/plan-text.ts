@@ -24,6 +24,7 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
       !documents.some(one => one.address === address) && !(newGroups.includes(address) && isNew(changes)),
   )
   const unaffected = unchanged.filter(group => !others.some(({ address }) => address === `group/${group}`))
+  const waves = new Map(diff?.waves?.map(one => [one.group, one.waves]))
   const lines = [
     `digest: ${digest}`,
     ...heads.map(({ path, version, digest: entries }) =>
@@ -37,7 +38,7 @@ export function renderPlan({ digest, plan }: PlanView, diff?: DiffView): string 
         ? [`${address} is new`]
         : [`${address} changes:`, ...linesOf(formatChanges(changes)).map(line => `  ${line}`)],
     ),
-    ...groups.map(groupText),
+    ...groups.flatMap(one => [groupText(one), ...(waves.get(one.group) ?? []).map(line => `  ${line}`)]),
     ...steps.flatMap(orderText),
     ...(diff === undefined ? [] : nodeMoveLines(diff)),
     ...unaffected.map(group => `group/${group} is unchanged`),

@@ -50,10 +50,10 @@ test('a terminal updates the current wave and keeps one line for each finished w
   const { notes, frames, progress } = setUp(true)
   for (const one of [group(2, 7), group(2, 8), group(3, 8)]) await progress.show([one])
   t.deepEqual(frames[1], ['wave 2/3  delivered 10/10  applied 8/10  waiting for web-4, web-7'])
-  t.deepEqual(notes, ['wave 2/3  complete (10 nodes)'])
+  t.deepEqual(notes, ['wave 1  already complete, or had no further node', 'wave 2/3  complete (10 nodes)'])
   progress.commit('web', 2)
   progress.commit('web', 2)
-  t.deepEqual(notes.slice(1), ['wave 3/3  complete (10 nodes)'])
+  t.deepEqual(notes.slice(2), ['wave 3/3  complete (10 nodes)'])
 })
 
 test('a wave that rolls back is not reported as complete', async t => {
@@ -61,13 +61,14 @@ test('a wave that rolls back is not reported as complete', async t => {
   await progress.show([group(1, 8)])
   progress.commit('web', 3)
   await progress.show([group(2, 8, { revision: 3 })])
-  t.deepEqual(notes, [])
+  t.deepEqual(notes, ['wave 1  already complete, or had no further node'])
 })
 
 test('without a terminal, each change prints one line', async t => {
   const { notes, frames, progress } = setUp(false, true)
   for (const one of [group(2, 7), group(2, 7), group(2, 8)]) await progress.show([one], ['job j running'])
   t.deepEqual(notes, [
+    'web  wave 1  already complete, or had no further node',
     'job j running',
     'web  wave 2/3  delivered 10/10  applied 7/10  waiting for web-4, web-7',
     'web  wave 2/3  delivered 10/10  applied 8/10  waiting for web-4, web-7',

@@ -70,6 +70,7 @@ export class RolloutProgress {
     if (last?.wave === undefined || last.revision !== revision) return
     this.#rollouts.delete(name)
     this.#printComplete(name, last.wave)
+    this.#printUnseen(name, last.wave.index + 1, last.wave.of)
   }
 
   #trackWave({ name, rollout }: GroupView): void {
@@ -80,8 +81,17 @@ export class RolloutProgress {
       last?.wave !== undefined &&
       last.revision === rollout.revision &&
       last.wave.index < rollout.wave.index
-    )
+    ) {
       this.#printComplete(name, last.wave)
+      this.#printUnseen(name, last.wave.index + 1, rollout.wave.index - 1)
+    } else if (last?.revision !== rollout.revision) this.#printUnseen(name, 1, rollout.wave.index - 1)
+  }
+
+  /** Accounts for the waves that no poll saw. */
+  #printUnseen(name: string, from: number, to: number): void {
+    if (from > to) return
+    const waves = from === to ? `wave ${from}` : `waves ${from} to ${to}`
+    this.#io.note(this.#labeled(name, `${waves}  already complete, or had no further node`))
   }
 
   /** Omits the counts, because the last poll of a wave can be older than its last acknowledgement. */

@@ -69,6 +69,10 @@ export const diffSchema = object(
       ...array(object({ group: text(), joining: array(text()), leaving: array(text()) })),
       description: 'the nodes that join or leave a group because its selector changes',
     },
+    waves: {
+      ...array(object({ group: text(), waves: array(text()) })),
+      description: 'in a plan, the waves that each policy would form from the current nodes',
+    },
     hidden: array(text('a group that is omitted because the caller cannot view some of its ConfigSets')),
     mergedFrom,
     warnings: writeWarnings,

@@ -68,18 +68,26 @@ export const revisionSchema = object(
 )
 export interface RevisionView extends Infer<typeof revisionSchema> {}
 
-const wave = object({
-  index: integer,
-  of: integer,
-  /** Examples: `10%`, `3 nodes`, `zone=eu-1`. */
-  target: text('a node count, a percentage or a label selector'),
-  nodes: integer,
-  /** Nodes whose agent serves the revision. */
-  has: integer,
-  /** Nodes where at least one process acknowledged it. Equals `has` if agents decide. */
-  applied: integer,
-  failed: integer,
-})
+const wave = object(
+  {
+    index: integer,
+    of: integer,
+    /** Examples: `10%`, `3 nodes`, `zone=eu-1`. */
+    target: text('a node count, a percentage or a label selector'),
+    nodes: integer,
+    /** Nodes whose agent serves the revision. */
+    has: integer,
+    /** Nodes where at least one process acknowledged it. Equals `has` if agents decide. */
+    applied: integer,
+    failed: integer,
+  },
+  {
+    later: {
+      ...array(text()),
+      description: 'the targets of up to 20 later waves, if they depend on the nodes',
+    },
+  },
+)
 /** The nodes that a gradual rollout has reached so far. */
 export interface WaveView extends Infer<typeof wave> {}
 

@@ -63,6 +63,10 @@ const policyVerdict = object(
   {
     bounded: boundedReason,
     warnings: array(warning),
+    example: {
+      ...object({ nodes: array(text()), waves: array(text()) }),
+      description: 'the waves of a sample group, if the policy selects nodes by label or in steps',
+    },
     /** Returned by REST if the policy has scenarios. They do not affect the verdict. */
     scenarios: array(scenarioRun),
   },

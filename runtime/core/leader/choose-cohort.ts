@@ -2,19 +2,28 @@
 
 import { nodeAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
-import { type Cohort, type CohortSelection, isOffered } from '../../../actors/domain/cohort.ts'
+import {
+  type Cohort,
+  type CohortSelection,
+  isOffered,
+  type ResolvedWave,
+} from '../../../actors/domain/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../../../actors/domain/counts.ts'
 import { bundleFor } from '../../../actors/domain/layering.ts'
 import { isOpen } from '../../../actors/domain/places.ts'
 import { LOST_WAVES_MAX } from '../../../actors/group/lost-waves.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { isTracked, type TrackedRollout } from '../../../actors/rollout/track-places.ts'
-import { chooseNodes } from '../../../policies/kit/choose-nodes.ts'
+import { chooseNodes, type EligibleNode } from '../../../policies/kit/choose-nodes.ts'
 import { contextAt, contextOf, isInState, liveAt, stateValueOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { type Fleet, refillPlaces, type WaveNode } from './refill-places.ts'
 import { groupNamed, isFrozenFor } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
+import { nextWave, planWaves } from '../../../policies/kit/plan-waves.ts'
+
+/** Maximum number of later waves that a rollout stores for display. */
+const LATER_WAVES_MAX = 20
 
 export const cohortStep: StepExecutor = {
   class: 'pure',
@@ -71,10 +80,18 @@ export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelec
     isSuspect: fleet.isSuspect?.(node) === true,
     labels: () => fleet.labelsOf(node),
   }))
-  const selection = isTracked(rollout)
-    ? chooseWithPlaces(rollout, nodes, fleet)
-    : chooseNodes(nodes, rollout.cohort)
-  const chosen = { ...selection, ...reachField(rollout, selection, nodes) }
+  const wave = resolveWave(rollout, rollout.cohort, nodes)
+  const cohort = { ...rollout.cohort, ...(wave && { to: wave.to }) }
+  const resolved = { ...rollout, cohort }
+  const passed = wave?.kind === 'repeated' ? (rollout.roster?.passed ?? []) : undefined
+  const selection = isTracked(resolved)
+    ? chooseWithPlaces(resolved, nodes, fleet, passed)
+    : chooseNodes(nodes, cohort, passed && cohort.counts === null ? (cohort.members ?? []) : passed)
+  const chosen = {
+    ...selection,
+    ...reachField(resolved, selection, nodes),
+    ...(wave && planField({ ...cohort, members: selection.members }, wave, nodes)),
+  }
   const programsOf = (programs: Counts | undefined): Pick<CohortSelection, 'programs'> =>
     programs === undefined || rollout.programs === undefined ? {} : { programs }
   if (chosen.members === null) return { ...chosen, counts: rollout.counts, ...programsOf(rollout.programs) }
@@ -85,10 +102,44 @@ export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelec
   return { ...chosen, counts: add(recount), ...programsOf(add(recountProcesses)) }
 }
 
+/** Returns the current wave of a list. It is fixed at the offer, unless it still waits for the first online node. */
+function resolveWave(
+  { roster }: RolloutContext,
+  cohort: Cohort,
+  nodes: readonly EligibleNode[],
+): ResolvedWave | undefined {
+  const { list, plan, salt, offer } = cohort
+  if (list === undefined) return undefined
+  const placed = new Set(roster?.places.map(({ node }) => node))
+  const offered = membersAmong(
+    nodes.filter(({ name, counts }) => counts || placed.has(name)),
+    cohort,
+  )
+  if (plan?.offer !== offer) return nextWave(list, { nodes, salt, offered }, plan?.position)
+  if (plan.kind !== 'repeated' || offered.size + placed.size > 0) return plan
+  const first = nextWave(list, { nodes, salt, offered }, { entry: plan.position.entry })
+  return first.kind === 'repeated' ? first : plan
+}
+
+function planField(cohort: Cohort, wave: ResolvedWave, nodes: readonly EligibleNode[]): Pick<Cohort, 'plan'> {
+  const { list, salt, offer } = cohort
+  if (list === undefined) return {}
+  const all = [...planWaves(list, { nodes, salt, offered: membersAmong(nodes, cohort) }, wave.position)]
+  const later = all.slice(0, LATER_WAVES_MAX).map(({ to, kind }) => ({ to, kind }))
+  const next = all.length === 0 ? 'none' : all[0]?.kind === 'rest' ? 'rest' : 'wave'
+  return { plan: { ...wave, offer, of: cohort.wave + all.length, next, later } }
+}
+
+function membersAmong(nodes: readonly EligibleNode[], cohort: Cohort): Set<string> {
+  return new Set(
+    nodes.flatMap(({ name }) => (cohort.members === null || isOffered(cohort, name) ? name : [])),
+  )
+}
+
 /** A wave is not empty while it waits for nodes. Neither is a policy's first wave that inherits its nodes. */
 function reachField(
   { cohort, policy }: RolloutContext,
-  { members, awaited }: Pick<CohortSelection, 'members' | 'awaited'>,
+  { members, wanted, awaited }: Pick<CohortSelection, 'members' | 'wanted' | 'awaited'>,
   nodes: readonly WaveNode[],
 ): Pick<CohortSelection, 'reach'> {
   if (cohort?.counts !== null || policy?.options['skipEmptyWaves'] !== true) return {}
@@ -98,7 +149,9 @@ function reachField(
     ({ name }) => isOffered(next, name) && (cohort.wave === 1 || !isOffered(cohort, name)),
   )
   // The canaries that a label names may all be offline. A wider wave must not take their place.
-  const lacksCanary = members?.length !== 0 && !online.some(({ name }) => isOffered(next, name))
+  const namesNodes = typeof cohort.to === 'object' && 'where' in cohort.to && wanted > 0
+  const lacksCanary =
+    (members?.length !== 0 || namesNodes) && !online.some(({ name }) => isOffered(next, name))
   return {
     reach: addsNode || lacksCanary || online.length === 0 || awaited !== undefined ? 'wider' : 'empty',
   }
@@ -108,6 +161,7 @@ function chooseWithPlaces(
   rollout: TrackedRollout,
   nodes: readonly WaveNode[],
   fleet: Fleet,
+  passed: readonly string[] | undefined,
 ): Omit<CohortSelection, 'counts'> {
   const { cohort, roster } = rollout
   const changed = refillPlaces(rollout, nodes, fleet)
@@ -130,8 +184,11 @@ function chooseWithPlaces(
     typeof cohort.to === 'string' &&
     cohort.counts !== null &&
     nodes.some(({ name, offline, programs }) => !offline && programs === 'running' && isOffered(cohort, name))
+  // A repetition that omitted a planned node would repeat forever.
+  const startsRepetition = passed !== undefined && cohort.counts === null
   // A new node that may still start a process must take an open place, and with it the limit on refills.
   const isStarting = ({ name, isNew, status: { programs = 'none' } }: WaveNode): boolean =>
+    !startsRepetition &&
     (hasShare || open.length > 0) &&
     isNew &&
     programs === 'none' &&
@@ -148,7 +205,7 @@ function chooseWithPlaces(
   const isUnproven = roster.hasLost && !roster.hasBaked && roster.isResumed !== true
   // Growing the wave would replace a node that is no longer in the group.
   const isFull = cohort.counts !== null && (isUnproven || open.some(({ state }) => state !== 'vacant'))
-  const chosen = chooseNodes(counted, { ...cohort, members, ...(isFull && { to: 0 }) })
+  const chosen = chooseNodes(counted, { ...cohort, members, ...(isFull && { to: 0 }) }, passed)
   const size: Partial<Pick<Cohort, 'members' | 'wanted'>> = isFull ? { members, wanted: cohort.wanted } : {}
   return {
     ...chosen,

@@ -1,6 +1,6 @@
 // Decides which nodes take the open places of a wave.
 
-import { isOffered, type WaveSize } from '../../../actors/domain/cohort.ts'
+import { type Cohort, isOffered } from '../../../actors/domain/cohort.ts'
 import type { CountedNode } from '../../../actors/domain/counts.ts'
 import { includesSorted } from '../../../actors/domain/lower-bound.ts'
 import {
@@ -57,7 +57,7 @@ export function refillPlaces(
       return next === recorded ? [] : next
     }
     const place: Place = recorded.state === 'left' && !own ? { ...recorded, state: 'vacant' } : recorded
-    const successor = mayRefill(rollout, place) ? takeSpare(needsOf(place, cohort.to, fleet)) : undefined
+    const successor = mayRefill(rollout, place) ? takeSpare(needsOf(place, cohort, fleet)) : undefined
     if (successor === undefined) return place !== recorded && (mayStayVacant || place.isBaked) ? place : []
     const taken = {
       seq: cohort.askedSeq ?? 0,
@@ -121,11 +121,19 @@ interface Needs {
   readonly labels: readonly (readonly [string, string | undefined])[]
 }
 
-function needsOf(place: Place, to: WaveSize, fleet: Fleet): Needs {
+function needsOf(place: Place, { to, plan }: Cohort, fleet: Fleet): Needs {
   const node = nameOf(place)
-  const named = typeof to !== 'object' ? [] : 'where' in to ? Object.keys(to.where) : [to.perLabel]
+  const named =
+    typeof to !== 'object'
+      ? []
+      : 'where' in to
+        ? Object.keys(to.where)
+        : 'perLabel' in to
+          ? [to.perLabel]
+          : []
   return {
-    isNew: place.state !== 'vacant',
+    // An old node that took the place of an earlier repetition would change together with the current one.
+    isNew: place.state !== 'vacant' || (place.isBaked && plan?.kind === 'repeated'),
     hasProcess: place.needsProcess,
     isAffected: fleet.isAffected?.(node) === true,
     labels: named.map(label => [label, fleet.labelsOf(node)[label]]),

@@ -25,7 +25,7 @@ test('reports each mistake once, including in an anyOf', t => {
 test('reports the errors inside the closest anyOf branch', t => {
   t.deepEqual(messagesFor({ waves: [{ were: { zone: 'eu' } }, 0], failureBudget: -1 }), [
     '/waves/0 expected the field "where"',
-    '/waves/0/were unknown field; expected one of where (did you mean "where"?)',
+    '/waves/0/were unknown field; expected one of where, count (did you mean "where"?)',
     '/waves/1 expected a value that must be >= 1',
     '/failureBudget expected a value that must be >= 0',
   ])

@@ -12,6 +12,8 @@ import { sketchState } from './state-sketch.ts'
 import { runScenario, type ScenarioResult } from './run-scenario.ts'
 import { modelCheckPolicy, type ModelCheckOptions } from './model-check-policy.ts'
 import { type YieldControl, runYielding } from '../kernel/slices.ts'
+import { describeTestNode, testGroupsFor } from './test-groups.ts'
+import { forecastWaves } from '../../../policies/forecast-waves.ts'
 
 /** Model-checks the policies in manifests. A policy that follows through `then` is checked separately. */
 export async function modelCheckDocuments(
@@ -22,7 +24,7 @@ export async function modelCheckDocuments(
   const policies: PolicyVerdict[] = []
   for (const document of documents) {
     const found = await runYielding(modelCheckPolicy(policyOf(document), options), yieldControl)
-    policies.push({ policy: document.name, ...found })
+    policies.push({ policy: document.name, ...found, ...exampleField(document) })
   }
   const found = policies.map(({ verdict }) => verdict)
   return {
@@ -30,6 +32,16 @@ export async function modelCheckDocuments(
     promises: policies.length === 1 ? (policies[0]?.promises ?? []) : policies.flatMap(withPolicyName),
     policies,
   }
+}
+
+const SAMPLE_NODES = 4
+
+function exampleField(document: PolicyDocument): Pick<PolicyVerdict, 'example'> {
+  const { sample } = testGroupsFor([document.machine, document.with], SAMPLE_NODES)
+  const online = { counts: true, offline: false, programs: 'running' } as const
+  const nodes = sample.map(({ node, labels }) => ({ ...online, name: node, labels: () => labels }))
+  const waves = nodes.length === 0 ? [] : forecastWaves(policyOf(document), nodes, document.name)
+  return waves.length === 0 ? {} : { example: { nodes: sample.map(describeTestNode), waves } }
 }
 
 /** Maximum number of sentences per scenario that are reported with their scenes. */

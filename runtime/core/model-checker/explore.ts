@@ -16,6 +16,7 @@ import {
   type RolloutHarness,
 } from './rollout-harness.ts'
 import { sketchState } from './state-sketch.ts'
+import { isStepWave } from '../../../actors/domain/cohort.ts'
 
 /** A state in the search graph, with a link to the trace that reaches it. */
 export interface SearchNode {
@@ -299,6 +300,7 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
         mayRestart,
         isUnstable,
         isChosen,
+        isStepWave(cohort?.to) && roster?.passed?.includes(node),
         ran,
         kind,
       ].join()
@@ -313,6 +315,7 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
       Math.min(wave, wavesMax),
       wave === emptyFirstWaves + 1,
       reach,
+      cohort?.plan && [cohort.plan.position, policyOf(play).plan],
       offered,
       verdict,
       calendar?.open,

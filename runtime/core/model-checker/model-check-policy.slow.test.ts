@@ -27,7 +27,13 @@ const OPTIONS: Readonly<Record<string, readonly object[]>> = {
     { waves: [1, 2, 3], promote: 'manual', onTimeout: 'pause', failureBudget: 1 },
     { waves: [{ where: { zone: 'nowhere' } }, '50%'] },
     { waves: [{ perLabel: 'zone', count: 1 }, '100%'], promote: 'once', silenceTimeout: '10m' },
-    ...(process.env['KONOR_TEST'] === 'full' ? [{ waves: [1, '100%'], ...JUDGED }] : []),
+    ...(process.env['KONOR_TEST'] === 'full'
+      ? [
+          { waves: [1, '100%'], ...JUDGED },
+          { waves: [{ each: 'zone' }] },
+          { waves: [{ where: { role: 'replica' }, step: 1 }] },
+        ]
+      : []),
   ],
   guarded: [process.env['KONOR_TEST'] === 'full' ? {} : { waves: [1, '100%'] }],
   canary: [{}, { onInconclusive: 'rollback', failureBudget: '50%', cohort: 2 }],

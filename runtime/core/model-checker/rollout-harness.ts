@@ -445,7 +445,9 @@ class Draft {
   }
 
   #recordEvent({ type }: ActorEvent): void {
-    if (ADVANCES.has(type) && !this.isPromoted)
+    // The nodes that no wave names need no bake.
+    const isRest = (this.#rollout.context as RolloutContext).cohort?.plan?.kind === 'rest'
+    if (ADVANCES.has(type) && !this.isPromoted && !isRest)
       this.#cutShort ??= this.nodes.find(({ counted }) => counted.owes === 'uptime' && !counted.offline)?.node
     if (ADVANCES.has(type)) this.#recordIgnoredLosses()
     this.#hasOffered ||= type === 'OFFER'

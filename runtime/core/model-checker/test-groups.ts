@@ -20,6 +20,8 @@ export interface TestGroups {
   readonly all: readonly (readonly TestNode[])[]
   /** Whether a node's labels still matter after it is chosen, because an offer counts nodes per label value. */
   readonly keepsLabels: boolean
+  /** A group that illustrates the waves. It is empty if they are plain amounts. */
+  readonly sample: readonly TestNode[]
 }
 
 /** Maximum number of selectors that get their own node. States behind further selectors are reported as unreached. */
@@ -27,13 +29,17 @@ const SELECTORS_MAX = 8
 
 /**
  * Builds test groups in which each condition that a policy can test is true for some nodes and false for others. Each
- * `where` selector gets groups with zero, one and two matching nodes, and each `perLabel` gets two values. Also adds
- * small groups: empty, one node, no processes, some processes, and processes that exit, hang or restart.
+ * `where` selector gets groups with zero, one and two matching nodes, and a `perLabel` or `each` gets two values.
+ * Also adds small groups: empty, one node, no processes, some processes, and processes that exit, hang or restart.
  * @param definition the statechart and its options.
  */
 export function testGroupsFor(definition: unknown, size: number): TestGroups {
   const selectors = distinct(fieldsIn(definition, 'where').filter(isLabels)).slice(0, SELECTORS_MAX)
-  const spread = distinct(fieldsIn(definition, 'perLabel').filter(label => typeof label === 'string'))
+  const spread = distinct(
+    ['perLabel', 'each']
+      .flatMap(name => fieldsIn(definition, name))
+      .filter(label => typeof label === 'string'),
+  )
   const labelled = (labels: readonly Labels[], count: number): readonly TestNode[] =>
     Array.from({ length: count }, (_, place) => ({
       node: `n${place + 1}`,
@@ -60,19 +66,27 @@ export function testGroupsFor(definition: unknown, size: number): TestGroups {
     pair.map(one => ({ ...one, mayRestart: true })),
     pair.map(one => ({ ...one, isUnstable: true })),
   ]
-  return { all: distinct(all), keepsLabels: spread.length > 0 }
+  const amounts = ['count', 'step'].flatMap(name => fieldsIn(definition, name))
+  const isPlain = selectors.length + spread.length + amounts.length === 0
+  return {
+    all: distinct(all),
+    sample: isPlain ? [] : filled(selectors.flatMap(one => [one, one])),
+    keepsLabels: spread.length + amounts.length > 0,
+  }
 }
 
 /** Returns the first line of a trace. It describes the group unless the group is plain and has the default size. */
 export function openingOf(group: readonly TestNode[], size: number): string {
-  const names = group.map(({ node, labels, programs }) => {
-    const marks = Object.entries(labels).map(([label, value]) => `${label}=${value}`)
-    if (programs === 'none') marks.push('no process')
-    return marks.length === 0 ? node : `${node} (${marks.join(', ')})`
-  })
+  const names = group.map(describeTestNode)
   if (group.length === size && names.every((name, place) => name === group[place]?.node))
     return 'a rollout starts'
   return `a rollout starts in a group ${group.length === 0 ? 'without nodes' : `of ${names.join(', ')}`}`
+}
+
+export function describeTestNode({ node, labels, programs }: TestNode): string {
+  const marks = Object.entries(labels).map(([label, value]) => `${label}=${value}`)
+  if (programs === 'none') marks.push('no process')
+  return marks.length === 0 ? node : `${node} (${marks.join(', ')})`
 }
 
 /** Returns the values of all fields with this name, at any depth. */

@@ -87,14 +87,14 @@ type ByLabels = Exclude<WaveSize, Amount>
 /** Finds the label selectors in a policy. Synthetic nodes have only the labels that these use. */
 function labelSelectorsIn(part: unknown): readonly ByLabels[] {
   if (typeof part !== 'object' || part === null) return []
-  return 'where' in part || 'perLabel' in part
+  return 'where' in part || 'perLabel' in part || ('each' in part && typeof part.each === 'string')
     ? [part as ByLabels]
     : Object.values(part).flatMap(labelSelectorsIn)
 }
 
 function labelsAt(index: number, reaches: readonly ByLabels[]): Labels {
   const named = reaches.flatMap(to => ('where' in to ? [to.where] : []))
-  const spread = reaches.flatMap(to => ('where' in to ? [] : [to.perLabel]))
+  const spread = reaches.flatMap(to => ('each' in to ? [to.each] : 'perLabel' in to ? [to.perLabel] : []))
   // Vary by round, so that the nodes that match no `where` cover every value.
   const round = Math.floor(index / (named.length + 1))
   return {

@@ -221,6 +221,7 @@ export function shownDiff(reads: Pick<StateReads, 'group'>, reader: Reader, diff
   return {
     ...diff,
     groups,
+    ...(diff.waves && { waves: diff.waves.filter(({ group }) => !hidden.includes(group)) }),
     hidden: [...new Set(hidden)].filter(group => !reader.mentionsHidden(groupAddress(group))),
   }
 }

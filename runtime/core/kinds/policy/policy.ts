@@ -1,7 +1,7 @@
 import { builtInPolicies, RESERVED_POLICY_NAMES } from '../../../../policies/built-in.ts'
-import { checkMachine } from '../../../../policies/kit/check-machine.ts'
+import { checkMachine, type OfferParameter, offersIn } from '../../../../policies/kit/check-machine.ts'
 import type { PolicyMachine } from '../../../../policies/kit/policy-statechart.ts'
-import { plainMachine } from '../../../../policies/kit/plain-machine.ts'
+import { isFields, plainMachine } from '../../../../policies/kit/plain-machine.ts'
 import type { PolicyDefinition, Scenario } from '../../../../policies/vocabulary/policy-definition.ts'
 import type { PolicyView } from '../../contract/views.ts'
 import { policiesVerdictSchema } from '../../contract/verdict-views.ts'
@@ -16,6 +16,7 @@ import { nameSchema } from '../../manifest/schemas.ts'
 import { defineKind, type Kind } from '../kind.ts'
 import { yamlSection } from '../describe-section.ts'
 import { namespaceColumn, sourceColumn } from '../plain-kind.ts'
+import { anyWave, waveList, waveSize } from '../../../../policies/kit/option-schemas.ts'
 
 const sentences = { anyOf: [{ type: 'string' }, array(text())] }
 
@@ -125,7 +126,7 @@ function checkPolicy(
   if (RESERVED_POLICY_NAMES.includes(name)) {
     return [{ pointer: '/metadata/name', message: 'this name is reserved for a built-in policy' }]
   }
-  if (machine !== undefined) return checkCustomMachine(document, machine, checks)
+  if (machine !== undefined) return checkCustomMachine(document, machine, known, checks)
   if (uses === '') return [{ pointer: '/spec', message: 'expected `uses` or a custom `machine`' }]
   return checkUse({ uses, with: options }, [], known, checks)
 }
@@ -154,13 +155,38 @@ function checkUse(
   return follows.length > 0 ? follows : checks.json(options, ['spec', ...within])
 }
 
-function checkCustomMachine({ uses, with: options }: PolicyDocument, machine: PolicyMachine, checks: Checks) {
+function checkCustomMachine(
+  { uses, with: options }: PolicyDocument,
+  machine: PolicyMachine,
+  policies: ReadonlyMap<string, Pick<PolicyDefinition, 'options' | 'check'>>,
+  checks: Checks,
+) {
   if (uses !== 'machine')
     return [problemAt(['uses'], 'expected either `uses` or a custom `machine`, not both')]
   const wrong = checkMachine(machine, options).map(({ at, message, actual: written = '', known = [] }) =>
     problemAt(['machine', ...at], `${message}${didYouMean(written, known)}`),
   )
-  return wrong.length > 0 ? wrong : checks.json(options, ['spec', 'with'])
+  if (wrong.length > 0) return wrong
+  const { then } = options
+  const problems = [
+    ...offersIn(machine, options).flatMap(offer => checkWaves(offer, options, checks)),
+    ...(isFields(then) && typeof then['uses'] === 'string'
+      ? checkUse(then as unknown as PolicyUse, ['with', 'then'], policies, checks)
+      : []),
+  ]
+  return problems.length > 0 ? problems : checks.json(options, ['spec', 'with'])
+}
+
+/** Validates the waves of an offer where they are written: in the statechart, or in the option that it names. */
+function checkWaves({ name, to, at }: OfferParameter, options: PolicyDocument['with'], checks: Checks) {
+  const schema = name === 'to' ? anyWave : waveSize
+  const { nextOf, option = nextOf } = isFields(to) ? to : {}
+  if (typeof option !== 'string') return checks.fits(schema, to, pointerOf(['spec', 'machine', ...at]))
+  return checks.fits(
+    nextOf === undefined ? schema : waveList,
+    options[option],
+    pointerOf(['spec', 'with', option]),
+  )
 }
 
 function problemAt(steps: readonly Step[], message: string): Problem {

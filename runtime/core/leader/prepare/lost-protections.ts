@@ -2,7 +2,7 @@
 
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
-import type { WaveSize } from '../../../../actors/domain/cohort.ts'
+import { isEachWave, isRepeating, isStepWave, type WaveSize } from '../../../../actors/domain/cohort.ts'
 import { durationMs, isDuration } from '../../../../actors/domain/duration.ts'
 import type { ResolvedPolicy } from '../../../../actors/domain/group-plan.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
@@ -157,11 +157,23 @@ function wavesOf(chain: Chain): readonly WaveSize[] {
 
 /** Waves that select nodes in different ways count as wider, unless the new one has a single node. */
 function isWider(wave: WaveSize, old: WaveSize, at: Circumstances): boolean {
-  if (old === '100%' || wave === 1 || digestOf(wave) === digestOf(old)) return false
+  if (old === '100%' || (wave === 1 && !isRepeating(old)) || digestOf(wave) === digestOf(old)) return false
   if (typeof wave !== 'object' && typeof old !== 'object') return exceeds(wave, old, at)
   if (typeof wave !== 'object' || typeof old !== 'object') return true
+  if (isEachWave(wave) || isEachWave(old)) return true
+  // With fewer matching nodes, the steps leave more nodes to the next wave.
+  if (isStepWave(old))
+    return (
+      !isStepWave(wave) ||
+      digestOf(wave.where ?? {}) !== digestOf(old.where ?? {}) ||
+      exceeds(wave.step, old.step, at)
+    )
   if ('where' in wave && 'where' in old)
-    return Object.entries({ ...old.where }).some(([label, value]) => ({ ...wave.where })[label] !== value)
+    return (
+      Object.entries({ ...old.where }).some(([label, value]) => ({ ...wave.where })[label] !== value) ||
+      (old.count !== undefined &&
+        exceeds(isStepWave(wave) ? wave.step : (wave.count ?? '100%'), old.count, at))
+    )
   return (
     !('perLabel' in wave && 'perLabel' in old) ||
     wave.perLabel !== old.perLabel ||

@@ -57,6 +57,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { recordEarlierSpecs } from './earlier-specs.ts'
 import { weakerPolicyWarnings } from './weaker-policies.ts'
 import { groupsLayering, declaredDocument } from '../state-queries.ts'
+import { unmatchedWaveWarnings } from './preview-waves.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -159,7 +160,19 @@ export function* prepareApplySliced(
     refuseDependentUrgency(preparation, compiled.refusals, body.replans?.find(one => one.scope)?.job)
   const gated = gateWarnings(preparation, request.caller.principal, compiled.refusals, compiled.plan.order)
   const paused = pauseWarnings(preparation, request.caller.principal, compiled.plan.groups)
-  const warnings = [...violations, ...gated, ...queueWarnings(preparation.view, job), ...paused, ...weaker]
+  const unmatched = unmatchedWaveWarnings(
+    preparation.view,
+    request.caller.principal,
+    job.immediate ? [] : compiled.compiled.groupPlans,
+  )
+  const warnings = [
+    ...violations,
+    ...gated,
+    ...queueWarnings(preparation.view, job),
+    ...paused,
+    ...weaker,
+    ...unmatched,
+  ]
   const earlier = recordEarlierSpecs(preparation.view, declared)
   refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {

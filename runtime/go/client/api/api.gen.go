@@ -3560,6 +3560,12 @@ type Diff struct {
 		Path    string      `json:"path"`
 	} `json:"sets"`
 	Warnings []string `json:"warnings,omitempty"`
+
+	// Waves in a plan, the waves that each policy would form from the current nodes
+	Waves []struct {
+		Group string   `json:"group"`
+		Waves []string `json:"waves"`
+	} `json:"waves,omitempty"`
 }
 
 // DiffDeployments0 defines model for Diff.Deployments.0.
@@ -5671,9 +5677,15 @@ type PolicyPage struct {
 type PolicyVerdict struct {
 	Policies []struct {
 		// Bounded what the policy check did not cover
-		Bounded  *string `json:"bounded,omitempty"`
-		Moments  int64   `json:"moments"`
-		Policy   string  `json:"policy"`
+		Bounded *string `json:"bounded,omitempty"`
+
+		// Example the waves of a sample group, if the policy selects nodes by label or in steps
+		Example *struct {
+			Nodes []string `json:"nodes"`
+			Waves []string `json:"waves"`
+		} `json:"example,omitempty"`
+		Moments  int64  `json:"moments"`
+		Policy   string `json:"policy"`
 		Promises []struct {
 			CounterExample []string `json:"counterExample,omitempty"`
 
@@ -6894,8 +6906,11 @@ type Rollout struct {
 		Failed  int64 `json:"failed"`
 		Has     int64 `json:"has"`
 		Index   int64 `json:"index"`
-		Nodes   int64 `json:"nodes"`
-		Of      int64 `json:"of"`
+
+		// Later the targets of up to 20 later waves, if they depend on the nodes
+		Later []string `json:"later,omitempty"`
+		Nodes int64    `json:"nodes"`
+		Of    int64    `json:"of"`
 
 		// Target a node count, a percentage or a label selector
 		Target string `json:"target"`

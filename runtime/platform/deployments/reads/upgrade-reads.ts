@@ -26,7 +26,7 @@ import {
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
-import { reachText, type TimeReference } from '../../../server/central/reads/rollout-view.ts'
+import type { TimeReference } from '../../../server/central/reads/rollout-view.ts'
 import {
   isRollbackHeld,
   currentUpgrade,
@@ -34,6 +34,7 @@ import {
   upgradeStatusText,
   upgradeText,
 } from './upgrade-text.ts'
+import { describeWave } from '../../../../policies/kit/describe-wave.ts'
 
 /** Maximum deployments listed per upgrade. The deployment list has all of them. */
 const UPGRADE_LISTED_MAX = 50
@@ -151,7 +152,7 @@ function wavesOf(
 }
 
 function waveText(to: WaveSize): string {
-  return isOptInWave(to) ? 'early adopters' : reachText(to, 'deployment')
+  return isOptInWave(to) ? 'early adopters' : describeWave(to, 'deployment')
 }
 
 function untilOf(view: StateView, record: ActorRecord<'upgrade'>, now: TimeReference) {

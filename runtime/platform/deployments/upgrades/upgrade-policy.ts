@@ -7,6 +7,7 @@ import { statechartNameOf } from '../../../../policies/vocabulary/policy-definit
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { type ManifestDocument, plainDocumentsOfKind } from '../../../core/manifest/manifest-document.ts'
 import { policyNamed } from '../../../core/leader/prepare/compile-job.ts'
+import { isRepeating } from '../../../../actors/domain/cohort.ts'
 
 /**
  * Resolves a policy for an offer upgrade, or throws if it is unsuitable. `pendingPolicies` are declared in the same
@@ -29,6 +30,8 @@ export function upgradePolicy(
     throw refusal('its checks measure nodes, and deployments have no nodes')
   if (policy.options['watchRequests'] === true)
     throw refusal('it watches requests, and deployments count none')
+  if ([policy.options['waves']].flat().some(isRepeating))
+    throw refusal('an upgrade fixes its waves when it starts, so list them without `each` or `step`')
   // A slow approval must not roll back a database.
   return { name, chart: policy.chart, options: { ...policy.options, onTimeout: 'pause' } }
 }

@@ -1,7 +1,7 @@
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { policyAddress, policyRunAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
-import type { Cohort, WaveSize } from '../../../../actors/domain/cohort.ts'
+import type { Cohort } from '../../../../actors/domain/cohort.ts'
 import { appliedOf, type Counts, NO_COUNTS } from '../../../../actors/domain/counts.ts'
 import { customStatechartName } from '../../../../policies/kit/policy-statechart.ts'
 import { decidingCounts, unavailableOf } from '../../../../policies/vocabulary/guards.ts'
@@ -16,6 +16,7 @@ import { requestFindingField } from './request-evidence.ts'
 import { stateText } from './lookup.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause } from '../../../core/leader/parse-cause.ts'
+import { describeResolvedWave } from '../../../../policies/kit/describe-wave.ts'
 
 /** One instant in both journal time and wall clock time. Converts journaled deadlines to timestamps. */
 export interface TimeReference {
@@ -102,14 +103,15 @@ function unprovedField(view: StateView, { policy }: RolloutContext): Pick<Rollou
 
 /** Returns the progress of the nodes that have been offered the candidate so far. */
 function waveView(rollout: RolloutContext, cohort: Cohort): WaveView {
-  const { wave, of, to, members, counts } = cohort
+  const { wave, of, plan, members, counts } = cohort
   const offered = members === null ? rollout.counts : (counts ?? NO_COUNTS)
   const isByPrograms = (rollout.programs?.known ?? 0) > 0
   const deciding = isByPrograms ? (members === null ? rollout.programs : cohort.programs) : offered
   return {
     index: wave,
     of,
-    target: reachText(to),
+    target: describeResolvedWave(plan ?? cohort),
+    ...(plan && { later: plan.later.map(describeResolvedWave) }),
     nodes: offered.nodes,
     has: countServingNodes(offered),
     applied: appliedOf(deciding ?? offered),
@@ -120,16 +122,6 @@ function waveView(rollout: RolloutContext, cohort: Cohort): WaveView {
 /** Counts the online nodes whose agents serve the revision. */
 function countServingNodes({ activated, activatedOffline, applied, appliedOffline }: Counts): number {
   return activated - activatedOffline + applied - appliedOffline
-}
-
-/** Formats a wave target, such as `3 nodes`, `10%`, `zone=eu-1` or `1 node for each zone`. */
-export function reachText(to: WaveSize, noun = 'node'): string {
-  if (typeof to === 'number') return to === 1 ? `1 ${noun}` : `${to} ${noun}s`
-  if (typeof to === 'string') return to
-  if (!('where' in to)) return `${reachText(to.count, noun)} for each ${to.perLabel}`
-  return Object.entries(to.where)
-    .map(([label, value]) => `${label}=${value}`)
-    .join(',')
 }
 
 /** Timers that only poll checks, requests or the calendar. They are not rollout deadlines. */

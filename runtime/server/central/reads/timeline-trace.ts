@@ -7,7 +7,7 @@ import {
   policyRunAddress,
   rolloutAddress,
 } from '../../../../actors/domain/addresses.ts'
-import { isOffered, type WaveSize } from '../../../../actors/domain/cohort.ts'
+import { type Cohort, isOffered, type WaveSize } from '../../../../actors/domain/cohort.ts'
 import type {
   TimelineCheck,
   TimelineDecision,
@@ -34,8 +34,11 @@ import { AUDIT_OUTPUT } from './folded-feed.ts'
 import { statusFacts } from './group-reads.ts'
 import { stateText } from './lookup.ts'
 import { requestFindingField } from './request-evidence.ts'
-import { reachText } from './rollout-view.ts'
+
+/** The last traced wave includes all further ones. */
+const WAVES_MAX = 100
 import { firstLineOf } from '../../../core/contract/change-message.ts'
+import { describeResolvedWave, describeWave } from '../../../../policies/kit/describe-wave.ts'
 
 /** Maximum steps retained per node. A flapping node retains its first steps and its last. */
 const STEPS_MAX = 12
@@ -152,15 +155,19 @@ export class TimelineTrace {
     const cohort = committed ? undefined : chosen
     const last = this.waves.at(-1)
     if (last !== undefined && last.offer === cohort?.offer) return last
+    if (last !== undefined && this.waves.length >= WAVES_MAX) return last
     const planned = policy?.options['waves'] as readonly WaveSize[] | undefined
-    const isPlanned = cohort !== undefined && Array.isArray(planned) && planned.length === cohort.of
+    const isPlanned =
+      cohort !== undefined &&
+      Array.isArray(planned) &&
+      (cohort.plan !== undefined || planned.length === cohort.of)
     // A skipped wave starts and ends within one record, so no state shows it.
     if (isPlanned && policy?.options['skipEmptyWaves'] === true)
-      for (const to of planned.slice(-(last?.later.length ?? 0), cohort.wave - 1))
+      for (const target of skippedTargets(planned, cohort, last))
         this.waves.push({
           ...now,
           offer: undefined,
-          target: reachText(to),
+          target,
           isSkipped: true,
           later: [],
           nodes: new Map(),
@@ -168,8 +175,16 @@ export class TimelineTrace {
     const wave = {
       ...now,
       offer: cohort?.offer,
-      target: cohort === undefined ? (last === undefined ? 'all' : 'the rest') : reachText(cohort.to),
-      later: isPlanned ? planned.slice(cohort.wave).map(to => reachText(to)) : [],
+      target:
+        cohort === undefined
+          ? last === undefined
+            ? 'all'
+            : 'the rest'
+          : describeResolvedWave(cohort.plan ?? cohort),
+      later:
+        cohort?.plan?.later.map(describeResolvedWave) ??
+        (isPlanned ? planned.slice(cohort.wave).map(to => describeWave(to)) : []),
+      ...(this.waves.length === WAVES_MAX - 1 && { target: 'all further waves', later: [] }),
       nodes: new Map(),
     }
     this.waves.push(wave)
@@ -309,4 +324,16 @@ export class TimelineTrace {
 /** Whether the revision has been released to any node. */
 function isReleased({ stage, committed }: RolloutContext): boolean {
   return stage || committed
+}
+
+/** Returns the targets of the waves between the last traced one and the current one. */
+function skippedTargets(
+  listed: readonly WaveSize[],
+  { offer, wave }: Cohort,
+  last?: TracedWave,
+): readonly string[] {
+  const count = offer - (last?.offer ?? 0) - 1
+  return count >= wave - 1
+    ? listed.slice(0, wave - 1).map(to => describeWave(to))
+    : (last?.later.slice(0, count) ?? [])
 }

@@ -18,6 +18,7 @@ import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
 import { undoWarnings } from './undo-warnings.ts'
+import { previewWaves } from '../../../core/leader/prepare/preview-waves.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (
@@ -136,7 +137,8 @@ async function completePreview(
 ): Promise<DryRunView> {
   const view = await withWarnings(context, caller, documents, made)
   const apply = { documents, orders: made.from?.orders ?? [] }
-  let { diff } = view
+  const waves = previewWaves(context.leader.view, caller.principal, made.from?.compiled.groupPlans ?? [])
+  let diff = waves.length === 0 ? view.diff : { ...view.diff, waves }
   for (const module of context.modules)
     diff = (await module.extendDiff?.(context, caller, diff, apply)) ?? diff
   return { ...view, diff: await withPlainSecrets(diff) }

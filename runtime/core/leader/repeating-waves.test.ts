@@ -1,0 +1,170 @@
+import test, { type ExecutionContext } from 'ava'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { NO_COUNTS } from '../../../actors/domain/counts.ts'
+import { chooseCohort } from './choose-cohort.ts'
+import { NODE } from './core.test.kit.ts'
+import { gradualWith, TestFleet } from './lost-nodes.test.kit.ts'
+
+const replica = { role: 'replica' }
+const DATABASE = { primary: { role: 'primary' }, r1: replica, r2: replica, r3: replica }
+const ZONES = { b1: { zone: 'b' }, a1: { zone: 'a' }, a2: { zone: 'a' }, plain: {} }
+const ONE_BY_ONE = [{ where: replica, step: 1 }, '100%']
+
+async function fleetOf(t: ExecutionContext, nodes: Record<string, object>, policy: object) {
+  const fleet = await TestFleet.start('machine' in policy ? policy : gradualWith(policy), 0)
+  t.teardown(() => fleet.core.stop())
+  for (const [name, labels] of Object.entries(nodes)) await fleet.join(name, {}, labels)
+  return fleet
+}
+
+/** Bakes until the rollout ends, and returns the nodes that each wave added. */
+async function wavesOf(fleet: TestFleet): Promise<string> {
+  const waves: string[][] = []
+  while (fleet.outcome === 'pending' && waves.length < 8) {
+    waves.push(fleet.offered.filter(node => !waves.flat().includes(node)))
+    await fleet.bake()
+  }
+  return waves.join(' ')
+}
+
+test('each zone needs a promotion, and nodes without a zone need neither that nor a bake', async t => {
+  const fleet = await fleetOf(t, ZONES, { waves: [{ each: 'zone' }], promote: 'manual' })
+  await fleet.write()
+  await fleet.bake()
+  t.deepEqual(fleet.offered, ['a1', 'a2'])
+  t.like(fleet.rollout.cohort, { wave: 1, of: 3 })
+  await fleet.control('promote')
+  await fleet.bake()
+  t.is(fleet.outcome, 'pending')
+  await fleet.load('plain')
+  t.is(fleet.outcome, 'committed')
+})
+
+test('a window delays each repetition, but not the rest', async t => {
+  const fleet = await fleetOf(t, ZONES, {
+    waves: [{ each: 'zone' }],
+    windows: [{ from: '01:00', to: '02:00' }],
+  })
+  await fleet.write()
+  await fleet.bake()
+  t.is(fleet.offered.length, 2)
+  await fleet.control('promote')
+  await fleet.bake()
+  t.is(fleet.offered.length, 4)
+})
+
+test('a new zone gets a wave, and a new node does not repeat a passed zone', async t => {
+  const fleet = await fleetOf(t, ZONES, { waves: [{ each: 'zone' }] })
+  await fleet.write()
+  await fleet.bake()
+  await fleet.join('a3', {}, { zone: 'a' })
+  await fleet.join('aa', {}, { zone: 'aa' })
+  t.is(await wavesOf(fleet), 'b1,a1,a2 aa plain,a3')
+})
+
+test('if no node has the label, the only wave bakes', async t => {
+  const fleet = await fleetOf(t, DATABASE, { waves: [{ each: 'zone' }] })
+  await fleet.write()
+  await fleet.load(...fleet.offered)
+  t.is(fleet.outcome, 'pending')
+  t.is(await fleet.finish(), 'committed')
+})
+
+for (const skipEmptyWaves of [false, true])
+  test(`returning and new replicas precede the primary, with skipEmptyWaves: ${skipEmptyWaves}`, async t => {
+    const fleet = await fleetOf(t, DATABASE, { waves: ONE_BY_ONE.slice(0, 1), skipEmptyWaves })
+    for (const node of ['r1', 'r2', 'r3']) await fleet.kill(node)
+    t.is(await fleet.write(), '')
+    await fleet.revive('r1')
+    await fleet.revive('r2')
+    await fleet.bake()
+    await fleet.join('r4', {}, replica)
+    t.is(await wavesOf(fleet), 'r1,r2 r4 primary')
+  })
+
+test('a lost replica stops the steps until it returns', async t => {
+  const fleet = await fleetOf(t, DATABASE, { waves: ONE_BY_ONE })
+  const first = await fleet.write()
+  await fleet.kill(first)
+  await fleet.bake()
+  t.deepEqual(fleet.offered, [])
+  await fleet.revive(first)
+  t.regex(await wavesOf(fleet), /^r\d r\d r\d primary$/)
+})
+
+test('a failover does not widen the current step, and the new primary goes last', async t => {
+  const fleet = await fleetOf(t, DATABASE, { waves: ONE_BY_ONE })
+  const first = await fleet.write()
+  const elected = first === 'r1' ? 'r2' : 'r1'
+  for (const [node, role] of Object.entries({ [first]: 'spare', [elected]: 'primary', primary: 'replica' })) {
+    const key = digestOfBytes(Buffer.from(`fleet-${Object.keys(DATABASE).indexOf(node) + 1}`))
+    await fleet.core.submit(NODE, 'hello', { key, labels: { role }, platform: {}, version: '1' })
+  }
+  t.regex(await wavesOf(fleet), new RegExp(`^${first} \\w+ \\w+ ${elected}$`))
+})
+
+test('a percentage step rounds up, and follows a counted wave', async t => {
+  const fleet = await fleetOf(t, DATABASE, { waves: [{ where: replica, count: 1 }, { step: '30%' }, '100%'] })
+  await fleet.write()
+  t.regex(await wavesOf(fleet), /^r\d \w+,\w+ \w+$/)
+})
+
+function looping(params: object, options = {}): object {
+  const undo = { target: 'undone', actions: { type: 'rollback', params: { reason: 'failed' } } }
+  const wave = (given: object, next: object) => ({
+    entry: [{ type: 'offer', params: given }, 'activate'],
+    always: [
+      { guard: 'any-rejected', ...undo },
+      { guard: 'offered-applied', ...next },
+    ],
+    on: { ABORT: undo },
+    after: { '10m': undo },
+  })
+  const states = {
+    some: wave(params, { target: 'passed' }),
+    passed: { always: [{ guard: 'nodes-remain', target: 'some' }, { target: 'all' }] },
+    all: wave({ to: '100%' }, { target: 'done', actions: 'commit' }),
+    done: { type: 'final', entry: 'finish' },
+    undone: { type: 'final' },
+  }
+  return { machine: { initial: 'some', states }, with: options }
+}
+
+test('a custom policy loops while nodes remain', async t => {
+  const fleet = await fleetOf(t, DATABASE, looping({ to: ONE_BY_ONE[0] }))
+  await fleet.write()
+  t.regex(await wavesOf(fleet), /^r\d r\d r\d primary$/)
+})
+
+test('built-in and custom policies reject the same waves', async t => {
+  const { core } = await fleetOf(t, {}, {})
+  const rejects = (spec: object) =>
+    t.throwsAsync(
+      async () =>
+        core.apply(
+          JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'bad' }, spec }),
+        ),
+      { code: 'KONOR_MANIFEST_INVALID' },
+    )
+  const objects = [{}, { where: {} }, { perLabel: 'zone' }, { where: replica, cuont: 1 }, { step: 0 }]
+  for (const to of [0, 1.5, '0%', '700%', 'all', ...objects]) {
+    await rejects(gradualWith({ waves: [to] }))
+    await rejects(looping({ to }))
+    await rejects(looping({ to: { nextOf: 'waves' } }, { waves: [to] }))
+  }
+  await rejects(looping({ to: { where: replica }, count: 1 }))
+})
+
+test('a selection ignores unknown stored fields, and its plan stays small for 10,000 steps', async t => {
+  const fleet = await fleetOf(t, DATABASE, { waves: [{ step: 1 }] })
+  await fleet.write()
+  const told = { offline: false, active: null, digest: null, progress: null }
+  const nodes = Array.from({ length: 10_000 }, (_, index) => ({ node: `n${index}`, told }))
+  const large = chooseCohort(fleet.rollout, { nodes, labelsOf: () => ({}) })
+  t.is(large?.plan?.of, 10_000)
+  t.true(JSON.stringify(large).length < 2_000)
+  const { list: _, plan: __, ...cohort } = fleet.rollout.cohort ?? t.fail()
+  const to = { where: replica, each: 'zone', step: 'x', count: 'many' }
+  const stored = { ...fleet.rollout, cohort: { ...cohort, to, members: [], counts: NO_COUNTS } }
+  t.is(chooseCohort(stored, { nodes: nodes.slice(0, 3), labelsOf: () => replica })?.members?.length, 3)
+})
