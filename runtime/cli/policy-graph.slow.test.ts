@@ -9,3 +9,10 @@ test('exports a built-in policy to XState with its options, under a name that ca
   const again = await runKonor(home, ['policy', 'graph', '-', '-o', 'xstate'], { input: given.out })
   t.deepEqual(again, given)
 })
+
+test('a policy in TypeScript gets one error that shows how to check it', async t => {
+  const input =
+    "import { definePolicy } from 'konorkestra/policy'\nexport const a = definePolicy({\n  name: 'a',\n})\n"
+  const { err } = await runKonor(tempDir(t), ['policy', 'check', '-'], { input })
+  t.regex(err, /does not run TypeScript[^]*node policy.ts \| konor policy check -/)
+})

@@ -201,8 +201,10 @@ function verdictDetails({
     ...(example
       ? ['', `  in a group of ${example.nodes.join(', ')}:`, ...example.waves.map(line => `    ${line}`)]
       : []),
-    ...guarantees.flatMap(({ name, counterExample }) =>
-      counterExample ? traceLines(`${name} is violated`, counterExample) : [],
+    ...guarantees.flatMap(({ name, means, counterExample }) =>
+      counterExample
+        ? traceLines(`${name} is violated. A valid policy ${means}.\n  Counterexample`, counterExample)
+        : [],
     ),
     ...warnings.flatMap(({ message, story: trace }) => traceLines(`warning: ${message}`, trace)),
   ].join('\n')

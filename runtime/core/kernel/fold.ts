@@ -88,6 +88,7 @@ class Fold {
   readonly #messagesMax: number
   readonly #outboxMax: number
   #reply: Reply | undefined
+  #unhandledMessage: string | undefined
   #audit: Audit | undefined
   #messages = 0
   #sliceEnd = MESSAGES_PER_SLICE
@@ -112,6 +113,7 @@ class Fold {
     this.#audit = result.audit
     if ('refuse' in result) return this.#resultOf(input, { ok: false, refusal: result.refuse })
     if (result.reply !== undefined) this.#reply = { ok: true, body: result.reply }
+    this.#unhandledMessage = result.unhandledMessage
     this.#execute('router' as Address, result.instructions)
     yield* this.#drain()
     if (result.whenAccepted !== undefined && this.#reply?.ok !== false) {
@@ -170,7 +172,8 @@ class Fold {
         code: missing ? 'KONOR_ENGINE_NOT_FOUND' : 'KONOR_ENGINE_NOT_POSSIBLE',
         message: missing
           ? `${to} not found`
-          : `${to} is ${state}: ${event.type.toLowerCase().replaceAll('_', ' ')} is not possible in that state`,
+          : (this.#unhandledMessage ??
+            `${to} is ${state}: ${event.type.toLowerCase().replaceAll('_', ' ')} is not possible in that state`),
         details: { address: to, state, event: event.type },
       },
     }

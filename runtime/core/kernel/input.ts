@@ -27,6 +27,8 @@ export type CommandResult =
       readonly instructions: readonly Instruction[]
       /** Executed after `instructions`, unless the replying actor rejected the input. */
       readonly whenAccepted?: readonly Instruction[]
+      /** The message of the refusal if an actor does not handle an event that expects a reply. It is not stored. */
+      readonly unhandledMessage?: string
       readonly audit?: Audit
       readonly reply?: CborValue
     }

@@ -35,7 +35,7 @@ function accepts(states: readonly StateConfig[], control: string): boolean {
 export function activeStates(record: ActorRecord): readonly StateConfig[] {
   const states: StateConfig[] = []
   let parent: StateConfig = record.machine.chart.config
-  for (const name of namesOf(stateValueOf(record))) {
+  for (const name of activeStateNames(stateValueOf(record))) {
     const state = parent.states?.[name]
     if (state === undefined) break
     states.unshift(state)
@@ -45,10 +45,10 @@ export function activeStates(record: ActorRecord): readonly StateConfig[] {
 }
 
 /** `{ baking: 'watching' }` → `baking`, `watching`. */
-function namesOf(value: CborValue | undefined): readonly string[] {
+export function activeStateNames(value: CborValue | undefined): readonly string[] {
   if (typeof value === 'string') return [value]
   const [entry] = Object.entries((value ?? {}) as Readonly<Record<string, CborValue>>)
-  return entry === undefined ? [] : [entry[0], ...namesOf(entry[1])]
+  return entry === undefined ? [] : [entry[0], ...activeStateNames(entry[1])]
 }
 
 /** Returns the names of the guards on a state's eventless transitions. */

@@ -1,5 +1,5 @@
 import test from 'ava'
-import { groupAddress, lockAddress, policyRunAddress } from '../../../actors/domain/addresses.ts'
+import { groupAddress, lockAddress } from '../../../actors/domain/addresses.ts'
 import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { isKonorError, type KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { contextOf } from '../kernel/actor-record.ts'
@@ -97,7 +97,7 @@ test('a control action that is invalid in the current state fails with the name 
   )
   await core.apply(declare('two'))
   const { message } = await refusalOf(core.submit(ADMIN, 'control', { group: 'web', action: 'resume' }))
-  t.is(message, `${policyRunAddress('web', 2)} is applying: resume is not possible in that state`)
+  t.is(message, 'cannot resume the rollout of group web: it is not paused')
 })
 
 test('a rejection reason that is truncated inside a surrogate pair is still reported', async t => {

@@ -28,16 +28,17 @@ export interface CodeProblem {
   readonly message: string
 }
 
-/**
- * Returns true for JavaScript or TypeScript with a statechart, in the format that Stately's editor exports and
- * imports.
- */
+/** Returns true for JavaScript or TypeScript. No manifest starts like this. */
 export function isCode(text: string): boolean {
-  return (
-    /^\s*(\/\/|\/\*|(import|export|const)\s+[\w{*]|(createMachine|setup)\()/.test(text) &&
-    text.includes('createMachine(')
-  )
+  const code = text.replace(/^#!.*/, '').trimStart()
+  if (/^(['"]use strict|(import|export|const|let|type)\s+[\w{*'"]|(createMachine|setup)\()/.test(code))
+    return true
+  // JSON with a leading comment is not code.
+  return /^\/[/*]/.test(code) && /createMachine\(|definePolicy\(|^(import|export) /m.test(code)
 }
+
+const NOT_RUN =
+  'konor does not run TypeScript or JavaScript. Print the result of definePolicy with console.log(JSON.stringify(policy)), and pipe it to this command, as in: node policy.ts | konor policy check -'
 
 /**
  * Extracts the argument of `createMachine` as JSON, preserving line numbers. Runs no code, so the argument must be
@@ -50,8 +51,9 @@ export function machineInCode(code: string): string | CodeProblem {
   const [call, another] = tokens.filter(
     ({ text }, at) => text === 'createMachine' && tokens[at + 1]?.text === '(',
   )
-  if (call === undefined || another !== undefined)
-    return { line: another?.line ?? 1, message: 'expected exactly one createMachine call in the file' }
+  if (call === undefined) return { line: 1, message: NOT_RUN }
+  if (another !== undefined)
+    return { line: another.line, message: 'expected exactly one createMachine call in the file' }
   const argument = tokens.slice(tokens.indexOf(call) + 2)
   if (argument[0]?.text !== '{')
     return { line: call.line, message: 'expected an object literal as the argument: createMachine({ … })' }

@@ -63,13 +63,13 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
   [
     'commits early',
     'commits-on-proof',
-    /n[0-9] applies it; it commits, and 1 of 4 nodes has applied it$/,
+    /n[0-9] applies it; it commits, and 1 of 4 nodes has applied it; the quorum is 3, and 1 of 4 offered nodes applied it: wait/,
     machine({ on: { ABORT, FACTS: { target: 'settled', actions: ['observe', 'commit'] } }, after: timeout }),
   ],
   [
     'commits although half of the nodes rejected',
     'commits-on-proof',
-    /rejects it.*it commits/,
+    /rejects it.*it commits.*`failureBudget` allows 0: roll back/,
     machine({
       always: { guard: 'every-live-node-answered', target: 'settled', actions: 'commit' },
       on: { ABORT },
@@ -79,7 +79,7 @@ const BROKEN: readonly (readonly [string, GuaranteeName, RegExp, StateConfig])[]
   [
     'commits on a timeout',
     'commits-on-proof',
-    /^a rollout starts; 10m later; it commits, and 0 of 4 nodes have applied it$/,
+    /^a rollout starts; 10m later; it commits, and 0 of 4 nodes have applied it; the quorum is 3/,
     machine({ always: rejected, on: { ABORT }, after: { '10m': { target: 'settled', actions: 'commit' } } }),
   ],
   ['waits forever', 'always-ends', /the rollout never ends$/, machine({ always: [applied], on: { ABORT } })],

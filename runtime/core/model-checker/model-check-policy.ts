@@ -111,8 +111,8 @@ class GuaranteeChecker {
     // A policy that omits a wave can still commit in a one-node group, so require more nodes.
     this.#seen.committed ||= step.isFaultFree && model.nodes.length >= NODES_MIN
     const counts = decidingCounts(rollout)
-    if (!isCommitJustified(model, model.committedOn))
-      return this.#refute('commits-on-proof', step, commitsWith(counts))
+    const missing = missingProof(step, model.committedOn)
+    if (missing !== undefined) return this.#refute('commits-on-proof', step, commitsWith(counts), missing)
     if (2 * (countHavingRevision(counts) - counts.rejected) >= counts.nodes - counts.offline) return
     const message =
       'the policy can commit when fewer than half of the nodes have the candidate, and the rest then get it all at once'
@@ -198,16 +198,34 @@ class GuaranteeChecker {
   }
 }
 
-/** @param offered the counts of the nodes that were offered the candidate. */
-function isCommitJustified(play: ModelState, offered: Counts): boolean {
-  const counts = decidingCounts(rolloutOf(play))
-  const { options } = policyOf(play)
-  const needed = requiredNodeCount(counts, options['quorum'] ?? 'majority', options['floor'] ?? 0)
-  if (countHavingRevision(counts) - counts.rejected >= Math.max(1, needed)) return true
-  return (
-    haveAllResponded(offered) &&
-    unavailableOf(policyOf(play), offered) <= budgetOf(offered, options['failureBudget'] ?? 0)
+/**
+ * Explains why a commit is premature, or returns undefined if it is justified.
+ * @param offered the counts of the nodes that were offered the candidate.
+ */
+function missingProof({ model, from }: SearchNode, offered: Counts): string | undefined {
+  const counts = decidingCounts(rolloutOf(model))
+  const { options, offers } = policyOf(model)
+  const needed = Math.max(
+    1,
+    requiredNodeCount(counts, options['quorum'] ?? 'majority', options['floor'] ?? 0),
   )
+  if (countHavingRevision(counts) - counts.rejected >= needed) return undefined
+  const quorum = `the quorum is ${needed}, and`
+  if (!haveAllResponded(offered)) {
+    const why =
+      offers === (from && policyOf(from.model).offers)
+        ? `${appliedOf(offered)} of ${offered.nodes} offered nodes applied it`
+        : 'the same step ran `offer`, whose nodes have not responded'
+    return `${quorum} ${why}: wait for \`offered-applied\` or \`quorum-applied\` before \`commit\``
+  }
+  const failed = unavailableOf(policyOf(model), offered)
+  const budget = budgetOf(offered, options['failureBudget'] ?? 0)
+  if (failed <= budget) return undefined
+  const advice =
+    offered.rejected > budget
+      ? 'roll back on `too-many-failed` first'
+      : 'set `failureBudget` in `with`, and wait for `offered-applied`'
+  return `${quorum} ${failed} of ${offered.nodes} offered nodes rejected it, went offline or lost a process, but \`failureBudget\` allows ${budget}: ${advice}`
 }
 
 function commitsWith(counts: Counts): string {

@@ -96,9 +96,14 @@ for (const [style, user, online, none, continues, rollsBack, proceeds] of [
 
 test('the error for an unknown phrase lists only the current phrases', t => {
   const listed = `${problemOf({ when: 'it rains' })} ${problemOf({ then: 'it rains' })}`
-  for (const phrase of ['3 nodes come online', 'a user (promotes', 'no node is offered it', 'it rolls back'])
+  for (const phrase of ['3 nodes come online', 'a user promotes', 'no node is offered it', 'it rolls back'])
     t.true(listed.includes(phrase), phrase)
-  t.notRegex(listed, /somebody|nobody|comes? back|goes back|goes on|hands over/)
+  t.notRegex(listed, /somebody|nobody|comes? back|goes back|goes on|hands over|[(|?]/)
+  for (const kind of ['when', 'then'])
+    for (const phrase of String(problemOf({ [kind]: 'it rains' }))
+      .replace(/.*one of: /, '')
+      .split(', '))
+      t.notRegex(problemOf({ [kind]: phrase }) ?? '', /Use one of/)
 })
 
 test('an unhealthy process holds back the next wave until it has completed the bake', t => {

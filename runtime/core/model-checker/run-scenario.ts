@@ -180,6 +180,41 @@ const THENS: readonly (readonly [string, Then])[] = [
   ['it is in ([^ ]+)', (play, [state = '']) => statusUnless(play, stateOf(play).split('.').includes(state))],
 ]
 
+/** The phrases that the error for an unknown phrase suggests. */
+const EXAMPLES = {
+  when: [
+    '3 nodes apply it',
+    '3 nodes stage it',
+    '3 nodes reject it',
+    '3 nodes go offline',
+    '3 nodes come online',
+    'n1 restarts its process',
+    'n1 becomes unhealthy',
+    'n1 stays up for the bake',
+    '10m pass',
+    'a user promotes',
+    'a user pauses',
+    'a user resumes',
+    'a user aborts',
+    'the checks pass',
+    'the checks fail',
+    'the checks are inconclusive',
+    'the checks are unknown',
+    'the calendar opens',
+    'the calendar is closed',
+  ],
+  then: [
+    '3 nodes are offered it',
+    '1 node for each zone is offered it',
+    'no node is offered it',
+    'it commits',
+    'it rolls back',
+    'it proceeds to the next policy',
+    'it continues',
+    'it is in STATE',
+  ],
+}
+
 /** Deprecated phrases and their replacements. Scenarios may still use them, but no message suggests them. */
 const DEPRECATED_PHRASES: readonly (readonly [RegExp, string])[] = [
   [/ (comes?) back$/i, ' $1 online'],
@@ -207,26 +242,15 @@ function evaluateThen(play: ModelState, sentence: string): string | undefined {
 function parseSentence<Meaning>(
   sentences: readonly (readonly [string, Meaning])[],
   sentence: string,
-  kind: string,
+  kind: keyof typeof EXAMPLES,
 ): readonly [Meaning, readonly string[]] {
   const current = DEPRECATED_PHRASES.reduce((text, [old, now]) => text.replace(old, now), sentence.trim())
   for (const [pattern, meaning] of sentences) {
     const match = new RegExp(`^${pattern}$`, 'i').exec(current)
     if (match !== null) return [meaning, match.slice(1)]
   }
-  const known = sentences.map(([pattern]) => exampleOf(pattern)).join(', ')
+  const known = EXAMPLES[kind].join(', ')
   throw new ScenarioError(`unknown \`${kind}\` phrase. Use one of: ${known}`)
-}
-
-/** Turns a pattern into an example sentence for error messages. */
-function exampleOf(pattern: string): string {
-  return pattern
-    .replace(WHO, '3 nodes')
-    .replace('([0-9]+ nodes?) for each (\\S+)', '1 node for each zone')
-    .replace('([0-9][0-9a-z.]*) pass(?:es)?', '10m pass')
-    .replace(/\(\?:([^|)]*)[^)]*\)\??/g, '$1')
-    .replace('([^ ]+)', 'STATE')
-    .replaceAll('s?', '')
 }
 
 function report(

@@ -202,7 +202,7 @@ test("a commit after one node's acknowledgement gets a warning with a minimal tr
   t.is(verdict, 'proved')
   t.regex(
     warnings[0]?.story?.join('; ') ?? '',
-    /^a rollout starts; n. applies it; it commits, and 1 of 3 nodes has applied it$/,
+    /^a rollout starts; n. applies it; it commits, and 1 of 3 nodes has applied it; the quorum is/,
   )
 })
 

@@ -18,10 +18,15 @@ export async function verifiedPolicies(
   const own = policies.filter(({ machine }) => machine !== undefined)
   const { policies: verdicts } = await modelCheckDocuments(own, yieldControl)
   for (const { policy, promises } of verdicts) {
-    const errors = promises.flatMap(({ name, counterExample }) =>
+    const errors = promises.flatMap(({ name, means, counterExample }) =>
       counterExample === undefined
         ? []
-        : [{ pointer: '/spec/machine', message: `${name}: ${counterExample.join('; ')}` }],
+        : [
+            {
+              pointer: '/spec/machine',
+              message: `${name}: ${counterExample.join('; ')}. A valid policy ${means}`,
+            },
+          ],
     )
     const [first] = errors
     if (first === undefined) continue

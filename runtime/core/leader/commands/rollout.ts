@@ -26,6 +26,7 @@ import { storeReceipt, replayedResult } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
 import { variantFields } from '../../../../actors/domain/layering.ts'
 import { ROLLED_BACK_WHILE_WAITING } from '../../../../actors/wait/statechart.ts'
+import { activeStateNames } from '../awaits-user.ts'
 import { earlyDelivery } from '../job-scope.ts'
 import { blockedText, waitOf, stopWaits } from './waits.ts'
 
@@ -107,7 +108,30 @@ export const controlCommand: CommandHandler<ControlBody> = (view, input, at, pos
     audit,
     instructions: [send(run, { type: action.toUpperCase() as Uppercase<typeof action>, expectsReply: true })],
     whenAccepted,
+    unhandledMessage: `cannot ${action} the rollout of group ${group}: ${whyUnhandled(view, record, revision, action)}`,
   }
+}
+
+function whyUnhandled(
+  view: StateView,
+  group: ActorRecord<'group'>,
+  revision: number,
+  action: ControlBody['action'],
+): string {
+  const { name, policy } = contextOf(group)
+  const run = view.get(policyRunAddress(name, revision))
+  const isPaused = isInState(group, 'rolling', 'paused')
+  if (run === undefined || isDone(run)) return 'its policy has ended'
+  if (action === 'resume' && !isPaused) return 'it is not paused'
+  if (action === 'promote' && isPaused)
+    return `it is paused. To continue it, run konor rollout resume ${name}`
+  const running = contextAt(view, rolloutAddress(name, revision))?.policy?.name ?? policy
+  const state = activeStateNames(stateValueOf(run)).join('.')
+  const advice =
+    action === 'promote'
+      ? `To see what it waits for, run konor rollout status ${name}`
+      : `To roll it back, run konor rollout abort ${name}`
+  return `policy ${running} does not accept ${action.toUpperCase()} in the state ${state}. ${advice}`
 }
 
 /** Two users who promote the same wave must not release two waves. */

@@ -92,6 +92,19 @@ test('a resent rollout control takes effect only once', async t => {
   await core.stop()
 })
 
+test('a control that the policy does not accept names the policy, its state and an alternative', async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('one', 'strong'))
+  await core.join('web', 'a')
+  await core.applied('web', 1, 'a')
+  await core.apply(declare('two', 'strong'))
+  await t.throwsAsync(writesOf(core).rollout('web', 'promote', ADMIN), {
+    message: /group web: policy strong does not accept PROMOTE in the state staging. .* status web$/,
+  })
+  await t.throwsAsync(writesOf(core).rollout('web', 'resume', ADMIN), { message: /it is not paused$/ })
+  await core.stop()
+})
+
 test('only an abort cancels a rolling job, and either mode cancels a queued job', async t => {
   const core = await TestCore.start()
   await core.apply(declare('one'))
