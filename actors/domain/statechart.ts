@@ -22,6 +22,8 @@ export interface TransitionConfig<Names extends ConfigNames = ConfigNames, Targe
   readonly guard?: NamedRef<Names['guard']>
   readonly actions?: Actions<Names>
   readonly reenter?: boolean
+  /** Diagrams prefer this transition for their normal path. It has no effect on behaviour. */
+  readonly meta?: { readonly isNormal: true }
   readonly description?: string
 }
 

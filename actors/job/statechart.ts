@@ -112,7 +112,7 @@ export const jobStatechart = defineStatechart<Context>()({
           { guard: 'hasOnlyDeployments', target: 'deploying' },
           { guard: 'hasNothingToRollOut', target: 'succeeded' },
           { guard: 'needsFreezeCheckFirst', target: 'thawing' },
-          { target: 'locking' },
+          { target: 'locking', meta: { isNormal: true } },
         ],
       },
       queued: {
@@ -188,7 +188,7 @@ export const jobStatechart = defineStatechart<Context>()({
         exit: ['cancelDueFreezeCheck', 'clearDueGroups'],
         always: [
           { guard: 'areOnlyDeploymentsLeft', target: 'deploying', actions: 'releaseLocks' },
-          { guard: 'allGroupsSucceeded', target: 'succeeded' },
+          { guard: 'allGroupsSucceeded', target: 'succeeded', meta: { isNormal: true } },
           { guard: 'allGroupsEnded', target: 'failed', actions: 'setGroupFailureReason' },
         ],
         on: {

@@ -1,11 +1,6 @@
-import {
-  childPath,
-  parentPath,
-  refText,
-  targetPath,
-  transitionsIn,
-} from '../../../actors/domain/statechart-parts.ts'
+import { childPath, parentPath, refText, targetPath } from '../../../actors/domain/statechart-parts.ts'
 import type { NamedRef, StateConfig } from '../../../actors/domain/statechart.ts'
+import { currentTransitions } from './statechart-arcs.ts'
 
 /** A transition, or actions that a state runs without leaving. */
 export interface Edge {
@@ -100,7 +95,7 @@ function ownEdges(state: StateConfig, path: string): readonly Edge[] {
       edges.push({ from: path, event, guard: '', to: '', actions: namesOf(refs), description: '' })
   }
   const taken = (event: string, transitions: StateConfig['always']) => {
-    for (const one of transitionsIn(transitions)) {
+    for (const one of currentTransitions(transitions)) {
       const { target, guard, actions, description = '' } = one
       const to = typeof target === 'string' ? targetPath(path, target) : ''
       const named = actions === undefined ? [] : namesOf(actions)

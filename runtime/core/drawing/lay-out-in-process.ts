@@ -21,7 +21,7 @@ interface WorkerScope {
 
 /** Lays out a statechart in this process, for file output. */
 export function layOutInProcess(chart: StateConfig, options?: Options): PlacedNode {
-  return layOutGraph(buildLayoutGraph(chart, { options, isSpelledOut: true }))
+  return layOutGraph(buildLayoutGraph(chart, { options }))
 }
 
 export function layOutGraph(graph: GraphNode): PlacedNode {

@@ -24,45 +24,82 @@ export interface Arc {
    * One label per transition, most likely first: `after bake`, `[too-many-failed]`. An empty label means immediately.
    */
   readonly when: readonly string[]
+  /** Like `when`, with actions: `ABORT / rollback`. Omits what the options rule out, unless that is everything. */
+  readonly labels: readonly string[]
   /** The rank of the most likely transition. See `RANKS`. */
   readonly rank: number
 }
 
 /** Transition ranks, from most likely to ruled out by the options. */
-export const RANKS = { plain: 0, byPerson: 1, trouble: 2, ruledOut: 3 } as const
+export const RANKS = { marked: -1, plain: 0, byPerson: 1, trouble: 2, ruledOut: 3 } as const
 /** Statecharts do not mark failure paths, so this heuristic matches the names of events, guards, actions and states. */
 const FAILURE_PATTERN =
   /abort|cancel|conflict|degrad|delet|discard|drain|empty-wave|expir|fail|frozen|gone|inconclusive|lost|no-nodes|offline|out-of-reach|paus|refus|reject|remov|restor|revok|roll.?back|rolled|supersed|suspect|undone|unknown|withdraw/i
 
-/** Returns all arcs of a statechart in state order. Ignores targetless transitions. */
-export function arcsOf(state: StateConfig, options?: Options, path = ''): readonly Arc[] {
+/** Omits the transitions that only old journals take. The names of their guards start with `legacy`. */
+export function currentTransitions(given: StateConfig['always']): readonly TransitionConfig[] {
+  return transitionsIn(given).flatMap(({ guard, ...rest }) => {
+    if (guard === undefined || guard === 'isNotLegacyRecord') return rest
+    return typeOf(guard).startsWith('legacy') ? [] : { guard, ...rest }
+  })
+}
+
+function labeledTransitions(state: StateConfig, options?: Options) {
   const tables = [
     ['', state.always] as const,
     ...Object.entries(state.on ?? {}),
     ...Object.entries(state.after ?? {}).map(([delay, one]) => [`after ${delay}`, one] as const),
   ]
-  const moves = tables.flatMap(([event, given]) =>
-    transitionsIn(given).flatMap((one, index, all) => {
-      if (typeof one.target !== 'string') return []
+  return tables.flatMap(([event, given]) =>
+    currentTransitions(given).map((one, index, all) => {
       const isRuledOut =
         evaluateStatically(one.guard, options) === false ||
         all.slice(0, index).some(({ guard }) => evaluateStatically(guard, options) === true)
       const text = `${event}${one.guard === undefined ? '' : ` [${refText(one.guard)}]`}`.trim()
-      return [
-        { to: targetPath(path, one.target), text, rank: isRuledOut ? RANKS.ruledOut : rankOf(event, one) },
-      ]
+      const trigger = one.guard === undefined && index > 0 ? `${event} [else]`.trim() : text || 'always'
+      const rank = isRuledOut ? RANKS.ruledOut : rankOf(event, one)
+      return { ...one, text, label: withActions(trigger, one.actions), rank }
     }),
+  )
+}
+
+/** Only an offer shows its parameters. Those of other actions are mostly sentences. */
+function withActions(trigger: string, actions: StateConfig['entry'] = []): string {
+  const names = [actions]
+    .flat()
+    .map(one => (typeOf(one) === 'offer' ? refText(one).replaceAll('"', '') : typeOf(one)))
+  return names.length === 0 ? trigger : `${trigger} / ${names.join(', ')}`
+}
+
+/** Labels a state's entry and exit actions, and its targetless transitions. Omits `observe`, which is the default. */
+export function internalLabels(state: StateConfig): readonly string[] {
+  return [
+    ...(['entry', 'exit'] as const).flatMap(key => (state[key] ? withActions(key, state[key]) : [])),
+    ...labeledTransitions(state).flatMap(({ target, actions, label }) =>
+      target === undefined && actions !== 'observe' ? label : [],
+    ),
+  ]
+}
+
+/** Returns all arcs of a statechart in state order. Ignores targetless transitions. */
+export function arcsOf(state: StateConfig, options?: Options, path = ''): readonly Arc[] {
+  const moves = labeledTransitions(state, options).flatMap(move =>
+    typeof move.target === 'string' ? { ...move, to: targetPath(path, move.target) } : [],
   )
   const own = [...new Set(moves.map(({ to }) => to))].map((to): Arc => {
     const same = moves.filter(move => move.to === to).sort((a, b) => a.rank - b.rank)
     const when = [...new Set(same.map(({ text }) => text))]
-    return { id: `${path}>${to}`, from: path, to, when, rank: same[0]?.rank ?? RANKS.plain }
+    const rank = same[0]?.rank ?? RANKS.plain
+    const possible = same.filter(move => rank === RANKS.ruledOut || move.rank < RANKS.ruledOut)
+    const labels = [...new Set(possible.map(({ label }) => label))]
+    return { id: `${path}>${to}`, from: path, to, when, labels, rank }
   })
   const inner = Object.entries(state.states ?? {})
   return [...own, ...inner.flatMap(([name, child]) => arcsOf(child, options, childPath(path, name)))]
 }
 
-function rankOf(event: string, { guard, target, actions = [] }: TransitionConfig): number {
+function rankOf(event: string, { guard, target, actions = [], meta }: TransitionConfig): number {
+  if (meta?.isNormal) return RANKS.marked
   const names = [event, String(target), ...[actions].flat().map(typeOf)]
   // Ignore negated guards: `not any-rejected` means that nothing failed.
   const condition = guard === undefined ? '' : refText(guard).replaceAll(/\bnot (\([^)]*\)|\S+)/g, '')

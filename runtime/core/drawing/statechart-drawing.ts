@@ -60,7 +60,7 @@ export interface DrawnState {
   /** Outermost first. */
   readonly borders: readonly DrawnBorder[]
   readonly title: DrawnText
-  /** Outgoing transitions that have no arrow. */
+  /** Actions, and transitions that have no arrow. Each line starts at its `x`. */
   readonly notes: readonly DrawnText[]
   /** Whether the state is on the happy path. */
   readonly isMainPath: boolean
@@ -92,6 +92,7 @@ export interface DrawnText extends Point {
 const LINE = 16
 /** Large enough to turn the small initial marker into a dot. */
 const CORNER = 8
+const NOTE_INDENT = 10
 const BORDER_GAP = 4
 
 export function toStatechartDrawing(placed: PlacedNode): StatechartDrawing {
@@ -126,7 +127,7 @@ function statesIn(
     const title = { text: labels?.[0]?.text ?? '', x: x + width / 2, y: y + baseline }
     const notes = (child.notes ?? []).map((text, at) => ({
       text,
-      x: title.x,
+      x: x + NOTE_INDENT,
       y: title.y + (at + 1) * LINE + 1,
     }))
     const borders = (mark === 'end' ? [0, BORDER_GAP] : [0]).map(gap => ({

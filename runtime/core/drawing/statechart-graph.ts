@@ -1,7 +1,15 @@
 import { childPath } from '../../../actors/domain/statechart-parts.ts'
 import type { StateConfig } from '../../../actors/domain/statechart.ts'
 import type { Mark } from './statechart-drawing.ts'
-import { flowOf, type Options, RANKS, type Step, type Arc, arcsOf } from './statechart-arcs.ts'
+import {
+  flowOf,
+  type Options,
+  RANKS,
+  type Step,
+  type Arc,
+  arcsOf,
+  internalLabels,
+} from './statechart-arcs.ts'
 
 /** A statechart as a graph for ELK layout. Sizes are in pixels. */
 
@@ -45,8 +53,6 @@ interface GraphPort {
 export interface GraphOptions {
   /** The policy's options, which determine the happy path. */
   readonly options?: Options | undefined
-  /** Labels every transition. Used for files, where readers cannot hover over an edge. */
-  readonly isSpelledOut?: boolean
   /** Paths of states to omit, together with their transitions. */
   readonly without?: readonly string[]
 }
@@ -56,6 +62,9 @@ export const CHAR_WIDTH = 6.8
 const NAME_CHAR_WIDTH = 8.4
 export const LINE = 16
 const WRAP_AT = 26
+const NOTE_WRAP_AT = 46
+/** SVG collapses ordinary spaces. */
+const NO_BREAK = '\u00A0'
 const DOT = 14
 const ROOT = ''
 /** IDs of pseudo-states contain `#`, which state names cannot. */
@@ -86,7 +95,6 @@ const STRAIGHT = { 'elk.layered.priority.straightness': '1000', 'elk.layered.pri
 
 interface GraphContext {
   readonly arcs: readonly Arc[]
-  readonly isSpelledOut: boolean
   readonly without: readonly string[]
   /**
    * IDs of the arcs that have an arrow. Boxes are built from the outside in, so the set is complete for a state when
@@ -98,12 +106,12 @@ interface GraphContext {
 /** Builds the graph of a statechart. The happy path is a straight vertical line, with the other states to its side. */
 export function buildLayoutGraph(
   chart: StateConfig,
-  { options, isSpelledOut = false, without = [] }: GraphOptions = {},
+  { options, without = [] }: GraphOptions = {},
 ): GraphNode {
   const arcs = arcsOf(chart, options)
     .filter(({ from, to }) => !without.includes(from) && !without.includes(to))
     .map(arc => (arc.from === ROOT ? { ...arc, from: ANY_STATE } : arc))
-  const inside = buildSubgraph(chart, ROOT, { arcs: arcs, isSpelledOut, without, drawn: new Set() })
+  const inside = buildSubgraph(chart, ROOT, { arcs, without, drawn: new Set() })
   return { id: '#chart', labels: [], layoutOptions: LAYOUT, ...inside }
 }
 
@@ -112,7 +120,11 @@ function buildSubgraph(state: StateConfig, path: string, context: GraphContext) 
     Object.entries(state.states ?? {}).map(([name, one]) => [childPath(path, name), one]),
   )
   for (const id of context.without) states.delete(id)
-  if (path === ROOT && context.arcs.some(({ from }) => from === ANY_STATE)) states.set(ANY_STATE, {})
+  if (
+    path === ROOT &&
+    (internalLabels(state).length > 0 || context.arcs.some(({ from }) => from === ANY_STATE))
+  )
+    states.set(ANY_STATE, { ...state, states: {} })
   const containingChildOf = (inner: string) =>
     [...states.keys()].find(id => inner === id || inner.startsWith(`${id}.`))
   const steps = context.arcs.flatMap((arc): Step[] => {
@@ -129,7 +141,7 @@ function buildSubgraph(state: StateConfig, path: string, context: GraphContext) 
   const begins = {
     from: dot,
     to: first,
-    arc: { id: `${dot}>${first}`, from: dot, to: first, when: [], rank: 0 },
+    arc: { id: `${dot}>${first}`, from: dot, to: first, when: [], labels: [], rank: 0 },
   }
   const mainPath = hasFirst ? [begins, ...flow.mainPath] : []
   const line = mainPath.map(({ to }) => to)
@@ -140,7 +152,7 @@ function buildSubgraph(state: StateConfig, path: string, context: GraphContext) 
     order,
   )
   for (const { arc } of [...mainPath, ...sides]) context.drawn.add(arc.id)
-  const { edges, portsOf } = arrowsOf(mainPath, sides, context.isSpelledOut)
+  const { edges, portsOf } = arrowsOf(mainPath, sides)
   const boxes = order.map((id): GraphNode => {
     const box = boxOf(id, id.slice(childPath(path, '').length), states.get(id) ?? {}, context)
     if (!line.includes(id)) return box
@@ -169,7 +181,7 @@ function sideArrows(
       !line.includes(step.from) &&
       steps.every(({ from, arc }) => from !== step.from || arc === step.arc || arc.rank > step.arc.rank)
     return (
-      (same.length < CROWDED_ARCS_MIN || step.arc.rank === RANKS.plain || isBestExit) &&
+      (same.length < CROWDED_ARCS_MIN || step.arc.rank <= RANKS.plain || isBestExit) &&
       step.from === step.arc.from &&
       step.to === step.arc.to
     )
@@ -177,7 +189,7 @@ function sideArrows(
 }
 
 /** The happy path has exclusive use of the top and bottom sides of its states, so its edges are centered. */
-function arrowsOf(mainPath: readonly Step[], sides: readonly Step[], isSpelledOut: boolean) {
+function arrowsOf(mainPath: readonly Step[], sides: readonly Step[]) {
   const line = mainPath.map(({ to }) => to)
   const ports = new Map<string, GraphPort[]>(line.map(id => [id, []]))
   const portAt = (box: string, side: string, { id: arc }: Arc): string => {
@@ -189,8 +201,7 @@ function arrowsOf(mainPath: readonly Step[], sides: readonly Step[], isSpelledOu
     const { from, to, arc } = step
     const isMainPath = mainPath.includes(step)
     const side = line.includes(from) && line.includes(to) ? 'WEST' : 'EAST'
-    const when = isSpelledOut ? arc.when : arc.when.slice(0, isMainPath ? 1 : 0)
-    const lines = when.flatMap(wrapped)
+    const lines = arc.labels.flatMap(text => wrapped(text))
     return {
       id: arc.id,
       sources: [portAt(from, isMainPath ? 'SOUTH' : side, arc)],
@@ -206,11 +217,14 @@ function arrowsOf(mainPath: readonly Step[], sides: readonly Step[], isSpelledOu
 function boxOf(id: string, name: string, state: StateConfig, context: GraphContext): GraphNode {
   const title = id === ANY_STATE ? 'any state' : name
   const named = context.arcs.filter(arc => arc.from === id && !context.drawn.has(arc.id))
-  const notes = context.isSpelledOut
-    ? named.flatMap(({ when, to }) => when.map(text => `${text} → ${to}`.trim()))
-    : wrapped(named.length === 0 ? '' : `→ ${named.map(({ to }) => to.split('.').at(-1)).join(', ')}`)
+  const notes = [
+    ...internalLabels(state),
+    ...named.flatMap(({ labels, to }) => labels.map(text => `${text} →${NO_BREAK}${to}`)),
+  ].flatMap(text =>
+    wrapped(text, NOTE_WRAP_AT).map((line, at) => (at === 0 ? line : NO_BREAK.repeat(4) + line)),
+  )
   const width =
-    Math.ceil(Math.max(96, title.length * NAME_CHAR_WIDTH + 28, labelOf(notes).width + 16) / 2) * 2
+    Math.ceil(Math.max(96, title.length * NAME_CHAR_WIDTH + 28, labelOf(notes).width + 24) / 2) * 2
   const height = 34 + notes.length * LINE
   const box = { id, notes, labels: [labelOf([title])] }
   if (Object.keys(state.states ?? {}).length === 0) {
@@ -229,8 +243,8 @@ function labelOf(lines: readonly string[]): GraphLabel {
 }
 
 /** Wraps text at word boundaries. Returns no lines for empty text. */
-export function wrapped(text: string): readonly string[] {
-  return text.match(new RegExp(`\\S(.{0,${WRAP_AT - 1}}|\\S*)(?= |$)`, 'g')) ?? []
+export function wrapped(text: string, columns = WRAP_AT): readonly string[] {
+  return text.match(new RegExp(`\\S(.{0,${columns - 1}}|[^ ]*)(?= |$)`, 'g')) ?? []
 }
 
 /** Returns the paths of an actor's active states and their ancestors: `baking`, `baking.watching`. */

@@ -1,4 +1,5 @@
 import test from 'ava'
+import { jobStatechart } from '../../../actors/job/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { disabledStates, arcsOf } from './statechart-arcs.ts'
 import { buildLayoutGraph } from './statechart-graph.ts'
@@ -80,4 +81,23 @@ test('policy options determine the happy path', t => {
   t.true(disabledStates(machine, defaults ?? {}).includes('watching.resting'))
   t.false(disabledStates(machine, { ...defaults, checks: [{}] }).includes('watching.resting'))
   t.true(usual({ checks: [{ metric: 'errors' }] })?.includes('judging'))
+})
+
+test('every arrow has a label, and states and transitions show their actions', t => {
+  const { edges = [], children = [] } = buildLayoutGraph(builtInPolicies.get('eventual')?.machine ?? {})
+  t.deepEqual(
+    edges.filter(({ labels }) => labels.length === 0).map(({ id }) => id),
+    ['#beginning>applying'],
+  )
+  t.is(edges.find(({ id }) => id === 'paused>applying')?.labels[0]?.text, 'RESUME / resume')
+  t.is(children.find(({ id }) => id === 'applying')?.notes?.[0], 'entry / stage, activate')
+})
+
+test("a job's normal path is a configuration change, and transitions of old journals are omitted", t => {
+  const graph = buildLayoutGraph(jobStatechart.config)
+  t.deepEqual(
+    graph.children?.filter(({ isMainPath }) => isMainPath).map(({ id }) => id),
+    ['accepted', 'locking', 'compiling', 'admitting', 'rolling', 'succeeded'],
+  )
+  t.notRegex(JSON.stringify(graph) + statechartText(jobStatechart.config), /legacy/i)
 })

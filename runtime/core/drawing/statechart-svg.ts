@@ -17,6 +17,7 @@ rect { fill: #fff; stroke: #a9b4c0 }
 .transition.usual { stroke: #1c2733; stroke-width: 2 }
 .plate { stroke: none }
 .words { font-size: 12px; fill: #4a5a6a }
+g > .words { text-anchor: start }
 marker path { fill: #5b6b7c }`
 
 /** Renders a statechart as a standalone SVG file. */

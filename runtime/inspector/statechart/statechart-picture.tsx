@@ -3,7 +3,6 @@ import type {
   DrawnBorder,
   DrawnState,
   DrawnText,
-  DrawnTransition,
   Point,
 } from '../../core/drawing/statechart-drawing.ts'
 import { ANY_STATE, CHAR_WIDTH, LINE, wrapped } from '../../core/drawing/statechart-graph.ts'
@@ -137,7 +136,9 @@ function State({ state, isHighlighted, isOuter, isNear, onPoint, onChoose }: Sta
       <text class="name" x={title.x} y={title.y}>
         {title.text}
       </text>
-      <LabelText plate={undefined} lines={notes} />
+      <g class="state-notes">
+        <LabelText plate={undefined} lines={notes} />
+      </g>
     </g>
   )
 }
@@ -171,8 +172,7 @@ interface HighlightedArc {
 /** Returns the layout's arrow for a transition, or else a curve. */
 function arrowOf(arc: Arc, { states, transitions }: StatechartDrawing): HighlightedArc | undefined {
   const laid = transitions.find(({ id }) => id === arc.id)
-  if (laid !== undefined)
-    return { arc, path: laid.path, middle: laid.isMainPath ? undefined : middleOf(laid) }
+  if (laid !== undefined) return { arc, path: laid.path, middle: undefined }
   const [from, to] = [arc.from || ANY_STATE, arc.to].map(
     path => states.find(({ id }) => id === path)?.borders[0],
   )
@@ -202,18 +202,13 @@ function arrowOf(arc: Arc, { states, transitions }: StatechartDrawing): Highligh
   }
 }
 
-function middleOf({ points }: DrawnTransition): Point | undefined {
-  const [a, b] = points.length > 2 ? points.slice(1) : points
-  return a && b && { x: (a.x + b.x) / 2, y: a.y + Math.max(-60, Math.min(60, (b.y - a.y) / 2)) }
-}
-
 /** Places the labels of highlighted transitions inside the picture, and moves them down to avoid overlaps. */
 function placeLabels(raised: readonly HighlightedArc[], widthMax: number) {
   const placed: { id: string; plate: DrawnBorder; lines: readonly DrawnText[] }[] = []
   for (const { arc, middle } of raised.toSorted((a, b) => (a.middle?.y ?? 0) - (b.middle?.y ?? 0))) {
     const texts = `${arc.when[0] || 'otherwise'}${arc.when.length > 1 ? '…' : ''}`
       .split(/ (?=\[)/)
-      .flatMap(wrapped)
+      .flatMap(text => wrapped(text))
     if (middle === undefined) continue
     const [width, height] = [
       Math.max(...texts.map(text => text.length)) * CHAR_WIDTH + 18,

@@ -152,8 +152,8 @@ function StateCard({ chart, path, out, options }: StateCardProps) {
     <div class="state-card" id="state-card">
       {state === undefined ? (
         <p class="quiet">
-          The straight line is the normal path. Hover over a state, or focus it with Tab, to see its
-          transitions.
+          The straight line is the normal path. Labels read “event [guard] / actions”. Hover over a state, or
+          focus it with Tab, to trace its transitions.
         </p>
       ) : (
         <div>
