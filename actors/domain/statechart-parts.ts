@@ -30,6 +30,11 @@ export function targetText(from: string, to: string): string {
   return to.startsWith(around) ? to.slice(around.length) : `${ROOT_TARGET}.${to}`
 }
 
+export function stateAt(chart: StateConfig, path: string): StateConfig | undefined {
+  const names = path === '' ? [] : path.split('.')
+  return names.reduce<StateConfig | undefined>((outer, name) => outer?.states?.[name], chart)
+}
+
 /** Normalizes transitions to a list. */
 export function transitionsIn(given: StateConfig['always']): readonly TransitionConfig[] {
   const all = [given ?? []].flat() as readonly (string | TransitionConfig)[]

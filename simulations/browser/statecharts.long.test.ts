@@ -35,12 +35,16 @@ testInBrowser(
     const press = (name: string) => page.getByRole('button', { name, exact: true }).click()
 
     await page.setViewportSize({ width: 375, height: 800 })
+    const step = page.getByRole('list', { name: 'Policy steps' }).locator('[aria-current]')
+    await person.goTo('/groups/checkout')
+    await step.getByText('promote (now)').waitFor()
     await person.goTo('/policies/careful')
+    await step.getByText('promote (checkout)').waitFor()
     await isLit('waiting')
     const sizes = await page.evaluate<number[]>(`[...document.querySelectorAll('.statechart text')]
     .map(text => parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a)`)
     t.true(Math.min(...sizes) >= 11.99)
-    t.is(await page.locator('.statechart').getByText('PAUSE', { exact: true }).count(), 0)
+    await state('baking').getByText('PAUSE / pause').waitFor()
     await state('baking').focus()
     await page.locator('.statechart').getByText('PAUSE', { exact: true }).waitFor()
     t.deepEqual(await person.accessibilityViolations(), [])

@@ -18,6 +18,7 @@ import {
 } from '../manifest/json-schema.ts'
 import { owningNamespace, specDigest } from './document-views.ts'
 import type { GroupOutcome } from './job-views.ts'
+import { policySteps } from './policy-views.ts'
 import { processSchema } from './process-view.ts'
 import { cause } from './cause.ts'
 import {
@@ -119,6 +120,8 @@ export const rolloutSchema = object(
     ),
     needsPerson: flag('true if the rollout continues only after a resume, a promote or a thaw'),
     wave,
+    steps: policySteps,
+    step: { ...integer, description: 'the current position in `steps`, starting at 1' },
     until: { ...time, description: 'when the rollout automatically continues or times out' },
     deadlineAt: { ...time, description: 'same as `until`' },
   },

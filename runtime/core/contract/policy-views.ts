@@ -1,6 +1,11 @@
-import { anyValue, boolean, digest, type Infer, mapOf, object, text } from '../manifest/json-schema.ts'
+import { anyValue, array, boolean, digest, type Infer, mapOf, object, text } from '../manifest/json-schema.ts'
 import { fromSourceSchema, owningNamespace, specDigest } from './document-views.ts'
 import { boundedReason } from './verdict-views.ts'
+
+export const policySteps = {
+  ...array(text()),
+  description: 'what the policy does in a healthy rollout, for display, such as `1 node` and `bake 5m`',
+}
 
 export const policySchema = object(
   {
@@ -18,6 +23,7 @@ export const policySchema = object(
     source: fromSourceSchema,
     namespace: owningNamespace,
     specDigest,
+    steps: policySteps,
     summary: text('a description of a built-in policy'),
     options: { ...mapOf(anyValue), description: 'the JSON Schema of `with`, for a built-in policy' },
   },

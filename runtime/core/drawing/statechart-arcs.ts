@@ -3,6 +3,7 @@ import {
   operandsOf,
   parentPath,
   refText,
+  stateAt,
   targetPath,
   transitionsIn,
   typeOf,
@@ -145,11 +146,6 @@ export function reachedBy(
     reached.add(parentPath(path))
   }
   return reached
-}
-
-export function stateAt(chart: StateConfig, path: string): StateConfig | undefined {
-  const names = path === '' ? [] : path.split('.')
-  return names.reduce<StateConfig | undefined>((outer, name) => outer?.states?.[name], chart)
 }
 
 /** An arc projected onto the children of one box. `from` and `to` are the children that contain its endpoints. */

@@ -137,3 +137,19 @@ test('a policy without the newer options keeps the digest of approved plans', t 
   t.is<unknown, string>(digestWith({}), approved)
   t.not<unknown, string>(digestWith({ checks: ['healthy'] }), approved)
 })
+
+for (const [waves, expected] of [
+  ['[1, 50%, 100%]', [1, 2, 3, 4, 4]],
+  ['[{ each: zone }]', [1, 2, 3, 1, 1]],
+  ['[1, { step: 2 }]', [1, 2, 3, 4, 4]],
+] as const)
+  test(`the current step follows a wave, its bake, a promotion and a pause with the waves ${waves}`, async t => {
+    const { story: scenario, core, view, wait, promote } = await rolling(t, 'promote: manual', waves)
+    const pause = () => core.submit(ADMIN, 'control', { group: 'web', action: 'pause' })
+    const seen = [view()?.step]
+    for (const advance of [() => scenario.passWave(2), () => wait(3), promote, pause]) {
+      await advance()
+      seen.push(view()?.step)
+    }
+    t.deepEqual(seen, [...expected])
+  })

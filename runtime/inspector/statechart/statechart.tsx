@@ -9,17 +9,11 @@ import {
   type PlacedNode,
 } from '../../core/drawing/statechart-drawing.ts'
 import { ANY_STATE, type GraphNode, buildLayoutGraph } from '../../core/drawing/statechart-graph.ts'
-import {
-  type Options,
-  disabledStates,
-  arcsOf,
-  stateAt,
-  type Arc,
-} from '../../core/drawing/statechart-arcs.ts'
+import { type Options, disabledStates, arcsOf, type Arc } from '../../core/drawing/statechart-arcs.ts'
 import { BASE } from '../data/base.ts'
 import { plural } from '../parts/format-text.ts'
 import { StatechartPicture } from './statechart-picture.tsx'
-import { refText } from '../../../actors/domain/statechart-parts.ts'
+import { refText, stateAt } from '../../../actors/domain/statechart-parts.ts'
 
 interface StatechartProps {
   readonly chart: StateConfig

@@ -5,6 +5,7 @@ import { countedNodes, revisionProgressOf } from '../../../core/kinds/group/revi
 import { useList } from '../../app/list.ts'
 import { Reason, Status } from '../../parts/status.tsx'
 import { ContinueRollout } from '../../parts/control-button.tsx'
+import { PolicySteps } from '../../parts/policy-steps.tsx'
 import { useNow } from '../../parts/time.tsx'
 import { clockTime, namesText, plural, formatSpan, groupHref } from '../../parts/format-text.ts'
 import { GroupLink } from '../../parts/links.tsx'
@@ -12,7 +13,7 @@ import { phasesOf, statusOf } from '../../../core/contract/group-status.ts'
 
 interface RolloutCardProps {
   readonly group: GroupView
-  /** Omits the heading and buttons, which the group's own page already has. */
+  /** Omits the heading and buttons, which the group's own page already has, and adds the policy's steps. */
   readonly hidesHeader?: boolean
   readonly children?: ComponentChildren
 }
@@ -37,6 +38,14 @@ export function RolloutCard({ group, hidesHeader = false, children }: RolloutCar
           </span>
           <Status is={statusOf(group, 'rollout')?.phase ?? group.state} />
         </header>
+      )}
+      {hidesHeader && (
+        <PolicySteps
+          steps={rollout.steps}
+          markerOf={step =>
+            step !== rollout.step ? undefined : rollout.state === 'paused' ? 'paused' : 'now'
+          }
+        />
       )}
       <Progress applied={applied} reached={reached} all={counted} failed={failed} />
       <p class="wave-progress">

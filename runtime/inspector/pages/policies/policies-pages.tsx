@@ -6,9 +6,10 @@ import { useRoute, withQuery } from '../../app/route.ts'
 import { Statechart } from '../../statechart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
+import { PolicySteps } from '../../parts/policy-steps.tsx'
 import { Reason } from '../../parts/status.tsx'
 import { ContinueRollout } from '../../parts/control-button.tsx'
-import { valueText } from '../../parts/format-text.ts'
+import { namesText, valueText } from '../../parts/format-text.ts'
 import { Draft } from './draft.tsx'
 import { ManagedBy, policyHref } from './edit-policy.tsx'
 import { manifestOf } from './draft-text.ts'
@@ -83,6 +84,18 @@ function isRollingOutWith(policy: string, { rollout }: GroupView): boolean {
   return rollout?.policy === policy
 }
 
+/** A rollout that has proceeded to `then` has only the last steps. One that predates an edit may have other steps. */
+function groupsAtStep({ name, steps = [] }: PolicyView, groups: readonly GroupView[], step: number) {
+  const names = groups.flatMap(group => {
+    const { steps: own = [], step: current } = group.rollout ?? {}
+    const isOwn = isRollingOutWith(name, group)
+    const passed = isOwn ? 0 : steps.length - own.length
+    const isSame = (isOwn || group.policy === name) && steps.slice(passed).join() === own.join()
+    return isSame && current === step - passed ? group.name : []
+  })
+  return names.length === 0 ? undefined : namesText(names, 2)
+}
+
 interface DeclaredProps {
   readonly policy: PolicyView
   readonly groups: readonly GroupView[] | undefined
@@ -109,6 +122,7 @@ function Declared({ policy, groups }: DeclaredProps) {
       {policy.unverified !== undefined && (
         <p class="note">This policy is marked as unverified: {policy.unverified}</p>
       )}
+      <PolicySteps steps={policy.steps} markerOf={step => groupsAtStep(policy, groups ?? [], step)} />
       <Statechart
         chart={(policy.machine ?? {}) as unknown as StateConfig}
         options={all}

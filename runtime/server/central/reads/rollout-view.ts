@@ -13,6 +13,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { frozenGroup, explainRolloutWait } from './explain-rollout-wait.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { requestFindingField } from './request-evidence.ts'
+import { rolloutStepFields } from './step-fields.ts'
 import { stateText } from './lookup.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause } from '../../../core/leader/parse-cause.ts'
@@ -58,6 +59,7 @@ export function rolloutView(
     by: (rollout.programs?.known ?? 0) > 0 ? 'programs' : 'agents',
     ...unprovedField(view, rollout),
     phase: rollout.awaitsResume ? 'paused' : stateText(run ?? record),
+    ...rolloutStepFields(rollout, run),
     job: rollout.job,
     counts: {
       ...rollout.counts,

@@ -1,5 +1,4 @@
 import type { DocumentContext } from '../../../../actors/document/statechart.ts'
-import type { DeclaredPolicyContext } from '../../../../actors/policy/statechart.ts'
 import { documentAddress, documentKind } from '../../../../actors/domain/address.ts'
 import { nodeAddress, policyAddress } from '../../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
@@ -15,6 +14,7 @@ import { sourceField } from '../../../core/governance/sync-state.ts'
 import { contextAt, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
+import { stepsField } from './step-fields.ts'
 import { listActors } from './actor-reads.ts'
 import { createConfigReads } from './config-reads.ts'
 import { createEffectiveReads } from './effective-reads.ts'
@@ -181,13 +181,15 @@ export function policyView(view: StateView, name: string): PolicyView | undefine
   const declared = contextAt(view, policyAddress(name))
   const builtIn = builtInPolicies.get(name)
   if (declared === undefined && builtIn === undefined) return undefined
+  const resolved = resolvedPolicy(view, name)
   const uses = declared?.uses ?? name
   const machine = declared?.machine ?? builtInPolicies.get(uses)?.machine ?? null
   return {
     name,
     uses,
     with: declared?.with ?? builtIn?.defaults ?? {},
-    digest: digestOf(view, name, declared),
+    digest: resolved?.digest ?? (declared?.digest as Digest),
+    ...stepsField(resolved),
     // A statechart definition is plain JSON, but its interface has no index signature.
     machine: machine as unknown as CborValue,
     builtIn: declared === undefined,
@@ -200,15 +202,12 @@ export function policyView(view: StateView, name: string): PolicyView | undefine
   }
 }
 
-/**
- * Returns the digest that the next plan would pin. Falls back to the declared digest if a referenced policy was
- * deleted.
- */
-function digestOf(view: StateView, name: string, declared: DeclaredPolicyContext | undefined): Digest {
+/** Returns the policy that the next plan would pin, or undefined if a referenced policy was deleted. */
+function resolvedPolicy(view: StateView, name: string) {
   try {
-    return policyNamed(view, name)?.digest ?? (declared?.digest as Digest)
+    return policyNamed(view, name)
   } catch {
-    return declared?.digest as Digest
+    return undefined
   }
 }
 
