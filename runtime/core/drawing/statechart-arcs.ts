@@ -35,7 +35,7 @@ export interface Arc {
 export const RANKS = { marked: -1, plain: 0, byPerson: 1, trouble: 2, ruledOut: 3 } as const
 /** Statecharts do not mark failure paths, so this heuristic matches the names of events, guards, actions and states. */
 const FAILURE_PATTERN =
-  /abort|cancel|conflict|degrad|delet|discard|drain|empty-wave|expir|fail|frozen|gone|inconclusive|lost|no-nodes|offline|out-of-reach|paus|refus|reject|remov|restor|revok|roll.?back|rolled|supersed|suspect|undone|unknown|withdraw/i
+  /abort|cancel|conflict|degrad|delet|discard|drain|empty-wave|expir|fail|frozen|gone|inconclusive|lost|no-nodes|offline|out-of-reach|paus|refus|reject|remov|rest-wave|restor|revok|roll.?back|rolled|supersed|suspect|undone|unknown|withdraw/i
 
 /** Omits the transitions that only old journals take. The names of their guards start with `legacy`. */
 export function currentTransitions(given: StateConfig['always']): readonly TransitionConfig[] {
@@ -57,7 +57,8 @@ function labeledTransitions(state: StateConfig, options?: Options) {
         evaluateStatically(one.guard, options) === false ||
         all.slice(0, index).some(({ guard }) => evaluateStatically(guard, options) === true)
       const text = `${event}${one.guard === undefined ? '' : ` [${refText(one.guard)}]`}`.trim()
-      const trigger = one.guard === undefined && index > 0 ? `${event} [else]`.trim() : text || 'always'
+      const hasRival = all.slice(0, index).some(({ guard }) => evaluateStatically(guard, options) !== false)
+      const trigger = one.guard === undefined && hasRival ? `${event} [else]`.trim() : text || 'always'
       const rank = isRuledOut ? RANKS.ruledOut : rankOf(event, one)
       return { ...one, text, label: withActions(trigger, one.actions), rank }
     }),

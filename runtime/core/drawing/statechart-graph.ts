@@ -62,7 +62,7 @@ export const CHAR_WIDTH = 6.8
 const NAME_CHAR_WIDTH = 8.4
 export const LINE = 16
 const WRAP_AT = 26
-const NOTE_WRAP_AT = 46
+const NOTE_WRAP_AT = 38
 /** SVG collapses ordinary spaces. */
 const NO_BREAK = '\u00A0'
 const DOT = 14
@@ -177,6 +177,8 @@ function sideArrows(
   return steps.filter(step => {
     const same = steps.filter(({ to }) => to === step.to).sort((a, b) => positionOf(a) - positionOf(b))
     if (same[0] === step && !line.includes(step.to)) return true
+    // A labeled arrow needs a column of its own, which a rare shortcut along the happy path does not justify.
+    if (line.includes(step.from) && line.includes(step.to) && step.arc.rank > RANKS.plain) return false
     const isBestExit =
       !line.includes(step.from) &&
       steps.every(({ from, arc }) => from !== step.from || arc === step.arc || arc.rank > step.arc.rank)

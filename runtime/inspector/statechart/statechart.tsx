@@ -110,7 +110,8 @@ export function keepInView(frame: HTMLElement | null): void {
   const isBeside = inner.left < outer.left || inner.right > outer.right
   const isBeyond = inner.top < outer.top || inner.bottom > outer.bottom
   frame.scrollBy({
-    left: isBeside ? inner.x + inner.width / 2 - (outer.x + outer.width / 2) : 0,
+    // The normal path is on the left, so show as much of that side as possible.
+    left: isBeside ? Math.min(inner.right + 24 - outer.right, inner.left - outer.left) : 0,
     top: isBeyond ? inner.y + inner.height / 2 - (outer.y + outer.height / 2) : 0,
   })
 }
