@@ -1171,6 +1171,8 @@ export interface Policy {
   readonly namespace?: string
   /** identifies the declared fields, for use as `ifSpec` */
   readonly specDigest?: string
+  /** what the policy does in a healthy rollout, for display, such as `1 node` and `bake 5m` */
+  readonly steps?: ReadonlyArray<string>
   /** a description of a built-in policy */
   readonly summary?: string
   /** the JSON Schema of `with`, for a built-in policy */
@@ -1450,6 +1452,10 @@ export interface Rollout {
     /** the targets of up to 20 later waves, if they depend on the nodes */
     readonly later?: ReadonlyArray<string>
   }
+  /** what the policy does in a healthy rollout, for display, such as `1 node` and `bake 5m` */
+  readonly steps?: ReadonlyArray<string>
+  /** the current position in `steps`, starting at 1 */
+  readonly step?: number
   /** when the rollout automatically continues or times out */
   readonly until?: string
   /** same as `until` */

@@ -5656,6 +5656,9 @@ type Policy struct {
 	// SpecDigest identifies the declared fields, for use as `ifSpec`
 	SpecDigest *string `json:"specDigest,omitempty"`
 
+	// Steps what the policy does in a healthy rollout, for display, such as `1 node` and `bake 5m`
+	Steps []string `json:"steps,omitempty"`
+
 	// Summary a description of a built-in policy
 	Summary *string `json:"summary,omitempty"`
 
@@ -6891,6 +6894,12 @@ type Rollout struct {
 	// StartedAt ISO 8601, UTC
 	StartedAt time.Time `json:"startedAt"`
 	State     string    `json:"state"`
+
+	// Step the current position in `steps`, starting at 1
+	Step *int64 `json:"step,omitempty"`
+
+	// Steps what the policy does in a healthy rollout, for display, such as `1 node` and `bake 5m`
+	Steps []string `json:"steps,omitempty"`
 
 	// Unproved why the policy is not verified: its check reached a limit, or it is marked as unverified
 	Unproved *string `json:"unproved,omitempty"`
