@@ -130,8 +130,7 @@ export class WholeJobs {
       return committed !== undefined && agreeAt(preparation, path)(key, committed, entries)
     }
     return this.#find(group, planned, bases, {
-      isPresent: one =>
-        !one.isMoving && !this.#isUndone(one.patch.path, one.patch.version) && cameWithJob(one),
+      isPresent: one => !this.#isUndone(one.patch.path, one.patch.version) && cameWithJob(one),
       isMissing: one => one.isMoving,
       isAccepted: keys => committedRevisions(group).some(revision => keys.every(one => ran(revision, one))),
     })
