@@ -72,7 +72,7 @@ export function healthyRun(chart: StateConfig, options: Options): readonly Move[
     if (seen.has(key) || types.includes('rollback')) continue
     seen.add(key)
     if (types.includes('finish') || types.includes('proceed')) return movesTo(move)
-    open.push(...nextMoves(chart, options, move).reverse())
+    open.push(...nextMoves(chart, options, move).toReversed())
   }
   return []
 }
@@ -80,7 +80,7 @@ export function healthyRun(chart: StateConfig, options: Options): readonly Move[
 function movesTo(last: Move): readonly Move[] {
   const moves: Move[] = []
   for (let move: Move | undefined = last; move !== undefined; move = move.before) moves.push(move)
-  return moves.reverse()
+  return moves.toReversed()
 }
 
 /** Returns the possible moves, most likely first. An outer timer is the wait, and an inner one only polls. */
