@@ -151,28 +151,13 @@ export function* prepareApplySliced(
     { declared, compiled: compiled.compiled, pathRequests, isUndo: job.immediate === 'undo' },
     changedPaths,
   )
-  // No policy judges an undo.
-  const weaker =
-    job.immediate === 'undo'
-      ? []
-      : weakerPolicyWarnings(preparation, request.caller.principal, declared, compiled.compiled)
+  const { principal } = request.caller
+  const policy = policyWarnings(job.immediate, preparation, principal, declared, compiled.compiled)
   if (job.immediate === 'urgent')
     refuseDependentUrgency(preparation, compiled.refusals, body.replans?.find(one => one.scope)?.job)
   const gated = gateWarnings(preparation, request.caller.principal, compiled.refusals, compiled.plan.order)
   const paused = pauseWarnings(preparation, request.caller.principal, compiled.plan.groups)
-  const unmatched = unmatchedWaveWarnings(
-    preparation.view,
-    request.caller.principal,
-    job.immediate ? [] : compiled.compiled.groupPlans,
-  )
-  const warnings = [
-    ...violations,
-    ...gated,
-    ...queueWarnings(preparation.view, job),
-    ...paused,
-    ...weaker,
-    ...unmatched,
-  ]
+  const warnings = [...violations, ...gated, ...queueWarnings(preparation.view, job), ...paused, ...policy]
   const earlier = recordEarlierSpecs(preparation.view, declared)
   refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {
@@ -475,4 +460,17 @@ function isHeadPending(view: StateView, path: string): boolean {
       committed?.pins[path]?.version !== head.version &&
       (candidate?.pins[path]?.version === head.version || jobDeliveringHead(view, path, name) !== undefined),
   )
+}
+
+/** No policy judges an undo, and an urgent change has no waves. */
+function policyWarnings(
+  immediate: unknown,
+  ...change: Parameters<typeof weakerPolicyWarnings>
+): readonly string[] {
+  if (immediate === 'undo') return []
+  const [{ view }, principal, , { groupPlans }] = change
+  return [
+    ...weakerPolicyWarnings(...change),
+    ...unmatchedWaveWarnings(view, principal, immediate ? [] : groupPlans),
+  ]
 }
