@@ -15,6 +15,16 @@ export function formatSpan(ms: number): string {
   return '0s'
 }
 
+/** Formats the time until an event in up to two units, such as `1h 30m`. One unit would show 119 minutes as `1h`. */
+export function formatRemaining(ms: number): string {
+  const exact = Math.abs(ms) / 1_000
+  const [, step = 1] = UNITS.filter(([, size]) => exact >= size)[1] ?? []
+  const seconds = Math.round(exact / step) * step
+  const [, largest = 1] = UNITS.find(([, size]) => seconds >= size) ?? []
+  const rest = seconds % largest
+  return formatSpan(seconds * 1_000) + (rest === 0 ? '' : ` ${formatSpan(rest * 1_000)}`)
+}
+
 // Created once, because creating a formatter takes longer than rendering a row.
 const TIME = new Intl.DateTimeFormat(undefined, {
   hour: '2-digit',

@@ -1,6 +1,6 @@
 import { useEffect, useState } from 'preact/hooks'
 import { usePointInTime } from '../data/point-in-time.ts'
-import { clockTime, formatDateTime, formatSpan } from './format-text.ts'
+import { clockTime, formatDateTime, formatRemaining, formatSpan } from './format-text.ts'
 
 /** Shows both the time of day and the relative time. */
 export function Time({ at }: { readonly at: string | undefined }) {
@@ -9,7 +9,8 @@ export function Time({ at }: { readonly at: string | undefined }) {
   if (at === undefined) return <span class="quiet">never</span>
   const ms = now - Date.parse(at)
   // In a historical view, a future time may have passed by now, so show only the time of day.
-  const distance = ms >= 0 ? `(${formatSpan(ms)} ago)` : seq === undefined ? `(in ${formatSpan(ms)})` : ''
+  const distance =
+    ms >= 0 ? `(${formatSpan(ms)} ago)` : seq === undefined ? `(in ${formatRemaining(ms)})` : ''
   return (
     <time dateTime={at} title={formatDateTime(at)}>
       {clockTime(at)} <span class="quiet">{distance}</span>
@@ -24,7 +25,7 @@ export function Age({ at }: { readonly at: string | undefined }) {
   const ms = now - Date.parse(at)
   return (
     <time dateTime={at} title={formatDateTime(at)}>
-      {ms >= 0 ? `${formatSpan(ms)} ago` : `in ${formatSpan(ms)}`}
+      {ms >= 0 ? `${formatSpan(ms)} ago` : `in ${formatRemaining(ms)}`}
     </time>
   )
 }

@@ -7,7 +7,7 @@ import { Reason, Status } from '../../parts/status.tsx'
 import { ContinueRollout } from '../../parts/control-button.tsx'
 import { PolicySteps } from '../../parts/policy-steps.tsx'
 import { useNow } from '../../parts/time.tsx'
-import { clockTime, namesText, plural, formatSpan, groupHref } from '../../parts/format-text.ts'
+import { clockTime, namesText, plural, formatRemaining, groupHref } from '../../parts/format-text.ts'
 import { GroupLink } from '../../parts/links.tsx'
 import { phasesOf, statusOf } from '../../../core/contract/group-status.ts'
 
@@ -135,7 +135,7 @@ function Countdown({ at }: { readonly at: string }) {
   return (
     <p class="quiet">
       Next deadline: {clockTime(at)}
-      {ms > 0 ? ` (in ${formatSpan(ms)})` : ''}
+      {ms > 0 ? ` (in ${formatRemaining(ms)})` : ''}
     </p>
   )
 }
