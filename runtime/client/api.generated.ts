@@ -815,6 +815,8 @@ export interface Job {
     /** the command that ends the wait */
     readonly command?: string
   }
+  /** the actions that the caller's roles do not allow. Only `GET /jobs/{id}` returns it */
+  readonly denied?: ReadonlyArray<string>
   /** What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change. */
   readonly summary?: string
   /** the ID of the job that replaced this one */

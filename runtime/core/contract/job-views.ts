@@ -150,6 +150,10 @@ export const jobSchema = object(
     deployments: array(deploymentOutcomeSchema),
     needsPerson: flag('true if the job continues only after a resume, a promote or a thaw'),
     blockedBy: blocker,
+    denied: {
+      ...array(text('undo, cancel or retry')),
+      description: "the actions that the caller's roles do not allow. Only `GET /jobs/{id}` returns it",
+    },
     summary: text(
       'What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change.',
     ),

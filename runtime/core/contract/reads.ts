@@ -160,6 +160,8 @@ export interface AccessReads {
   readerOf(principal: string): Reader
   /** Whether the principal's roles allow an undo of the job. */
   mayUndo(principal: string, job: string): boolean
+  /** Returns those of `undo`, `cancel` and `retry` that the principal's roles do not allow. */
+  deniedJobActions(principal: string, job: string): readonly string[]
   whoAmI(caller: Pick<Caller, 'principal' | 'scopes'>): WhoView
   /** Returns why a principal may not change the resource at an address. */
   blocker(principal: string, about: string): string | undefined

@@ -2,7 +2,7 @@ import test from 'ava'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { DENIED, type Member, outcome, twoTeams } from '../../core/governance/two-teams.test.kit.ts'
 
-test('a group lists only the actions that the caller may take', async t => {
+test('a group and a job offer only the actions that the caller may take', async t => {
   const { root, shop, bank } = await twoTeams(t, [
     'ConfigSet /shop/base { entries: { a: 1 } }',
     'Group staging { sets: [/shop/base], policy: eventual }',
@@ -20,4 +20,7 @@ test('a group lists only the actions that the caller may take', async t => {
     const expected = (await statusFor(member)).actions.includes('undo') ? 'ok' : DENIED
     t.is(outcome(await member.ask('POST', `jobs/${job.id}/undo?dryRun=true`)), expected)
   }
+  const deniedFor = async ({ ask }: Member) => (await ask('GET', `jobs/${job.id}`)).body.denied
+  t.deepEqual(await deniedFor(bank.admin), ['undo', 'cancel', 'retry'])
+  t.is(await deniedFor(shop.publisher), undefined)
 })

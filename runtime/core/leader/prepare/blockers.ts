@@ -1,8 +1,8 @@
 import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
-import { requestAddress } from '../../../../actors/domain/addresses.ts'
+import { jobAddress, requestAddress } from '../../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { userOf } from '../../governance/user.ts'
-import { contextOf, isInState } from '../../kernel/actor-record.ts'
+import { contextAt, contextOf, isInState } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { StepBlockers } from '../../contract/request-views.ts'
 import { authorizeCommand, type RegisteredState } from '../commands/authorize.ts'
@@ -49,6 +49,21 @@ export function mayUndo(state: RegisteredState, principal: string, undoes: strin
   const job = { undoes, groups: [], touched: [], relayered: [] }
   const body = { job, sets: [], groups: [], policies: [], retry: [], action: UNDO_ACTION }
   return authorizeCommand(state, { route: 'declare', body, by: principal, scopes: [] }) === undefined
+}
+
+export function deniedJobActions(state: RegisteredState, principal: string, job: string): readonly string[] {
+  const { groups = [], stacks = [] } = contextAt(state.view, jobAddress(job)) ?? {}
+  const may = (route: string, body: CborValue): boolean =>
+    authorizeCommand(state, { route, body, by: principal, scopes: [] }) === undefined
+  const allowed = {
+    undo: mayUndo(state, principal, job),
+    cancel: may('cancel', { job }),
+    retry:
+      stacks.some(path => may('steer-stack', { path, action: 'retry' })) ||
+      groups.some(group => may('control', { group })) ||
+      stacks.length + groups.length === 0,
+  }
+  return Object.entries(allowed).flatMap(([action, isAllowed]) => (isAllowed ? [] : [action]))
 }
 
 const PROBE_INPUTS: Readonly<

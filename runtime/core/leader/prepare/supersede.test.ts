@@ -124,13 +124,23 @@ test('a queued job names the job that blocks it and the command that ends the wa
   const queued = await set({ b: 3 })
   const lock = `waiting for the lock group/web, held by job ${rolling}`
   t.like(reads.job(queued), {
-    reason: `${lock}, which is rolling out revision 2 (to end the wait, run konor rollout abort web)`,
-    blockedBy: { job: rolling, group: 'web', command: 'konor rollout abort web' },
+    reason: `${lock}, which is rolling out revision 2 (to end the wait, run konor job undo ${rolling})`,
+    blockedBy: { job: rolling, group: 'web', command: `konor job undo ${rolling}` },
   })
   await writes.rollout('web', 'pause', ADMIN)
-  t.is(reads.job(queued).reason, `${lock}, which is paused (to end the wait, run konor rollout abort web)`)
+  t.is(reads.job(queued).reason, `${lock}, which is paused (to end the wait, run konor job undo ${rolling})`)
   await writes.rollout('web', 'abort', ADMIN)
   t.is(reads.job(queued).reason, `${lock}, which is rolling back (the wait ends automatically)`)
+  await core.stop()
+})
+
+test('an undo of the blocking job lets the queued job commit', async t => {
+  const { core, reads, writes, set, settle, rolling } = await startWithRollout()
+  const queued = await set({ b: 3 })
+  await writes.rollout('web', 'pause', ADMIN)
+  await writes.undoJob(rolling, ADMIN)
+  t.deepEqual({ ...(await settle()) }, { b: 3, greeting: 'one' })
+  t.is(reads.job(queued).state, 'succeeded')
   await core.stop()
 })
 
@@ -142,7 +152,7 @@ test('a job behind another queued job names the rollout at the front of the queu
     `${declare('two', 'eventual', '/api', 'api')}---${declare('two').replace('greeting:', 'a: 2, greeting:')}`,
   )
   const last = await writes.changeEntries({ path: '/api', set: { a: 1 }, remove: [] }, ADMIN)
-  t.like(reads.job(last.id).blockedBy, { job: rolling, command: 'konor rollout abort web' })
+  t.like(reads.job(last.id).blockedBy, { job: rolling, command: `konor job undo ${rolling}` })
   t.true(last.reason?.includes(`held by job ${both}, which is waiting for the lock group/web`))
   await core.stop()
 })

@@ -4872,7 +4872,10 @@ type Job struct {
 	Cause *Cause `json:"cause,omitempty"`
 
 	// CreatedAt ISO 8601, UTC
-	CreatedAt   time.Time `json:"createdAt"`
+	CreatedAt time.Time `json:"createdAt"`
+
+	// Denied the actions that the caller's roles do not allow. Only `GET /jobs/{id}` returns it
+	Denied      []string `json:"denied,omitempty"`
 	Deployments []struct {
 		Cause   *Cause                `json:"cause,omitempty"`
 		Outcome JobDeploymentsOutcome `json:"outcome"`

@@ -314,7 +314,7 @@ function KeepPathAction({
 }
 
 function JobActions({ job, path }: { readonly job: JobView; readonly path: string }) {
-  const { id, kind, state, groups, deployments } = job
+  const { id, kind, state, groups, deployments, denied = [] } = job
   const isEnded = ENDED.has(state)
   const names = namesText(groups.map(({ group }) => group))
   const effects = [
@@ -325,7 +325,8 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
     ? groups.filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')
     : []
   const isReadOnly = useBlocker(undefined) !== undefined
-  const canUndo = undoCommand({ kind, job: id }) !== undefined && job.undoneBy === undefined
+  const canUndo =
+    undoCommand({ kind, job: id }) !== undefined && job.undoneBy === undefined && !denied.includes('undo')
   const canRetry =
     state === 'failed' && job.undoneBy === undefined && (groups.length === 1 || deployments !== undefined)
   const otherReversals = (
@@ -343,7 +344,7 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
         object="this job"
         label="Cancel job"
         isDestructive
-        isHidden={isEnded}
+        isHidden={isEnded || denied.includes('cancel')}
         command={`konor job cancel ${id} --abort`}
         effect={effects.join(' ') || 'The job stops without further changes.'}
         act={() => send('POST', `${path}/cancel`, { body: { mode: 'abort-and-observe' } })}
@@ -360,7 +361,7 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
       <Action
         verb="retry"
         object="this job"
-        isHidden={!canRetry}
+        isHidden={!canRetry || denied.includes('retry')}
         command={`konor job retry ${id}`}
         effect={`Central tries the change again for ${namesText(targetsOf(job))}.`}
         act={async () => {

@@ -6,7 +6,7 @@ import { jobIdSuffix } from '../../../core/contract/short-job-id.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf } from '../authenticate.ts'
+import { authenticatedCallerOf, callerOf } from '../authenticate.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
@@ -69,7 +69,8 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       const reads = await readsAt(context, request, reply)
       const job = await withSummary(reads, await reads.withRestartKeys(reads.job(request.params.id)))
       const diff = request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true }) : undefined
-      return { ...job, ...(diff && { diff }) }
+      const denied = context.control.deniedJobActions(authenticatedCallerOf(request).principal, job.id)
+      return { ...job, ...(diff && { diff }), ...(denied.length > 0 && { denied }) }
     },
   })
 

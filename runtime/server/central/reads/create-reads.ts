@@ -4,7 +4,7 @@ import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { ControlReads } from '../../../core/contract/reads.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { whyTokenInvalid } from '../../../core/leader/commands/token-validity.ts'
-import { blockerAt, mayUndo, stepBlockers } from '../../../core/leader/prepare/blockers.ts'
+import { blockerAt, deniedJobActions, mayUndo, stepBlockers } from '../../../core/leader/prepare/blockers.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { ResetView, TokenView } from '../../../core/contract/views.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
@@ -76,6 +76,7 @@ export function createReads(options: ReadsOptions): ControlReads {
     readerOf: principal => readerOf(leader.view, principal),
     whoAmI: caller => whoAmIView(leader.view, caller),
     mayUndo: (principal, job) => mayUndo(leader, principal, job),
+    deniedJobActions: (principal, job) => deniedJobActions(leader, principal, job),
     blocker: (principal, about) => blockerAt(leader, principal, about),
     stepBlockers: (principal, request) => stepBlockers(leader.view, principal, request),
     ...createActorReads(leader, journal, past, async ({ seq, timeMs }) =>

@@ -52,7 +52,7 @@ function actionsOf(isPossible: Partial<Record<GroupAction, boolean>>): readonly 
 }
 
 /** A conflict with a later change of the same key needs the values, so only the undo's dry run finds it. */
-function canUndo({ view, record }: GroupFacts, id = ''): boolean {
+export function canUndo({ view, record }: Pick<GroupFacts, 'view' | 'record'>, id = ''): boolean {
   const job = contextAt(view, jobAddress(id))
   return (
     job !== undefined &&

@@ -11,6 +11,7 @@ import { type ActorRecord, contextAt, contextOf, isInState } from '../../../core
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { stateText } from './lookup.ts'
 import { frozenJob } from './explain-rollout-wait.ts'
+import { canUndo } from './group-statuses.ts'
 import { waitReason } from './wait-view.ts'
 import type { Cause } from '../../../core/contract/cause.ts'
 
@@ -101,7 +102,9 @@ function activityOf(
   if (group !== undefined && isInState(group, 'restoring')) return { activity: 'is rolling back' }
   if (group === undefined || !isInState(group, 'rolling'))
     return { activity: 'is rolling out to other groups', command: `konor job cancel ${id} --abort` }
-  const command = `konor rollout abort ${name}`
+  const command = canUndo({ view, record: group }, id)
+    ? `konor job undo ${id}`
+    : `konor rollout abort ${name}`
   if (stateText(group) === 'rolling.paused') return { activity: 'is paused', command }
   const { candidate, committed } = contextOf(group)
   const revision = candidate?.revision ?? committed?.revision ?? 0
