@@ -1,6 +1,6 @@
 // Predicts the waves of a policy for previews. A rollout selects them with the same planner.
 
-import { isEachWave, type WaveList } from '../actors/domain/cohort.ts'
+import { isEachWave, isRepeating, type WaveList } from '../actors/domain/cohort.ts'
 import type { ResolvedPolicy } from '../actors/domain/group-plan.ts'
 import { offersIn } from './kit/check-machine.ts'
 import { type EligibleNode, labelOf, matching } from './kit/choose-nodes.ts'
@@ -23,7 +23,7 @@ export function forecastWaves(
   const runs: { readonly text: string; readonly from: number; to: number }[] = []
   for (const one of chainOf(policy)) {
     const progress = { nodes, offered, salt: String(one.options['salt'] ?? group) }
-    const isLooping = machineNamed(one.chart) === undefined || /"(nodes-remain|last-wave)"/.test(one.chart)
+    const isLooping = canLoop(one)
     let index = 0
     for (const list of listsOf(one))
       for (const wave of planWaves(list, progress)) {
@@ -41,6 +41,23 @@ export function forecastWaves(
   return lines.length > LINES_MAX
     ? [...lines.slice(0, LINES_MAX), `and so on, until wave ${runs.at(-1)?.to}`]
     : lines
+}
+
+/** Counts the waves that `each` and `step` would form. It reads the nodes only if a wave repeats. */
+export function countRepetitions(policy: ResolvedPolicy, readNodes: () => readonly EligibleNode[]): number {
+  const lists = chainOf(policy)
+    .filter(canLoop)
+    .flatMap(listsOf)
+    .filter(({ waves }) => waves.some(isRepeating))
+  if (lists.length === 0) return 0
+  const progress = { nodes: readNodes(), offered: new Set<string>(), salt: '' }
+  return lists
+    .flatMap(list => Array.from(planWaves(list, progress)))
+    .filter(({ kind }) => kind === 'repeated').length
+}
+
+function canLoop({ chart }: ResolvedPolicy): boolean {
+  return machineNamed(chart) === undefined || /"(nodes-remain|last-wave)"/.test(chart)
 }
 
 /** Describes the waves whose labels no node has. It reads the nodes only if a wave names a label. */

@@ -64,6 +64,10 @@ export interface WavePlan extends ResolvedWave {
   readonly offer: number
   /** The expected total number of waves. */
   readonly of: number
+  /** The value of `of` at the first offer of the list. */
+  readonly firstOf: number
+  /** Nodes that join after this record cause no further repetition. */
+  readonly cutoffSeq?: number
   readonly next: 'wave' | 'rest' | 'none'
   /** The first few of the later waves, for display. */
   readonly later: readonly Pick<ResolvedWave, 'to' | 'kind'>[]

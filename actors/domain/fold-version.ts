@@ -162,7 +162,7 @@ export const SINCE = {
 
   // Version 23. A report can name keys that need a restart, and a wait counts them as untested.
   // A failed key check stalls a wait.
-  /** A wave with `each` or `step` repeats. */
+  /** In a new rollout, a wave with `each` or `step` repeats, and a `count` limits a `where`. */
   wavesRepeat: 23,
 } as const
 

@@ -53,6 +53,8 @@ export interface RolloutContext {
   readonly cohort?: Cohort | undefined
   /** Absent after the commit, and in a rollout that began before fold version 20. */
   readonly roster?: Roster | undefined
+  /** Absent in a rollout that began before fold version 23, which ignores the fields next to a wave's `where`. */
+  readonly mayRepeatWaves?: true
   /**
    * An earlier policy of this rollout may have activated the revision on some nodes. Set when the next policy takes
    * over.

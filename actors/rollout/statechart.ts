@@ -49,6 +49,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       counts: { ...NO_COUNTS, nodes, offline },
       ...(at.fold < SINCE.processesDecide ? {} : { programs: { ...NO_COUNTS, nodes, offline, ...programs } }),
       ...(!restored && at.fold >= SINCE.lostNodesKeepPlaces && { roster: newRoster(at.seq) }),
+      ...(!restored && at.fold >= SINCE.wavesRepeat && { mayRepeatWaves: true as const }),
       stage: restored,
       activate: restored,
       paused: initial.awaitsResume === true,
@@ -274,7 +275,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       at.fold < SINCE.processHealth
         ? []
         : emit('rollout.handed-over', { group, revision, policy: policy?.name ?? '' }),
-    spawnPolicyRun: ({ group, revision, policy, counts, programs, cohort, awaitsResume }) =>
+    spawnPolicyRun: ({ group, revision, policy, counts, programs, cohort, awaitsResume, mayRepeatWaves }) =>
       policy === null || awaitsResume
         ? []
         : spawn(
@@ -286,6 +287,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
               counts: { ...counts },
               ...(programs === undefined ? {} : { programs: { ...programs } }),
               ...(cohort === undefined ? {} : { offers: cohort.offer }),
+              ...(mayRepeatWaves && { mayRepeatWaves }),
             },
             policy.chart,
           ),

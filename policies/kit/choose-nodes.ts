@@ -12,6 +12,8 @@ import type { ProcessPresence } from '../../actors/domain/counts.ts'
 /** The fields of a node that cohort selection uses. */
 export interface EligibleNode {
   readonly name: string
+  /** The node joined too late to cause another repetition of a wave. */
+  readonly isLate?: boolean
   /** True if the node is not offline, or was offered the candidate before it went offline. */
   readonly counts: boolean
   readonly offline: boolean
@@ -100,7 +102,9 @@ function stepPoolOf(
   known: ReadonlySet<string>,
   passed: ReadonlySet<string>,
 ): readonly EligibleNode[] {
-  return lists.flat().filter(node => (known.has(node.name) ? !passed.has(node.name) : matching(where)(node)))
+  return lists
+    .flat()
+    .filter(node => (known.has(node.name) ? !passed.has(node.name) : !node.isLate && matching(where)(node)))
 }
 
 export function labelOf(node: EligibleNode, label: string): string | undefined {

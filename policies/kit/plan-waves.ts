@@ -86,7 +86,7 @@ function restOf(entry: number, offered: ReadonlySet<string>): ResolvedWave {
 }
 
 function* stepsOf({ where, step }: StepWave, { nodes, offered }: Progress) {
-  const pool = nodes.filter(matching(where))
+  const pool = nodes.filter(matching(where)).filter(({ isLate }) => !isLate)
   const to = { ...(where && { where }), step: countOf(pool, step) }
   const waiting = waitingAmong(pool, offered)
   if (mustWaitFor(pool, offered)) yield { to, some: [] }
@@ -107,7 +107,7 @@ function valuesOf({ each }: EachWave, { nodes, offered }: Progress, isAhead: (va
   }
   const all = [...byValue].sort(([a], [b]) => (a < b ? -1 : 1))
   if (mustWaitFor([...byValue.values()].flat(), offered)) return all.slice(0, 1)
-  const open = all.filter(([, some]) => waitingAmong(some, offered).length > 0)
+  const open = all.filter(([, some]) => waitingAmong(some, offered).some(({ isLate }) => !isLate))
   return [
     ...open.filter(([value]) => isAhead(value)),
     ...open.filter(([value, some]) => !isAhead(value) && !some.some(({ name }) => offered.has(name))),

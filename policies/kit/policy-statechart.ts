@@ -45,10 +45,10 @@ function statechartOfMachine(
       'mark-progress': markProgress,
       listen: markProgress,
       // Each request clears the previous result, so that no guard decides on stale data.
-      offer: (context, { at }: Stamped, { to }: { readonly to: OfferTo }) => ({
+      offer: (context, _: unknown, { to }: { readonly to: OfferTo }) => ({
         offers: (context.offers ?? 0) + 1,
         wave: (context.wave ?? 0) + 1,
-        plan: plannedListOf(context, to, at) && null,
+        plan: plannedListOf(context, to) && null,
         offered: null,
         reach: undefined,
         checksDueMs: undefined,

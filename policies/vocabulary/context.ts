@@ -42,6 +42,8 @@ export interface PolicyContext {
   readonly requests?: RequestRecord
   /** What the current wave's selection found. Only a policy with `skipEmptyWaves` receives it. */
   readonly reach?: WaveReach | undefined
+  /** As in `RolloutContext`. */
+  readonly mayRepeatWaves?: true
   /** Set if the number of waves depends on the nodes. Null until a new offer's nodes are selected. */
   readonly plan?: Pick<WavePlan, 'kind' | 'next'> | null | undefined
   /** The number of waves before the first one that had a node. */
@@ -119,7 +121,7 @@ declare module '../../actors/domain/instruction.ts' {
   interface Inputs {
     readonly 'policy-run': Pick<
       PolicyContext,
-      'group' | 'revision' | 'steers' | 'options' | 'counts' | 'programs' | 'offers'
+      'group' | 'revision' | 'steers' | 'options' | 'counts' | 'programs' | 'offers' | 'mayRepeatWaves'
     >
   }
 }

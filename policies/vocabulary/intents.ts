@@ -4,7 +4,6 @@ import { isRepeating, type WaveList, type WaveSize } from '../../actors/domain/c
 import { durationMs, isDuration } from '../../actors/domain/duration.ts'
 import { emit, type EventOf, type Instruction, type Stamp, send } from '../../actors/domain/instruction.ts'
 import type { PolicyContext } from './context.ts'
-import { SINCE } from '../../actors/domain/fold-version.ts'
 
 type TriggerEvent = { readonly expectsReply?: boolean; readonly at: Stamp }
 type ReasonParams = { readonly reason: string }
@@ -30,9 +29,9 @@ export const policyIntents = {
    * Adds nodes to the cohort. Every rollout of a group selects nodes in the same order. Until the selection completes,
    * no guard on cohort progress passes.
    */
-  offer: (context: PolicyContext, { at }: TriggerEvent, { to, control }: OfferParams) => {
+  offer: (context: PolicyContext, _: unknown, { to, control }: OfferParams) => {
     const { group, options, offers = 0, wave = 0 } = context
-    const list = plannedListOf(context, to, at)
+    const list = plannedListOf(context, to)
     const compared = control === undefined ? null : waveSizeOf(context, control)
     return sendToRollout(context, {
       type: 'OFFER',
@@ -124,13 +123,15 @@ function checkEffect(
 /** Returns every wave that an offer can name. */
 export function waveListOf(options: PolicyContext['options'], to: OfferTo): WaveList {
   if (isLiteral(to)) return { waves: [to], hasRest: false }
-  const waves = [options['option' in to ? to.option : to.nextOf] ?? '100%'].flat() as readonly WaveSize[]
+  const waves = [options['option' in to ? to.option : to.nextOf]]
+    .flat()
+    .map(wave => wave ?? '100%') as readonly WaveSize[]
   return { waves, hasRest: 'nextOf' in to && to.rest === true }
 }
 
 /** Returns the list of an offer if only the selection can count its waves. */
-export function plannedListOf({ options }: PolicyContext, to: OfferTo, at: Stamp): WaveList | undefined {
-  if (at.fold < SINCE.wavesRepeat) return undefined
+export function plannedListOf({ options, mayRepeatWaves }: PolicyContext, to: OfferTo): WaveList | undefined {
+  if (!mayRepeatWaves) return undefined
   const list = waveListOf(options, to)
   return list.waves.some(isRepeating) || (list.hasRest && !list.waves.includes('100%')) ? list : undefined
 }

@@ -7,6 +7,7 @@ import {
   type CohortSelection,
   isOffered,
   type ResolvedWave,
+  type WaveSize,
 } from '../../../actors/domain/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../../../actors/domain/counts.ts'
 import { bundleFor } from '../../../actors/domain/layering.ts'
@@ -69,10 +70,12 @@ export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelec
   const unreported = fleet.nodes.some(({ told }) => !told.offline && told.programs === 'running')
     ? 'none'
     : 'running'
+  const cutoffSeq = cutoffOf(rollout.cohort) ?? Infinity
   const nodes = fleet.nodes.map(({ node, told: status, joinedSeq = 0 }): WaveNode => ({
     name: node,
     status,
     isNew: joinedSeq > (rollout.roster?.startedSeq ?? Infinity),
+    isLate: joinedSeq > cutoffSeq,
     offline: status.offline,
     programs: status.programs ?? unreported,
     counts: !status.offline || phaseFor(status, rollout) !== 'pending',
@@ -81,7 +84,9 @@ export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelec
     labels: () => fleet.labelsOf(node),
   }))
   const wave = resolveWave(rollout, rollout.cohort, nodes)
-  const cohort = { ...rollout.cohort, ...(wave && { to: wave.to }) }
+  const cohort = rollout.mayRepeatWaves
+    ? { ...rollout.cohort, ...(wave && { to: wave.to }) }
+    : withPlainSelectors(rollout.cohort)
   const resolved = { ...rollout, cohort }
   const passed = wave?.kind === 'repeated' ? (rollout.roster?.passed ?? []) : undefined
   const selection = isTracked(resolved)
@@ -100,6 +105,22 @@ export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelec
   const add = (count: typeof recount): Counts =>
     offered.reduce((sum, { status }) => count(sum, rollout, null, status), NO_COUNTS)
   return { ...chosen, counts: add(recount), ...programsOf(add(recountProcesses)) }
+}
+
+function withPlainSelectors(cohort: Cohort): Cohort {
+  const plain = (to: WaveSize): WaveSize =>
+    typeof to === 'object' && 'where' in to ? { where: to.where } : to
+  return {
+    ...cohort,
+    to: plain(cohort.to),
+    ...(cohort.control !== undefined && { control: plain(cohort.control) }),
+  }
+}
+
+/** Nodes can join faster than waves bake. They extend a rollout only until it has run twice its expected waves. */
+function cutoffOf({ plan, wave, askedSeq }: Cohort): number | undefined {
+  if (plan === undefined || wave <= 2 * plan.firstOf) return undefined
+  return plan.cutoffSeq ?? askedSeq ?? undefined
 }
 
 /** Returns the current wave of a list. It is fixed at the offer, unless it still waits for the first online node. */
@@ -127,7 +148,10 @@ function planField(cohort: Cohort, wave: ResolvedWave, nodes: readonly EligibleN
   const all = [...planWaves(list, { nodes, salt, offered: membersAmong(nodes, cohort) }, wave.position)]
   const later = all.slice(0, LATER_WAVES_MAX).map(({ to, kind }) => ({ to, kind }))
   const next = all.length === 0 ? 'none' : all[0]?.kind === 'rest' ? 'rest' : 'wave'
-  return { plan: { ...wave, offer, of: cohort.wave + all.length, next, later } }
+  const of = cohort.wave + all.length
+  const firstOf = cohort.plan?.firstOf ?? of
+  const cutoffSeq = cutoffOf(cohort)
+  return { plan: { ...wave, offer, of, firstOf, ...(cutoffSeq !== undefined && { cutoffSeq }), next, later } }
 }
 
 function membersAmong(nodes: readonly EligibleNode[], cohort: Cohort): Set<string> {

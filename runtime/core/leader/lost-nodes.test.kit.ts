@@ -194,6 +194,24 @@ export async function recordLostNodes(core: TestCore): Promise<void> {
   for (let write = 0; write < 6; write++) await fleet.write()
   await fleet.finish()
   await recordGuarded(fleet)
+  await recordRepeatingWaves(fleet)
+}
+
+/** Adds a wave for each zone, steps with a node that joins, and the wave of the rest. */
+async function recordRepeatingWaves(fleet: TestFleet): Promise<void> {
+  // The previous rollback must end first.
+  await fleet.wait(2 * MINUTE_MS)
+  const replica = { role: 'replica' }
+  const spec = gradualWith({ waves: [{ each: 'zone' }, { where: replica, step: 1 }] })
+  await fleet.core.apply(
+    JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'fleet' }, spec }),
+  )
+  for (const zone of ['a', 'b']) await fleet.join(`zone-${zone}`, {}, { zone })
+  await fleet.join('replica-1', {}, replica)
+  await fleet.write({ supersede: true })
+  await fleet.join('replica-2', {}, replica)
+  if ((await fleet.finish()) !== 'committed' || fleet.rollout.cohort?.wave !== 5)
+    throw new Error('the rollout did not commit after five waves')
 }
 
 /** Adds a skipped wave, a pause for unclear requests, and a rollback for failed ones. */

@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { NO_COUNTS } from '../../../actors/domain/counts.ts'
+import { SINCE } from '../../../actors/domain/fold-version.ts'
 import { chooseCohort } from './choose-cohort.ts'
 import { NODE } from './core.test.kit.ts'
 import { gradualWith, TestFleet } from './lost-nodes.test.kit.ts'
@@ -82,6 +83,32 @@ for (const skipEmptyWaves of [false, true])
     t.is(await wavesOf(fleet), 'r1,r2 r4 primary')
   })
 
+for (const wave of [{ where: replica, step: 1 }, { each: 'host' }])
+  test(`${JSON.stringify(wave)} ends although a node joins during every bake`, async t => {
+    const fleet = await fleetOf(t, { primary: {}, r: { ...replica, host: 'r' } }, { waves: [wave] })
+    await fleet.write()
+    const sizes: number[] = []
+    while (fleet.outcome === 'pending' && sizes.length < 8) {
+      const host = `r${sizes.push(fleet.offered.length)}`
+      await fleet.join(host, {}, { ...replica, host })
+      await fleet.bake()
+    }
+    t.deepEqual(sizes, [1, 2, 3, 4, 5, 7])
+    t.is(fleet.outcome, 'committed')
+  })
+
+test('a write that needs too many waves is refused until the step is larger', async t => {
+  const fleet = await fleetOf(t, {}, { waves: [{ step: 1 }] })
+  await fleet.core.join('fleet', ...Array.from({ length: 501 }, (_, index) => `n${index}`))
+  await t.throwsAsync(fleet.write(), { message: /would need 501 waves in group fleet, and the limit is 500/ })
+  const spec = gradualWith({ waves: [{ step: 2 }] })
+  await fleet.core.apply(
+    JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'Policy', metadata: { name: 'fleet' }, spec }),
+  )
+  await fleet.write()
+  t.is(fleet.rollout.cohort?.of, 251)
+})
+
 test('a lost replica stops the steps until it returns', async t => {
   const fleet = await fleetOf(t, DATABASE, { waves: ONE_BY_ONE })
   const first = await fleet.write()
@@ -135,6 +162,16 @@ test('a custom policy loops while nodes remain', async t => {
   await fleet.write()
   t.regex(await wavesOf(fleet), /^r\d r\d r\d primary$/)
 })
+
+for (const field of ['count', 'step'])
+  test.serial(`a rollout from before repeating waves ignores a ${field} next to where`, async t => {
+    const waves = [{ where: { role: 'primary' } }, { where: replica, [field]: 1 }]
+    const fleet = await fleetOf(t, DATABASE, looping({ to: { nextOf: 'waves' } }, { waves }))
+    const { wavesRepeat } = SINCE
+    Object.assign(SINCE, { wavesRepeat: Infinity })
+    await fleet.write().finally(() => Object.assign(SINCE, { wavesRepeat }))
+    t.regex(await wavesOf(fleet), /^primary r1,r2,r3 ?$/)
+  })
 
 test('built-in and custom policies reject the same waves', async t => {
   const { core } = await fleetOf(t, {}, {})

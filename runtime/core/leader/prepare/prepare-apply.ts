@@ -57,7 +57,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { recordEarlierSpecs } from './earlier-specs.ts'
 import { weakerPolicyWarnings } from './weaker-policies.ts'
 import { groupsLayering, declaredDocument } from '../state-queries.ts'
-import { unmatchedWaveWarnings } from './preview-waves.ts'
+import { refuseTooManyWaves, unmatchedWaveWarnings } from './preview-waves.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -152,7 +152,7 @@ export function* prepareApplySliced(
     changedPaths,
   )
   const { principal } = request.caller
-  const policy = policyWarnings(job.immediate, preparation, principal, declared, compiled.compiled)
+  const policy = checkPolicies(job.immediate, preparation, principal, declared, compiled.compiled)
   if (job.immediate === 'urgent')
     refuseDependentUrgency(preparation, compiled.refusals, body.replans?.find(one => one.scope)?.job)
   const gated = gateWarnings(preparation, request.caller.principal, compiled.refusals, compiled.plan.order)
@@ -463,12 +463,13 @@ function isHeadPending(view: StateView, path: string): boolean {
 }
 
 /** No policy judges an undo, and an urgent change has no waves. */
-function policyWarnings(
+function checkPolicies(
   immediate: unknown,
   ...change: Parameters<typeof weakerPolicyWarnings>
 ): readonly string[] {
   if (immediate === 'undo') return []
   const [{ view }, principal, , { groupPlans }] = change
+  if (!immediate) refuseTooManyWaves(view, principal, groupPlans)
   return [
     ...weakerPolicyWarnings(...change),
     ...unmatchedWaveWarnings(view, principal, immediate ? [] : groupPlans),
