@@ -166,11 +166,15 @@ test('a custom policy loops while nodes remain', async t => {
 for (const field of ['count', 'step'])
   test.serial(`a rollout from before repeating waves ignores a ${field} next to where`, async t => {
     const waves = [{ where: { role: 'primary' } }, { where: replica, [field]: 1 }]
-    const fleet = await fleetOf(t, DATABASE, looping({ to: { nextOf: 'waves' } }, { waves }))
+    const fleet = await fleetOf(
+      t,
+      { ...DATABASE, spare: {} },
+      looping({ to: { nextOf: 'waves' } }, { waves }),
+    )
     const { wavesRepeat } = SINCE
     Object.assign(SINCE, { wavesRepeat: Infinity })
     await fleet.write().finally(() => Object.assign(SINCE, { wavesRepeat }))
-    t.regex(await wavesOf(fleet), /^primary r1,r2,r3 ?$/)
+    t.is(await wavesOf(fleet), 'primary r1,r2,r3 spare')
   })
 
 test('built-in and custom policies reject the same waves', async t => {
