@@ -1,14 +1,15 @@
 // Predicts the waves of a policy for previews. A rollout selects them with the same planner.
 
-import { isEachWave, isRepeating, type WaveList } from '../actors/domain/cohort.ts'
+import { isEachWave, isRepeating } from '../actors/domain/cohort.ts'
 import type { ResolvedPolicy } from '../actors/domain/group-plan.ts'
-import { offersIn } from './kit/check-machine.ts'
+import { typeOf } from '../actors/domain/statechart-parts.ts'
 import { type EligibleNode, labelOf, matching } from './kit/choose-nodes.ts'
 import { describeResolvedWave, describeWave } from './kit/describe-wave.ts'
+import { canLoop, expectedWaves, listsOf } from './kit/expected-waves.ts'
+import { healthyRun } from './kit/healthy-run.ts'
 import { planWaves } from './kit/plan-waves.ts'
 import { machineNamed } from './kit/policy-statechart.ts'
 import { chainOf } from './resolve-policy.ts'
-import { type OfferTo, waveListOf } from './vocabulary/intents.ts'
 
 /** Maximum number of lines in a forecast, apart from the one that counts the omitted waves. */
 const LINES_MAX = 20
@@ -23,17 +24,14 @@ export function forecastWaves(
   const runs: { readonly text: string; readonly from: number; to: number }[] = []
   for (const one of chainOf(policy)) {
     const progress = { nodes, offered, salt: String(one.options['salt'] ?? group) }
-    const isLooping = canLoop(one)
     let index = 0
-    for (const list of listsOf(one))
-      for (const wave of planWaves(list, progress)) {
-        const isSkipped = wave.adds === 0 && one.options['skipEmptyWaves'] === true
-        const text = `${describeResolvedWave(wave)} (${isSkipped ? 'skipped' : `adds ${describeWave(wave.adds)}`})`
-        const last = runs.at(-1)
-        if (++index > 1 && last?.text === text) last.to = index
-        else runs.push({ text, from: index, to: index })
-        if (!isLooping) break
-      }
+    for (const wave of expectedWaves(one, progress).flat()) {
+      const isSkipped = wave.adds === 0 && one.options['skipEmptyWaves'] === true
+      const text = `${describeResolvedWave(wave)} (${isSkipped ? 'skipped' : `adds ${describeWave(wave.adds)}`})`
+      const last = runs.at(-1)
+      if (++index > 1 && last?.text === text) last.to = index
+      else runs.push({ text, from: index, to: index })
+    }
   }
   const lines = runs.map(({ text, from, to }) =>
     from === to ? `wave ${from}: ${text}` : `waves ${from} to ${to}, each: ${text}`,
@@ -56,10 +54,6 @@ export function countRepetitions(policy: ResolvedPolicy, readNodes: () => readon
     .filter(({ kind }) => kind === 'repeated').length
 }
 
-function canLoop({ chart }: ResolvedPolicy): boolean {
-  return machineNamed(chart) === undefined || /"(nodes-remain|last-wave)"/.test(chart)
-}
-
 /** Describes the waves whose labels no node has. It reads the nodes only if a wave names a label. */
 export function unmatchedWaves(
   policy: ResolvedPolicy,
@@ -79,14 +73,23 @@ export function unmatchedWaves(
   return [...new Set(unmatched.map(wave => describeWave(wave)))]
 }
 
-/** The offers of a custom statechart count in their written order. */
-function listsOf({ chart, options }: ResolvedPolicy): readonly WaveList[] {
-  const machine = machineNamed(chart)
-  if (machine === undefined) {
-    if ('waves' in options) return [waveListOf(options, { nextOf: 'waves', rest: true })]
-    return 'cohort' in options ? [waveListOf(options, { option: 'cohort' })] : []
-  }
-  const offers = offersIn(machine, options).filter(({ name }) => name === 'to')
-  const distinct = new Map(offers.map(({ to }) => [JSON.stringify(to), to as OfferTo]))
-  return [...distinct.values()].map(to => waveListOf(options, to))
+/** Returns the online nodes that a custom loop over labels leaves to the commit. */
+export function nodesWithoutWave(
+  policy: ResolvedPolicy,
+  readNodes: () => readonly EligibleNode[],
+  group: string,
+): readonly string[] {
+  const chain = chainOf(policy)
+  const last = chain.at(-1) ?? policy
+  const machine = machineNamed(last.chart)
+  if (machine === undefined || !canLoop(last)) return []
+  const usesLabels = listsOf(last).some(({ waves }) => waves.some(wave => typeof wave === 'object'))
+  const stagesAll = healthyRun(machine, last.options).some(({ actions }) =>
+    actions.map(typeOf).includes('stage'),
+  )
+  if (!usesLabels || stagesAll) return []
+  const nodes = readNodes()
+  const offered = new Set<string>()
+  for (const one of chain) expectedWaves(one, { nodes, offered, salt: String(one.options['salt'] ?? group) })
+  return nodes.filter(({ name, offline }) => !offline && !offered.has(name)).map(({ name }) => name)
 }

@@ -9,6 +9,7 @@ import type {
   RehearsalTopology,
   InjectedFault,
 } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
+import { loopingPolicy } from '../../runtime/core/leader/looping-policy.test.kit.ts'
 import { buildBaseCluster } from './base-cluster.ts'
 import { rehearse, traceLine } from './rehearse.ts'
 
@@ -324,6 +325,17 @@ test('crashes during a soak stop the change, and only the cause names the node',
   const [outcome] = await play({ uses: 'eventual' }, { topology: ORDERED, strikes })
   t.like(outcome, { end: 'failed', reason: 'the change was stopped before prod' })
   t.regex(outcome?.because ?? '', /^process-1 on staging crashed 2 times/)
+})
+
+test('the total of a custom loop includes the offer after it', async t => {
+  const what = { uses: 'eventual', nodes: 3 }
+  const policy = {
+    name: 'careful',
+    uses: 'custom',
+    ...loopingPolicy({ to: { where: { zone: 'b' }, step: 1 } }),
+  }
+  const [outcome] = await play(what, { topology: { ...topologyOf(what), policies: [policy] } })
+  t.regex(String(outcome?.story), /wave 1 of 3 .*wave 2 of 3 .*wave 3 of 3 /)
 })
 
 test("a custom policy's wave omits the total if it exceeds it", t => {

@@ -24,6 +24,10 @@ import { RolloutWatch } from './rollout-watch.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 import { describeResolvedWave } from '../../policies/kit/describe-wave.ts'
 import type { ResolvedWave } from '../../actors/domain/cohort.ts'
+import { rolloutAddress } from '../../actors/domain/addresses.ts'
+import { contextAt } from '../../runtime/core/kernel/actor-record.ts'
+import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
+import { waveOutlook } from '../../runtime/core/leader/wave-outlook.ts'
 
 const JOB = 'rehearsed'
 const ADMIN = { principal: 'key/admin', scopes: ['admin'] }
@@ -178,7 +182,7 @@ class Rehearsal {
 
   #folded(folded: FoldedRecord, central: ModelledCentral): void {
     for (const { type, data } of folded.outputs) {
-      const line = traceLine(type, data)
+      const line = traceLine(type, type === 'rollout.wave' ? withAllWaves(central.leader.view, data) : data)
       if (line !== undefined) this.#world.record('central', line)
     }
     this.#watch.folded(folded, central.leader.view, this.#world.nowMs - this.#appliedAtMs)
@@ -409,6 +413,13 @@ const LINES: Readonly<Record<string, (data: Data) => string>> = {
     `records that ${text(node)} rejected revision ${text(revision)} of ${text(group)}: ${text(reason)}`,
   'node.liveness': ({ node, liveness }) => `marks ${text(node)} as ${text(liveness)}`,
   'job.ended': ({ state }) => `ends the job as ${text(state)}`,
+}
+
+/** The event counts only the waves of the current offer. */
+function withAllWaves(view: StateView, data: Data): Data {
+  const rollout = contextAt(view, rolloutAddress(text(data['group']), Number(data['revision'])))
+  if (rollout?.cohort === undefined) return data
+  return { ...data, of: Math.max(Number(data['of']), waveOutlook(view, rollout, rollout.cohort).of) }
 }
 
 /** Returns the trace line for a journal event, or undefined if the trace omits it. */

@@ -24,7 +24,7 @@ import type { StepExecutor } from './step-runner.ts'
 import { nextWave, planWaves } from '../../../policies/kit/plan-waves.ts'
 
 /** Maximum number of later waves that a rollout stores for display. */
-const LATER_WAVES_MAX = 20
+export const LATER_WAVES_MAX = 20
 
 export const cohortStep: StepExecutor = {
   class: 'pure',

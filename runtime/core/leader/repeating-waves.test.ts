@@ -4,6 +4,7 @@ import { NO_COUNTS } from '../../../actors/domain/counts.ts'
 import { SINCE } from '../../../actors/domain/fold-version.ts'
 import { chooseCohort } from './choose-cohort.ts'
 import { NODE } from './core.test.kit.ts'
+import { loopingPolicy } from './looping-policy.test.kit.ts'
 import { gradualWith, TestFleet } from './lost-nodes.test.kit.ts'
 
 const replica = { role: 'replica' }
@@ -136,29 +137,8 @@ test('a percentage step rounds up, and follows a counted wave', async t => {
   t.regex(await wavesOf(fleet), /^r\d \w+,\w+ \w+$/)
 })
 
-function looping(params: object, options = {}): object {
-  const undo = { target: 'undone', actions: { type: 'rollback', params: { reason: 'failed' } } }
-  const wave = (given: object, next: object) => ({
-    entry: [{ type: 'offer', params: given }, 'activate'],
-    always: [
-      { guard: 'any-rejected', ...undo },
-      { guard: 'offered-applied', ...next },
-    ],
-    on: { ABORT: undo },
-    after: { '10m': undo },
-  })
-  const states = {
-    some: wave(params, { target: 'passed' }),
-    passed: { always: [{ guard: 'nodes-remain', target: 'some' }, { target: 'all' }] },
-    all: wave({ to: '100%' }, { target: 'done', actions: 'commit' }),
-    done: { type: 'final', entry: 'finish' },
-    undone: { type: 'final' },
-  }
-  return { machine: { initial: 'some', states }, with: options }
-}
-
 test('a custom policy loops while nodes remain', async t => {
-  const fleet = await fleetOf(t, DATABASE, looping({ to: ONE_BY_ONE[0] }))
+  const fleet = await fleetOf(t, DATABASE, loopingPolicy({ to: ONE_BY_ONE[0] }))
   await fleet.write()
   t.regex(await wavesOf(fleet), /^r\d r\d r\d primary$/)
 })
@@ -169,7 +149,7 @@ for (const field of ['count', 'step'])
     const fleet = await fleetOf(
       t,
       { ...DATABASE, spare: {} },
-      looping({ to: { nextOf: 'waves' } }, { waves }),
+      loopingPolicy({ to: { nextOf: 'waves' } }, { waves }),
     )
     const { wavesRepeat } = SINCE
     Object.assign(SINCE, { wavesRepeat: Infinity })
@@ -190,10 +170,10 @@ test('built-in and custom policies reject the same waves', async t => {
   const objects = [{}, { where: {} }, { perLabel: 'zone' }, { where: replica, cuont: 1 }, { step: 0 }]
   for (const to of [0, 1.5, '0%', '700%', 'all', ...objects]) {
     await rejects(gradualWith({ waves: [to] }))
-    await rejects(looping({ to }))
-    await rejects(looping({ to: { nextOf: 'waves' } }, { waves: [to] }))
+    await rejects(loopingPolicy({ to }))
+    await rejects(loopingPolicy({ to: { nextOf: 'waves' } }, { waves: [to] }))
   }
-  await rejects(looping({ to: { where: replica }, count: 1 }))
+  await rejects(loopingPolicy({ to: { where: replica }, count: 1 }))
 })
 
 test('a selection ignores unknown stored fields, and its plan stays small for 10,000 steps', async t => {

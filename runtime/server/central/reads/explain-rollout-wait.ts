@@ -61,8 +61,9 @@ function explainState(
 function emptyWaveText(view: StateView, { group, revision, counts }: PolicyContext): string {
   if (counts.nodes === 0) return 'the group has no nodes: the rollout continues when a node joins'
   const { to, wanted } = contextAt(view, rolloutAddress(group, revision))?.cohort ?? {}
+  // A repeating wave without a matching node resolves to 0 nodes.
   const why =
-    typeof to === 'object' && (('where' in to && wanted === 0) || counts.offline === 0)
+    to === 0 || (typeof to === 'object' && (('where' in to && wanted === 0) || counts.offline === 0))
       ? 'no node matched the labels of this wave when it started'
       : `no node is available for this wave: ${counts.offline} of ${counts.nodes} ${areOrIs(counts.offline)} offline`
   return `${why} (to abort, run konor rollout abort ${group})`

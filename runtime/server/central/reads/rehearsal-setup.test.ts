@@ -1,5 +1,5 @@
 import test from 'ava'
-import { TestCore } from '../../../core/leader/core.test.kit.ts'
+import { SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
 import { previewDiff } from '../writes/preview.ts'
 import { rehearsalSetup } from './rehearsal-setup.ts'
@@ -40,6 +40,15 @@ async function startCluster(): Promise<TestCore> {
   await core.liveness('offline', 'n7')
   return core
 }
+
+test('a note names the nodes that left', async t => {
+  const core = await startCluster()
+  t.teardown(() => core.stop())
+  await core.liveness('left', 'n7')
+  await core.submit(SYSTEM, 'absence', { absent: [{ group: 'web', node: 'n7' }] })
+  const { notes } = await sceneOf(core, set('/web', 'four'))
+  t.deepEqual(notes, ['nodes that left or are absent do not count in web: n7'])
+})
 
 test('a scene contains the changed groups, their policies, and their nodes with journaled liveness', async t => {
   const core = await startCluster()

@@ -17,6 +17,8 @@ import type { RehearsalSetup } from '../../../core/rehearsals/rehearsals.ts'
 import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
 import { livenessOf } from './lookup.ts'
 
+const ABSENT_NAMES_MAX = 10
+
 /**
  * Returns the part of the cluster that a change affects, without values: the changed groups, their current policies
  * and their journaled nodes. `diff` must be the diff of `documents`. Throws `KONOR_REHEARSAL_NOTHING` if no node is
@@ -117,5 +119,14 @@ function notesOf(
         ? [`${name} has a rollout in progress: the rehearsal starts from its committed revision`]
         : [],
     ),
+    ...groups.flatMap(({ context }) => absenceNotes(view, context.name)),
   ]
+}
+
+function absenceNotes(view: StateView, group: string): readonly string[] {
+  const absent = view.listBelow(`sub/${group}/`).filter(one => isInState(one, 'absent'))
+  if (absent.length === 0) return []
+  const names = absent.slice(0, ABSENT_NAMES_MAX).map(one => contextOf(one).node)
+  const more = absent.length > names.length ? ` and ${absent.length - names.length} more` : ''
+  return [`nodes that left or are absent do not count in ${group}: ${names.join(', ')}${more}`]
 }

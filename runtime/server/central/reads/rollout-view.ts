@@ -17,7 +17,7 @@ import { rolloutStepFields } from './step-fields.ts'
 import { stateText } from './lookup.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause } from '../../../core/leader/parse-cause.ts'
-import { describeResolvedWave } from '../../../../policies/kit/describe-wave.ts'
+import { waveOutlook } from '../../../core/leader/wave-outlook.ts'
 
 /** One instant in both journal time and wall clock time. Converts journaled deadlines to timestamps. */
 export interface TimeReference {
@@ -71,7 +71,7 @@ export function rolloutView(
     },
     ...(rollout.reason === null ? {} : { reason: rollout.reason }),
     ...causeField(parseCause(rollout.reason, rollout.refusals)),
-    ...(rollout.cohort === undefined ? {} : { wave: waveView(rollout, rollout.cohort) }),
+    ...(rollout.cohort === undefined ? {} : { wave: waveView(view, rollout, rollout.cohort) }),
     ...(waiting === undefined ? {} : { waitsFor: waiting.text }),
     ...(running && requestFindingField(contextOf(running))),
     ...(waiting?.cause && { waitCause: waiting.cause }),
@@ -104,16 +104,14 @@ function unprovedField(view: StateView, { policy }: RolloutContext): Pick<Rollou
 }
 
 /** Returns the progress of the nodes that have been offered the candidate so far. */
-function waveView(rollout: RolloutContext, cohort: Cohort): WaveView {
-  const { wave, of, plan, members, counts } = cohort
+function waveView(view: StateView, rollout: RolloutContext, cohort: Cohort): WaveView {
+  const { wave, members, counts } = cohort
   const offered = members === null ? rollout.counts : (counts ?? NO_COUNTS)
   const isByPrograms = (rollout.programs?.known ?? 0) > 0
   const deciding = isByPrograms ? (members === null ? rollout.programs : cohort.programs) : offered
   return {
     index: wave,
-    of,
-    target: describeResolvedWave(plan ?? cohort),
-    ...(plan && { later: plan.later.map(describeResolvedWave) }),
+    ...waveOutlook(view, rollout, cohort),
     nodes: offered.nodes,
     has: countServingNodes(offered),
     applied: appliedOf(deciding ?? offered),

@@ -38,7 +38,8 @@ import { requestFindingField } from './request-evidence.ts'
 /** The last traced wave includes all further ones. */
 const WAVES_MAX = 100
 import { firstLineOf } from '../../../core/contract/change-message.ts'
-import { describeResolvedWave, describeWave } from '../../../../policies/kit/describe-wave.ts'
+import { waveOutlook } from '../../../core/leader/wave-outlook.ts'
+import { describeWave } from '../../../../policies/kit/describe-wave.ts'
 
 /** Maximum steps retained per node. A flapping node retains its first steps and its last. */
 const STEPS_MAX = 12
@@ -144,14 +145,15 @@ export class TimelineTrace {
       if (this.#stepsByNode.has(node) || !isInState(sub, 'following') || !isOffered(cohort, node)) continue
       const steps: TracedStep[] = [{ ...now, is: 'offered' }]
       this.#stepsByNode.set(node, steps)
-      this.#waveOf(now, rollout).nodes.set(node, steps)
+      this.#waveOf(now, view, rollout).nodes.set(node, steps)
       this.#recordNode(now, view, sub)
     }
     // A wave may add no node, such as 10% of a small group.
-    if (cohort !== undefined && cohort.counts !== null) this.#waveOf(now, rollout)
+    if (cohort !== undefined && cohort.counts !== null) this.#waveOf(now, view, rollout)
   }
 
-  #waveOf(now: RecordTime, { cohort: chosen, committed, policy }: RolloutContext): TracedWave {
+  #waveOf(now: RecordTime, view: StateView, rollout: RolloutContext): TracedWave {
+    const { cohort: chosen, committed, policy } = rollout
     const cohort = committed ? undefined : chosen
     const last = this.waves.at(-1)
     if (last !== undefined && last.offer === cohort?.offer) return last
@@ -172,18 +174,12 @@ export class TimelineTrace {
           later: [],
           nodes: new Map(),
         })
+    const outlook = cohort && waveOutlook(view, rollout, cohort)
     const wave = {
       ...now,
       offer: cohort?.offer,
-      target:
-        cohort === undefined
-          ? last === undefined
-            ? 'all'
-            : 'the rest'
-          : describeResolvedWave(cohort.plan ?? cohort),
-      later:
-        cohort?.plan?.later.map(describeResolvedWave) ??
-        (isPlanned ? planned.slice(cohort.wave).map(to => describeWave(to)) : []),
+      target: outlook?.target ?? (last === undefined ? 'all' : 'the rest'),
+      later: outlook?.later ?? (isPlanned ? planned.slice(cohort.wave).map(to => describeWave(to)) : []),
       ...(this.waves.length === WAVES_MAX - 1 && { target: 'all further waves', later: [] }),
       nodes: new Map(),
     }

@@ -1,0 +1,46 @@
+// Describes the current and the remaining waves of a rollout, for every view of it.
+
+import { nodeAddress } from '../../../actors/domain/addresses.ts'
+import type { Cohort } from '../../../actors/domain/cohort.ts'
+import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import type { EligibleNode } from '../../../policies/kit/choose-nodes.ts'
+import { describeResolvedWave } from '../../../policies/kit/describe-wave.ts'
+import { wavesOfLaterOffers } from '../../../policies/kit/expected-waves.ts'
+import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { LATER_WAVES_MAX } from './choose-cohort.ts'
+
+interface WaveOutlook {
+  readonly of: number
+  readonly target: string
+  /** The first few of the later waves. */
+  readonly later?: readonly string[]
+}
+
+export function waveOutlook(view: StateView, { group, policy }: RolloutContext, cohort: Cohort): WaveOutlook {
+  const { wave, of, to, list, plan } = cohort
+  const further = policy === null ? [] : wavesOfLaterOffers(policy, cohort, () => countedNodesOf(view, group))
+  const later = [...(plan?.later ?? []), ...further].slice(0, LATER_WAVES_MAX)
+  return {
+    of: Math.max(wave, of) + further.length,
+    target: describeResolvedWave(to === 0 ? { to: list?.waves[0] ?? to } : (plan ?? cohort)),
+    ...((plan !== undefined || (of <= wave && later.length > 0)) && {
+      later: later.map(describeResolvedWave),
+    }),
+  }
+}
+
+/** Returns the nodes that a wave can select, which excludes draining and absent nodes. */
+export function countedNodesOf(view: StateView, group: string): readonly EligibleNode[] {
+  return view
+    .listBelow(`sub/${group}/`)
+    .filter(one => isInState(one, 'following'))
+    .map(one => contextOf(one))
+    .map(({ node, told: { offline, programs = 'none' } }) => ({
+      name: node,
+      offline,
+      programs,
+      counts: !offline,
+      labels: () => contextAt(view, nodeAddress(node))?.labels ?? {},
+    }))
+}
