@@ -216,7 +216,7 @@ function unexplainedFailures(evidence: Evidence): readonly Request[] {
     const until = write.end.at
     const related = new Set([write])
     for (const one of related)
-      for (const other of evidence.between(0, until, 'write', 'revert', 'retry'))
+      for (const other of evidence.between(0, until, 'write', 'revert', 'retry', 'keep'))
         if (other.at < endOf(one) && one.at < endOf(other) && sharesKey(evidence, one, other))
           related.add(other)
     const from = Math.min(...[...related].map(({ at }) => at))

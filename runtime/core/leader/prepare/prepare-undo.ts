@@ -11,7 +11,7 @@ import { authorizeCommand } from '../commands/authorize.ts'
 import { keysText } from '../committed-values.ts'
 import type { EarlierSpec } from './earlier-specs.ts'
 import { declareInput } from '../input-of.ts'
-import { versionOfJob } from '../job-scope.ts'
+import { jobsChanging, versionOfJob } from '../job-scope.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
 import { plainJob, type PreparedApply } from './prepare-apply.ts'
 import { groupDocument, restoredSpecs, specText } from './restored-specs.ts'
@@ -86,8 +86,17 @@ export function prepareUndo(
     ...remaining,
     ...specs.obstacles.slice(0, OBSTACLES_NAMED_MAX).map(({ reason }) => reason),
   ]
-  const earlier = isEmpty ? undoOf(view, job.id)?.id : undefined
+  const earlier = isEmpty ? (undoOf(view, job.id) ?? openUndoOf(view, patches))?.id : undefined
   return { ...prepareRestorations(preparation, request, undo, specs.documents), warnings, earlier }
+}
+
+/** Returns an unfinished undo of a path or of another job that removes one of these patches. */
+function openUndoOf(view: StateView, patches: readonly Patch[]): JobContext | undefined {
+  return patches.flatMap(({ path, version }) =>
+    jobsChanging(view, path).filter(({ undoneVersions = [] }) =>
+      undoneVersions.some(one => one.path === path && one.versions.includes(version)),
+    ),
+  )[0]
 }
 
 /** Later changes of other keys stay, so an undo cannot remove a later job that repeats one of its values. */

@@ -326,9 +326,13 @@ function remainingScope(
     const change = changeOfJob(preparation, job, path)
     const { replaced, entries } = own.changes.get(path) ?? {}
     if (replaced === undefined || entries === undefined) return [[path, change]]
+    // The undo of a queued write returns to this job's value, which other groups may still need.
+    const version = own.isImmediate ? job.ownVersions?.find(one => one.path === path) : undefined
+    const isRestored = (key: string): boolean =>
+      version !== undefined && agreeAt(preparation, path)(key, pinnedEntries(preparation, version), entries)
     // The keys of a change without a list are those that some group does not run yet.
     const keys = [...(change.keys ?? undeliveredKeys(preparation, path, entries))].filter(
-      key => !replaced.has(key),
+      key => !replaced.has(key) || isRestored(key),
     )
     // A whole document would deliver a replaced value again if an undo declared it.
     return keys.length === 0 ? [] : [[path, { keys: new Set(keys) }]]
