@@ -320,7 +320,7 @@ test('rollout controls act on the running job, and a retry or a rollback creates
   t.like(await act('resume'), { status: 202, body: { id, state: 'running' } })
   const early = await act('promote')
   t.is(early.status, 409)
-  t.regex(early.body.detail, /is staging: promote is not possible/)
+  t.regex(early.body.detail, /does not accept PROMOTE in the state staging/)
   t.like((await act('abort', WAIT)).body, { id, state: 'failed', reason: 'payments aborted' })
   t.is((await act('explode')).status, 404)
   accept()
