@@ -72,6 +72,13 @@ function startRules(history: RolloutHistory, event: JournalEvent, earlier: reado
   const isOver = history
     .eventsOf({ id: event.job }, 'group.committed')
     .some(one => one.group === group && one.seq === seq)
+  // After a rollback, a correction may skip the policy if it commits the content that the group already has.
+  const isCorrection =
+    history.ofType('rollout.undone').some(one => one.seq <= seq) &&
+    history
+      .ofType('group.committed')
+      .filter(one => one.group === group && one.revision === event.revision)
+      .every(one => one.data['digest'] === lastOf(earlier, 'group.committed')?.data['digest'])
   return {
     ...newRevisionRules(event, earlier),
     'belongs to an unfinished job': job !== undefined && job.seq <= seq && seq <= job.endSeq,
@@ -79,6 +86,7 @@ function startRules(history: RolloutHistory, event: JournalEvent, earlier: reado
       job?.operation === undefined ||
       !job.isEdit ||
       history.immediate.has(job.id) ||
+      (isCorrection && data['policy'] === 'eventual') ||
       data['policy'] === `p-${group}`,
     'is paused again if and only if a job interrupted its pause':
       undone === undefined || isOver || isPaused === wasPaused,
