@@ -102,6 +102,8 @@ export function drawHistory(seed: number): History {
     id,
   }))
   if (operations.length === 1) operations.push(...drawQueue(random.fork('queue'), groups, first))
+  if (operations.length === 1 && hasSchema)
+    operations.splice(0, 1, ...drawSplitJob(random.fork('partners'), groups, first))
   const draw = (verb: Operation['do'], id: number): Operation => {
     switch (verb) {
       case 'write':
@@ -150,6 +152,16 @@ function drawQueue(random: SeededRandom, groups: readonly Group[], first: Write)
     badIn: key === bad ? random.pick(groups).name : undefined,
   }))
   return [...writes, { do: random.pick(['wait', 'settle', 'restart'] as const) }]
+}
+
+/** Some histories start with a job of two paths that loses a key while a group pauses it. */
+function drawSplitJob(random: SeededRandom, groups: readonly Group[], first: Write): readonly Operation[] {
+  if (random.fraction() >= 0.15) return [first]
+  const write = (id: number, ...set: string[]): Write => {
+    const as = random.pick(['edit', 'edit', 'manifest', 'rollback-all'] as const)
+    return { do: 'write', id, set, remove: [], as, by: 'shop', isUrgent: false }
+  }
+  return [write(1, 'cert', 'tls'), { do: 'pause', group: random.pick(groups).name }, write(3, 'tls')]
 }
 
 function drawGroups(random: SeededRandom): readonly Group[] {

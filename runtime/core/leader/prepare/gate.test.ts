@@ -92,6 +92,49 @@ test('a change continues when a third job supplies what it needs', async t => {
   t.like(await pipeline.values('prod'), { tls: 1, pool: 1 })
 })
 
+/** One job writes `certificate` and `tls`, and staging pauses it. `tls` in production then gets another value. */
+async function interdependent(t: ExecutionContext, options: readonly [first: object, second: object]) {
+  const pipeline = await start(t)
+  await pipeline.core.apply(
+    manifests(
+      'Group staging { sets: [/base, /staging], policy: eventual }',
+      'Group prod { sets: [/base, /prod], policy: eventual }',
+    ),
+  )
+  const documents = manifests(
+    'ConfigSet /base { entries: { pool: 1, color: red, certificate: a.pem } }',
+    'ConfigSet /prod { entries: { name: prod, tls: 1 } }',
+  )
+  const first = await pipeline.core.apply(documents, options[0])
+  await pipeline.writes.rollout('staging', 'pause', CALLER)
+  const text = manifests('ConfigSet /prod { entries: { name: prod, tls: 2 } }')
+  const { id: second, warnings = [] } = await pipeline.writes.apply(
+    [{ file: 'prod.yaml', text }],
+    options[1],
+    CALLER,
+  )
+  await pipeline.core.quiet()
+  t.notRegex(warnings.join(), /will fail/)
+  return { pipeline, first, second }
+}
+
+const ATOMIC = { onFailure: 'rollback-all' }
+
+for (const [kind, options] of Object.entries({
+  ordinary: [{}, {}],
+  'an earlier rollback-all': [ATOMIC, {}],
+  'a later rollback-all': [{}, ATOMIC],
+} as const))
+  test(`a write that needs a value of the paused job that it replaces arrives with it: ${kind}`, async t => {
+    const { pipeline, first, second } = await interdependent(t, options)
+    await pipeline.accept('dev', 'prod', 'prod')
+    t.like(await pipeline.committed('prod'), { certificate: 'a.pem', tls: 2 })
+    t.is((await pipeline.committed('staging'))['certificate'], undefined)
+    await pipeline.writes.rollout('staging', 'resume', CALLER)
+    await pipeline.finish()
+    for (const job of [first, second]) t.is(pipeline.view(job).state, 'succeeded')
+  })
+
 test('a canceled change leaves its blocker, and its stored cause names no hidden key', async t => {
   const { pipeline, first, second, warning } = await blocked(t, 'bank')
   t.regex(warning, /certificate/)

@@ -10,7 +10,7 @@ import {
   outcomeIn,
   type Replan,
 } from '../../../../actors/job/context.ts'
-import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { includesVersion } from '../../../../actors/domain/revision.ts'
 import { namespacesOf } from '../../governance/namespaces.ts'
 import { contextOf, isInState, liveAt, liveContextAt } from '../../kernel/actor-record.ts'
@@ -212,11 +212,10 @@ function staysDeclared(preparation: Preparation, { changes }: NewJob, job: JobCo
   })
 }
 
+/** A pause stops nothing for good, and the gate keeps it through a takeover. */
 function isStoppedIn(view: StateView, job: JobContext, name: string): boolean {
-  const [record, group] = [view.get(groupAddress(name)), groupNamed(view, name)]
-  if (record === undefined || group === undefined) return false
-  if (mayStillDeliver(view, job, name))
-    return group.holder === job.id && isInState(record, 'rolling', 'paused')
+  const group = groupNamed(view, name)
+  if (group === undefined || mayStillDeliver(view, job, name)) return false
   const { outcome = 'pending' } = outcomeIn(job.outcomes, name) ?? {}
   if (outcome !== 'pending' && isFailure(outcome)) return true
   return pathsOfJob(job).some(path => {
