@@ -27,7 +27,7 @@ async function finalNotes(pipeline: Pipeline, group: string, job: string, path: 
   const reads = createReads(readsOf(pipeline.core))
   const client = {
     list: () => Promise.resolve(GROUPS.map(name => reads.group(name))),
-    write: () => Promise.resolve({ sets: [{ path }] }),
+    write: () => Promise.resolve({ sets: [{ path, changes: [] }] }),
   } as unknown as Client
   const notes: string[] = [pipeline.view(job).state]
   const io = { note: (text: string) => void notes.push(text) } as Session['io']
@@ -54,5 +54,16 @@ test('an apply names the job that failed after their batch was split', async t =
   t.regex(
     await finalNotes(pipeline, 'dev', second, '/dev'),
     new RegExp(`^succeeded; warning: dev does not run .* job ${first} is missing`),
+  )
+})
+
+test('an apply names its unchanged file that stays held in a group that commits another', async t => {
+  const pipeline = await Pipeline.start(t)
+  await apply(pipeline, '/dev', 'name: dev, pool: 666')
+  await pipeline.reject('dev')
+  const job = await apply(pipeline, '/base', 'pool: 1, color: blue')
+  t.regex(
+    await finalNotes(pipeline, 'dev', job, '/dev'),
+    /^succeeded; warning: dev .* of \/dev was rolled back/,
   )
 })

@@ -52,7 +52,8 @@ export async function findHeld(client: Client, job: JobView, body: Body): Promis
   )
   const groups = await client.list<GroupView>('/api/v1/groups')
   const holding = groups.filter(({ name }) => !rolling.has(name)).flatMap(heldPathsOf)
-  return declaredAmong(client, holding, body)
+  const declared = await declaredSets(client, holding, body)
+  return holding.filter(({ path }) => declared.has(path))
 }
 
 /** A job delivers only its own changes, so it can succeed in a group that rejected another value of its manifests. */
@@ -65,26 +66,26 @@ export async function warnOfMissingValues(
   if (ended.groups.length === 0) return
   const outcomes = new Map(ended.groups.map(({ group, outcome }) => [group, outcome]))
   const groups = await client.list<GroupView>('/api/v1/groups')
-  // If the job committed a whole version, the group holds a later write.
-  const holding = groups
-    .flatMap(heldPathsOf)
-    .filter(
-      ({ group, job, plus }) =>
-        job === undefined && (plus !== undefined || outcomes.get(group) === 'unchanged'),
-    )
-  for (const one of await declaredAmong(client, holding, body))
+  const holding = groups.flatMap(heldPathsOf).filter(({ job }) => job === undefined)
+  const declared = await declaredSets(client, holding, body)
+  // If the job committed a whole version and the head differs from the manifest, the group holds a later write.
+  const missing = holding.filter(({ group, path, plus }) => {
+    const set = declared.get(path)
+    return set && (plus !== undefined || outcomes.get(group) === 'unchanged' || set.changes.length === 0)
+  })
+  for (const one of missing)
     io.note(`warning: ${one.group} does not run all applied values: ${heldText(one)}`)
 }
 
-async function declaredAmong(
+/** Compares the manifests with the heads, but only if a path is held. */
+async function declaredSets(
   client: Client,
   holding: readonly HeldPath[],
   body: Body,
-): Promise<readonly HeldPath[]> {
-  if (holding.length === 0) return []
+): Promise<ReadonlyMap<string, DiffView['sets'][number]>> {
+  if (holding.length === 0) return new Map()
   const { sets } = await client.write<DiffView>('POST', '/api/v1/diff', { body })
-  const declared = new Set(sets.map(({ path }) => path))
-  return holding.filter(({ path }) => declared.has(path))
+  return new Map(sets.map(one => [one.path, one]))
 }
 
 function heldPathsOf(group: GroupView): readonly HeldPath[] {

@@ -24,6 +24,49 @@ test('an apply that corrects one file of a rejected job also delivers its unchan
   t.deepEqual(await pipeline.committed('dev'), { pool: 1, color: 'red', name: 'dev' })
 })
 
+test('the unchanged file also comes along if the correction replaces every value of the other', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(files('pool: 1, color: typo'))
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  await pipeline.core.apply(files('pool: 1, color: blue'))
+  await pipeline.finish()
+  t.deepEqual(await pipeline.committed('dev'), { pool: 1, color: 'blue', name: 'test' })
+})
+
+test('a correction passes a schema with the value of its unchanged file', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(
+    manifests(
+      'Schema /schemas/app { schema: { type: object, dependentRequired: { tls: [certificate] } } }',
+      ...['/base', '/dev'].map(
+        path => `Namespace ${path} { roles: { admin: [everyone] }, approvals: 0, schema: /schemas/app }`,
+      ),
+    ),
+  )
+  const base = 'pool: 1, color: red, certificate: a.pem'
+  await pipeline.core.apply(files(base, 'name: dev, tls: typo'))
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  await pipeline.core.apply(files(base, 'name: dev, tls: on'))
+  await pipeline.finish()
+  t.like(await pipeline.committed('dev'), { certificate: 'a.pem', tls: 'on' })
+  t.deepEqual(await pipeline.valuesOf('certificate'), ['a.pem', 'a.pem', 'a.pem'])
+})
+
+test('a correction for one group does not retry the file that only another group rejected', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(manifests('Group prod { sets: [/base, /prod], policy: eventual }'))
+  const both = (name: string) =>
+    manifests(`ConfigSet /dev { entries: { name: ${name} } }`, 'ConfigSet /prod { entries: { name: typo } }')
+  await pipeline.core.apply(both('typo'))
+  for (const group of ['dev', 'prod']) await pipeline.reject(group)
+  await pipeline.accept('dev', 'prod')
+  await pipeline.core.apply(both('test'))
+  await pipeline.core.quiet()
+  t.deepEqual(await pipeline.valuesOf('name'), ['test', 'staging', 'prod'])
+})
+
 test('an apply that corrects nothing does not retry a rejected job', async t => {
   const pipeline = await afterRejection(t)
   await pipeline.core.apply(files('pool: 2, color: typo, other: 1'))

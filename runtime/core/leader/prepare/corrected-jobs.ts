@@ -4,22 +4,32 @@ import { includesVersion } from '../../../../actors/domain/revision.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { versionsAt } from '../job-scope.ts'
 import type { Preparation } from '../preparation.ts'
+import { groupsLayering } from '../state-queries.ts'
 import { groupsBehindHead, runningGroups } from './baseline.ts'
 import type { GateRefusal } from './gate.ts'
 import { agreeAt, patchOf } from './patches.ts'
 import type { JobIntent } from './plan-job.ts'
 
-/** Returns the unchanged paths that a group which failed the gate needs: the rest of a job, or its correction. */
+/**
+ * Returns the unchanged paths that are the rest of a corrected job, or its correction. Only the groups that the apply
+ * changes or that failed the gate count, so it retries nothing that an unrelated group rejected.
+ */
 export function restOfCorrectedJobs(
   preparation: Preparation,
   { changes, immediate }: JobIntent,
   refusals: readonly GateRefusal[],
 ): readonly string[] {
-  if (immediate !== undefined || refusals.length === 0) return []
+  const unchanged = [...changes].filter(([, { keys }]) => keys?.size === 0)
+  if (immediate !== undefined || unchanged.length === 0) return []
   const { view } = preparation
-  const refused = new Set(refusals.map(({ values }) => values.group))
+  const concerned = new Set([
+    ...refusals.map(({ values }) => values.group),
+    ...[...changes].flatMap(([path, { replaced }]) =>
+      replaced.size === 0 ? [] : groupsLayering(view, path).map(({ name }) => name),
+    ),
+  ])
   const stoppedVersions = (path: string) => {
-    const behind = groupsBehindHead(view, path).filter(group => refused.has(group))
+    const behind = groupsBehindHead(view, path).filter(group => concerned.has(group))
     const running = runningGroups(view, path, behind)
     return versionsAt(view, path).filter(one => running.some(({ pin }) => !includesVersion(pin, one.version)))
   }
@@ -37,13 +47,15 @@ export function restOfCorrectedJobs(
   )
   // A file that corrects a job equals the head if an edit has already dropped the rejected value.
   const isCorrection = (path: string, entries: Entries): boolean =>
+    refusals.length > 0 &&
     groupsBehindHead(view, path).length === 0 &&
     versionsAt(view, path)
       .filter(({ job }) => repeated.has(job))
       .map(one => patchOf(preparation, path, one))
       .some(patch => patch.keys.some(key => !agreeAt(preparation, path)(key, patch.entries, entries)))
   const isRest = (path: string): boolean => stoppedVersions(path).some(({ job }) => corrected.has(job))
-  return [...changes].flatMap(([path, { keys, entries }]) =>
-    keys?.size === 0 && (isRest(path) || isCorrection(path, entries)) ? [path] : [],
+  if (corrected.size + repeated.size === 0) return []
+  return unchanged.flatMap(([path, { entries }]) =>
+    isRest(path) || isCorrection(path, entries) ? [path] : [],
   )
 }

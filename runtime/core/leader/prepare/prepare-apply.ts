@@ -149,7 +149,7 @@ export function* prepareApplySliced(
     preparation,
     request,
     { declared, compiled: compiled.compiled, pathRequests, isUndo: job.immediate === 'undo' },
-    changedPaths,
+    new Set([...changedPaths, ...repeated]),
   )
   const { principal } = request.caller
   const policy = checkPolicies(job.immediate, preparation, principal, declared, compiled.compiled)
