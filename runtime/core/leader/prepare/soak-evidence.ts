@@ -19,7 +19,7 @@ import { layerEntries, sameValue } from '../../planner/resolve-bundle.ts'
 import { type LayerStack, layersFor } from '../../planner/resolve-variants.ts'
 import { pinnedEntries, sameAt, valueIn } from '../committed-values.ts'
 import { differingKeys, tokenLabelsOf } from '../differing-keys.ts'
-import { changeOfJob, layersOfJob, names, pathsOfJob } from '../job-scope.ts'
+import { changeOfJob, entriesOfVersion, layersOfJob, names, pathsOfJob, versionOfJob } from '../job-scope.ts'
 import type { Delivery } from './partial-pins.ts'
 import type { Preparation } from '../preparation.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -215,12 +215,13 @@ function hiddenKeys(preparation: Preparation, id: string, group: string): readon
       if (old === undefined || pin === undefined || hosts.length === 0) return []
       const [before, after] = [pinnedEntries(preparation, old), pinnedEntries(preparation, pin)]
       const own = changeOfJob(preparation, job, path)
-      const change = {
-        path,
-        before,
-        after,
-        keys: [...changedKeys(before, after)].filter(key => names(own, key)),
-      }
+      // The plan lacks a value that the job only repeats. An earlier job may have delivered it since.
+      const version = versionOfJob(view, id, path)
+      const lacking = version && changedKeys(before, entriesOfVersion(preparation, version))
+      const keys = [...changedKeys(before, after)].filter(
+        key => names(own, key) && lacking?.has(key) !== false,
+      )
+      const change = { path, before, after, keys }
       const [then, still] = [planned, now].map(one =>
         keysInEffect(preparation, layerStackOf(preparation, one), hosts, change),
       )
