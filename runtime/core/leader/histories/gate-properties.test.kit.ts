@@ -107,6 +107,9 @@ export function* pause(evidence: Evidence): Iterable<string> {
     const until = Math.min(release?.at ?? Infinity, endOf(owner))
     for (const { at, group, key, value, text } of arrivals) {
       if (group.name !== name || at < from || at > until || paused.values[key] !== value) continue
+      // After an undo of its key, a write of the same value is a new change.
+      const undo = evidence.between(from, at, 'config undo', 'job undo').find(({ changes }) => key in changes)
+      if (undo !== undefined && evidence.isRequested(key, value, undo.at, at)) continue
       if (!evidence.hadCommitted(name, key, value, from))
         yield `${text} while ${nameOf(owner)} is paused there`
     }

@@ -198,3 +198,25 @@ for (const how of ['set', 'urgent', 'undo'])
     await pipeline.finish()
     t.not(pipeline.view(j).state, 'running')
   })
+
+for (const [how, set, remove] of [
+  ['value', { pool: 5 }, []],
+  ['removal', {}, ['pool']],
+] as const)
+  test(`a soak does not wait for the urgent ${how} that its job repeats`, async t => {
+    const pipeline = await Pipeline.start(t)
+    await pipeline.set('/base', set, { remove, urgent: true })
+    const job = await pipeline.set('/base', { ...set, color: 'blue' }, { remove })
+    await pipeline.finish()
+    t.is(pipeline.view(job).state, 'succeeded')
+  })
+
+test('an undo also stops the value of its job that a queued write has already reverted', async t => {
+  const pipeline = await Pipeline.start(t)
+  const job = await pipeline.set('/base', { pool: 5, color: 'blue' }, { urgent: true })
+  const queued = await pipeline.set('/base', { pool: 1 })
+  await pipeline.undo(job)
+  t.deepEqual(await pipeline.valuesOf('pool'), [1, 1, 1])
+  await pipeline.finish()
+  t.deepEqual([pipeline.view(job).state, pipeline.view(queued).state], ['failed', 'succeeded'])
+})
