@@ -8,11 +8,29 @@ import { isWithin, overlaps } from './folder-files.ts'
 import { hasFiles } from './persistent-mounts.ts'
 import type { Placement } from './place-mounts.ts'
 import { releasePathOf, writtenNames } from './release-files.ts'
+import { isSameRole } from './removed-apps.ts'
 import { isSameSlot, type Mount } from './storage-record.ts'
 import type { Volumes } from './volumes.ts'
 
+/** Paths that belong to the host. Others below `/etc`, `/usr` and `/var`, such as `/etc/letsencrypt`, may be data. */
+const SYSTEM_PATHS = [
+  /^\/(etc|tmp|usr|var|var\/lib)?$/,
+  /^\/(bin|boot|dev|lib|lib64|proc|sbin|sys|usr\/(bin|include|lib|lib64|sbin|share|src)|var\/log)(\/|$)/,
+  /^(\/var)?\/run(?!\/media\/)(\/|$)/,
+  /^\/etc\/(group|hostname|hosts|localtime|machine-id|os-release|passwd|resolv\.conf|ssl|ssl\/certs|timezone)$/,
+  /^\/var\/lib\/(containerd|dbus|docker)(?!\/volumes\/)(\/|$)/,
+]
+
+/** An earlier mount and the storage that takes its place. Without one, the service writes into its container. */
+export interface Replacement {
+  readonly service: string
+  readonly old: Mount
+  readonly next: Mount | undefined
+}
+
 export interface StorageChange extends Placement {
   readonly dataDir: string
+  readonly project: string
   readonly services: readonly string[]
   /** The application's recorded mounts. */
   readonly before: readonly Mount[]
@@ -20,6 +38,10 @@ export interface StorageChange extends Placement {
   readonly retired: readonly Mount[]
   /** The mounts of the applications that it may replace. */
   readonly inherited: readonly Mount[]
+  /** The mounts of removed applications that run the same programs. */
+  readonly removed: readonly { readonly project: string; readonly old: Mount }[]
+  /** The earlier mounts that a service of this release needs, unless it has a replacement. */
+  readonly expected: readonly Mount[]
   readonly volumes: Volumes
   readonly declared: readonly VolumeDefinition[]
 }
@@ -34,68 +56,110 @@ export async function abandonedData(change: StorageChange): Promise<string | und
   } of change.transfers)
     if (name !== undefined)
       return `a file from Git would replace ${join(from.path, name)}, which the application wrote: commit its content or move it away`
-  for (const mount of change.mounts)
-    for (const old of replacedBy(mount, change)) {
-      if (!(await losesData(old, mount, change))) continue
-      const remedy =
-        old.kind === 'bind'
-          ? `move the data to ${nameOf(mount)}`
-          : `mount a volume with \`name: ${old.source}\` there`
-      return `${mount.service} would start without its data at ${mount.target}, which is in ${nameOf(old)}: ${remedy}`
-    }
+  for (const replacement of replacements(change)) {
+    if (!(await losesData(replacement, change))) continue
+    const { service, old, next } = replacement
+    const remedy =
+      old.kind !== 'bind'
+        ? `mount a volume with \`name: ${old.source}\` there`
+        : next === undefined || next.kind === 'anonymous'
+          ? 'restore that mount'
+          : `move the data to ${nameOf(next)}`
+    const { target } = next ?? old
+    return `${service} would start without its data at ${target}, which is in ${nameOf(old)}: ${remedy}`
+  }
   return undefined
 }
 
+/** Lists the earlier writable mounts that the release replaces or drops. */
+export function replacements(change: StorageChange): readonly Replacement[] {
+  const replaced = change.mounts.flatMap(next =>
+    replacedBy(next, change).map(old => ({ service: next.service, old, next })),
+  )
+  const dropped = change.expected
+    .filter(old => !replaced.some(one => one.old === old && one.service === old.service))
+    .filter(old => !change.mounts.some(one => isKept(old, one)))
+    .map(old => ({ service: old.service, old, next: storageAt(old, change) }))
+  return [...replaced, ...dropped].filter(({ old }) => old.isWritable)
+}
+
 function nameOf({ kind, source }: Mount): string {
-  if (kind === 'bind') return source
-  return source === '' ? 'a named volume' : `volume ${source}`
+  return kind === 'bind' ? source : `volume ${source}`
+}
+
+function isKept(old: Mount, next: Mount): boolean {
+  return (
+    isSameSlot(old, next) &&
+    old.kind === next.kind &&
+    (old.source === next.source || old.kind === 'anonymous')
+  )
 }
 
 /** Returns the earlier mounts whose place a mount takes. */
 function replacedBy(mount: Mount, change: StorageChange): readonly Mount[] {
-  const { mounts, before, retired, inherited, services, transfers } = change
-  const isKept = (old: Mount) =>
-    isSameSlot(old, mount) &&
-    old.kind === mount.kind &&
-    (old.source === mount.source || old.kind === 'anonymous')
-  if (!mount.isWritable || before.some(isKept)) return []
+  const { project, before, retired, inherited, removed, services, transfers } = change
+  if (!mount.isWritable || before.some(old => old.isReplaced !== true && isKept(old, mount))) return []
   const isNear = ({ target, service, kind }: Mount) =>
     overlaps(target, mount.target) ||
     (service === mount.service && kind === 'volume' && mount.kind === 'volume')
-  // A service that still mounts the data, for example to migrate it, has not lost it.
-  const isMounted = (old: Mount) =>
-    transfers.some(({ from }) => from.path === old.source) ||
-    mounts.some(({ service, source }) => service === mount.service && source === old.source)
   const isMoved = (old: Mount) =>
     transfers.some(({ from, to }) => join(to.path, relative(from.path, old.source)) === mount.source)
   const isNewSlot = !before.some(old => isSameSlot(old, mount))
-  const dropped = retired.filter(({ target }) => isNewSlot && target === mount.target)
+  const isOwnOrGone = ({ service }: Mount) => service === mount.service || !services.includes(service)
   const replaced = [
-    ...before.filter(({ service }) => service === mount.service || !services.includes(service)),
-    ...[...inherited, ...dropped].filter(
-      ({ service, image }) => service === mount.service || image === mount.image,
-    ),
-  ].filter(old => old.isWritable && isNear(old) && !isMounted(old))
+    ...[
+      ...before.filter(isOwnOrGone),
+      ...retired.filter(old => isNewSlot && (isOwnOrGone(old) || old.image === mount.image)),
+      ...inherited.filter(({ service, image }) => service === mount.service || image === mount.image),
+    ].filter(isNear),
+    ...removed.filter(one => isSameRole(one.old, one.project, mount, project)).map(({ old }) => old),
+  ]
   return isNewSlot ? [...replaced, ...hiddenBy(mount, change).filter(old => !isMoved(old))] : replaced
+}
+
+/** Returns what the service now has at the target of a dropped mount: a folder of an outer mount, or nothing. */
+function storageAt({ service, target }: Mount, { mounts, volumes }: StorageChange): Mount | undefined {
+  const [outer] = mounts
+    .filter(one => one.service === service && isWithin(one.target, target))
+    .sort((a, b) => b.target.length - a.target.length)
+  return outer === undefined || outer.target === target ? outer : folderOf(outer, target, volumes)
+}
+
+/** Returns the part of a mount that appears at a path in the container, as a bind mount. */
+function folderOf(mount: Mount, target: string, volumes: Volumes): Mount | undefined {
+  const root = mount.kind === 'bind' ? mount.source : volumes.get(mount.source)?.mountpoint
+  if (root === undefined) return undefined
+  return { ...mount, kind: 'bind', source: join(root, relative(mount.target, target)), target }
 }
 
 /** A new mount inside an earlier one hides a folder of it. Returns that folder as a bind mount. */
 function hiddenBy(mount: Mount, { before, volumes }: StorageChange): readonly Mount[] {
   return before.flatMap(old => {
     if (old.service !== mount.service || !old.isWritable || !isWithin(old.target, mount.target)) return []
-    const root = old.kind === 'bind' ? old.source : volumes.get(old.source)?.mountpoint
-    if (root === undefined) return []
-    const source = join(root, relative(old.target, mount.target))
-    return existsSync(source) ? [{ ...old, kind: 'bind', source, target: mount.target }] : []
+    const folder = folderOf(old, mount.target, volumes)
+    return folder !== undefined && existsSync(folder.source) ? [folder] : []
   })
 }
 
-async function losesData(old: Mount, next: Mount, change: StorageChange): Promise<boolean> {
+/** A service that still mounts the data, for example to migrate it, has not lost it. */
+function isStillMounted({ service, old }: Replacement, { mounts, transfers }: StorageChange): boolean {
+  const moved = transfers.filter(({ from }) => from.path === old.source).map(({ to }) => to.path)
+  const own = mounts.filter(one => one.service === service)
+  return own.some(({ source }) => source === old.source || moved.some(path => isWithin(source, path)))
+}
+
+async function losesData(replacement: Replacement, change: StorageChange): Promise<boolean> {
+  const { old, next } = replacement
+  if (isStillMounted(replacement, change)) return false
+  // Written files follow their folder, even if its path is a symlink.
+  if (next !== undefined && change.transfers.some(({ from }) => from.path === old.source)) return false
+  if (old.source === change.dataDir || SYSTEM_PATHS.some(path => path.test(old.source))) return false
   const place = await releasePathOf(change.dataDir, old.source)
   const written: string[] = []
   for (const name of place === undefined ? [] : await writtenNames(place))
     if (await holdsData(join(old.source, name))) written.push(name)
   if (place === undefined ? !(await hasData(old, change)) : written.length === 0) return false
+  if (next === undefined) return true
   if ((await releasePathOf(change.dataDir, next.source)) === undefined) return !(await hasData(next, change))
   // A folder from Git is never empty, so compare the names in it.
   if (old.target !== next.target) return false
@@ -117,5 +181,6 @@ async function hasData({ kind, source }: Mount, { volumes, declared }: StorageCh
 
 async function holdsData(path: string): Promise<boolean> {
   const stats = await stat(path).catch(() => undefined)
-  return stats?.isFile() === true ? stats.size > 0 : hasFiles(path)
+  // A socket or a device has no size.
+  return stats?.isDirectory() === false ? stats.size > 0 : hasFiles(path)
 }

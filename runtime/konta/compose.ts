@@ -23,10 +23,10 @@ import {
   type Situation,
   storageOf,
 } from './open-release.ts'
-import { planStorage, type StoragePlan } from './plan-storage.ts'
+import { planStorage, programsOf, type StoragePlan } from './plan-storage.ts'
 import { planTransfer, transferFiles } from './release-files.ts'
 import { type RunCompose, startServices, type UpFailure } from './start-services.ts'
-import { droppedMounts, settledStorage, writeStorage } from './storage-record.ts'
+import { type Mount, readStorage, settledStorage, withReplaced, writeStorage } from './storage-record.ts'
 import {
   isOurService,
   type Owner,
@@ -101,8 +101,10 @@ export class Compose {
 
   /** Records the storage of a release that an older konta started, and returns its traits. */
   async adopt(app: string, folder: string): Promise<Traits> {
-    const request = { app, folder, deployed: [app], leaving: [], warn: () => undefined }
-    return traitsOf((await openRelease(this.#owner, request, false)).model)
+    const request = { app, folder, deployed: [app], leaving: [], arriving: [], warn: () => undefined }
+    const { project, model, record } = await openRelease(this.#owner, request, false)
+    await writeStorage(this.#owner.dataDir, app, { ...record, services: programsOf(project, model) })
+    return traitsOf(model)
   }
 
   /** Throws if `up` would refuse the release with the images that are present. It changes nothing. */
@@ -163,7 +165,8 @@ export class Compose {
       // Compose leaves the containers of a disabled profile in place.
       const isOff = (one: ObservedContainer) => settings.removeOrphans && services[one.service] === undefined
       await moveWrittenFiles(storage, found.filter(isOurService), request.warn)
-      await remove(found.filter(one => isEndedHook(one) || (isOurService(one) && isOff(one))))
+      const unwanted = found.filter(one => isEndedHook(one) || (isOurService(one) && isOff(one)))
+      await remove([...unwanted, ...storage.outdated])
       const waiting = {
         listContainers: () => listContainers(this.#owner, project),
         traits,
@@ -179,10 +182,12 @@ export class Compose {
       const started = (await listContainers(this.#owner, project)).filter(
         one => isOurService(one) && one.service in services,
       )
-      const mounts = started.flatMap(one => one.mounts)
-      await writeStorage(this.#owner.dataDir, app, settledStorage(record, mounts))
-      for (const { service, source, target } of droppedMounts(record, mounts, Object.keys(services)))
-        request.warn(`${service} no longer mounts ${source} at ${target}`)
+      await recordStorage(
+        opened,
+        storage,
+        started.flatMap(one => one.mounts),
+        request.arriving,
+      )
       // An older konta stored only image IDs, so such an image may have had another name.
       const certain = Object.entries(names).flatMap(([service, name]) => {
         const known = kept[service] === undefined ? name : before.names?.[service]
@@ -297,6 +302,27 @@ async function prepareImages(
     problem: isLate ? `${reason} while pulling or building images: see deploy.build_timeout` : reason,
     cause: 'could-not-prepare',
   }
+}
+
+/** Records the mounts of a healthy release, and marks those that it replaced. */
+async function recordStorage(
+  { dataDir, app, project, model, record, predecessors, removed }: Opened,
+  { replaced, mounts: planned }: StoragePlan,
+  observed: readonly Mount[],
+  arriving: Situation['arriving'],
+): Promise<void> {
+  // The container of a pinned image has an ID in place of the image's name.
+  const mounts = observed.map(mount => ({
+    ...mount,
+    image: planned.find(({ service }) => service === mount.service)?.image ?? mount.image,
+  }))
+  const settled = settledStorage(withReplaced(record, replaced), mounts)
+  await writeStorage(dataDir, app, { ...settled, services: programsOf(project, model) })
+  // Another new application may be the one that needs the data.
+  if (arriving.some(name => name !== app)) return
+  for (const { app: name, mounts: own } of [...predecessors, ...removed])
+    if (own.some(old => replaced.includes(old)))
+      await writeStorage(dataDir, name, withReplaced(await readStorage(dataDir, name), replaced))
 }
 
 export function projectTakenProblem(project: string, owner: string): string {

@@ -24,6 +24,7 @@ import {
   projectContainers,
 } from './observed-containers.ts'
 import type { StorageRequest } from './plan-storage.ts'
+import { removedApps, unclaimedMounts } from './removed-apps.ts'
 import { missingFileProblem } from './server-files.ts'
 import type { RunCompose } from './start-services.ts'
 import { readStorage, type StorageRecord, writeStorage } from './storage-record.ts'
@@ -40,6 +41,8 @@ export interface Situation {
   readonly deployed: readonly string[]
   /** Those of them that their repository no longer has. */
   readonly leaving: readonly string[]
+  /** The applications in the repositories that have had no healthy release. */
+  readonly arriving: readonly string[]
   /** Starts services on empty storage even if their data exists elsewhere. */
   readonly allowEmpty?: boolean
   readonly warn: (text: string) => void
@@ -61,14 +64,25 @@ export interface Opened extends Omit<StorageRequest, 'images'> {
 
 /** Reads a release, chooses its project and records where its data is. Throws if the release cannot start. */
 export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: boolean): Promise<Opened> {
-  const { app, folder, deployed, leaving, warn, isRestore = false, allowEmpty = false } = request
+  const { app, folder, deployed, leaving, arriving, warn, isRestore = false, allowEmpty = false } = request
   const { dataDir } = owner
   const all = await listContainers(owner)
   const containers = all.filter(one => isOurService(one) && one.app === app)
   const stored = await storageOf(dataDir, app, all)
   const isNew = !deployed.includes(app)
   const names = isNew ? [...new Set([...(stored.predecessors ?? []), ...leaving])] : []
-  const predecessors = await Promise.all(names.map(name => storageOf(dataDir, name, all)))
+  const predecessors = await Promise.all(
+    names.map(async name => ({ ...(await storageOf(dataDir, name, all)), app: name })),
+  )
+  const others = all.filter(
+    one => isOurService(one) && deployed.includes(one.app) && !leaving.includes(one.app),
+  )
+  const removed = (isNew ? await removedApps(dataDir, [app, ...deployed, ...arriving, ...names]) : []).map(
+    one => ({
+      ...one,
+      mounts: unclaimedMounts(one, others),
+    }),
+  )
   const { call, model, project } = await readModel(owner, app, folder, async declared => {
     const used = stored.project ?? app
     if (declared === used) return used
@@ -90,8 +104,8 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
   for (const file of contentFilesOf(model).filter(path => isWithin(folder, path)))
     if (!existsSync(file)) throw missingFileError(dataDir, app, folder, file)
   const rival = found.find(one => isOurService(one) && one.app !== app && deployed.includes(one.app))?.app
-  const options = { isRestore, allowEmpty, isDryRun }
-  return { ...options, dataDir, app, folder, project, call, model, containers, record, predecessors, rival }
+  const options = { isRestore, allowEmpty, isDryRun, predecessors, removed }
+  return { ...options, dataDir, app, folder, project, call, model, containers, record, rival }
 }
 
 function missingFileError(dataDir: string, app: string, folder: string, file: string): KonorError {

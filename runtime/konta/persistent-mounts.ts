@@ -1,3 +1,4 @@
+import type { Dirent } from 'node:fs'
 import {
   chmod,
   lstat,
@@ -164,8 +165,7 @@ export async function hasFiles(path: string): Promise<boolean> {
   try {
     if (!(await stat(path)).isDirectory()) return true
     for (const entry of await readdir(path, { withFileTypes: true }))
-      if (entry.isDirectory() ? await hasFiles(join(path, entry.name)) : !PLACEHOLDERS.includes(entry.name))
-        return true
+      if (entry.isDirectory() ? await hasFiles(join(path, entry.name)) : isContent(entry)) return true
     return false
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return false
@@ -173,6 +173,10 @@ export async function hasFiles(path: string): Promise<boolean> {
     if ((thrown as NodeJS.ErrnoException).code === 'EACCES') return true
     throw thrown
   }
+}
+
+function isContent(entry: Dirent): boolean {
+  return !entry.isSocket() && !entry.isFIFO() && !PLACEHOLDERS.includes(entry.name)
 }
 
 function failed(message: string): KonorError {

@@ -9,7 +9,9 @@ import { immovablePath, transferFiles } from './release-files.ts'
 import { Releases } from './releases.ts'
 import { writeFiles } from './repository.test.kit.ts'
 import { type KontaState, NEW_APP } from './state.ts'
-import { droppedMounts, type Mount, settledStorage, type StorageRecord } from './storage-record.ts'
+import { type Mount, settledStorage, type StorageRecord } from './storage-record.ts'
+
+const NO_HISTORY = { project: 'a', inherited: [], removed: [], expected: [], declared: [] }
 
 const read = ({ source }: Mount, name: string) => readFileSync(join(source, name), 'utf8')
 
@@ -36,7 +38,7 @@ function server(t: ExecutionContext) {
     },
     async problem(old: Mount, next: Mount, pending: Mount[] = []): Promise<string> {
       const placed = await placeMounts(dataDir, [next], { mounts: [old], pending })
-      const rest = { services: [next.service], inherited: [], retired: [], volumes: new Map(), declared: [] }
+      const rest = { ...NO_HISTORY, services: [next.service], retired: [], volumes: new Map() }
       return (await abandonedData({ ...placed, ...rest, dataDir, before: [old] })) ?? ''
     },
   }
@@ -180,12 +182,10 @@ test('an empty volume cannot replace one that an earlier release dropped, or hid
     isWritable: true,
   }
   const volumes = new Map([['old', { name: 'old', project: 'a', mountpoint: join(dataDir, 'old') }]])
-  const rest = { dataDir, volumes, services: ['db'], inherited: [], declared: [], transfers: [] }
+  const rest = { ...NO_HISTORY, dataDir, volumes, services: ['db'], transfers: [] }
   const problem = async ({ mounts: before, retired = [] }: StorageRecord, ...mounts: Mount[]) =>
     (await abandonedData({ ...rest, before, retired, mounts })) ?? ''
   const [record, next] = [{ mounts: [old] }, { ...old, source: 'new' }]
-  t.deepEqual(droppedMounts(record, [], ['db']), [old])
-  t.deepEqual(droppedMounts(record, [], []), [])
   const dropped = settledStorage(record, [])
   t.regex(await problem(dropped, next), /in volume old/)
   t.is(await problem(dropped, old), '')

@@ -3,13 +3,21 @@
 import { join } from 'node:path'
 import process from 'node:process'
 import { appFailedError } from '../lib/git/commit-files.ts'
-import { abandonedData } from './abandoned-data.ts'
+import { abandonedData, replacements } from './abandoned-data.ts'
 import { declaresDriver, driverDigest, outdatedVolumeProblem } from './attachments.ts'
-import { type ComposeModel, type ComposeVolume, replicaCountOf, servicesToRun } from './compose-model.ts'
+import {
+  type ComposeModel,
+  type ComposeService,
+  type ComposeVolume,
+  replicaCountOf,
+  servicesToRun,
+} from './compose-model.ts'
+import { imageOf } from './images.ts'
 import type { ObservedContainer } from './observed-containers.ts'
 import { persistentMounts } from './persistent-mounts.ts'
 import { type Placement, placeMounts } from './place-mounts.ts'
 import { immovablePath } from './release-files.ts'
+import { type EarlierApp, programOf, runsSamePrograms } from './removed-apps.ts'
 import type { Release } from './state.ts'
 import { isSameSlot, type Mount, type StorageRecord, withoutTag } from './storage-record.ts'
 import { imageVolumesOf, inspectVolumes } from './volumes.ts'
@@ -25,7 +33,10 @@ export interface StorageRequest {
   /** The application's service containers. */
   readonly containers: readonly ObservedContainer[]
   readonly record: StorageRecord
-  readonly predecessors: readonly StorageRecord[]
+  /** The applications that left the repository when this one appeared. */
+  readonly predecessors: readonly EarlierApp[]
+  /** The applications that left earlier, with their unclaimed mounts. Empty once this one has been healthy. */
+  readonly removed: readonly EarlierApp[]
   /** Whether the release has run before. A volume's options then do not prevent its start. */
   readonly isRestore: boolean
   readonly allowEmpty: boolean
@@ -37,20 +48,32 @@ export interface StoragePlan extends Placement {
   readonly overrides: Readonly<Record<string, readonly ComposeVolume[]>>
   /** The anonymous volumes that are mounted by name. */
   readonly reused: readonly Mount[]
+  /** The earlier mounts that the release replaces or drops. */
+  readonly replaced: readonly Mount[]
+  /** Containers that must be removed, because Compose would pass a dropped mount on to the image's `VOLUME`. */
+  readonly outdated: readonly ObservedContainer[]
 }
 
 export async function planStorage(request: StorageRequest): Promise<StoragePlan> {
-  const { dataDir, app, project, model, record, predecessors, containers } = request
+  const { dataDir, app, project, model, record, predecessors } = request
   const services = servicesToRun(model)
+  const programs = programsOf(project, model)
   const placed = await placeMounts(dataDir, await wantedMounts(request), record)
+  const isOutdated = (old: Mount) =>
+    old.kind !== 'anonymous' && placed.mounts.some(one => one.kind === 'anonymous' && isSameSlot(one, old))
+  const outdated = request.containers.filter(one => !request.isRestore && one.mounts.some(isOutdated))
+  const containers = request.containers.filter(one => !outdated.includes(one))
   const inherited = predecessors.flatMap(one => one.mounts)
-  const earlier = [record, ...predecessors.filter(one => one.project === project)].flatMap(one => [
-    ...one.mounts,
-    ...(one.retired ?? []),
-  ])
+  const related = request.removed.filter(one => one.project === project || runsSamePrograms(one, programs))
+  const removed = [...related, ...predecessors.map(one => ({ ...one, mounts: retiredOf(one) }))].flatMap(
+    one => one.mounts.map(old => ({ project: one.project ?? one.app, old })),
+  )
+  const earlier = [record, ...[...predecessors, ...related].filter(one => one.project === project)].flatMap(
+    one => [...one.mounts, ...(one.retired ?? [])],
+  )
   const volumes = await inspectVolumes(
-    [...placed.mounts, ...earlier, ...inherited].flatMap(({ kind, source }) =>
-      kind === 'bind' || source === '' ? [] : [source],
+    [...placed.mounts, ...earlier, ...inherited, ...removed.map(({ old }) => old)].flatMap(
+      ({ kind, source }) => (kind === 'bind' || source === '' ? [] : [source]),
     ),
   )
   const declared = Object.values(model.volumes ?? {})
@@ -83,10 +106,21 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
         `another user owns ${path}, so konta cannot move it to the new release: run konta as root, or change the owner`,
       )
   }
-  const change = { ...placed, dataDir, mounts, inherited, volumes, declared, before: record.mounts }
-  const problem = request.allowEmpty
-    ? undefined
-    : await abandonedData({ ...change, retired: record.retired ?? [], services: Object.keys(services) })
+  const change = {
+    ...placed,
+    dataDir,
+    project,
+    mounts,
+    inherited,
+    removed,
+    volumes,
+    declared,
+    before: record.mounts,
+    retired: retiredOf(record),
+    expected: await expectedMounts(request),
+    services: Object.keys(services),
+  }
+  const problem = request.allowEmpty ? undefined : await abandonedData(change)
   if (problem !== undefined)
     throw appFailedError(`${problem}, or run \`konta run ${app} --allow-empty\` to start without it`)
   const overrides: Record<string, ComposeVolume[]> = {}
@@ -96,7 +130,43 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
     const type = kind === 'bind' ? kind : 'volume'
     overrides[service] = [...(overrides[service] ?? []), { ...volume, type, source, target }]
   }
-  return { mounts, transfers, overrides, reused }
+  const replaced = replacements(change).map(({ old }) => old)
+  return { mounts, transfers, overrides, reused, replaced, outdated }
+}
+
+export function programsOf(project: string, model: ComposeModel): Readonly<Record<string, string>> {
+  const services = Object.entries(servicesToRun(model))
+  return Object.fromEntries(services.map(([name, { image }]) => [name, programOf(project, name, image)]))
+}
+
+/** Returns the retired mounts whose place nothing has taken. */
+function retiredOf({ mounts, retired = [] }: StorageRecord): readonly Mount[] {
+  return retired.filter(old => old.isReplaced !== true && !mounts.some(one => isSameSlot(one, old)))
+}
+
+/** Returns the earlier mounts of the release's services, except those that `wantedMounts` cannot see. */
+async function expectedMounts(request: StorageRequest): Promise<readonly Mount[]> {
+  const { project, model, images, record, predecessors, removed, isDryRun } = request
+  const services = servicesToRun(model)
+  const returning = retiredOf(record).filter(
+    ({ service }) => record.services && !(service in record.services),
+  )
+  const renamed = [...predecessors, ...removed].flatMap(one => (one.project === project ? one.mounts : []))
+  const earlier = [...record.mounts, ...returning, ...renamed]
+  const isBorrowed = (old: Mount, { volumes_from: donors = [] }: ComposeService) =>
+    donors.some(one => one.startsWith('container:')) ||
+    (donors.length > 0 &&
+      (old.kind === 'anonymous' ||
+        earlier.some(one => one.service !== old.service && one.source === old.source)))
+  const expected: Mount[] = []
+  for (const old of earlier) {
+    const service = services[old.service]
+    if (service === undefined || isBorrowed(old, service)) continue
+    // A dry run pulls nothing, so it does not know the `VOLUME` paths of a new image.
+    const image = images[old.service] ?? service.image ?? `${project}-${old.service}`
+    if (!isDryRun || old.kind !== 'anonymous' || (await imageOf(image)) !== '') expected.push(old)
+  }
+  return expected
 }
 
 /** Lists the mounts of the Compose file, and the anonymous volumes that the images add. */

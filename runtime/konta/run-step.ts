@@ -319,7 +319,8 @@ export function situationOf(
   const leaving = deployed.filter(
     name => !apps.has(name) && !unread.includes(state.appState(name).repository ?? ''),
   )
-  return { deployed, leaving, allowEmpty, warn: text => log(`${app}: ${text}`, 'warn') }
+  const arriving = [...apps.keys()].filter(name => !deployed.includes(name))
+  return { deployed, leaving, arriving, allowEmpty, warn: text => log(`${app}: ${text}`, 'warn') }
 }
 
 /** Records the images that konta pulled or built, so that it can remove them later. */

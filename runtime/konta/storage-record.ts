@@ -1,5 +1,5 @@
-import { mkdir, readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { mkdir, readdir, readFile, stat } from 'node:fs/promises'
+import { basename, join } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { writeAtomically } from './state-file.ts'
 
@@ -14,6 +14,8 @@ export interface Mount {
   /** A path or a volume's name. Empty for an anonymous volume that Docker has yet to create. */
   readonly source: string
   readonly isWritable: boolean
+  /** A healthy release has taken its place, with the data or with the user's consent. */
+  readonly isReplaced?: boolean
 }
 
 /** Where an application's data is. Like the data, the record outlives the containers and the application. */
@@ -21,6 +23,8 @@ export interface StorageRecord {
   readonly project?: string
   /** The mounts of the last healthy release, or of the containers that konta first found. */
   readonly mounts: readonly Mount[]
+  /** The program that each of those services runs. An older konta did not record it. */
+  readonly services?: Readonly<Record<string, string>>
   /** Mounts that unfinished deployments may have moved written files to. */
   readonly pending?: readonly Mount[]
   /** The anonymous volumes and writable mounts that no service has now, newest first. A service may return. */
@@ -45,29 +49,40 @@ export async function writeStorage(dataDir: string, app: string, record: Storage
   await writeAtomically(join(dataDir, 'storage', `${app}.json`), `${JSON.stringify(record, null, 2)}\n`)
 }
 
+/** Returns the applications that have a record, the most recently written first. */
+export async function recordedApps(dataDir: string): Promise<readonly string[]> {
+  const folder = join(dataDir, 'storage')
+  const files = await readdir(folder).catch((thrown: NodeJS.ErrnoException) => {
+    if (thrown.code === 'ENOENT') return []
+    throw thrown
+  })
+  const found: (readonly [string, number])[] = []
+  for (const file of files.filter(name => name.endsWith('.json')))
+    found.push([basename(file, '.json'), (await stat(join(folder, file))).mtimeMs])
+  return found.sort(([, a], [, b]) => b - a).map(([app]) => app)
+}
+
 /** Returns the record after a release became healthy with these mounts. */
 export function settledStorage(before: StorageRecord, mounts: readonly Mount[]): StorageRecord {
   const mayHoldData = (old: Mount) =>
     old.kind === 'anonymous' ||
     (old.isWritable && !mounts.some(one => one.kind === old.kind && isSameSlot(one, old)))
+  // Another service, such as a backup, may mount the data until its own service returns.
+  const isInUse = (old: Mount) =>
+    mounts.some(one => one.source === old.source && (one.service === old.service || old.isReplaced === true))
   const retired = [...before.mounts, ...(before.retired ?? [])].filter(
-    old => mayHoldData(old) && mounts.every(({ source }) => source !== old.source),
+    old => mayHoldData(old) && !isInUse(old),
   )
   return { ...before, mounts, pending: [], predecessors: [], retired: retired.slice(0, RETIRED_MAX) }
 }
 
-/** Returns the writable mounts that a remaining service has lost without a replacement. */
-export function droppedMounts(
-  before: StorageRecord,
-  mounts: readonly Mount[],
-  services: readonly string[],
-): readonly Mount[] {
-  return before.mounts.filter(
-    old =>
-      old.isWritable &&
-      services.includes(old.service) &&
-      !mounts.some(one => isSameSlot(one, old) || (one.service === old.service && one.source === old.source)),
-  )
+/** Marks the record's mounts that a healthy release has replaced, so that they hold up no later one. */
+export function withReplaced(record: StorageRecord, replaced: readonly Mount[]): StorageRecord {
+  const mark = (old: Mount): Mount =>
+    replaced.some(one => isSameSlot(one, old) && one.source === old.source)
+      ? { ...old, isReplaced: true }
+      : old
+  return { ...record, mounts: record.mounts.map(mark), retired: (record.retired ?? []).map(mark) }
 }
 
 export function isSameSlot(one: Mount, other: Mount): boolean {
