@@ -41,7 +41,7 @@ export interface StorageChange extends Placement {
   /** The mounts of removed applications that run the same programs. */
   readonly removed: readonly { readonly project: string; readonly old: Mount }[]
   /** The earlier mounts that a service of this release needs, unless it has a replacement. */
-  readonly expected: readonly Mount[]
+  readonly expected: readonly Omit<Replacement, 'next'>[]
   readonly volumes: Volumes
   readonly declared: readonly VolumeDefinition[]
 }
@@ -71,15 +71,34 @@ export async function abandonedData(change: StorageChange): Promise<string | und
   return undefined
 }
 
+/** Names the data that the release leaves behind on purpose, or that may belong to an unrelated application. */
+export async function leftoverData(
+  change: StorageChange,
+  doubts: readonly Replacement[],
+): Promise<readonly string[]> {
+  const found = new Set<string>()
+  for (const doubt of doubts) {
+    const { service, old, next } = doubt
+    const isMounted = change.mounts.some(({ source }) => source === old.source)
+    if (!old.isWritable || isMounted || !(await losesData(doubt, change))) continue
+    found.add(
+      next === undefined
+        ? `the data that ${service} had at ${old.target} stays in ${nameOf(old)}`
+        : `${service} starts empty at ${next.target}, and the data of an earlier ${old.service} stays in ${nameOf(old)}`,
+    )
+  }
+  return [...found]
+}
+
 /** Lists the earlier writable mounts that the release replaces or drops. */
 export function replacements(change: StorageChange): readonly Replacement[] {
   const replaced = change.mounts.flatMap(next =>
     replacedBy(next, change).map(old => ({ service: next.service, old, next })),
   )
   const dropped = change.expected
-    .filter(old => !replaced.some(one => one.old === old && one.service === old.service))
-    .filter(old => !change.mounts.some(one => isKept(old, one)))
-    .map(old => ({ service: old.service, old, next: storageAt(old, change) }))
+    .filter(({ service, old }) => !replaced.some(one => one.old === old && one.service === service))
+    .filter(({ old }) => !change.mounts.some(one => isKept(old, one)))
+    .map(({ service, old }) => ({ service, old, next: storageAt({ ...old, service }, change) }))
   return [...replaced, ...dropped].filter(({ old }) => old.isWritable)
 }
 

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import type { ExecutionContext } from 'ava'
 import { docker, IMAGE, kontaServer } from './server.test.kit.ts'
@@ -19,6 +20,13 @@ export const SERVICE = {
   command: sh('trap "exit 0" TERM; sleep 100000 & wait'),
 }
 export const CHECKED = { ...SERVICE, healthcheck: check('true') }
+
+/** Builds the test image under another name. */
+export function imageWith(t: ExecutionContext, name: string, lines: string): string {
+  execFileSync('docker', ['build', '-qt', name, '-'], { input: `FROM ${IMAGE}\n${lines}`, stdio: 'pipe' })
+  t.teardown(() => void docker('rmi', '-f', name))
+  return name
+}
 
 export function oneApp(t: ExecutionContext, deploy = 'health_timeout: 8') {
   const server = kontaServer(t)

@@ -45,6 +45,8 @@ export interface Situation {
   readonly arriving: readonly string[]
   /** Starts services on empty storage even if their data exists elsewhere. */
   readonly allowEmpty?: boolean
+  /** Whether the user has asked for an earlier release. */
+  readonly isPinned?: boolean
   readonly warn: (text: string) => void
 }
 
@@ -83,6 +85,11 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
       mounts: unclaimedMounts(one, others),
     }),
   )
+  const unused = async () =>
+    (await removedApps(dataDir, [app])).map(one => {
+      const isRunning = deployed.includes(one.app) && !leaving.includes(one.app)
+      return { ...one, mounts: unclaimedMounts(isRunning ? { ...one, mounts: [] } : one, others) }
+    })
   const { call, model, project } = await readModel(owner, app, folder, async declared => {
     const used = stored.project ?? app
     if (declared === used) return used
@@ -104,7 +111,16 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
   for (const file of contentFilesOf(model).filter(path => isWithin(folder, path)))
     if (!existsSync(file)) throw missingFileError(dataDir, app, folder, file)
   const rival = found.find(one => isOurService(one) && one.app !== app && deployed.includes(one.app))?.app
-  const options = { isRestore, allowEmpty, isDryRun, predecessors, removed }
+  const options = {
+    isRestore,
+    allowEmpty,
+    isDryRun,
+    predecessors,
+    removed,
+    unused,
+    warn,
+    isPinned: request.isPinned === true,
+  }
   return { ...options, dataDir, app, folder, project, call, model, containers, record, rival }
 }
 
@@ -179,7 +195,9 @@ export async function storageOf(
 ): Promise<StorageRecord> {
   const record = await readStorage(dataDir, app)
   const own = all.filter(one => isOurService(one) && one.app === app)
-  const mounts = record.mounts.length > 0 ? record.mounts : own.flatMap(one => one.mounts)
+  // A healthy release may have no mounts, and the containers may be those of an interrupted one.
+  const isRecorded = record.mounts.length > 0 || record.services !== undefined
+  const mounts = isRecorded ? record.mounts : own.flatMap(one => one.mounts)
   return { ...record, mounts, ...(own[0] && { project: own[0].project }) }
 }
 

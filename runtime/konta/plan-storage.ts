@@ -3,7 +3,13 @@
 import { join } from 'node:path'
 import process from 'node:process'
 import { appFailedError } from '../lib/git/commit-files.ts'
-import { abandonedData, replacements } from './abandoned-data.ts'
+import {
+  abandonedData,
+  leftoverData,
+  type Replacement,
+  replacements,
+  type StorageChange,
+} from './abandoned-data.ts'
 import { declaresDriver, driverDigest, outdatedVolumeProblem } from './attachments.ts'
 import {
   type ComposeModel,
@@ -17,7 +23,7 @@ import type { ObservedContainer } from './observed-containers.ts'
 import { persistentMounts } from './persistent-mounts.ts'
 import { type Placement, placeMounts } from './place-mounts.ts'
 import { immovablePath } from './release-files.ts'
-import { type EarlierApp, programOf, runsSamePrograms } from './removed-apps.ts'
+import { type EarlierApp, isSimilarRole, programOf, runsSamePrograms } from './removed-apps.ts'
 import type { Release } from './state.ts'
 import { isSameSlot, type Mount, type StorageRecord, withoutTag } from './storage-record.ts'
 import { imageVolumesOf, inspectVolumes } from './volumes.ts'
@@ -37,6 +43,11 @@ export interface StorageRequest {
   readonly predecessors: readonly EarlierApp[]
   /** The applications that left earlier, with their unclaimed mounts. Empty once this one has been healthy. */
   readonly removed: readonly EarlierApp[]
+  /** Reads the records of all other applications, with only their unclaimed mounts. */
+  readonly unused: () => Promise<readonly EarlierApp[]>
+  /** A manual rollback may drop the mounts that later releases added. */
+  readonly isPinned: boolean
+  readonly warn: (text: string) => void
   /** Whether the release has run before. A volume's options then do not prevent its start. */
   readonly isRestore: boolean
   readonly allowEmpty: boolean
@@ -71,8 +82,9 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
   const earlier = [record, ...[...predecessors, ...related].filter(one => one.project === project)].flatMap(
     one => [...one.mounts, ...(one.retired ?? [])],
   )
+  const doubts = request.allowEmpty ? [] : await doubtsOf(request, placed.mounts)
   const volumes = await inspectVolumes(
-    [...placed.mounts, ...earlier, ...inherited, ...removed.map(({ old }) => old)].flatMap(
+    [...placed.mounts, ...earlier, ...inherited, ...[...removed, ...doubts].map(({ old }) => old)].flatMap(
       ({ kind, source }) => (kind === 'bind' || source === '' ? [] : [source]),
     ),
   )
@@ -117,12 +129,13 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
     declared,
     before: record.mounts,
     retired: retiredOf(record),
-    expected: await expectedMounts(request),
+    expected: request.isPinned ? [] : await expectedMounts(request),
     services: Object.keys(services),
   }
   const problem = request.allowEmpty ? undefined : await abandonedData(change)
   if (problem !== undefined)
     throw appFailedError(`${problem}, or run \`konta run ${app} --allow-empty\` to start without it`)
+  for (const text of await leftoverData(change, doubts)) request.warn(text)
   const overrides: Record<string, ComposeVolume[]> = {}
   for (const { service, kind, source, target } of [...mounts.filter(one => one.kind === 'bind'), ...reused]) {
     const volume = services[service]?.volumes?.find(one => one.target === target)
@@ -144,8 +157,43 @@ function retiredOf({ mounts, retired = [] }: StorageRecord): readonly Mount[] {
   return retired.filter(old => old.isReplaced !== true && !mounts.some(one => isSameSlot(one, old)))
 }
 
+/** Returns the mounts that the release drops, and those of other applications that a new service may need. */
+async function doubtsOf(request: StorageRequest, mounts: readonly Mount[]): Promise<readonly Replacement[]> {
+  const { project, record, isRestore, unused, warn } = request
+  const isNew = (one: Mount) => !record.mounts.some(old => isSameSlot(one, old))
+  const dropped = record.mounts
+    .filter(old => !mounts.some(one => isSameSlot(one, old) || (one.target === old.target && isNew(one))))
+    .map(old => ({ service: old.service, old, next: undefined }))
+  const added = isRestore ? [] : mounts.filter(one => one.isWritable && isNew(one))
+  if (added.length === 0) return dropped
+  const others = await unused().catch((thrown: Error) => {
+    warn(`konta cannot look for the data of other applications: ${thrown.message}`)
+    return []
+  })
+  const similar = others.flatMap(one =>
+    one.mounts.flatMap(old =>
+      added
+        .filter(next => isSimilarRole(old, one.project ?? one.app, next, project))
+        .map(next => ({ service: next.service, old, next })),
+    ),
+  )
+  return [...dropped, ...similar]
+}
+
+/** Returns a service's name in the release. It was renamed if exactly one service of its program left and one came. */
+function nameNow(
+  name: string,
+  { project, model, record: { services: before = {} } }: StorageRequest,
+): string {
+  const now = programsOf(project, model)
+  const onlyIn = (one: typeof now, other: typeof now) =>
+    Object.keys(one).filter(service => !(service in other) && one[service] === before[name])
+  const [gone, come] = [onlyIn(before, now), onlyIn(now, before)]
+  return gone.length === 1 && gone[0] === name && come.length === 1 ? (come[0] ?? name) : name
+}
+
 /** Returns the earlier mounts of the release's services, except those that `wantedMounts` cannot see. */
-async function expectedMounts(request: StorageRequest): Promise<readonly Mount[]> {
+async function expectedMounts(request: StorageRequest): Promise<StorageChange['expected']> {
   const { project, model, images, record, predecessors, removed, isDryRun } = request
   const services = servicesToRun(model)
   const returning = retiredOf(record).filter(
@@ -158,13 +206,15 @@ async function expectedMounts(request: StorageRequest): Promise<readonly Mount[]
     (donors.length > 0 &&
       (old.kind === 'anonymous' ||
         earlier.some(one => one.service !== old.service && one.source === old.source)))
-  const expected: Mount[] = []
+  const expected: Omit<Replacement, 'next'>[] = []
   for (const old of earlier) {
-    const service = services[old.service]
+    const name = nameNow(old.service, request)
+    const service = services[name]
     if (service === undefined || isBorrowed(old, service)) continue
     // A dry run pulls nothing, so it does not know the `VOLUME` paths of a new image.
-    const image = images[old.service] ?? service.image ?? `${project}-${old.service}`
-    if (!isDryRun || old.kind !== 'anonymous' || (await imageOf(image)) !== '') expected.push(old)
+    const image = images[name] ?? service.image ?? `${project}-${name}`
+    if (!isDryRun || old.kind !== 'anonymous' || (await imageOf(image)) !== '')
+      expected.push({ service: name, old })
   }
   return expected
 }

@@ -31,14 +31,18 @@ export function programOf(project: string, service: string, image = `${project}-
   return withoutTag(image) === `${project}-${service}` ? '' : basename(withoutTag(image))
 }
 
-/** Two applications are unrelated if each runs a program that the other lacks, even if both run the same database. */
+/** One application may add programs to the other, but a single common one, such as a database, does not relate them. */
 export function runsSamePrograms(old: EarlierApp, services: Readonly<Record<string, string>>): boolean {
   const { project = old.app, mounts } = old
   const before = old.services
     ? Object.values(old.services)
     : mounts.map(({ service, image }) => programOf(project, service, image))
   const now = Object.values(services)
-  return before.every(one => one === PINNED || now.includes(one)) || now.every(one => before.includes(one))
+  const isKept = before.every(one => one === PINNED || now.includes(one))
+  const isKnown = now.every(one => before.includes(one))
+  // Without `services`, the record lacks the programs that had no mount.
+  if (isKept && (isKnown || old.services === undefined)) return true
+  return (isKept || isKnown) && new Set(now.filter(one => before.includes(one))).size > 1
 }
 
 /** Returns the mounts whose data no other application has replaced or now uses. */
@@ -54,16 +58,24 @@ export function unclaimedMounts(
 
 /** Whether the same program mounts both, and two of the service, the target and the storage's name are the same. */
 export function isSameRole(old: Mount, oldProject: string, next: Mount, project: string): boolean {
-  const signs = [
+  const [isSameProgram, ...others] = signsOf(old, oldProject, next, project)
+  return isSameProgram === true && others.filter(Boolean).length >= 2
+}
+
+/** Like `isSameRole`, but the program may be the one difference. */
+export function isSimilarRole(old: Mount, oldProject: string, next: Mount, project: string): boolean {
+  return signsOf(old, oldProject, next, project).filter(Boolean).length >= 3
+}
+
+function signsOf(old: Mount, oldProject: string, next: Mount, project: string): readonly boolean[] {
+  return [
+    [PINNED, programOf(project, next.service, next.image)].includes(
+      programOf(oldProject, old.service, old.image),
+    ),
     old.service === next.service,
     overlaps(old.target, next.target),
     storageName(oldProject, old) === storageName(project, next),
   ]
-  const program = programOf(oldProject, old.service, old.image)
-  return (
-    [PINNED, programOf(project, next.service, next.image)].includes(program) &&
-    signs.filter(Boolean).length >= 2
-  )
 }
 
 function storageName(project: string, { kind, source }: Mount): string {

@@ -1,19 +1,11 @@
-import { execFileSync } from 'node:child_process'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { CHECKED, FAILED, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
+import { CHECKED, FAILED, imageWith, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
 import { writeFiles } from './repository.test.kit.ts'
-import { docker, IMAGE, testWithDocker } from './server.test.kit.ts'
+import { docker, testWithDocker } from './server.test.kit.ts'
 
 const mounting = (...volumes: string[]) => ({ ...CHECKED, volumes })
-
-/** Builds the test image under another name. */
-function imageWith(t: ExecutionContext, name: string, lines: string): string {
-  execFileSync('docker', ['build', '-qt', name, '-'], { input: `FROM ${IMAGE}\n${lines}`, stdio: 'pipe' })
-  t.teardown(() => void docker('rmi', '-f', name))
-  return name
-}
 
 /** A server that had an application with a volume and a folder. Both still have data. */
 async function afterRemoval(t: ExecutionContext) {

@@ -320,7 +320,8 @@ export function situationOf(
     name => !apps.has(name) && !unread.includes(state.appState(name).repository ?? ''),
   )
   const arriving = [...apps.keys()].filter(name => !deployed.includes(name))
-  return { deployed, leaving, arriving, allowEmpty, warn: text => log(`${app}: ${text}`, 'warn') }
+  const isPinned = state.appState(app).pin !== null
+  return { deployed, leaving, arriving, allowEmpty, isPinned, warn: text => log(`${app}: ${text}`, 'warn') }
 }
 
 /** Records the images that konta pulled or built, so that it can remove them later. */

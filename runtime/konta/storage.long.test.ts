@@ -1,6 +1,6 @@
 import { readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { check, CHECKED, FAILED, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
+import { check, CHECKED, FAILED, imageWith, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
 import { writeFiles } from './repository.test.kit.ts'
 import { docker, testWithDocker } from './server.test.kit.ts'
 
@@ -60,7 +60,8 @@ testWithDocker('an anonymous volume outlives its container', async t => {
   const model = { services: { db: { ...CHECKED, volumes: ['/data'] } } }
   await deploy(model)
   inside('db', 'echo orders > /data/table')
-  await deploy({ services: { web: { ...CHECKED, healthcheck: check('false') } } }, {}, FAILED)
+  const image = imageWith(t, `${name}-site`, 'LABEL a=site')
+  await deploy({ services: { web: { ...CHECKED, image, healthcheck: check('false') } } }, {}, FAILED)
   t.is(inside('db', 'cat /data/table'), 'orders')
   docker('rm', '-f', `${name}-db-1`)
   await run(FAILED)
