@@ -64,7 +64,7 @@ export async function abandonedData(change: StorageChange): Promise<string | und
         ? `mount a volume with \`name: ${old.source}\` there`
         : next === undefined || next.kind === 'anonymous'
           ? 'restore that mount'
-          : `move the data to ${nameOf(next)}`
+          : `move its contents into ${nameOf(next)}`
     const { target } = next ?? old
     return `${service} would start without its data at ${target}, which is in ${nameOf(old)}: ${remedy}`
   }
