@@ -34,7 +34,7 @@ import { committedRevisions, entriesIn, ranBefore } from './ran-before.ts'
 /** One path without some patches. */
 export interface Restoration {
   readonly path: string
-  /** The keys that change in the head or in a group. */
+  /** The keys that change in the head or in a group, or that an open job of the patches may still change. */
   readonly keys: readonly string[]
   readonly head: Entries
   /** Groups with the same history share one object. */
@@ -98,6 +98,12 @@ export function restorationOf(
     const entries = restore(history.running, key => sourceIn(history, key) ?? head)
     return history.groups.map(group => [group, entries] as const)
   })
+  for (const job of jobsChanging(preparation.view, path).filter(({ id }) =>
+    patches.some(one => one.job === id),
+  )) {
+    const change = changeOfJob(preparation, job, path)
+    for (const key of byKey.keys()) if (names(change, key)) changed.add(key)
+  }
   const baseVersion = histories.at(-1)?.baseVersion ?? Infinity
   return { path, keys: [...changed], head, groups: new Map(groups), baseVersion, assumed: [...assumed] }
 }

@@ -1,5 +1,5 @@
 // Where the rules that stop a change meet other features.
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { ADMIN } from '../core.test.kit.ts'
 import { GROUPS, MINUTE, Pipeline } from '../pipeline.test.kit.ts'
@@ -219,4 +219,31 @@ test('an undo also stops the value of its job that a queued write has already re
   t.deepEqual(await pipeline.valuesOf('pool'), [1, 1, 1])
   await pipeline.finish()
   t.deepEqual([pipeline.view(job).state, pipeline.view(queued).state], ['failed', 'succeeded'])
+})
+
+/** Only dev rejects pool=2. pool=3 starts everywhere, and a later write returns to pool=2. */
+async function returnedToSplitValue(t: ExecutionContext) {
+  const pipeline = await Pipeline.start(t)
+  await apply(
+    pipeline,
+    ['staging', 'prod'].map(name => `Group ${name} { sets: [/base, /${name}], policy: eventual }`),
+  )
+  await pipeline.set('/base', { pool: 2 })
+  await pipeline.reject('dev')
+  await pipeline.accept(...GROUPS)
+  const replaced = await pipeline.set('/base', { pool: 3 })
+  const later = await apply(pipeline, ['ConfigSet /base { entries: { pool: 2, color: red } }'])
+  return { pipeline, replaced, later }
+}
+
+test('an undo of a replaced job names its open successor, even if that restores the declared value', async t => {
+  const { pipeline, replaced, later } = await returnedToSplitValue(t)
+  await t.throwsAsync(pipeline.undo(replaced), { message: new RegExp(`konor job undo ${later}`) })
+})
+
+test('an undo stops a value that only some groups ran before', async t => {
+  const { pipeline, later } = await returnedToSplitValue(t)
+  await pipeline.undo(later)
+  await pipeline.finish()
+  t.deepEqual(await pipeline.valuesOf('pool'), [1, 2, 2])
 })

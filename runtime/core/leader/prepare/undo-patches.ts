@@ -10,10 +10,9 @@ import { contextAt } from '../../kernel/actor-record.ts'
 import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import type { ManifestDocument } from '../../manifest/manifest-document.ts'
 import { keysText } from '../committed-values.ts'
-import { editTo, jobsChanging, versionOfJob, versionsAt } from '../job-scope.ts'
+import { editTo, versionOfJob, versionsAt } from '../job-scope.ts'
 import type { JobRequest, Preparation } from '../preparation.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
-import { overwrittenValues } from './busy-keys.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { editedSet, pathRequestOf } from './edited-set.ts'
 import {
@@ -143,29 +142,18 @@ export function conflict(
   return new KonorError('KONOR_ENGINE_UNDO_CONFLICT', message, { details: { job: later, ...details } })
 }
 
-/**
- * An undo succeeds only when the values are gone. It therefore repeats a rollback that nodes have not applied yet, and
- * a revert that queues behind the undone job.
- */
+/** An undo succeeds only when the values are gone, so it repeats a rollback that nodes have not applied yet. */
 function withUnsettledKeys(
   preparation: Preparation,
   restoration: Restoration,
   patches: readonly Patch[],
 ): Restoration {
   const { path, keys, head, groups } = restoration
-  const { view } = preparation
-  const isRestoring = keys.length === 0 && [...groups.keys()].some(name => isStillRestoring(view, name))
-  const stored = declaredSet(preparation, path).entries
-  const overwritten = new Set(
-    jobsChanging(view, path)
-      .filter(({ id }) => patches.some(({ job }) => job === id))
-      .flatMap(job => overwrittenValues(preparation, job, path, stored).keys),
-  )
+  if (keys.length > 0 || ![...groups.keys()].some(name => isStillRestoring(preparation.view, name)))
+    return restoration
   const [agree, all] = [agreeAt(preparation, path), [...new Set(groups.values())]]
-  const unsettled = patches
-    .flatMap(one => (one.path === path ? one.keys : []))
-    .filter(key => (isRestoring || overwritten.has(key)) && all.every(one => agree(key, one, head)))
-  return { ...restoration, keys: [...new Set([...keys, ...unsettled])] }
+  const own = new Set(patches.flatMap(one => (one.path === path ? one.keys : [])))
+  return { ...restoration, keys: [...own].filter(key => all.every(one => agree(key, one, head))) }
 }
 
 /** No policy judges an undo, so it must not restore a value that was rejected, or that central cannot decrypt. */
