@@ -18,9 +18,10 @@ import org.springframework.util.ClassUtils;
 final class CopiedProperties {
   private final ConfigurableListableBeanFactory factory;
   private final ValueInjections injections;
-  private StartupCode code;
+  private final StartupCode code;
 
-  CopiedProperties(ConfigurableListableBeanFactory factory, ValueInjections injections) {
+  CopiedProperties(ConfigurableListableBeanFactory factory, ValueInjections injections, StartupCode code) {
+    this.code = code;
     this.factory = factory;
     this.injections = injections;
   }
@@ -33,7 +34,6 @@ final class CopiedProperties {
     if (!binds(type, name)) return false;
     boolean isReplaced = bean.asBindTarget().getBindMethod() == BindMethod.VALUE_OBJECT;
     if (isReplaced && Stream.of(factory.getDependentBeans(bean.getName())).anyMatch(factory::containsSingleton)) return true;
-    if (code == null) code = new StartupCode(factory);
     // A library's running resource, such as a connection pool, applies or rejects a value in its setter.
     if (bean.getInstance() instanceof AutoCloseable && !code.isApplication(type.getName())) return false;
     if (isReplaced && code.stores(type)) return true;
@@ -41,6 +41,7 @@ final class CopiedProperties {
   }
 
   private boolean isCopied(Class<?> type, ConfigurationPropertyName name, boolean isReplaced) {
+    if (code.copies(type)) return true;
     if (!code.mayRead(type, name.getElement(0, Form.UNIFORM))) return false;
     PropertyDescriptor property = propertyOf(type, name);
     if (isReplaced || property == null || property.getWriteMethod() != null || name.getNumberOfElements() == 1) return true;

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBean;
@@ -34,6 +35,7 @@ final class Rebinder {
   private final PendingProperties pending;
   /** Null until the first change. */
   private ValueInjections injections;
+  private StartupCode code;
 
   /** @param started delays changes until the start is complete, so that no bean mixes two revisions */
   Rebinder(ConfigurableApplicationContext application, GroupPropertySource group, String prefix, CurrentRecords records,
@@ -75,15 +77,16 @@ final class Rebinder {
     try (TrialContext trial = new TrialContext(application, next)) {
       List<Bound> bound = bind(trial, changed);
       if (injections == null) injections = new ValueInjections(application.getBeanFactory());
-      injections.check(now, next, changed);
+      checkInjections(now, next, changed, bound);
       if (changed.stream().anyMatch(reads::includes))
-        for (TypedRead read : new StartupCode(application.getBeanFactory()).typedReads())
+        for (TypedRead read : code().typedReads())
           if (changed.contains(read.name()) && reads.includes(read.name())) read.check(now, next, application.getClassLoader());
       Map<String, LogLevel> levels = logLevels.read(next);
       if (!isActive) return;
       Set<ConfigurationPropertyName> readOnce = readOnce(changed, bound, next);
+      Runnable recheck = injections.checkLater(now, next, changesOf(bound, one -> one.fresh() == null));
       group.replace(next.groupProperties());
-      bindInPlace(bound, trial, now);
+      bindInPlace(bound, trial, now, recheck);
       for (Bound one : bound) if (one.fresh() != null) readOnce.addAll(takeEffect(one));
       changed.stream().filter(name -> !readOnce.contains(name)).forEach(pending::forget);
       pending.update(change, now, next, readOnce);
@@ -93,6 +96,12 @@ final class Rebinder {
       // Omit the cause. Its message contains the value, which may be a secret.
       throw new IllegalStateException(Misfit.reasonOf(misfit, next.groupProperties()));
     }
+  }
+
+  private StartupCode code() {
+    Set<String> callers = reads.late().callers();
+    if (code == null || !code.isCurrent(callers)) code = new StartupCode(application.getBeanFactory(), callers);
+    return code;
   }
 
   private List<Bound> bind(TrialContext trial, Set<ConfigurationPropertyName> changed) {
@@ -105,11 +114,32 @@ final class Rebinder {
     return bound;
   }
 
+  /** Expressions such as {@code #{@report.cron}} see the copies of the beans. */
+  private void checkInjections(
+      RevisionEnvironment now, RevisionEnvironment next, Set<ConfigurationPropertyName> changed, List<Bound> bound) {
+    Map<String, Bound> copies = bound.stream().filter(one -> one.fresh() != null)
+        .collect(Collectors.toMap(one -> one.bean().getName(), one -> one));
+    // A copy lacks the state that startup code adds. Compare it with another copy, so that this difference rejects nothing.
+    ValueInjections.Inputs before = new ValueInjections.Inputs(now, name -> {
+      if (!copies.containsKey(name)) return null;
+      try (TrialContext trial = new TrialContext(application, now)) {
+        return trial.make(copies.get(name).bean());
+      }
+    });
+    ValueInjections.Inputs after = new ValueInjections.Inputs(next, name -> copies.containsKey(name) ? copies.get(name).fresh() : null);
+    injections.check(before, after, changed, changesOf(bound, one -> one.fresh() != null));
+  }
+
+  private static Map<String, Set<ConfigurationPropertyName>> changesOf(List<Bound> bound, Predicate<Bound> filter) {
+    return bound.stream().filter(filter).collect(Collectors.toMap(one -> one.bean().getName(), Bound::changed));
+  }
+
   /** Returns the changed properties of which the application keeps an old value. */
   private Set<ConfigurationPropertyName> readOnce(
       Set<ConfigurationPropertyName> changed, List<Bound> bound, RevisionEnvironment next) {
     Set<ConfigurationPropertyName> names = changed.stream().filter(reads::includes).collect(Collectors.toCollection(HashSet::new));
-    CopiedProperties copied = new CopiedProperties(application.getBeanFactory(), injections);
+    names.addAll(reads.late().keptOf(changed, code()));
+    CopiedProperties copied = new CopiedProperties(application.getBeanFactory(), injections, code());
     for (Bound one : bound) {
       ConfigurationPropertyName at = ConfigurationPropertyName.of(one.bean().getAnnotation().prefix());
       for (ConfigurationPropertyName name : changed) {
@@ -137,7 +167,7 @@ final class Rebinder {
   }
 
   /** Binds the beans that cannot be copied. They can still reject the revision, so they precede all other beans. */
-  private void bindInPlace(List<Bound> bound, TrialContext trial, RevisionEnvironment now) {
+  private void bindInPlace(List<Bound> bound, TrialContext trial, RevisionEnvironment now, Runnable recheck) {
     List<ConfigurationPropertiesBean> touched = new ArrayList<>();
     try {
       for (Bound one : bound) {
@@ -145,6 +175,7 @@ final class Rebinder {
         touched.add(one.bean());
         trial.bind(one.bean().getInstance(), one.bean().getName());
       }
+      recheck.run();
     } catch (RuntimeException rejection) {
       group.replace(now.groupProperties());
       try (TrialContext undo = new TrialContext(application, now)) {

@@ -1,5 +1,6 @@
 package io.konorkestra.spring;
 
+import io.konorkestra.spring.Origin.Kind;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
@@ -11,6 +12,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -51,13 +53,25 @@ final class StartupCode {
   /** The classes of the singletons that implement each interface, or extend each class. */
   private final Map<String, Set<String>> implementations = new HashMap<>();
   private final List<TypedRead> typedReads = new ArrayList<>();
+  private final Set<Call> visited = new HashSet<>();
+  private final Set<String> singletons = new HashSet<>();
+  private final Set<String> roots;
+  private final int singletonCount;
+  private final int callerCount;
   private boolean isIncomplete;
+  /** Null until it is needed. */
+  private KeptValues kept;
 
-  StartupCode(ConfigurableListableBeanFactory factory) {
+  /** @param callers classes that have read properties after startup */
+  StartupCode(ConfigurableListableBeanFactory factory, Set<String> callers) {
     this.factory = factory;
+    roots = new HashSet<>(callers);
+    callerCount = roots.size();
+    singletonCount = factory.getSingletonCount();
     for (String bean : factory.getBeanDefinitionNames()) {
       if (!(factory.getBeanDefinition(bean) instanceof AnnotatedBeanDefinition definition)) continue;
       String type = definition.getMetadata().getClassName();
+      roots.add(type.replace('.', '/'));
       // Spring gives short names to main classes and scanned components, and full class names to imported ones.
       String parent = ClassUtils.getPackageName(type);
       if (definition.getFactoryMethodName() == null && (parent.isEmpty() || !bean.contains(type))) packages.add(parent);
@@ -67,13 +81,12 @@ final class StartupCode {
       // A prototype lives as long as the singleton that holds it.
       if (factory.containsSingleton(bean) || (factory.getMergedBeanDefinition(bean).isPrototype()
           && Stream.of(factory.getDependentBeans(bean)).anyMatch(factory::containsSingleton))) addEntryPoints(bean, queue);
-    Set<Call> visited = new HashSet<>();
     while (!queue.isEmpty()) {
       Call call = queue.pop();
       if (!visited.add(call) || !isApplication(call.owner())) continue;
       ClassFile file = classes.computeIfAbsent(call.owner(), this::parse);
       Body body = file.methods().get(call.signature());
-      for (String type : implementations.getOrDefault(call.owner(), Set.of())) queue.add(new Call(type, call.signature()));
+      for (String type : implementationsOf(call.owner())) queue.add(new Call(type, call.signature()));
       if (body == null) queue.add(new Call(file.parent(), call.signature()));
       else {
         members.addAll(body.members);
@@ -85,24 +98,57 @@ final class StartupCode {
     }
   }
 
-  /** Returns true if startup code reads the property, or if the code is unknown, as for the classes of a library. */
-  boolean mayRead(Class<?> type, String property) {
-    if (isIncomplete || !isApplication(type.getName())) return true;
-    for (Class<?> owner = type; owner != null; owner = owner.getSuperclass())
-      if (members.contains(member(Type.getInternalName(owner), property))) return true;
-    return false;
+  /** Returns false once a lazy singleton has been created, or another class has read a property. */
+  boolean isCurrent(Set<String> callers) {
+    return singletonCount == factory.getSingletonCount() && callerCount == callers.size();
   }
 
-  /** Returns whether startup code assigns a field of this type. */
+  KeptValues kept() {
+    if (kept != null) return kept;
+    roots.addAll(classes.keySet());
+    kept = new KeptValues(this, factory.getBeanClassLoader(), roots);
+    return kept;
+  }
+
+  /** Returns true if startup code reads the property, if later code keeps it, or if the code is unknown, as for a library. */
+  boolean mayRead(Class<?> type, String property) {
+    if (isIncomplete || !isApplication(type.getName())) return true;
+    return namesOf(type).map(owner -> member(owner, property))
+        .anyMatch(member -> members.contains(member) || kept().origins().contains(new Origin(Kind.MEMBER, member)));
+  }
+
+  /** Returns whether a library receives the whole object during startup, or later for a result that is kept. */
+  boolean copies(Class<?> type) {
+    return namesOf(type).anyMatch(name -> kept().origins().contains(new Origin(Kind.COPY, name))
+        || visited.stream().anyMatch(call -> kept().copiesOf(call.owner(), call.signature()).contains(name)));
+  }
+
+  /** Returns whether startup code assigns a field of this type, or later code keeps such an object. */
   boolean stores(Class<?> type) {
-    return storedTypes.contains(Type.getDescriptor(type));
+    return storedTypes.contains(Type.getDescriptor(type))
+        || kept().origins().contains(new Origin(Kind.REFERENCE, Type.getInternalName(type)));
+  }
+
+  boolean isSingleton(String type) {
+    return singletons.contains(type);
+  }
+
+  Set<String> implementationsOf(String type) {
+    return implementations.getOrDefault(type, Set.of());
+  }
+
+  private static Stream<String> namesOf(Class<?> type) {
+    return Stream.concat(Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass),
+        ClassUtils.getAllInterfacesForClassAsSet(type).stream()).map(Type::getInternalName);
   }
 
   List<TypedRead> typedReads() {
     return typedReads;
   }
 
+  /** @param type null for the parent of Object */
   boolean isApplication(String type) {
+    if (type == null) return false;
     String name = ClassUtils.getPackageName(type.replace('/', '.'));
     return !type.startsWith("[") && packages.stream().anyMatch(own -> name.equals(own) || name.startsWith(own + "."));
   }
@@ -117,7 +163,8 @@ final class StartupCode {
     for (type = ClassUtils.getUserClass(type); type != null && isApplication(type.getName()); type = type.getSuperclass()) {
       if (type.isHidden() || Proxy.isProxyClass(type)) continue;
       String owner = Type.getInternalName(type);
-      Stream.concat(Stream.of(type.getSuperclass()), ClassUtils.getAllInterfacesForClassAsSet(type).stream())
+      singletons.add(owner);
+      Stream.concat(Stream.ofNullable(type.getSuperclass()), ClassUtils.getAllInterfacesForClassAsSet(type).stream())
           .forEach(parent -> implementations.computeIfAbsent(Type.getInternalName(parent), absent -> new HashSet<>()).add(owner));
       classes.computeIfAbsent(owner, this::parse).methods().forEach((signature, body) -> {
         boolean isInit = signature.startsWith(definition.getInitMethodName() + "(");
@@ -138,7 +185,11 @@ final class StartupCode {
     return new Call(Type.getInternalName(method.getDeclaringClass()), method.getName() + Type.getMethodDescriptor(method));
   }
 
-  private static String member(String owner, String property) {
+  static String getter(String owner, String method) {
+    return member(owner, method.replaceFirst("^(get|is)(?=[A-Z])", ""));
+  }
+
+  static String member(String owner, String property) {
     return owner + "#" + BeanUpdate.uniform(property);
   }
 
@@ -229,7 +280,7 @@ final class StartupCode {
         operands = null;
       }
       text = null;
-      if (descriptor.startsWith("()")) members.add(member(owner, name.replaceFirst("^(get|is)(?=[A-Z])", "")));
+      if (descriptor.startsWith("()")) members.add(getter(owner, name));
       calls.add(new Call(owner, name + descriptor));
       if (owner.matches("java/util/(Optional.*|stream/.*)")) calls.addAll(lambda);
       lambda = List.of();

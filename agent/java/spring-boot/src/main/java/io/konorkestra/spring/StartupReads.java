@@ -42,6 +42,7 @@ final class StartupReads extends LookupObserver implements InstantiationAwareBea
 
   /** The value is true if a Binder read the name. A Binder also reads the names below it. */
   private final Map<ConfigurationPropertyName, Boolean> names = new ConcurrentHashMap<>();
+  private final LateReads late = new LateReads();
   private final ThreadLocal<List<String>> creating = new ThreadLocal<>();
   private volatile Thread startupThread = Thread.currentThread();
   private volatile ConfigurableListableBeanFactory factory;
@@ -71,6 +72,10 @@ final class StartupReads extends LookupObserver implements InstantiationAwareBea
     });
   }
 
+  LateReads late() {
+    return late;
+  }
+
   boolean includes(ConfigurationPropertyName name) {
     if (names.size() >= NAMES_MAX || names.containsKey(name)) return true;
     for (int size = 1; size < name.getNumberOfElements(); size++) {
@@ -91,7 +96,11 @@ final class StartupReads extends LookupObserver implements InstantiationAwareBea
 
   @Override
   void observe(String property) {
-    if ((Thread.currentThread() != startupThread && !isCreatingSingleton()) || names.size() >= NAMES_MAX) return;
+    if (Thread.currentThread() != startupThread && !isCreatingSingleton()) {
+      late.record(property);
+      return;
+    }
+    if (names.size() >= NAMES_MAX) return;
     List<StackWalker.StackFrame> frames = StackWalker.getInstance().walk(all -> all.limit(FRAMES_MAX).toList());
     if (frames.stream().anyMatch(StartupReads::isRepeatedOnChange)) return;
     boolean isBound = frames.stream().anyMatch(frame -> frame.getClassName().equals(Binder.class.getName()));
@@ -108,7 +117,7 @@ final class StartupReads extends LookupObserver implements InstantiationAwareBea
   }
 
   /** {@link Rebinder} and {@link LogLevels} repeat these reads for each change. */
-  private static boolean isRepeatedOnChange(StackWalker.StackFrame frame) {
+  static boolean isRepeatedOnChange(StackWalker.StackFrame frame) {
     String type = frame.getClassName();
     return type.equals("org.springframework.boot.context.properties.ConfigurationPropertiesBinder")
         || (type.equals(LoggingApplicationListener.class.getName())

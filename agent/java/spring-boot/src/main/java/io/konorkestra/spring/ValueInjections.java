@@ -6,6 +6,7 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
@@ -22,6 +23,7 @@ import org.springframework.context.expression.StandardBeanExpressionResolver;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.convert.TypeDescriptor;
+import org.springframework.expression.spel.support.StandardEvaluationContext;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.config.TaskManagementConfigUtils;
 import org.springframework.util.ClassUtils;
@@ -32,7 +34,10 @@ final class ValueInjections {
   private static final String ENVIRONMENT = ConfigurableApplicationContext.ENVIRONMENT_BEAN_NAME;
 
   /** {@code problem} returns null if the injection would succeed. */
-  private record Injection(String bean, String annotation, String expression, Function<RevisionEnvironment, String> problem) {}
+  private record Injection(String bean, String annotation, String expression, Function<Inputs, String> problem) {}
+
+  /** What an expression sees. {@code copies} returns the replacement of a bean, or null. */
+  record Inputs(RevisionEnvironment environment, Function<String, Object> copies) {}
 
   private final ConfigurableListableBeanFactory factory;
   private final List<Injection> injections = new ArrayList<>();
@@ -50,21 +55,49 @@ final class ValueInjections {
     }
   }
 
-  /** Throws if the change breaks an injection. The message contains no value. */
-  void check(RevisionEnvironment now, RevisionEnvironment next, Set<ConfigurationPropertyName> changed) {
+  /**
+   * Throws if the change breaks an injection. The message contains no value.
+   *
+   * @param beans the changed properties of each bean that the inputs replace
+   */
+  void check(Inputs before, Inputs after, Set<ConfigurationPropertyName> changed, Map<String, Set<ConfigurationPropertyName>> beans) {
+    RevisionEnvironment next = after.environment();
     for (Injection injection : injections) {
       String expression = injection.expression();
-      String inputs = changed.stream().filter(next.placeholdersOf(expression)::contains)
-          .map(Object::toString).sorted().collect(Collectors.joining(", "));
-      if (inputs.isEmpty() && !(expression.contains("#{") && expression.contains(ENVIRONMENT))) continue;
-      String problem = injection.problem().apply(next);
+      List<ConfigurationPropertyName> names =
+          Stream.concat(changed.stream().filter(next.placeholdersOf(expression)::contains), namesOf(injection, beans)).toList();
+      if (names.isEmpty() && !(expression.contains("#{") && expression.contains(ENVIRONMENT))) continue;
+      String problem = injection.problem().apply(after);
       // An injection that already fails here is unused, or has a placeholder source outside the Environment.
-      if (problem == null || problem.equals(injection.problem().apply(now))) continue;
-      boolean isList = next.placeholdersOf(expression).stream()
-          .anyMatch(name -> next.valueOf(name) == null && next.valueOf(name.append("[0]")) != null);
-      throw new IllegalStateException((inputs.isEmpty() ? "a value" : inputs) + " " + problem + " for a " + injection.annotation()
-          + " of bean " + injection.bean() + (isList ? ". Write the list as one string with commas" : ""));
+      if (problem != null && !problem.equals(injection.problem().apply(before))) throw rejection(injection, names, problem, next);
     }
+  }
+
+  /** Returns a check for beans that cannot be copied. Run it after they have received the new values. */
+  Runnable checkLater(RevisionEnvironment now, RevisionEnvironment next, Map<String, Set<ConfigurationPropertyName>> beans) {
+    List<Injection> working = injections.stream()
+        .filter(one -> namesOf(one, beans).findAny().isPresent() && one.problem().apply(new Inputs(now, name -> null)) == null).toList();
+    return () -> {
+      for (Injection injection : working) {
+        String problem = injection.problem().apply(new Inputs(next, name -> null));
+        if (problem != null) throw rejection(injection, namesOf(injection, beans).toList(), problem, next);
+      }
+    };
+  }
+
+  /** Returns the changed properties of the beans that the expression mentions. */
+  private static Stream<ConfigurationPropertyName> namesOf(Injection injection, Map<String, Set<ConfigurationPropertyName>> beans) {
+    String text = injection.expression();
+    return beans.keySet().stream().filter(bean -> text.contains("#{") && text.contains(bean)).flatMap(bean -> beans.get(bean).stream());
+  }
+
+  private static IllegalStateException rejection(
+      Injection injection, List<ConfigurationPropertyName> names, String problem, RevisionEnvironment next) {
+    String inputs = names.stream().map(Object::toString).distinct().sorted().collect(Collectors.joining(", "));
+    boolean isList = next.placeholdersOf(injection.expression()).stream()
+        .anyMatch(name -> next.valueOf(name) == null && next.valueOf(name.append("[0]")) != null);
+    return new IllegalStateException((inputs.isEmpty() ? "a value" : inputs) + " " + problem + " for a " + injection.annotation()
+        + " of bean " + injection.bean() + (isList ? ". Write the list as one string with commas" : ""));
   }
 
   /** Returns whether a singleton received a property of this bean through an expression such as {@code #{shop.title}}. */
@@ -74,12 +107,12 @@ final class ValueInjections {
   }
 
   /** Returns null if the injection would succeed. Spring's own messages quote the value. */
-  private String problemOf(String expression, TypeDescriptor target, RevisionEnvironment environment) {
+  private String problemOf(String expression, TypeDescriptor target, Inputs inputs) {
     String problem = "cannot be resolved";
     try {
-      String text = environment.resolveRequiredPlaceholders(expression);
+      String text = inputs.environment().resolveRequiredPlaceholders(expression);
       problem = "cannot be evaluated";
-      Object value = evaluate(text, environment);
+      Object value = evaluate(text, inputs);
       Class<?> type = target.getType();
       problem = "cannot be converted to " + type.getSimpleName();
       Object converted = factory.getTypeConverter().convertIfNecessary(value, type, target);
@@ -89,14 +122,20 @@ final class ValueInjections {
     }
   }
 
-  private Object evaluate(String text, RevisionEnvironment environment) {
+  private Object evaluate(String text, Inputs inputs) {
     BeanExpressionContext beans = new BeanExpressionContext(factory, null) {
       @Override
       public Object getObject(String name) {
-        return name.equals(ENVIRONMENT) ? environment : super.getObject(name);
+        Object copy = name.equals(ENVIRONMENT) ? inputs.environment() : inputs.copies().apply(name);
+        return copy == null ? super.getObject(name) : copy;
       }
     };
-    return new StandardBeanExpressionResolver(factory.getBeanClassLoader()).evaluate(text, beans);
+    return new StandardBeanExpressionResolver(factory.getBeanClassLoader()) {
+      @Override
+      protected void customizeEvaluationContext(StandardEvaluationContext context) {
+        context.setBeanResolver((unused, name) -> beans.getObject(name));
+      }
+    }.evaluate(text, beans);
   }
 
   private void addMembers(String bean, Class<?> type, boolean isConstructed) {
@@ -117,14 +156,14 @@ final class ValueInjections {
   }
 
   private void addValue(String bean, Value value, TypeDescriptor type) {
-    injections.add(new Injection(bean, "@Value", value.value(), environment -> problemOf(value.value(), type, environment)));
+    injections.add(new Injection(bean, "@Value", value.value(), inputs -> problemOf(value.value(), type, inputs)));
   }
 
   private void addSchedules(String bean, Method method) {
     for (Scheduled one : AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class)) {
       String texts = String.join(" ", one.cron(), one.zone(), one.fixedRateString(), one.fixedDelayString(), one.initialDelayString());
-      injections.add(new Injection(bean, "@Scheduled", texts, environment -> TrialSchedule.problemOf(
-          one, text -> Objects.toString(evaluate(environment.resolveRequiredPlaceholders(text), environment), null))));
+      injections.add(new Injection(bean, "@Scheduled", texts, inputs -> TrialSchedule.problemOf(
+          one, text -> Objects.toString(evaluate(inputs.environment().resolveRequiredPlaceholders(text), inputs), null))));
     }
   }
 

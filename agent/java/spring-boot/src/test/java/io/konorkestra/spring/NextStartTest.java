@@ -14,6 +14,8 @@ import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
@@ -28,11 +30,29 @@ class NextStartTest {
     @Scheduled(cron = "${cron:-}", zone = "${zone:}")
     @Scheduled(fixedRateString = "${rate:60000}")
     @Scheduled(fixedRateString = "#{@pause.size + 60000}")
+    @Scheduled(cron = "#{@'report-io.konorkestra.spring.NextStartTest$Report'.cron}")
+    @Scheduled(fixedRateString = "#{@fixed.size + 60000}")
     void run() {}
   }
 
+  @ConfigurationProperties("report")
+  record Report(@DefaultValue("-") String cron) {}
+
+  public static class Fixed extends IndirectCopiesTest.Sized {
+    Fixed(int size) {
+      setSize(size);
+    }
+  }
+
   @EnableScheduling
+  @EnableConfigurationProperties(Report.class)
   static class Application {
+    @Bean
+    @ConfigurationProperties("fixed")
+    Fixed fixed() {
+      return new Fixed(0);
+    }
+
     @Bean
     @ConfigurationProperties("batch")
     IndirectCopiesTest.Sized batch() {
@@ -90,6 +110,18 @@ class NextStartTest {
     for (String[] bad : new String[][] {{"cron", "0 * * * *"}, {"rate", "soon"}, {"rate", "0"}, {"rate", ""}})
       assertEquals(bad[0] + " is invalid for a @Scheduled of bean tasks", konor.prepare(Map.of(bad[0], bad[1])).reason());
     assertNull(konor.prepare(Map.of("cron", "@daily", "zone", "UTC", "rate", "PT5S")).reason());
+  }
+
+  @Test
+  void rejectsAnInvalidScheduleFromABean() {
+    assertEquals("report.cron is invalid for a @Scheduled of bean tasks", konor.prepare(Map.of("report.cron", "soon")).reason());
+    assertEquals("pause.size is invalid for a @Scheduled of bean tasks", konor.prepare(Map.of("pause.size", -60000)).reason());
+    try (ConfigurableApplicationContext own = start()) {
+      TestKonor client = own.getBean(TestKonor.class);
+      assertNull(client.push(Map.of("report.cron", "@daily", "fixed.size", 1)).reason());
+      assertEquals("fixed.size is invalid for a @Scheduled of bean tasks", client.push(Map.of("fixed.size", -60000)).reason());
+      assertEquals(1, own.getBean(Fixed.class).getSize());
+    }
   }
 
   @Test

@@ -1,0 +1,173 @@
+package io.konorkestra.spring;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.springframework.asm.AnnotationVisitor;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.FieldVisitor;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.Opcodes;
+import org.springframework.asm.SpringAsmInfo;
+
+/** Finds the values that the application's own code keeps beyond one call: in a field, a cache or a long-running loop. */
+final class KeptValues {
+  /** A deeper call counts as a call of a library. */
+  private static final int DEPTH_MAX = 64;
+
+  private record ClassFile(ClassReader reader, Set<String> signatures, Map<String, String> fieldGenerics, boolean isCached) {}
+
+  private final StartupCode code;
+  private final ClassLoader loader;
+  private final Map<String, ClassFile> classes = new HashMap<>();
+  private final Deque<String> queue = new ArrayDeque<>();
+  /** The value is null while the method is being followed. */
+  private final Map<String, MethodFlow> methods = new HashMap<>();
+  private final Set<MethodFlow> called = new HashSet<>();
+  /** The results of the lambdas that each class receives or stores. */
+  private final Map<String, Set<Origin>> handed = new HashMap<>();
+  private final Set<String> memoizers = new HashSet<>();
+  private final Set<Origin> kept = new HashSet<>();
+  private final Map<String, Set<String>> copies = new HashMap<>();
+  private final Set<String> followed = new HashSet<>();
+  private int depth;
+
+  /** Follows every method of the given classes, and of the application classes that they use. */
+  KeptValues(StartupCode code, ClassLoader loader, Collection<String> roots) {
+    this.code = code;
+    this.loader = loader;
+    roots.forEach(this::include);
+    while (!queue.isEmpty()) {
+      String owner = queue.pop();
+      for (String signature : classes.get(owner).signatures()) follow(owner, signature);
+    }
+    for (MethodFlow method : methods.values()) if (!called.contains(method)) kept.addAll(method.kept);
+    for (String owner : memoizers) kept.addAll(handed.getOrDefault(owner, Set.of()));
+    methods.forEach((id, method) -> {
+      if (!method.copies.isEmpty()) copies.put(id, method.copies);
+    });
+    // Only the results stay in memory between changes.
+    List.of(classes, methods, handed).forEach(Map::clear);
+    called.clear();
+  }
+
+  Set<Origin> origins() {
+    return kept;
+  }
+
+  Set<String> copiesOf(String owner, String signature) {
+    return copies.getOrDefault(owner + "." + signature, Set.of());
+  }
+
+  /** Returns false for a library, and for a generated class. */
+  boolean hasFollowed(String owner) {
+    return followed.contains(owner);
+  }
+
+  boolean isApplication(String type) {
+    return code.isApplication(type);
+  }
+
+  boolean isSingleton(String type) {
+    return code.isSingleton(type);
+  }
+
+  void hand(String owner, Set<Origin> results) {
+    handed.computeIfAbsent(owner, absent -> new HashSet<>()).addAll(results);
+  }
+
+  /** Records that the class stores the result of a lambda. */
+  void addMemoizer(String owner) {
+    memoizers.add(owner);
+  }
+
+  /** Returns the methods that a call can reach. Omits recursive calls and those of a library. */
+  List<MethodFlow> resolve(String owner, String signature, boolean isVirtual) {
+    List<MethodFlow> targets = new ArrayList<>();
+    Set<String> types = new HashSet<>(Set.of(owner));
+    if (isVirtual && isApplication(owner)) types.addAll(code.implementationsOf(owner));
+    for (String type : types) {
+      while (include(type) && !classes.get(type).signatures().contains(signature)) type = classes.get(type).reader().getSuperName();
+      MethodFlow target = hasFollowed(type) && depth < DEPTH_MAX ? follow(type, signature) : null;
+      if (target != null) targets.add(target);
+    }
+    called.addAll(targets);
+    return targets;
+  }
+
+  /** Returns the generic signature of a field, or null. */
+  String genericsOf(String owner, String field) {
+    return include(owner) ? classes.get(owner).fieldGenerics().get(field) : null;
+  }
+
+  /** Queues an application class. Returns whether its code is available. */
+  private boolean include(String owner) {
+    if (classes.containsKey(owner)) return hasFollowed(owner);
+    classes.put(owner, isApplication(owner) ? parse(owner) : null);
+    if (classes.get(owner) == null) return false;
+    queue.add(owner);
+    followed.add(owner);
+    return true;
+  }
+
+  private MethodFlow follow(String owner, String signature) {
+    String id = owner + "." + signature;
+    if (methods.containsKey(id)) return methods.get(id);
+    methods.put(id, null);
+    ClassFile file = classes.get(owner);
+    List<MethodFlow> found = new ArrayList<>();
+    depth++;
+    file.reader().accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+      @Override
+      public MethodVisitor visitMethod(int access, String name, String descriptor, String generics, String[] exceptions) {
+        if (!signature.equals(name + descriptor)) return null;
+        boolean isCached = file.isCached() && (access & Opcodes.ACC_PUBLIC) != 0;
+        found.add(new MethodFlow(KeptValues.this, owner, name, descriptor, generics, (access & Opcodes.ACC_STATIC) != 0, isCached));
+        return found.get(0);
+      }
+    }, ClassReader.SKIP_FRAMES);
+    depth--;
+    methods.put(id, found.get(0));
+    return found.get(0);
+  }
+
+  private ClassFile parse(String owner) {
+    Set<String> signatures = new HashSet<>();
+    Map<String, String> fieldGenerics = new HashMap<>();
+    Set<String> annotations = new HashSet<>();
+    try (InputStream bytes = loader.getResourceAsStream(owner + ".class")) {
+      ClassReader reader = new ClassReader(bytes);
+      reader.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+        @Override
+        public AnnotationVisitor visitAnnotation(String descriptor, boolean isVisible) {
+          annotations.add(descriptor);
+          return null;
+        }
+
+        @Override
+        public FieldVisitor visitField(int access, String name, String descriptor, String generics, Object value) {
+          fieldGenerics.put(name, generics);
+          return null;
+        }
+
+        @Override
+        public MethodVisitor visitMethod(int access, String name, String descriptor, String generics, String[] exceptions) {
+          if ((access & (Opcodes.ACC_ABSTRACT | Opcodes.ACC_NATIVE)) == 0) signatures.add(name + descriptor);
+          return null;
+        }
+      }, ClassReader.SKIP_CODE);
+      return new ClassFile(reader, signatures, fieldGenerics, annotations.stream().anyMatch(MethodFlow::isCacheAnnotation));
+    } catch (IOException | IllegalArgumentException unreadable) {
+      return null;
+    }
+  }
+}

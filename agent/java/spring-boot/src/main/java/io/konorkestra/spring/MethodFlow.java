@@ -1,0 +1,309 @@
+package io.konorkestra.spring;
+
+import io.konorkestra.spring.Origin.Kind;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.springframework.asm.AnnotationVisitor;
+import org.springframework.asm.Handle;
+import org.springframework.asm.Label;
+import org.springframework.asm.Type;
+
+/** Follows the values of one method, and finds those that outlive the call. */
+final class MethodFlow extends OperandStack {
+  private static final Pattern LOOKUP = Pattern.compile(
+      "org/springframework/(core/env/|boot/context/properties/bind/Binder).*|org/springframework/.*\\.get(Bean|Object|IfAvailable)");
+  /** These calls do not copy the properties of an argument. */
+  private static final Pattern NO_COPY = Pattern.compile("(java/(util|io/PrintStream|lang/(System|Object))|org/slf4j|kotlin/jvm"
+      + "|org/apache/(commons/)?logging|org/springframework/util/Assert).*");
+  private static final Pattern PROVIDER = Pattern.compile("/ObjectProvider<[+-]?L([^;<]+)");
+  /** Marks a method reference such as {@code environment::getProperty}. The call that receives it is its site. */
+  private static final Origin LOOKUP_REFERENCE = new Origin(Kind.SITE, "");
+  private static final Pattern STORES = Pattern.compile("set.*|compareAndSet|(get|update)And(Set|Update|Get)|.*IfAbsent|complete");
+  private static final Pattern ADDS = Pattern.compile("(put|add|offer|push|compute|merge|register|init|configure).*");
+  private static final Pattern REPEATS = Pattern.compile("schedule(AtFixedRate|WithFixedDelay)");
+  private static final Pattern WAITS = Pattern.compile(".*(Blocking\\w+\\.(take|poll)|Socket\\w*\\.(accept|receive)|Consumer\\.poll)");
+
+  private record Branch(int at, Label target, Operand condition) {}
+
+  private record Load(int at, int assignedAt, Operand value) {}
+
+  final Set<Origin> kept = new HashSet<>();
+  /** The classes whose properties this method may copy through reflection. */
+  final Set<String> copies = new HashSet<>();
+  final Operand result = new Operand();
+  final List<Operand> parameters = new ArrayList<>();
+  private final KeptValues program;
+  private final String owner;
+  private final String name;
+  private final Map<Label, Integer> labels = new HashMap<>();
+  private final Map<Integer, Integer> assignments = new HashMap<>();
+  private final List<Branch> branches = new ArrayList<>();
+  private final List<Load> loads = new ArrayList<>();
+  /** Orders the labels, branches and variable accesses. */
+  private int position;
+  private int waitedAt = -1;
+  private int returnedAt = -1;
+  private int line = -1;
+  private boolean isCached;
+
+  MethodFlow(KeptValues program, String owner, String name, String descriptor, String generics, boolean isStatic, boolean isCached) {
+    this.program = program;
+    this.owner = owner;
+    this.name = name;
+    this.isCached = isCached;
+    List<Type> types = new ArrayList<>(List.of(Type.getArgumentTypes(descriptor)));
+    if (!isStatic) types.add(0, Type.getObjectType(owner));
+    Matcher providers = PROVIDER.matcher(generics == null ? "" : generics);
+    int slot = 0;
+    for (Type type : types) {
+      Operand parameter = typed(new Operand(), type);
+      parameter.origins.add(new Origin(Kind.PARAMETER, String.valueOf(parameters.size())));
+      if (type.getDescriptor().endsWith("/ObjectProvider;") && providers.find()) parameter.provided = providers.group(1);
+      parameters.add(parameter);
+      locals.put(slot, parameter);
+      slot += type.getSize();
+    }
+  }
+
+  static boolean isCacheAnnotation(String descriptor) {
+    return descriptor.endsWith("/Cacheable;") || descriptor.endsWith("/Caching;") || descriptor.endsWith("/CacheResult;");
+  }
+
+  @Override
+  public AnnotationVisitor visitAnnotation(String descriptor, boolean isVisible) {
+    isCached |= isCacheAnnotation(descriptor);
+    return null;
+  }
+
+  @Override
+  public void visitLineNumber(int number, Label start) {
+    line = number;
+  }
+
+  @Override
+  public void visitLabel(Label label) {
+    labels.put(label, ++position);
+    super.visitLabel(label);
+  }
+
+  @Override
+  public void visitVarInsn(int opcode, int index) {
+    super.visitVarInsn(opcode, index);
+    if (opcode <= ALOAD) loads.add(new Load(++position, assignments.getOrDefault(index, 0), top()));
+    else assignments.put(index, ++position);
+  }
+
+  @Override
+  public void visitTypeInsn(int opcode, String type) {
+    if (opcode != CHECKCAST) compute(opcode == NEW ? 0 : 1, 1);
+    else if (top() != null) typed(top(), Type.getObjectType(type));
+  }
+
+  @Override
+  public void visitJumpInsn(int opcode, Label target) {
+    if (opcode != GOTO) {
+      List<Operand> tested = pop(opcode >= IF_ICMPEQ && opcode <= IF_ACMPNE ? 2 : 1);
+      branches.add(new Branch(++position, target, tested.size() == 1 ? tested.get(0) : Operand.of(tested)));
+    } else if (top() != null && !branches.isEmpty()) {
+      // The result of `a ? b : c` depends on a.
+      Operand chosen = Operand.of(List.of(branches.get(branches.size() - 1).condition()));
+      push(Operand.either(pop(1).get(0), chosen), 1);
+    }
+    if (labels.containsKey(target)) closeLoop(labels.get(target), opcode == GOTO);
+    jump(target, opcode == GOTO);
+  }
+
+  @Override
+  public void visitTableSwitchInsn(int min, int max, Label otherwise, Label... cases) {
+    visitLookupSwitchInsn(otherwise, null, cases);
+  }
+
+  @Override
+  public void visitLookupSwitchInsn(Label otherwise, int[] keys, Label[] cases) {
+    branches.add(new Branch(++position, otherwise, pop(1).get(0)));
+    for (Label one : cases) jump(one, false);
+    jump(otherwise, true);
+  }
+
+  /** A loop that waits for work, or ends only on a flag, keeps the variables that were assigned before it. */
+  private void closeLoop(int start, boolean isUnconditional) {
+    boolean endsByItself = returnedAt > start || branches.stream().anyMatch(one -> one.at() > start && !one.condition().isFlag
+        && (!labels.containsKey(one.target()) || (!isUnconditional && one.at() == position)));
+    if (endsByItself && waitedAt < start) return;
+    for (Load load : loads) if (load.at() > start && load.assignedAt() < start) kept.addAll(load.value().contents());
+  }
+
+  @Override
+  void onReturn(Operand value) {
+    returnedAt = ++position;
+    result.origins.addAll(value.origins);
+    for (Branch branch : branches) result.origins.addAll(branch.condition().origins);
+    result.deferred.addAll(value.deferred);
+    result.isShared |= value.isShared;
+    if (value.type != null) result.type = value.type;
+    if (isCached) kept.addAll(result.contents());
+  }
+
+  @Override
+  void onArrayStore(Operand array, Operand value) {
+    store(array, value.contents());
+  }
+
+  @Override
+  public void visitFieldInsn(int opcode, String holder, String field, String descriptor) {
+    Type type = Type.getType(descriptor);
+    Operand value = opcode == PUTFIELD || opcode == PUTSTATIC ? pop(type.getSize()).get(0) : null;
+    boolean isStatic = opcode == GETSTATIC || opcode == PUTSTATIC;
+    Operand target = isStatic ? new Operand() : pop(1).get(0);
+    target.isShared |= isStatic;
+    Origin member = new Origin(Kind.MEMBER, StartupCode.member(holder, field));
+    String generics = program.genericsOf(holder, field);
+    if (value == null) {
+      Operand read = Operand.of(List.of(target));
+      read.origins.add(member);
+      read.holders.add(target);
+      Matcher provider = PROVIDER.matcher(generics == null ? "" : generics);
+      if (provider.find()) read.provided = provider.group(1);
+      read.isShared = target.isShared;
+      read.isFlag = type.getSort() == Type.BOOLEAN;
+      push(typed(read, type), type.getSize());
+      return;
+    }
+    // A sum such as `total += fee` takes a new value each time.
+    if (value.origins.contains(member) && type.getSort() < Type.ARRAY) return;
+    program.hand(owner, value.deferred);
+    Set<Origin> stored = value.contents();
+    // After `if (client == null)`, each further condition chooses what is stored.
+    branches.stream().dropWhile(one -> !one.condition().origins.contains(member)).skip(1)
+        .filter(one -> type.getSort() == Type.OBJECT).forEach(one -> stored.addAll(one.condition().origins));
+    store(target, stored);
+  }
+
+  @Override
+  public void visitMethodInsn(int opcode, String holder, String method, String descriptor, boolean isInterface) {
+    boolean hasReceiver = opcode != INVOKESTATIC;
+    List<Operand> arguments = popArguments(descriptor, hasReceiver);
+    List<MethodFlow> callees = program.resolve(holder, method + descriptor, opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE);
+    Operand value = new Operand();
+    Type[] types = Type.getArgumentTypes(descriptor);
+    for (int index = 0; index < types.length; index++) {
+      Operand argument = arguments.get(index + (hasReceiver ? 1 : 0));
+      if (!callees.isEmpty()) program.hand(holder, argument.deferred);
+      boolean losesType = !program.isApplication(holder) || types[index].getDescriptor().equals("Ljava/lang/Object;");
+      if (argument.type == null || !losesType || NO_COPY.matcher(holder).matches()) continue;
+      copies.add(argument.type);
+      value.origins.add(new Origin(Kind.COPY, argument.type));
+    }
+    if (callees.isEmpty()) callUnknown(holder, method, descriptor, arguments, hasReceiver, value);
+    for (MethodFlow callee : callees) call(callee, arguments, value);
+    // The caller's line replaces that of a helper method, which may also serve reads that are not kept.
+    boolean isHelper = callees.stream().anyMatch(MethodFlow::returnsLookup);
+    if (isHelper || LOOKUP.matcher(holder + "." + method).matches()) {
+      value.origins.add(Origin.site(owner, name, line, method));
+      arguments.stream().filter(one -> one.text != null).limit(1).forEach(one -> value.origins.add(new Origin(Kind.KEY, one.text)));
+    }
+    Type returned = Type.getReturnType(descriptor);
+    value.isFlag = descriptor.equals("()Z") && method.matches("get|interrupted|is(?!Empty).*");
+    push(typed(value, returned), returned.getSize());
+  }
+
+  private boolean returnsLookup() {
+    return result.origins.stream().anyMatch(origin -> origin.kind() == Kind.SITE);
+  }
+
+  private void call(MethodFlow callee, List<Operand> arguments, Operand value) {
+    kept.addAll(substitute(callee.kept, arguments, true));
+    value.origins.addAll(substitute(callee.result.origins, arguments, false));
+    value.deferred.addAll(substitute(callee.result.deferred, arguments, true));
+    value.isShared |= callee.result.isShared;
+    for (int index = 0; index < Math.min(arguments.size(), callee.parameters.size()); index++) {
+      Set<Origin> stored = new HashSet<>(callee.parameters.get(index).origins);
+      stored.remove(new Origin(Kind.PARAMETER, String.valueOf(index)));
+      store(arguments.get(index), substitute(stored, arguments, true));
+    }
+  }
+
+  /** Assumes that the result depends on every argument, and that each lambda runs. */
+  private void callUnknown(String holder, String method, String descriptor, List<Operand> arguments, boolean hasReceiver, Operand value) {
+    List<Operand> passed = arguments.subList(hasReceiver ? 1 : 0, arguments.size());
+    Set<Origin> copied = Set.copyOf(value.origins);
+    Set<Origin> inputs = new HashSet<>(copied);
+    for (Operand argument : passed) {
+      inputs.addAll(argument.contents());
+      if (REPEATS.matcher(method).matches()) kept.addAll(argument.contents());
+      inputs.addAll(argument.deferred);
+      if (inputs.remove(LOOKUP_REFERENCE)) inputs.add(Origin.site(owner, name, line, method));
+      // A library that wraps a supplier may call it only once.
+      if (Type.getReturnType(descriptor).getClassName().matches(".*(Supplier|Lazy)")) kept.addAll(argument.deferred);
+      // The target of a copy, as in copyProperties(source, target).
+      if (descriptor.endsWith(")V") && argument != passed.get(0)) store(argument, copied);
+    }
+    value.origins.addAll(inputs);
+    if (WAITS.matcher(holder + "." + method).matches()) waitedAt = ++position;
+    if (!hasReceiver) return;
+    Operand receiver = arguments.get(0);
+    value.origins.addAll(receiver.origins);
+    value.origins.addAll(receiver.deferred);
+    // The compiler omits the cast if the result is passed on as an Object.
+    if (receiver.provided != null && method.startsWith("get")) typed(value, Type.getObjectType(receiver.provided));
+    if (descriptor.startsWith("()")) value.origins.add(new Origin(Kind.MEMBER, StartupCode.getter(holder, method)));
+    if (holder.matches("java/util/(function/.*|concurrent/Callable)")) value.origins.add(new Origin(Kind.CALLBACK, owner));
+    boolean isGuarded = branches.stream().map(Branch::condition).anyMatch(one -> (one.isFlag && one.isShared)
+        || receiver.origins.stream().anyMatch(origin -> origin.kind() == Kind.MEMBER && one.origins.contains(origin)));
+    boolean isLoaded = holder.endsWith("Cache") && passed.stream().anyMatch(one -> !one.deferred.isEmpty());
+    boolean isStore = STORES.matcher(method).matches() && (isGuarded || !holder.endsWith("ThreadLocal"));
+    if (isLoaded || isStore || (isGuarded && ADDS.matcher(method).matches())) store(receiver, inputs);
+    // A builder or a local collection holds its arguments. A shared service, such as an HTTP client, only uses them.
+    else if (!receiver.isShared && receiver.holders.stream().noneMatch(one -> one.type != null)) receiver.receive(inputs);
+  }
+
+  @Override
+  public void visitInvokeDynamicInsn(String method, String descriptor, Handle bootstrap, Object... constants) {
+    List<Operand> captured = popArguments(descriptor, false);
+    Operand value = Operand.of(captured);
+    Type type = Type.getReturnType(descriptor);
+    push(value, type.getSize());
+    if (constants.length < 2 || !(constants[1] instanceof Handle target)) return;
+    List<MethodFlow> bodies = program.resolve(target.getOwner(), target.getName() + target.getDesc(), true);
+    // A change listener stores each new value.
+    if (type.getClassName().equals("io.konorkestra.Listener")) return;
+    if (LOOKUP.matcher(target.getOwner() + "." + target.getName()).matches()) value.deferred.add(LOOKUP_REFERENCE);
+    if (target.getTag() == H_NEWINVOKESPECIAL) captured.add(0, new Operand());
+    for (MethodFlow body : bodies) {
+      kept.addAll(substitute(body.kept, captured, true));
+      Operand returned = target.getTag() == H_NEWINVOKESPECIAL ? body.parameters.get(0) : body.result;
+      value.deferred.addAll(substitute(returned.contents(), captured, true));
+    }
+  }
+
+  private void store(Operand target, Set<Origin> stored) {
+    boolean isOwn = target.isShared || target.origins.contains(new Origin(Kind.PARAMETER, "0"));
+    if (isOwn && stored.contains(new Origin(Kind.CALLBACK, owner))) program.addMemoizer(owner);
+    if (target.isShared) kept.addAll(stored);
+    else target.receive(stored);
+  }
+
+  private Operand typed(Operand value, Type type) {
+    if (type.getSort() != Type.OBJECT || !program.isApplication(type.getInternalName())) return value;
+    value.type = type.getInternalName();
+    value.isShared |= program.isSingleton(value.type);
+    return value;
+  }
+
+  private static Set<Origin> substitute(Set<Origin> origins, List<Operand> arguments, boolean includesSites) {
+    Set<Origin> known = new HashSet<>();
+    for (Origin origin : origins) {
+      int index = origin.kind() == Kind.PARAMETER ? Integer.parseInt(origin.name()) : -1;
+      if (index >= 0) known.addAll(index < arguments.size() ? arguments.get(index).origins : Collections.emptySet());
+      else if (includesSites || origin.kind() != Kind.SITE) known.add(origin);
+    }
+    return known;
+  }
+}
