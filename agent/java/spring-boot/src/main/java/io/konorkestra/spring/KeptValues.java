@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.springframework.asm.AnnotationVisitor;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
@@ -18,11 +19,17 @@ import org.springframework.asm.FieldVisitor;
 import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.SpringAsmInfo;
+import org.springframework.util.ClassUtils;
 
 /** Finds the values that the application's own code keeps beyond one call: in a field, a cache or a long-running loop. */
 final class KeptValues {
   /** A deeper call counts as a call of a library. */
   private static final int DEPTH_MAX = 64;
+  /** Bounds the time. Unlike a timeout, it does not depend on the load. */
+  private static final long STEPS_MAX = 6_000_000;
+  /** Bounds the estimated memory, because the application shares its heap. */
+  private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
+  private static final Pattern GENERATED = Pattern.compile("\\$(\\$|\\w*(Proxy|Mock|ByteBuddy))");
 
   private record ClassFile(ClassReader reader, Set<String> signatures, Map<String, String> fieldGenerics, boolean isCached) {}
 
@@ -40,24 +47,54 @@ final class KeptValues {
   private final Map<String, Set<String>> copies = new HashMap<>();
   private final Set<String> followed = new HashSet<>();
   private int depth;
+  private long steps;
+  private long bytesHeld;
+  private boolean isIncomplete;
 
   /** Follows every method of the given classes, and of the application classes that they use. */
   KeptValues(StartupCode code, ClassLoader loader, Collection<String> roots) {
     this.code = code;
     this.loader = loader;
+    try {
+      followAll(roots);
+    } catch (RuntimeException | StackOverflowError failure) {
+      isIncomplete = true;
+      System.getLogger("io.konorkestra").log(System.Logger.Level.WARNING,
+          "Cannot inspect the application's code, so each property that it reads needs a restart: " + failure);
+    }
+    // Only the results stay in memory between changes.
+    List.of(classes, methods, handed).forEach(Map::clear);
+    called.clear();
+  }
+
+  private void followAll(Collection<String> roots) {
     roots.forEach(this::include);
     while (!queue.isEmpty()) {
       String owner = queue.pop();
       for (String signature : classes.get(owner).signatures()) follow(owner, signature);
     }
-    for (MethodFlow method : methods.values()) if (!called.contains(method)) kept.addAll(method.kept);
+    Deque<MethodFlow> running = new ArrayDeque<>(methods.values().stream().filter(one -> !called.contains(one)).toList());
+    Set<MethodFlow> seen = new HashSet<>();
+    while (!running.isEmpty()) {
+      MethodFlow method = running.pop();
+      if (!seen.add(method)) continue;
+      kept.addAll(method.kept);
+      running.addAll(method.runs);
+    }
     for (String owner : memoizers) kept.addAll(handed.getOrDefault(owner, Set.of()));
     methods.forEach((id, method) -> {
       if (!method.copies.isEmpty()) copies.put(id, method.copies);
     });
-    // Only the results stay in memory between changes.
-    List.of(classes, methods, handed).forEach(Map::clear);
-    called.clear();
+  }
+
+  /** Returns true if a class is unreadable or the code is too large. Any value may then be kept. */
+  boolean isIncomplete() {
+    return isIncomplete;
+  }
+
+  void spend(int count) {
+    steps += count;
+    if (steps > STEPS_MAX || bytesHeld > BYTES_MAX) throw new IllegalStateException("the code is too large");
   }
 
   Set<Origin> origins() {
@@ -125,6 +162,7 @@ final class KeptValues {
     methods.put(id, null);
     ClassFile file = classes.get(owner);
     List<MethodFlow> found = new ArrayList<>();
+    spend(1 + file.signatures().size() / 4);
     depth++;
     file.reader().accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
       @Override
@@ -136,6 +174,7 @@ final class KeptValues {
       }
     }, ClassReader.SKIP_FRAMES);
     depth--;
+    bytesHeld += found.get(0).estimateBytes();
     methods.put(id, found.get(0));
     return found.get(0);
   }
@@ -145,7 +184,12 @@ final class KeptValues {
     Map<String, String> fieldGenerics = new HashMap<>();
     Set<String> annotations = new HashSet<>();
     try (InputStream bytes = loader.getResourceAsStream(owner + ".class")) {
+      // A generated class only delegates, and an absent class cannot run.
+      if (bytes == null && (GENERATED.matcher(owner).find() || !ClassUtils.isPresent(owner.replace('/', '.'), loader))) return null;
       ClassReader reader = new ClassReader(bytes);
+      // The reader holds the class file and its decoded constants.
+      bytesHeld += 60L * reader.getItemCount();
+      spend(1);
       reader.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
         @Override
         public AnnotationVisitor visitAnnotation(String descriptor, boolean isVisible) {
@@ -166,8 +210,8 @@ final class KeptValues {
         }
       }, ClassReader.SKIP_CODE);
       return new ClassFile(reader, signatures, fieldGenerics, annotations.stream().anyMatch(MethodFlow::isCacheAnnotation));
-    } catch (IOException | IllegalArgumentException unreadable) {
-      return null;
+    } catch (IOException | RuntimeException unreadable) {
+      throw new IllegalStateException(owner + " is unreadable");
     }
   }
 }

@@ -65,7 +65,8 @@ final class LateReads {
 
   /** Returns those of the changed properties whose old value the application may keep. */
   Set<ConfigurationPropertyName> keptOf(Set<ConfigurationPropertyName> changed, StartupCode code) {
-    if (names.size() >= NAMES_MAX && code.kept().origins().stream().anyMatch(origin -> origin.kind() == Kind.SITE)) return changed;
+    if (names.size() >= NAMES_MAX
+        && (code.kept().isIncomplete() || code.kept().origins().stream().anyMatch(origin -> origin.kind() == Kind.SITE))) return changed;
     Set<ConfigurationPropertyName> kept = new HashSet<>();
     names.forEach((property, samples) -> {
       ConfigurationPropertyName read = ConfigurationPropertyName.adapt(property, '.');
@@ -78,7 +79,7 @@ final class LateReads {
   }
 
   private static boolean isKept(String property, Samples samples, KeptValues values) {
-    if (values.origins().contains(new Origin(Kind.KEY, property))) return true;
+    if (values.isIncomplete() || values.origins().contains(new Origin(Kind.KEY, property))) return true;
     if (samples.counts.keySet().stream().flatMap(one -> one.sites().stream()).anyMatch(values.origins()::contains)) return true;
     // The code of a library is unknown, so only a second read shows that it does not keep the value.
     return samples.counts.entrySet().stream().filter(one -> !values.hasFollowed(one.getKey().reader()))

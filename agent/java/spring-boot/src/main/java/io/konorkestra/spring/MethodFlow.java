@@ -2,7 +2,6 @@ package io.konorkestra.spring;
 
 import io.konorkestra.spring.Origin.Kind;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -29,12 +28,19 @@ final class MethodFlow extends OperandStack {
   private static final Pattern ADDS = Pattern.compile("(put|add|offer|push|compute|merge|register|init|configure).*");
   private static final Pattern REPEATS = Pattern.compile("schedule(AtFixedRate|WithFixedDelay)");
   private static final Pattern WAITS = Pattern.compile(".*(Blocking\\w+\\.(take|poll)|Socket\\w*\\.(accept|receive)|Consumer\\.poll)");
+  /** Excludes the tests that end a loop over data, such as {@code page.isLast()}. */
+  private static final Pattern FLAG = Pattern.compile("get|interrupted|is(?!(Empty|Blank|Present|Last|AfterLast)$).*");
 
   private record Branch(int at, Label target, Operand condition) {}
+
+  /** A return without a value, and the last jump before it. */
+  private record Exit(int at, int jumpedAt) {}
 
   private record Load(int at, int assignedAt, Operand value) {}
 
   final Set<Origin> kept = new HashSet<>();
+  /** The methods and lambdas that this method runs. It also keeps what they keep. */
+  final Set<MethodFlow> runs = new HashSet<>();
   /** The classes whose properties this method may copy through reflection. */
   final Set<String> copies = new HashSet<>();
   final Operand result = new Operand();
@@ -45,11 +51,13 @@ final class MethodFlow extends OperandStack {
   private final Map<Label, Integer> labels = new HashMap<>();
   private final Map<Integer, Integer> assignments = new HashMap<>();
   private final List<Branch> branches = new ArrayList<>();
+  private final List<Exit> exits = new ArrayList<>();
   private final List<Load> loads = new ArrayList<>();
   /** Orders the labels, branches and variable accesses. */
   private int position;
   private int waitedAt = -1;
   private int returnedAt = -1;
+  private int jumpedAt = -1;
   private int line = -1;
   private boolean isCached;
 
@@ -117,6 +125,7 @@ final class MethodFlow extends OperandStack {
       push(Operand.either(pop(1).get(0), chosen), 1);
     }
     if (labels.containsKey(target)) closeLoop(labels.get(target), opcode == GOTO);
+    jumpedAt = position;
     jump(target, opcode == GOTO);
   }
 
@@ -128,13 +137,15 @@ final class MethodFlow extends OperandStack {
   @Override
   public void visitLookupSwitchInsn(Label otherwise, int[] keys, Label[] cases) {
     branches.add(new Branch(++position, otherwise, pop(1).get(0)));
+    jumpedAt = position;
     for (Label one : cases) jump(one, false);
     jump(otherwise, true);
   }
 
   /** A loop that waits for work, or ends only on a flag, keeps the variables that were assigned before it. */
   private void closeLoop(int start, boolean isUnconditional) {
-    boolean endsByItself = returnedAt > start || branches.stream().anyMatch(one -> one.at() > start && !one.condition().isFlag
+    boolean isRetry = exits.stream().anyMatch(one -> one.at() > start && one.jumpedAt() < start);
+    boolean endsByItself = isRetry || returnedAt > start || branches.stream().anyMatch(one -> one.at() > start && !one.condition().isFlag
         && (!labels.containsKey(one.target()) || (!isUnconditional && one.at() == position)));
     if (endsByItself && waitedAt < start) return;
     for (Load load : loads) if (load.at() > start && load.assignedAt() < start) kept.addAll(load.value().contents());
@@ -149,6 +160,24 @@ final class MethodFlow extends OperandStack {
     result.isShared |= value.isShared;
     if (value.type != null) result.type = value.type;
     if (isCached) kept.addAll(result.contents());
+  }
+
+  @Override
+  void onVoidReturn() {
+    exits.add(new Exit(++position, jumpedAt));
+  }
+
+  @Override
+  void push(Operand value, int slots) {
+    program.spend(1 + value.origins.size());
+    super.push(value, slots);
+  }
+
+  @Override
+  public void visitEnd() {
+    super.visitEnd();
+    List.of(labels, assignments).forEach(Map::clear);
+    List.of(branches, exits, loads).forEach(List::clear);
   }
 
   @Override
@@ -210,16 +239,27 @@ final class MethodFlow extends OperandStack {
       arguments.stream().filter(one -> one.text != null).limit(1).forEach(one -> value.origins.add(new Origin(Kind.KEY, one.text)));
     }
     Type returned = Type.getReturnType(descriptor);
-    value.isFlag = descriptor.equals("()Z") && method.matches("get|interrupted|is(?!Empty).*");
+    value.isFlag = descriptor.equals("()Z") && FLAG.matcher(method).matches();
     push(typed(value, returned), returned.getSize());
+  }
+
+  long estimateBytes() {
+    int origins = kept.size() + result.origins.size() + parameters.stream().mapToInt(one -> one.origins.size()).sum();
+    return 1200 + 350L * parameters.size() + 60L * (origins + runs.size());
   }
 
   private boolean returnsLookup() {
     return result.origins.stream().anyMatch(origin -> origin.kind() == Kind.SITE);
   }
 
+  private void run(MethodFlow callee, List<Operand> arguments) {
+    runs.add(callee);
+    for (int index = 0; index < Math.min(arguments.size(), callee.parameters.size()); index++)
+      if (callee.kept.contains(new Origin(Kind.PARAMETER, String.valueOf(index)))) kept.addAll(arguments.get(index).origins);
+  }
+
   private void call(MethodFlow callee, List<Operand> arguments, Operand value) {
-    kept.addAll(substitute(callee.kept, arguments, true));
+    run(callee, arguments);
     value.origins.addAll(substitute(callee.result.origins, arguments, false));
     value.deferred.addAll(substitute(callee.result.deferred, arguments, true));
     value.isShared |= callee.result.isShared;
@@ -253,7 +293,7 @@ final class MethodFlow extends OperandStack {
     value.origins.addAll(receiver.deferred);
     // The compiler omits the cast if the result is passed on as an Object.
     if (receiver.provided != null && method.startsWith("get")) typed(value, Type.getObjectType(receiver.provided));
-    if (descriptor.startsWith("()")) value.origins.add(new Origin(Kind.MEMBER, StartupCode.getter(holder, method)));
+    if (descriptor.startsWith("()") && !holder.startsWith("java/")) value.origins.add(new Origin(Kind.MEMBER, StartupCode.getter(holder, method)));
     if (holder.matches("java/util/(function/.*|concurrent/Callable)")) value.origins.add(new Origin(Kind.CALLBACK, owner));
     boolean isGuarded = branches.stream().map(Branch::condition).anyMatch(one -> (one.isFlag && one.isShared)
         || receiver.origins.stream().anyMatch(origin -> origin.kind() == Kind.MEMBER && one.origins.contains(origin)));
@@ -277,7 +317,7 @@ final class MethodFlow extends OperandStack {
     if (LOOKUP.matcher(target.getOwner() + "." + target.getName()).matches()) value.deferred.add(LOOKUP_REFERENCE);
     if (target.getTag() == H_NEWINVOKESPECIAL) captured.add(0, new Operand());
     for (MethodFlow body : bodies) {
-      kept.addAll(substitute(body.kept, captured, true));
+      run(body, captured);
       Operand returned = target.getTag() == H_NEWINVOKESPECIAL ? body.parameters.get(0) : body.result;
       value.deferred.addAll(substitute(returned.contents(), captured, true));
     }
@@ -297,11 +337,12 @@ final class MethodFlow extends OperandStack {
     return value;
   }
 
-  private static Set<Origin> substitute(Set<Origin> origins, List<Operand> arguments, boolean includesSites) {
+  private Set<Origin> substitute(Set<Origin> origins, List<Operand> arguments, boolean includesSites) {
+    program.spend(origins.size());
     Set<Origin> known = new HashSet<>();
     for (Origin origin : origins) {
       int index = origin.kind() == Kind.PARAMETER ? Integer.parseInt(origin.name()) : -1;
-      if (index >= 0) known.addAll(index < arguments.size() ? arguments.get(index).origins : Collections.emptySet());
+      if (index >= 0) known.addAll(index < arguments.size() ? arguments.get(index).origins : Set.of());
       else if (includesSites || origin.kind() != Kind.SITE) known.add(origin);
     }
     return known;

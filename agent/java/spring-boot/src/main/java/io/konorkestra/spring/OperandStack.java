@@ -29,6 +29,8 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
 
   abstract void onReturn(Operand value);
 
+  abstract void onVoidReturn();
+
   abstract void onArrayStore(Operand array, Operand value);
 
   void push(Operand value, int slots) {
@@ -105,6 +107,7 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
     else if (opcode <= DCMPG) compute(CONVERSION_POPS.charAt(opcode - I2L) - '0', CONVERSION_PUSHES.charAt(opcode - I2L) - '0');
     else if (opcode <= RETURN || opcode == ATHROW) {
       if (opcode < RETURN) onReturn(pop(1).get(0));
+      else if (opcode == RETURN) onVoidReturn();
       isReachable = false;
     } else compute(1, opcode == ARRAYLENGTH ? 1 : 0);
   }
@@ -130,6 +133,12 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
     int size = opcode == LLOAD || opcode == DLOAD || opcode == LSTORE || opcode == DSTORE ? 2 : 1;
     if (opcode <= ALOAD) push(locals.computeIfAbsent(index, absent -> new Operand()), size);
     else locals.put(index, pop(size).get(0));
+  }
+
+  @Override
+  public void visitEnd() {
+    locals.clear();
+    targets.clear();
   }
 
   void compute(int pops, int pushes) {

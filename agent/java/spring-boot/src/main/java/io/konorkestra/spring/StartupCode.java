@@ -39,6 +39,7 @@ final class StartupCode {
   private static final Pattern STARTUP_ANNOTATION = Pattern.compile(".*/(PostConstruct|Autowired|Inject|Resource);");
   private static final Pattern STARTUP_SIGNATURE = Pattern.compile("(<init>|afterPropertiesSet|afterSingletonsInstantiated)\\(.*"
       + "|run\\(\\[Ljava/lang/String;\\)V|.*/(ApplicationArguments|(ApplicationReady|ApplicationStarted|ContextRefreshed)Event);.*");
+  private static final Pattern GETTER = Pattern.compile("^(get|is)(?=[A-Z])");
 
   /** The signature is a method's name and descriptor. */
   private record Call(String owner, String signature) {}
@@ -112,7 +113,7 @@ final class StartupCode {
 
   /** Returns true if startup code reads the property, if later code keeps it, or if the code is unknown, as for a library. */
   boolean mayRead(Class<?> type, String property) {
-    if (isIncomplete || !isApplication(type.getName())) return true;
+    if (isIncomplete || !isApplication(type.getName()) || kept().isIncomplete()) return true;
     return namesOf(type).map(owner -> member(owner, property))
         .anyMatch(member -> members.contains(member) || kept().origins().contains(new Origin(Kind.MEMBER, member)));
   }
@@ -148,9 +149,10 @@ final class StartupCode {
 
   /** @param type null for the parent of Object */
   boolean isApplication(String type) {
-    if (type == null) return false;
+    if (type == null || type.startsWith("[")) return false;
     String name = ClassUtils.getPackageName(type.replace('/', '.'));
-    return !type.startsWith("[") && packages.stream().anyMatch(own -> name.equals(own) || name.startsWith(own + "."));
+    while (!packages.contains(name) && name.contains(".")) name = ClassUtils.getPackageName(name);
+    return packages.contains(name);
   }
 
   private void addEntryPoints(String bean, Deque<Call> queue) {
@@ -186,7 +188,7 @@ final class StartupCode {
   }
 
   static String getter(String owner, String method) {
-    return member(owner, method.replaceFirst("^(get|is)(?=[A-Z])", ""));
+    return member(owner, GETTER.matcher(method).replaceFirst(""));
   }
 
   static String member(String owner, String property) {
@@ -204,7 +206,7 @@ final class StartupCode {
         }
       }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
       return new ClassFile(reader.getSuperName(), methods);
-    } catch (IOException | IllegalArgumentException unreadable) {
+    } catch (IOException | RuntimeException unreadable) {
       isIncomplete = true;
       return new ClassFile("java/lang/Object", methods);
     }

@@ -1,0 +1,218 @@
+package io.konorkestra.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.konorkestra.TestKonor;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.springframework.asm.ClassWriter;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.Opcodes;
+import org.springframework.asm.Type;
+import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
+import org.springframework.core.env.Environment;
+
+class InspectionLimitsTest {
+  @ConfigurationProperties("app")
+  record Values(String dto, String builder, String log, String list, String retry, String page, String worker, String helper) {}
+
+  static class Reply {
+    String text;
+
+    void setText(String text) {
+      this.text = text;
+    }
+
+    Reply with(String more) {
+      text += more;
+      return this;
+    }
+
+    boolean isLast() {
+      return text.isEmpty();
+    }
+  }
+
+  static class Helper {
+    static String url;
+
+    static void remember(Values values) {
+      if (url == null) url = values.helper();
+    }
+  }
+
+  static class Service {
+    static final Logger LOG = LoggerFactory.getLogger("demo");
+    final ObjectProvider<Values> values;
+    final Environment environment;
+
+    Service(ObjectProvider<Values> values, Environment environment) {
+      this.values = values;
+      this.environment = environment;
+    }
+
+    Reply handle() {
+      Values now = values.getObject();
+      Helper.remember(now);
+      Reply reply = new Reply();
+      reply.setText(now.dto() + environment.getProperty("live"));
+      if (LOG.isDebugEnabled()) LOG.debug("{} {}", now.log(), now);
+      List<String> parts = new ArrayList<>();
+      if (parts.isEmpty()) parts.add(now.list());
+      return reply.with(new StringBuilder().append(now.builder()).append(parts).toString());
+    }
+
+    void send(Consumer<String> client) {
+      String url = values.getObject().retry();
+      for (int attempt = 0; ; attempt++) {
+        try {
+          client.accept(url);
+          return;
+        } catch (IllegalStateException failure) {
+          if (attempt == 3) throw failure;
+        }
+      }
+    }
+
+    void readPages(Reply page) {
+      String url = values.getObject().page();
+      while (!page.isLast()) page = page.with(url);
+    }
+
+    void work(Consumer<String> client) {
+      String url = values.getObject().worker();
+      while (true) {
+        try {
+          client.accept(url);
+          Thread.sleep(1000);
+        } catch (InterruptedException stopped) {
+          return;
+        }
+      }
+    }
+  }
+
+  @EnableConfigurationProperties(Values.class)
+  @Import(Service.class)
+  static class Application {}
+
+  private ConfigurableApplicationContext context;
+
+  @BeforeEach
+  void start() {
+    context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
+        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=ERROR");
+    context.getBean(Service.class).handle();
+    context.getBean(Service.class).handle();
+  }
+
+  @AfterEach
+  void stop() {
+    context.close();
+  }
+
+  private List<String> namedOf(String... keys) {
+    Map<String, Object> values = new HashMap<>();
+    for (String key : keys) values.put(key, 7);
+    TestKonor konor = context.getBean(TestKonor.class);
+    assertNull(konor.push(values).reason());
+    return konor.restartRequired();
+  }
+
+  /** Changes the class file that the starter reads. A null result hides the file. */
+  private void alter(Class<?> type, UnaryOperator<byte[]> edit) {
+    context.getBeanFactory().setBeanClassLoader(new ClassLoader(type.getClassLoader()) {
+      @Override
+      public InputStream getResourceAsStream(String name) {
+        if (!name.equals(Type.getInternalName(type) + ".class")) return super.getResourceAsStream(name);
+        try (InputStream original = super.getResourceAsStream(name)) {
+          byte[] bytes = edit.apply(original.readAllBytes());
+          return bytes == null ? null : new ByteArrayInputStream(bytes);
+        } catch (IOException failure) {
+          throw new UncheckedIOException(failure);
+        }
+      }
+    });
+  }
+
+  @Test
+  void ordinaryRequestCodeKeepsNothing() {
+    assertEquals(List.of("app.worker"),
+        namedOf("live", "app.dto", "app.builder", "app.log", "app.list", "app.retry", "app.page", "app.worker"));
+  }
+
+  @Test
+  void readsANewerClassFileVersion() {
+    alter(Helper.class, bytes -> {
+      bytes[7] = 99;
+      return bytes;
+    });
+    assertEquals(List.of("app.helper"), namedOf("app.helper", "app.dto"));
+  }
+
+  @Test
+  void anUnknownConstantCountsAsKeepingEveryValue() {
+    alter(Helper.class, bytes -> {
+      bytes[10] = 99;
+      return bytes;
+    });
+    assertEquals(List.of("app.helper", "live"), namedOf("app.helper", "live", "unread"));
+  }
+
+  @Test
+  void aDamagedClassRejectsNothing() {
+    alter(Service.class, bytes -> Arrays.copyOf(bytes, 100));
+    assertEquals(List.of("app.helper", "live"), namedOf("app.helper", "live"));
+  }
+
+  @Test
+  void aClassWithoutAFileCountsAsKeepingEveryValue() {
+    alter(Helper.class, bytes -> null);
+    assertEquals(List.of("app.helper"), namedOf("app.helper"));
+  }
+
+  @Test
+  void codeAboveTheLimitCountsAsKeepingEveryValue() {
+    ClassWriter writer = new ClassWriter(0);
+    writer.visit(Opcodes.V17, 0, Type.getInternalName(Helper.class), null, "java/lang/Object", null);
+    for (int index = 0; index < 8000; index++) writer.visitMethod(0, "method" + index, "()V", null, null).visitInsn(Opcodes.RETURN);
+    alter(Helper.class, bytes -> writer.toByteArray());
+    assertEquals(List.of("app.dto"), namedOf("app.dto"));
+  }
+
+  @Test
+  void aLongChainOfFieldsDoesNotOverflowTheStack() {
+    String owner = Type.getInternalName(Helper.class);
+    ClassWriter writer = new ClassWriter(0);
+    writer.visit(Opcodes.V17, 0, owner, null, "java/lang/Object", null);
+    MethodVisitor method = writer.visitMethod(0, "chain", "(Ljava/lang/Object;)V", null, null);
+    method.visitVarInsn(Opcodes.ALOAD, 0);
+    for (int step = 0; step < 20_000; step++) method.visitFieldInsn(Opcodes.GETFIELD, owner, "next", "Ljava/lang/Object;");
+    method.visitVarInsn(Opcodes.ALOAD, 1);
+    method.visitFieldInsn(Opcodes.PUTFIELD, owner, "value", "Ljava/lang/Object;");
+    method.visitMaxs(2, 2);
+    alter(Helper.class, bytes -> writer.toByteArray());
+    assertEquals(List.of("app.worker"), namedOf("app.worker"));
+  }
+}
