@@ -277,7 +277,9 @@ final class MethodFlow extends OperandStack {
     Set<Origin> inputs = new HashSet<>(copied);
     for (Operand argument : passed) {
       inputs.addAll(argument.contents());
-      if (REPEATS.matcher(method).matches()) kept.addAll(argument.contents());
+      if (REPEATS.matcher(method).matches() || (holder + "." + method).equals("java/lang/System.setProperty")) kept.addAll(argument.contents());
+      // An Optional, a future or a stream passes its contents to the lambda.
+      if (hasReceiver && argument.keepsArgument) kept.addAll(arguments.get(0).origins);
       inputs.addAll(argument.deferred);
       if (inputs.remove(LOOKUP_REFERENCE)) inputs.add(Origin.site(owner, name, line, method));
       // A library that wraps a supplier may call it only once.
@@ -318,6 +320,7 @@ final class MethodFlow extends OperandStack {
     if (target.getTag() == H_NEWINVOKESPECIAL) captured.add(0, new Operand());
     for (MethodFlow body : bodies) {
       run(body, captured);
+      value.keepsArgument |= body.kept.stream().anyMatch(one -> one.kind() == Kind.PARAMETER && Integer.parseInt(one.name()) >= captured.size());
       Operand returned = target.getTag() == H_NEWINVOKESPECIAL ? body.parameters.get(0) : body.result;
       value.deferred.addAll(substitute(returned.contents(), captured, true));
     }

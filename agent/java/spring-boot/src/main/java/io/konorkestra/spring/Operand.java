@@ -24,6 +24,8 @@ final class Operand {
   boolean isShared;
   /** Whether the value is a boolean that another thread can change, such as {@code running}. */
   boolean isFlag;
+  /** Whether the value is a lambda that keeps an argument of its caller. */
+  boolean keepsArgument;
 
   static Operand of(Collection<Operand> inputs) {
     Operand result = new Operand();

@@ -1,6 +1,7 @@
 package io.konorkestra.spring;
 
 import io.konorkestra.Change;
+import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -16,14 +17,15 @@ import org.springframework.boot.context.properties.bind.BindMethod;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.util.ClassUtils;
 
 /**
  * Applies a change to the Environment, then to the {@code @ConfigurationProperties} beans. It first binds copies of the
  * beans. If that fails, it rejects the revision and changes nothing.
  */
 final class Rebinder {
-  /** The pending update of one bean. {@code fresh} is null if the bean cannot be copied. */
-  private record Bound(ConfigurationPropertiesBean bean, Object fresh, Set<ConfigurationPropertyName> changed) {}
+  /** The pending update of one bean. {@code fresh} is null if the bean cannot be copied. {@code statics} are the static fields after its binding. */
+  private record Bound(ConfigurationPropertiesBean bean, Object fresh, Set<ConfigurationPropertyName> changed, List<StaticState> statics) {}
 
   private final ConfigurableApplicationContext application;
   private final GroupPropertySource group;
@@ -75,7 +77,7 @@ final class Rebinder {
     Set<ConfigurationPropertyName> changed = ChangedNames.between(now, next);
     if (changed.isEmpty()) return;
     try (TrialContext trial = new TrialContext(application, next)) {
-      List<Bound> bound = bind(trial, changed);
+      List<Bound> bound = bind(trial, changed, beans());
       if (injections == null) injections = new ValueInjections(application.getBeanFactory());
       checkInjections(now, next, changed, bound);
       if (changed.stream().anyMatch(reads::includes))
@@ -104,12 +106,21 @@ final class Rebinder {
     return code;
   }
 
-  private List<Bound> bind(TrialContext trial, Set<ConfigurationPropertyName> changed) {
+  /** A copy shares static fields with the live bean. Its writes are undone here, and repeated when the change takes effect. */
+  private List<Bound> bind(TrialContext trial, Set<ConfigurationPropertyName> changed, List<ConfigurationPropertiesBean> beans) {
     List<Bound> bound = new ArrayList<>();
-    for (ConfigurationPropertiesBean bean : beans()) {
-      ConfigurationPropertyName at = ConfigurationPropertyName.of(bean.getAnnotation().prefix());
-      Set<ConfigurationPropertyName> below = changed.stream().filter(at::isAncestorOf).collect(Collectors.toSet());
-      if (!below.isEmpty()) bound.add(new Bound(bean, trial.make(bean), below));
+    List<StaticState> undo = new ArrayList<>();
+    try {
+      for (ConfigurationPropertiesBean bean : beans) {
+        ConfigurationPropertyName at = ConfigurationPropertyName.of(bean.getAnnotation().prefix());
+        Set<ConfigurationPropertyName> below = changed.stream().filter(at::isAncestorOf).collect(Collectors.toSet());
+        if (below.isEmpty()) continue;
+        List<Field> fields = code().staticsOf(ClassUtils.getUserClass(bean.getInstance()));
+        undo.addAll(0, StaticState.of(fields));
+        bound.add(new Bound(bean, trial.make(bean), below, StaticState.of(fields)));
+      }
+    } finally {
+      undo.forEach(StaticState::restore);
     }
     return bound;
   }
@@ -123,7 +134,7 @@ final class Rebinder {
     ValueInjections.Inputs before = new ValueInjections.Inputs(now, name -> {
       if (!copies.containsKey(name)) return null;
       try (TrialContext trial = new TrialContext(application, now)) {
-        return trial.make(copies.get(name).bean());
+        return bind(trial, changed, List.of(copies.get(name).bean())).get(0).fresh();
       }
     });
     ValueInjections.Inputs after = new ValueInjections.Inputs(next, name -> copies.containsKey(name) ? copies.get(name).fresh() : null);
@@ -191,9 +202,12 @@ final class Rebinder {
   private Set<ConfigurationPropertyName> takeEffect(Bound bound) {
     ConfigurationPropertiesBean bean = bound.bean();
     if (bean.asBindTarget().getBindMethod() == BindMethod.VALUE_OBJECT) {
+      bound.statics().forEach(StaticState::restore);
       records.replace(bean.getName(), bound.fresh());
       return Set.of();
     }
+    // After `instance = this`, the field must still refer to the live bean.
+    bound.statics().stream().filter(one -> one.value() != bound.fresh()).forEach(StaticState::restore);
     int depth = ConfigurationPropertyName.of(bean.getAnnotation().prefix()).getNumberOfElements();
     return BeanUpdate.carry(bound.fresh(), bean.getInstance(), bound.changed(), depth);
   }

@@ -3,6 +3,7 @@ package io.konorkestra.spring;
 import io.konorkestra.spring.Origin.Kind;
 import java.io.IOException;
 import java.io.InputStream;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
@@ -29,7 +30,9 @@ import org.springframework.asm.Type;
 import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
 
 /**
  * Finds the fields and getters that the application's own code reads while it creates singletons. It inspects bytecode,
@@ -130,6 +133,46 @@ final class StartupCode {
         || kept().origins().contains(new Origin(Kind.REFERENCE, Type.getInternalName(type)));
   }
 
+  /** Returns the static fields that the constructors and accessors of a bound class, or of its nested properties, may change. */
+  List<Field> staticsOf(Class<?> type) {
+    Deque<Call> queue = new ArrayDeque<>();
+    Set<String> bound = new HashSet<>();
+    addAccessors(type, bound, queue);
+    Set<Call> seen = new HashSet<>();
+    Set<Field> fields = new HashSet<>();
+    while (!queue.isEmpty()) {
+      Call call = queue.pop();
+      if (!seen.add(call) || !(bound.contains(call.owner()) || isApplication(call.owner()))) continue;
+      ClassFile file = classes.computeIfAbsent(call.owner(), this::parse);
+      Body body = file.methods().get(call.signature());
+      queue.addAll(body == null ? List.of(new Call(file.parent(), call.signature())) : body.calls);
+      if (body != null) body.statics.forEach(used -> addField(used, fields));
+    }
+    return List.copyOf(fields);
+  }
+
+  private void addAccessors(Class<?> type, Set<String> bound, Deque<Call> queue) {
+    if (type == null || type.getClassLoader() == null || type.isHidden() || Proxy.isProxyClass(type)) return;
+    if (!bound.add(Type.getInternalName(type))) return;
+    String owner = Type.getInternalName(type);
+    for (String signature : classes.computeIfAbsent(owner, this::parse).methods().keySet())
+      if (signature.matches("(<init>|set|get|is).*")) queue.add(new Call(owner, signature));
+    addAccessors(type.getSuperclass(), bound, queue);
+    for (Field field : type.getDeclaredFields())
+      Stream.concat(Stream.of(field.getType()), Stream.of(ResolvableType.forField(field).resolveGenerics(Object.class)))
+          .filter(nested -> isApplication(nested.getName())).forEach(nested -> addAccessors(nested, bound, queue));
+  }
+
+  private void addField(Call used, Set<Field> fields) {
+    if (!isApplication(used.owner()) && !classes.containsKey(used.owner())) return;
+    try {
+      Field field = ReflectionUtils.findField(Class.forName(used.owner().replace('/', '.'), true, factory.getBeanClassLoader()), used.signature());
+      if (field != null && field.trySetAccessible()) fields.add(field);
+    } catch (ClassNotFoundException | LinkageError unusable) {
+      // A binding cannot change a class that does not load.
+    }
+  }
+
   boolean isSingleton(String type) {
     return singletons.contains(type);
   }
@@ -217,6 +260,8 @@ final class StartupCode {
     final Set<String> members = new HashSet<>();
     final List<Call> calls = new ArrayList<>();
     final Set<String> storedTypes = new HashSet<>();
+    /** The static fields that the method writes, and the collections that it may fill. Each signature is a field's name. */
+    final List<Call> statics = new ArrayList<>();
     /** The lambda that the next call receives. */
     private List<Call> lambda = List.of();
     final List<TypedRead> typedReads = new ArrayList<>();
@@ -269,6 +314,7 @@ final class StartupCode {
       // int.class compiles to Integer.TYPE.
       if (name.equals("TYPE") && owner.startsWith("java/lang/")) visitLdcInsn(Type.getObjectType(owner));
       text = null;
+      if (opcode == Opcodes.PUTSTATIC || (opcode == Opcodes.GETSTATIC && descriptor.startsWith("Ljava/util/"))) statics.add(new Call(owner, name));
       if (opcode == Opcodes.GETFIELD) members.add(member(owner, name));
       if (opcode != Opcodes.PUTFIELD && opcode != Opcodes.PUTSTATIC) return;
       storedTypes.add(descriptor);

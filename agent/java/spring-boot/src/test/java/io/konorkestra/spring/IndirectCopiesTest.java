@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -123,6 +124,38 @@ class IndirectCopiesTest {
     }
   }
 
+  @ConfigurationProperties("handed")
+  record Handed(String optional, String system, String live) {}
+
+  @ConfigurationProperties("referenced")
+  public static class Referenced {
+    private String text = "";
+
+    public String getText() {
+      return text;
+    }
+
+    public void setText(String text) {
+      this.text = text;
+    }
+  }
+
+  @EnableConfigurationProperties({Handed.class, Referenced.class})
+  static class Callbacks {
+    String first;
+    volatile String second;
+
+    Callbacks(Referenced referenced) {
+      CompletableFuture.supplyAsync(referenced::getText).thenAccept(value -> second = value);
+    }
+
+    void handle(Handed handed, StringBuilder response) {
+      if (first == null) Optional.ofNullable(handed.optional()).ifPresent(value -> first = value);
+      if (System.getProperty("handed") == null) System.setProperty("handed", handed.system());
+      Optional.ofNullable(handed.live()).ifPresent(value -> response.append(value + first));
+    }
+  }
+
   interface Remote {}
 
   @EnableConfigurationProperties(Read.class)
@@ -149,6 +182,12 @@ class IndirectCopiesTest {
     List<String> keys = List.of("expression.size", "pool.size", "read.callback", "read.fallback", "read.filter", "read.overridden",
         "read.prototype", "stored.size", "table.a");
     assertEquals(keys, namedAfter(Application.class, keys));
+  }
+
+  @Test
+  void namesPropertiesThatACallbackOrASystemPropertyKeeps() {
+    assertEquals(List.of("handed.optional", "handed.system", "referenced.text"),
+        namedAfter(Callbacks.class, List.of("handed.live", "handed.optional", "handed.system", "referenced.text")));
   }
 
   @Test
