@@ -25,7 +25,7 @@ export function forecastWaves(
   for (const one of chainOf(policy)) {
     const progress = { nodes, offered, salt: String(one.options['salt'] ?? group) }
     let index = 0
-    for (const wave of expectedWaves(one, progress).flat()) {
+    for (const wave of expectedWaves(one, progress)) {
       const isSkipped = wave.adds === 0 && one.options['skipEmptyWaves'] === true
       const text = `${describeResolvedWave(wave)} (${isSkipped ? 'skipped' : `adds ${describeWave(wave.adds)}`})`
       const last = runs.at(-1)

@@ -73,6 +73,14 @@ export function chooseNodes(
   }
 }
 
+/** Returns the nodes in the order in which steps select them. */
+export function inSelectionOrder(nodes: readonly EligibleNode[], salt: string): readonly EligibleNode[] {
+  const ranked = orderOf(salt)(nodes)
+  return ['running', 'none', 'missing'].flatMap(status =>
+    ranked.filter(({ programs }) => programs === status),
+  )
+}
+
 /** Nodes in selection order, with one list per process status. */
 type RankedLists = readonly (readonly EligibleNode[])[]
 

@@ -1,47 +1,124 @@
 // Expands all offers of one policy. A rollout itself knows only the list of its current offer.
 
+import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
-import { type Cohort, isRepeating, type WaveList } from '../../actors/domain/cohort.ts'
+import { type Cohort, type WaveList } from '../../actors/domain/cohort.ts'
 import type { ResolvedPolicy } from '../../actors/domain/group-plan.ts'
-import { type OfferTo, waveListOf } from '../vocabulary/intents.ts'
+import { needsPlan, type OfferTo, waveListOf } from '../vocabulary/intents.ts'
 import { offersIn } from './check-machine.ts'
-import type { EligibleNode } from './choose-nodes.ts'
-import { healthyRun } from './healthy-run.ts'
+import { type EligibleNode, inSelectionOrder } from './choose-nodes.ts'
+import { type ExpectedWave, healthyRun, healthyRunWith } from './healthy-run.ts'
 import { nextWave, type PlannedWave, planWaves } from './plan-waves.ts'
 import { machineNamed } from './policy-statechart.ts'
 
-/** Returns the waves of each list, and adds their nodes to `offered`. An offer without nodes is still a wave. */
-export function expectedWaves(
-  policy: ResolvedPolicy,
-  progress: Parameters<typeof planWaves>[1],
-  lists = listsOf(policy),
-): readonly (readonly PlannedWave[])[] {
-  return lists.map(list => {
+type Progress = Parameters<typeof planWaves>[1]
+
+/** One wave of a custom policy's healthy run. */
+interface OfferedWave extends ExpectedWave {
+  /** The waves of its list, from the offer that began the list. `index` selects this one. */
+  readonly planned: readonly PlannedWave[]
+  readonly wave: PlannedWave
+  /** The nodes in the order of their waves. The first `reached` were offered the candidate. */
+  readonly order: readonly string[]
+  readonly reached: number
+}
+
+/** Returns the waves of a policy, and adds their nodes to `offered`. An offer without nodes is still a wave. */
+export function expectedWaves(policy: ResolvedPolicy, progress: Progress): readonly PlannedWave[] {
+  const run = offeredWaves(policy, progress)
+  const last = run.at(-1)
+  if (last !== undefined) {
+    for (const name of last.order.slice(0, last.reached)) progress.offered.add(name)
+    return run.map(({ wave }) => wave)
+  }
+  return listsOf(policy).flatMap(list => {
     const planned = planWaves(list, progress)
     const first = planned.next().value
-    if (first === undefined) return [{ ...nextWave(list, progress), to: list.waves[0] ?? 0, adds: 0 }]
-    return canLoop(policy) ? [first, ...planned] : [first]
+    if (first === undefined) return emptyWave(list, progress)
+    return canLoop(policy) ? [first, ...planned] : first
   })
 }
 
-/** Returns the waves of the offers after the current one. It reads the nodes only if their number depends on them. */
-export function wavesOfLaterOffers(
+function emptyWave(list: WaveList, progress: Progress): PlannedWave {
+  return { ...nextWave(list, progress), to: list.waves[0] ?? 0, adds: 0 }
+}
+
+/** Runs a custom statechart on these nodes. Returns no waves for a built-in one, or if it has no healthy run. */
+function offeredWaves(
+  { chart, options }: ResolvedPolicy,
+  { nodes: given, salt, offered }: Progress,
+): OfferedWave[] {
+  const machine = machineNamed(chart)
+  if (machine === undefined) return []
+  // A later offer depends on the nodes that an unfinished list of steps has selected.
+  const nodes = inSelectionOrder(given, salt)
+  const online = nodes.filter(({ offline }) => !offline).length
+  const waves = new Set<OfferedWave>()
+  const moves = healthyRunWith<OfferedWave>(machine, options, (offer, before) => {
+    const { number = 0, order: earlier = [...offered], reached: start = offered.size } = before ?? {}
+    const whole = waveListOf(options, offer)
+    const isPlanned = needsPlan(whole)
+    const listed = typeof offer === 'object' && 'nextOf' in offer ? number : 0
+    const list = isPlanned ? whole : { waves: [whole.waves[listed] ?? '100%'], hasRest: false }
+    const text = JSON.stringify(list.waves)
+    const continued = isPlanned && before?.list === text ? before : undefined
+    const progress = { nodes, salt, offered: new Set(continued ? [] : earlier.slice(0, start)) }
+    const planned = continued?.planned ?? [...planWaves(list, progress)]
+    const index = Math.min((continued?.index ?? -1) + 1, planned.length)
+    const order = continued?.order ?? [...progress.offered]
+    const wave = planned[index] ?? emptyWave(list, { nodes: [], salt, offered })
+    const [reached, following] = [start + wave.adds, planned[index + 1]]
+    const skips = options['skipEmptyWaves'] === true
+    const isLast = isPlanned ? (following?.kind ?? 'rest') === 'rest' : number + 1 >= whole.waves.length
+    return {
+      to: wave.to,
+      number: number + 1,
+      list: text,
+      entry: wave.position.entry,
+      index: isPlanned ? index : Math.min(listed, whole.waves.length),
+      isRest: wave.kind === 'rest',
+      isLast: isLast || (skips && reached >= online),
+      leavesNodes: reached < online && (!isPlanned || following !== undefined),
+      isEmpty: skips && wave.adds === 0,
+      planned,
+      wave,
+      order,
+      reached,
+    }
+  })
+  for (const { wave } of moves) if (wave !== undefined) waves.add(wave)
+  return [...waves]
+}
+
+/**
+ * Returns the waves after a custom policy's current one, or undefined if the rollout's own plan has them all.
+ * It reads the nodes only if the waves depend on them.
+ */
+export function laterWaves(
   policy: ResolvedPolicy,
-  { list, to, salt, wave, of }: Cohort,
+  { list, to, salt, wave, plan }: Cohort,
   readNodes: () => readonly EligibleNode[],
-): readonly PlannedWave[] {
+): { readonly followsPlan: boolean; readonly waves: readonly PlannedWave[] } | undefined {
   const lists = listsOf(policy)
-  if (lists.length < 2) return []
-  const offer = digestOf(list?.waves ?? to)
-  const current = lists.findIndex(
-    ({ waves }) => digestOf(list ? waves : (waves[of > 1 ? wave - 1 : 0] ?? null)) === offer,
+  if (
+    lists.length === 1 &&
+    canLoop(policy) &&
+    (list !== undefined || machineNamed(policy.chart) === undefined)
   )
-  if (current === -1) return []
-  const needsNodes = lists.slice(current + 1).some(({ waves, hasRest }) => hasRest || waves.some(isRepeating))
-  const progress = { nodes: needsNodes ? readNodes() : [], salt, offered: new Set<string>() }
-  return expectedWaves(policy, progress, lists)
-    .slice(current + 1)
-    .flat()
+    return undefined
+  const needsNodes =
+    lists.some(needsPlan) ||
+    /"(nodes-remain|empty-wave)"/.test(policy.chart) ||
+    policy.options['skipEmptyWaves'] === true
+  const run = offeredWaves(policy, { nodes: needsNodes ? readNodes() : [], salt, offered: new Set() })
+  const offer = digestOf(list?.waves ?? [to])
+  const similar = run.filter(one => digestOf(JSON.parse(one.list) as CborValue) === offer)
+  // The numbers shift if nodes have joined or left since the rollout began.
+  const current = similar.findLast(({ number }) => number <= wave) ?? similar[0]
+  if (current === undefined) return undefined
+  const end = run.findLast(one => one.planned === current.planned) ?? current
+  const followsPlan = plan !== undefined && end.index === end.planned.length - 1
+  return { followsPlan, waves: run.slice((followsPlan ? end : current).number).map(one => one.wave) }
 }
 
 export function canLoop({ chart }: ResolvedPolicy): boolean {

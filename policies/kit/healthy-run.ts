@@ -1,4 +1,4 @@
-// Follows a policy's statechart through a rollout in which nothing fails, without knowing the group's nodes.
+// Follows a policy's statechart through a rollout in which nothing fails.
 
 import { isRepeating, isStepWave, type WaveSize } from '../../actors/domain/cohort.ts'
 import {
@@ -30,11 +30,17 @@ export interface ExpectedWave {
   readonly isRest?: boolean
   readonly isLast: boolean
   readonly leavesNodes: boolean
+  /** Only with known nodes: how many were offered the candidate so far, and whether `empty-wave` holds. */
+  readonly reached?: number
+  readonly isEmpty?: boolean
 }
 
+/** Returns the wave of an offer. */
+export type NextWave<Wave> = (offer: OfferTo, before: Wave | undefined) => Wave
+
 /** One transition of the run, and its result. */
-export interface Move {
-  readonly before?: Move
+export interface Move<Wave = ExpectedWave> {
+  readonly before?: Move<Wave>
   /** The state that has the transition. */
   readonly from: string
   readonly event?: string
@@ -43,7 +49,7 @@ export interface Move {
   readonly actions: readonly NamedRef[]
   /** The paths of the active states, outermost first. */
   readonly active: readonly string[]
-  readonly wave: ExpectedWave | undefined
+  readonly wave: Wave | undefined
 }
 
 /** Three rounds of a repeating wave distinguish what happens once, each time and afterwards. */
@@ -60,33 +66,50 @@ const TRUE_WHEN_HEALTHY = new Set([
   'calendar-open',
 ])
 
-/** Returns the moves to the commit or the next policy. Returns none if it finds no such run. */
+/** Returns the moves of a run without knowing the group's nodes. */
 export function healthyRun(chart: StateConfig, options: Options): readonly Move[] {
+  return healthyRunWith<ExpectedWave>(chart, options, (offer, before) => nextWave(offer, options, before))
+}
+
+/** Returns the moves to the commit or the next policy. Returns none if it finds no such run. */
+export function healthyRunWith<Wave extends ExpectedWave>(
+  chart: StateConfig,
+  options: Options,
+  next: NextWave<Wave>,
+): readonly Move<Wave>[] {
   const active = enteredStates(chart, '', '')
   const actions = actionsOf(chart, active, 'entry')
-  const open: Move[] = [{ from: '', active, actions, wave: waveAfter(actions, options, undefined) }]
+  const open: Move<Wave>[] = [{ from: '', active, actions, wave: waveAfter(actions, next, undefined) }]
   const seen = new Set<string>()
   for (let move = open.pop(); move !== undefined && seen.size < MOVES_MAX; move = open.pop()) {
-    const key = JSON.stringify([move.active, move.wave?.list, move.wave?.index])
+    const key = JSON.stringify([move.active, move.wave?.list, move.wave?.index, move.wave?.reached])
     const types = move.actions.map(typeOf)
     if (seen.has(key) || types.includes('rollback')) continue
     seen.add(key)
     if (types.includes('finish') || types.includes('proceed')) return movesTo(move)
-    open.push(...nextMoves(chart, options, move).toReversed())
+    open.push(...nextMoves(chart, options, next, move).toReversed())
   }
   return []
 }
 
-function movesTo(last: Move): readonly Move[] {
-  const moves: Move[] = []
-  for (let move: Move | undefined = last; move !== undefined; move = move.before) moves.push(move)
+function movesTo<Wave>(last: Move<Wave>): readonly Move<Wave>[] {
+  const moves: Move<Wave>[] = []
+  for (let move: Move<Wave> | undefined = last; move !== undefined; move = move.before) moves.push(move)
   return moves.toReversed()
 }
 
 /** Returns the possible moves, most likely first. An outer timer is the wait, and an inner one only polls. */
-function nextMoves(chart: StateConfig, options: Options, before: Move): Move[] {
+function nextMoves<Wave extends ExpectedWave>(
+  chart: StateConfig,
+  options: Options,
+  next: NextWave<Wave>,
+  before: Move<Wave>,
+): Move<Wave>[] {
   const states = before.active.map(from => ({ from, ...stateAt(chart, from) }))
-  const take = (given: StateConfig['always'], cause: Pick<Move, 'from' | 'event' | 'delay'>): Move[] => {
+  const take = (
+    given: StateConfig['always'],
+    cause: Pick<Move, 'from' | 'event' | 'delay'>,
+  ): Move<Wave>[] => {
     const transition = transitionsIn(given).find(({ guard }) => holds(guard, options, before.wave))
     if (transition?.target === undefined) return []
     const result = follow(chart, before.active, cause.from, transition)
@@ -96,7 +119,7 @@ function nextMoves(chart: StateConfig, options: Options, before: Move): Move[] {
         ...result,
         before,
         guard: transition.guard,
-        wave: waveAfter(result.actions, options, before.wave),
+        wave: waveAfter(result.actions, next, before.wave),
       },
     ]
   }
@@ -105,7 +128,7 @@ function nextMoves(chart: StateConfig, options: Options, before: Move): Move[] {
   const timers = states.flatMap(({ from, after = {} }) =>
     Object.entries(after).flatMap(([delay, given]) => take(given, { from, delay })),
   )
-  const pauses = ({ actions }: Move) => actions.map(typeOf).includes('pause')
+  const pauses = ({ actions }: Move<Wave>) => actions.map(typeOf).includes('pause')
   return [
     ...states.toReversed().flatMap(({ from, always }) => take(always, { from })),
     ...['FACTS', 'CHECKED', 'CALENDAR'].flatMap(onEvent),
@@ -164,6 +187,8 @@ function holds(guard: NamedRef | undefined, options: Options, wave: ExpectedWave
       return wave?.isLast === true
     case 'rest-wave':
       return wave?.isRest === true
+    case 'empty-wave':
+      return wave?.isEmpty === true
     case 'nodes-remain':
       return wave?.leavesNodes !== false
     case 'option-is':
@@ -175,11 +200,11 @@ function holds(guard: NamedRef | undefined, options: Options, wave: ExpectedWave
   }
 }
 
-function waveAfter(actions: readonly NamedRef[], options: Options, before: ExpectedWave | undefined) {
+function waveAfter<Wave>(actions: readonly NamedRef[], next: NextWave<Wave>, before: Wave | undefined) {
   let wave = before
   for (const action of actions)
     if (typeof action === 'object' && action.type === 'offer')
-      wave = nextWave((action.params?.['to'] ?? '100%') as OfferTo, options, wave)
+      wave = next((action.params?.['to'] ?? '100%') as OfferTo, wave)
   return wave
 }
 

@@ -129,11 +129,15 @@ export function waveListOf(options: PolicyContext['options'], to: OfferTo): Wave
   return { waves, hasRest: 'nextOf' in to && to.rest === true }
 }
 
-/** Returns the list of an offer if only the selection can count its waves. */
+/** Whether only the selection can count the waves of a list. */
+export function needsPlan({ waves, hasRest }: WaveList): boolean {
+  return waves.some(isRepeating) || (hasRest && !waves.includes('100%'))
+}
+
 export function plannedListOf({ options, mayRepeatWaves }: PolicyContext, to: OfferTo): WaveList | undefined {
   if (!mayRepeatWaves) return undefined
   const list = waveListOf(options, to)
-  return list.waves.some(isRepeating) || (list.hasRest && !list.waves.includes('100%')) ? list : undefined
+  return needsPlan(list) ? list : undefined
 }
 
 function isLiteral(to: OfferTo): to is WaveSize {

@@ -419,7 +419,7 @@ const LINES: Readonly<Record<string, (data: Data) => string>> = {
 function withAllWaves(view: StateView, data: Data): Data {
   const rollout = contextAt(view, rolloutAddress(text(data['group']), Number(data['revision'])))
   if (rollout?.cohort === undefined) return data
-  return { ...data, of: Math.max(Number(data['of']), waveOutlook(view, rollout, rollout.cohort).of) }
+  return { ...data, of: Math.max(Number(data['wave']), waveOutlook(view, rollout, rollout.cohort).of) }
 }
 
 /** Returns the trace line for a journal event, or undefined if the trace omits it. */

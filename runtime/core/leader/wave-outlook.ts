@@ -5,7 +5,7 @@ import type { Cohort } from '../../../actors/domain/cohort.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { EligibleNode } from '../../../policies/kit/choose-nodes.ts'
 import { describeResolvedWave } from '../../../policies/kit/describe-wave.ts'
-import { wavesOfLaterOffers } from '../../../policies/kit/expected-waves.ts'
+import { laterWaves } from '../../../policies/kit/expected-waves.ts'
 import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { LATER_WAVES_MAX } from './choose-cohort.ts'
@@ -19,12 +19,13 @@ interface WaveOutlook {
 
 export function waveOutlook(view: StateView, { group, policy }: RolloutContext, cohort: Cohort): WaveOutlook {
   const { wave, of, to, list, plan } = cohort
-  const further = policy === null ? [] : wavesOfLaterOffers(policy, cohort, () => countedNodesOf(view, group))
-  const later = [...(plan?.later ?? []), ...further].slice(0, LATER_WAVES_MAX)
+  const forecast = policy === null ? undefined : laterWaves(policy, cohort, () => countedNodesOf(view, group))
+  const { followsPlan = true, waves: further = [] } = forecast ?? {}
+  const later = [...(followsPlan ? (plan?.later ?? []) : []), ...further].slice(0, LATER_WAVES_MAX)
   return {
-    of: Math.max(wave, of) + further.length,
+    of: Math.max(wave, followsPlan ? of : 0) + further.length,
     target: describeResolvedWave(to === 0 ? { to: list?.waves[0] ?? to } : (plan ?? cohort)),
-    ...((plan !== undefined || (of <= wave && later.length > 0)) && {
+    ...((plan !== undefined || later.length > 0) && {
       later: later.map(describeResolvedWave),
     }),
   }
