@@ -18,6 +18,7 @@ import {
   isInState,
   stateValueOf,
 } from '../../kernel/actor-record.ts'
+import { stopCommand } from '../../contract/stop-command.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { acceptJob, checkOpenJobLimit } from './declare.ts'
@@ -125,12 +126,13 @@ function whyUnhandled(
   if (action === 'resume' && !isPaused) return 'it is not paused'
   if (action === 'promote' && isPaused)
     return `it is paused. To continue it, run konor rollout resume ${name}`
-  const running = contextAt(view, rolloutAddress(name, revision))?.policy?.name ?? policy
+  const rollout = contextAt(view, rolloutAddress(name, revision))
+  const running = rollout?.policy?.name ?? policy
   const state = activeStateNames(stateValueOf(run)).join('.')
   const advice =
     action === 'promote'
       ? `To see what it waits for, run konor rollout status ${name}`
-      : `To roll it back, run konor rollout abort ${name}`
+      : `To roll it back, run ${stopCommand(name, rollout)}`
   return `policy ${running} does not accept ${action.toUpperCase()} in the state ${state}. ${advice}`
 }
 

@@ -22,7 +22,7 @@ test('an empty wave blames offline nodes, and not labels that it does not have',
 test('an empty wave with labels blames its labels', async t => {
   const { scenario, waitsFor } = await withWaves(t, '[{ where: { zone: none } }, 100%]')
   await scenario.publish('two')
-  t.regex(waitsFor(), /^no node matched the labels/)
+  t.regex(waitsFor(), /^no node matched the labels.*run konor job undo \w+\)$/)
 })
 
 test('a canary that is cut off during its bake is not reported as a late start', async t => {

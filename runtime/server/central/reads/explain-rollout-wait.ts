@@ -55,18 +55,21 @@ function explainState(
   if (need.done >= need.nodes) return undefined
   if (context.offered?.nodes === 0) return { text: emptyWaveText(view, context) }
   if (blockers !== undefined) return { ...blockers, text: `${progressText(need)}: ${blockers.text}` }
-  return { text: need.able < need.nodes ? unreachableQuorumText(need, context, absent) : progressText(need) }
+  return {
+    text: need.able < need.nodes ? unreachableQuorumText(view, need, context, absent) : progressText(need),
+  }
 }
 
 function emptyWaveText(view: StateView, { group, revision, counts }: PolicyContext): string {
   if (counts.nodes === 0) return 'the group has no nodes: the rollout continues when a node joins'
-  const { to, wanted } = contextAt(view, rolloutAddress(group, revision))?.cohort ?? {}
+  const rollout = contextAt(view, rolloutAddress(group, revision))
+  const { to, wanted } = rollout?.cohort ?? {}
   // A repeating wave without a matching node resolves to 0 nodes.
   const why =
     to === 0 || (typeof to === 'object' && (('where' in to && wanted === 0) || counts.offline === 0))
       ? 'no node matched the labels of this wave when it started'
       : `no node is available for this wave: ${counts.offline} of ${counts.nodes} ${areOrIs(counts.offline)} offline`
-  return `${why} (to abort, run konor rollout abort ${group})`
+  return `${why} (to roll back, run ${stopCommand(group, rollout)})`
 }
 
 function blockersOf(
@@ -103,19 +106,20 @@ function progressText({ phase, nodes, done }: NodeRequirement): string {
 }
 
 function unreachableQuorumText(
+  view: StateView,
   { nodes }: NodeRequirement,
-  { group, counts }: PolicyContext,
+  { group, revision, counts }: PolicyContext,
   absent: number,
 ): string {
   const live = counts.nodes - counts.offline
   const gone = counts.offline + absent
   const refused = counts.rejected === 0 ? '' : `, ${counts.rejected} rejected the revision`
-  const abort = `run konor rollout abort ${group}`
+  const stop = `run ${stopCommand(group, contextAt(view, rolloutAddress(group, revision)))}`
   // Policies ignore absent nodes, so only a policy with a fixed count can require more nodes than exist.
   const remedy =
     counts.offline > 0
-      ? `Start the missing nodes, remove those that will not return (konor node remove NAME), or ${abort}`
-      : `Start more nodes, or ${abort} and lower the policy's node count`
+      ? `Start the missing nodes, remove those that will not return (konor node remove NAME), or ${stop}`
+      : `Start more nodes, or ${stop} and lower the policy's node count`
   const status = `${live} ${areOrIs(live)} live, ${gone} ${areOrIs(gone)} offline${refused}`
   return `the policy requires ${nodes} ${nodes === 1 ? 'node' : 'nodes'}: ${status}. ${remedy}`
 }

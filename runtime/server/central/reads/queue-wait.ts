@@ -100,11 +100,10 @@ function activityOf(
   if (wait !== undefined) return { activity: `is ${wait}`, command: `konor rollout skip-wait ${name}` }
   const group = view.get(groupAddress(name))
   if (group !== undefined && isInState(group, 'restoring')) return { activity: 'is rolling back' }
+  const undo = group && canUndo({ view, record: group }, id) ? `konor job undo ${id}` : undefined
   if (group === undefined || !isInState(group, 'rolling'))
-    return { activity: 'is rolling out to other groups', command: `konor job cancel ${id} --abort` }
-  const command = canUndo({ view, record: group }, id)
-    ? `konor job undo ${id}`
-    : `konor rollout abort ${name}`
+    return { activity: 'is rolling out to other groups', command: undo ?? `konor job cancel ${id} --abort` }
+  const command = undo ?? `konor rollout abort ${name}`
   if (stateText(group) === 'rolling.paused') return { activity: 'is paused', command }
   const { candidate, committed } = contextOf(group)
   const revision = candidate?.revision ?? committed?.revision ?? 0
