@@ -48,6 +48,8 @@ export function mayBeCarried(
 ): boolean {
   // These values must still wait for upstream groups, at the gate, or for the job ahead.
   if ((job.plan?.order ?? job.plan?.gated ?? job.behind ?? job.next) !== undefined) return false
+  // An immediate job would interrupt its carrier, and pass a pause of its own values.
+  if (job.immediate !== undefined) return false
   if (layersOfJob(job).includes(group) || mustRunAlone(view, job, group)) return false
   const { sets = [], committed } = groupNamed(view, group) ?? {}
   return pathsOfJob(job).every(path =>

@@ -258,7 +258,10 @@ export class PartialPins {
     const stored = declaredSet(this.#preparation, path)
     const unstored = changedKeys(stored.entries, declared)
     const own = versionOfJob(this.#preparation.view, this.#delivery.job.id, path)?.version ?? head.version
-    const versions = keys.map(key => (unstored.has(key) ? head.version : versionOfKey(stored, key) || own))
+    // A queued write may have overwritten the job's value, and later versions of other keys are not the job's.
+    const { ownVersions } = contextAt(this.#preparation.view, jobAddress(this.#delivery.job.id)) ?? {}
+    const written = ownVersions?.find(one => one.path === path)?.version ?? head.version
+    const versions = keys.map(key => (unstored.has(key) ? written : versionOfKey(stored, key) || own))
     if (this.#delivery.job.immediate === undefined) return versions
     // The group also has a version whose keys all got newer values. That version's job may still wait for it.
     const { view } = this.#preparation
