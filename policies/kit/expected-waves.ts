@@ -11,6 +11,9 @@ import { type ExpectedWave, healthyRun, healthyRunWith } from './healthy-run.ts'
 import { nextWave, type PlannedWave, planWaves } from './plan-waves.ts'
 import { machineNamed } from './policy-statechart.ts'
 
+/** Each new list scans all nodes. Beyond this many visits, a forecast takes the lists in order instead. */
+const NODE_VISITS_MAX = 200_000
+
 type Progress = Parameters<typeof planWaves>[1]
 
 /** One wave of a custom policy's healthy run. */
@@ -44,14 +47,22 @@ function emptyWave(list: WaveList, progress: Progress): PlannedWave {
 }
 
 /** Runs a custom statechart on these nodes. Returns no waves for a built-in one, or if it has no healthy run. */
-function offeredWaves(
-  { chart, options }: ResolvedPolicy,
-  { nodes: given, salt, offered }: Progress,
-): OfferedWave[] {
+function offeredWaves(policy: ResolvedPolicy, progress: Progress): OfferedWave[] {
+  const run = runOn(policy, progress)
+  // Only an offer after an unfinished list depends on the order of the nodes, and sorting is slow.
+  const leavesList = run.slice(1).some(({ planned }, at) => {
+    const before = run[at]
+    return before !== undefined && before.planned !== planned && before.index < before.planned.length - 1
+  })
+  return leavesList
+    ? runOn(policy, { ...progress, nodes: inSelectionOrder(progress.nodes, progress.salt) })
+    : run
+}
+
+function runOn({ chart, options }: ResolvedPolicy, { nodes, salt, offered }: Progress): OfferedWave[] {
   const machine = machineNamed(chart)
   if (machine === undefined) return []
-  // A later offer depends on the nodes that an unfinished list of steps has selected.
-  const nodes = inSelectionOrder(given, salt)
+  let visits = 0
   const online = nodes.filter(({ offline }) => !offline).length
   const waves = new Set<OfferedWave>()
   const moves = healthyRunWith<OfferedWave>(machine, options, (offer, before) => {
@@ -62,6 +73,9 @@ function offeredWaves(
     const list = isPlanned ? whole : { waves: [whole.waves[listed] ?? '100%'], hasRest: false }
     const text = JSON.stringify(list.waves)
     const continued = isPlanned && before?.list === text ? before : undefined
+    if (continued === undefined) visits += nodes.length
+    // An unchanged wave ends the search.
+    if (visits > NODE_VISITS_MAX && before !== undefined) return before
     const progress = { nodes, salt, offered: new Set(continued ? [] : earlier.slice(0, start)) }
     const planned = continued?.planned ?? [...planWaves(list, progress)]
     const index = Math.min((continued?.index ?? -1) + 1, planned.length)
@@ -87,7 +101,7 @@ function offeredWaves(
     }
   })
   for (const { wave } of moves) if (wave !== undefined) waves.add(wave)
-  return [...waves]
+  return visits > NODE_VISITS_MAX ? [] : [...waves]
 }
 
 /**
@@ -103,7 +117,7 @@ export function laterWaves(
   if (
     lists.length === 1 &&
     canLoop(policy) &&
-    (list !== undefined || machineNamed(policy.chart) === undefined)
+    (list?.hasRest === false || machineNamed(policy.chart) === undefined)
   )
     return undefined
   const needsNodes =

@@ -55,7 +55,7 @@ export interface Move<Wave = ExpectedWave> {
 /** Three rounds of a repeating wave distinguish what happens once, each time and afterwards. */
 const ROUNDS = ['first', 'middle', 'last'] as const
 /** Enough for the longest list of waves. */
-const MOVES_MAX = 5_000
+const MOVES_MAX = 10_000
 const TRUE_WHEN_HEALTHY = new Set([
   'every-node-staged',
   'every-live-node-applied',

@@ -392,3 +392,9 @@ test('a change commits on 1,000 nodes of which another 1% are unreachable each m
   const [outcome] = await play(LARGE_FLEET, { strikes })
   t.like(outcome, { end: 'committed' })
 })
+
+test('a rehearsal blames the empty wave, and not the nodes that were never offered the change', async t => {
+  const options = { waves: [{ where: { zone: 'none' } }, '100%'], progressTimeout: '1m' }
+  const [outcome] = await play({ uses: 'gradual', options })
+  t.like(outcome, { end: 'paused', because: 'no node is available for wave 1' })
+})

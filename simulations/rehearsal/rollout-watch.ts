@@ -1,7 +1,8 @@
+import { rolloutAddress } from '../../actors/domain/addresses.ts'
 import { awaitedNodes } from '../../actors/rollout/judge-losses.ts'
 import type { FoldedRecord } from '../../runtime/core/leader/leader.ts'
 import { groupNamed } from '../../runtime/core/leader/state-queries.ts'
-import { contextOf, liveContexts } from '../../runtime/core/kernel/actor-record.ts'
+import { contextAt, contextOf, liveContexts } from '../../runtime/core/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
 import type { RehearsalEnd, Rejection } from '../../runtime/core/rehearsals/rehearsal-outcome.ts'
 import { namesOf } from './rehearsal-faults.ts'
@@ -188,6 +189,10 @@ export class RolloutWatch {
 function describeLaggingNodes(view: StateView, group: string, revision: number | undefined): string | null {
   const subscriptions = view.listBelow(`sub/${group}/`).map(record => contextOf(record))
   const wanted = revision ?? Math.max(0, ...subscriptions.map(({ progress }) => progress?.revision ?? 0))
+  const rolling = revision ?? groupNamed(view, group)?.candidate?.revision ?? 0
+  const cohort = contextAt(view, rolloutAddress(group, rolling))?.cohort
+  if (cohort?.members?.length === 0 && subscriptions.some(({ offline }) => !offline))
+    return `no node is available for wave ${cohort.wave}`
   const behind = subscriptions.filter(
     ({ progress }) => progress?.revision !== wanted || !DONE.has(progress.phase),
   )

@@ -3,7 +3,8 @@ import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { awaitedNodes, NAMED_MAX, nodesText } from '../../../actors/rollout/judge-losses.ts'
 import { isTracked } from '../../../actors/rollout/track-places.ts'
 import { isStopped } from '../../../policies/kit/loss-gate.ts'
-import { stopCommand } from '../contract/stop-command.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { stopCommand } from './stop-command.ts'
 
 export interface LossExplanation {
   readonly text: string
@@ -12,12 +13,15 @@ export interface LossExplanation {
 }
 
 /** Describes the lost nodes that stop a rollout, for its status and its alert. Returns undefined if there are none. */
-export function explainLosses(rollout: RolloutContext | undefined): LossExplanation | undefined {
+export function explainLosses(
+  view: StateView,
+  rollout: RolloutContext | undefined,
+): LossExplanation | undefined {
   if (rollout === undefined || !isTracked(rollout) || !isStopped(rollout.roster.losses)) return undefined
   const { group, roster, counts } = rollout
   const awaited = awaitedNodes(rollout)
   const [named, nodes] = [nodesText(awaited), awaited.slice(0, NAMED_MAX)]
-  const [resume, stop] = [`konor rollout resume ${group}`, stopCommand(group, rollout)]
+  const [resume, stop] = [`konor rollout resume ${group}`, stopCommand(view, group, rollout)]
   if (roster.losses.status === 'held')
     return {
       nodes,

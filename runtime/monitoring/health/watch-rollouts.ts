@@ -1,7 +1,7 @@
 import { reasonExcerpt } from '../../../actors/domain/reason-excerpt.ts'
 import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { groupAddress, policyRunAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
-import { stopCommand } from '../../core/contract/stop-command.ts'
+import { stopCommand } from '../../core/leader/stop-command.ts'
 import { awaitsRefill, awaitsUser } from '../../core/leader/awaits-user.ts'
 import { explainLosses } from '../../core/leader/explain-losses.ts'
 import { unclearRequestsAdvice } from '../../core/leader/explain-unclear-requests.ts'
@@ -104,7 +104,7 @@ function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[
     subject: rolloutAddress(name, revision),
     severity: 'warning',
   } as const
-  const losses = explainLosses(contextAt(view, about.subject))
+  const losses = explainLosses(view, contextAt(view, about.subject))
   if (losses !== undefined) {
     const evidence = { group: name, revision, job, reasons: [bounded(losses.text)] }
     return [{ ...about, summary: `revision ${revision} of ${name} is waiting: ${losses.text}`, evidence }]
@@ -121,7 +121,7 @@ function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[
   return [
     {
       ...about,
-      summary: `revision ${revision} of ${name} needs manual action${because}: run ${continueCommand} or ${stopCommand(name, candidate)}${advice}`,
+      summary: `revision ${revision} of ${name} needs manual action${because}: run ${continueCommand} or ${stopCommand(view, name, candidate)}${advice}`,
       evidence: { group: name, revision, job, reasons: why.map(bounded) },
     },
   ]

@@ -18,7 +18,7 @@ import {
   isInState,
   stateValueOf,
 } from '../../kernel/actor-record.ts'
-import { stopCommand } from '../../contract/stop-command.ts'
+import { stopCommand } from '../stop-command.ts'
 import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { acceptJob, checkOpenJobLimit } from './declare.ts'
@@ -132,7 +132,7 @@ function whyUnhandled(
   const advice =
     action === 'promote'
       ? `To see what it waits for, run konor rollout status ${name}`
-      : `To roll it back, run ${stopCommand(name, rollout)}`
+      : `To roll it back, run ${stopCommand(view, name, rollout)}`
   return `policy ${running} does not accept ${action.toUpperCase()} in the state ${state}. ${advice}`
 }
 

@@ -99,14 +99,17 @@ export function lostProtections(earlier: Chain, later: Chain, at: Circumstances)
   const [before, after] = [earlier.map(comparable), later.map(comparable)]
   const [was, is] = [wavesOf(before), wavesOf(after)]
   const isStrong = (one: ResolvedPolicy): boolean => kindOf(one) === 'strong'
+  const hasOwnMachine = (chain: Chain, other: Chain): boolean =>
+    chain.some(one => !builtInPolicies.has(kindOf(one)) && !other.some(({ chart }) => chart === one.chart))
+  // The options of a new custom statechart do not show its waves.
+  const isNewMachine = hasOwnMachine(after, before)
   const losses = {
-    'fewer waves': is.length < was.length,
-    'wider waves': is.some((wave, index) => isWider(wave, was[index] ?? '100%', at)),
+    'fewer waves': !isNewMachine && is.length < was.length,
+    'wider waves': !isNewMachine && is.some((wave, index) => isWider(wave, was[index] ?? '100%', at)),
     'no staging on every node first':
       before.some(isStrong) && !after.some(isStrong) && is.length <= was.length,
-    'a change of its machine, which may protect less': before.some(
-      old => !builtInPolicies.has(kindOf(old)) && !after.some(({ chart }) => chart === old.chart),
-    ),
+    'a change of its machine, which may protect less':
+      hasOwnMachine(before, after) || (isNewMachine && was.length > 1),
   }
   const options = OPTIONS.filter(([option, , isWeaker]) =>
     before.some(old => {

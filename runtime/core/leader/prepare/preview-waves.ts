@@ -45,7 +45,7 @@ export function unmatchedWaveWarnings(view: StateView, principal: string, plans:
       if (omitted.length > 0)
         warnings.push(
           `policy ${policy.name} has no wave for ${describeWave(omitted.length)} of group ${group} (${names}), ` +
-            'which will change at the commit: check the node labels, or end with an offer to 100%',
+            'which will change at the commit: check the node labels, or end with an offer to 100% that no guard skips',
         )
       return warnings.length > 0 && readerOf(view, principal).mayReadText(groupAddress(group)) ? warnings : []
     })

@@ -13,7 +13,7 @@ import { offeredOffline } from '../../../../actors/domain/counts.ts'
 import { freezeOf, isFrozenFor } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
-import { stopCommand } from '../../../core/contract/stop-command.ts'
+import { stopCommand } from '../../../core/leader/stop-command.ts'
 import { type Explanation, rolloutBlockers } from './rollout-blockers.ts'
 
 /**
@@ -28,7 +28,7 @@ export function explainRolloutWait(
 ): Explanation | undefined {
   const { group, revision, gate } = contextOf(run)
   const rollout = contextAt(view, rolloutAddress(group, revision))
-  const losses = explainLosses(rollout)
+  const losses = explainLosses(view, rollout)
   if (losses !== undefined)
     return { text: losses.text, cause: { code: 'blocked', processes: [], lost: losses.nodes } }
   const own = explainState(view, run, absent)
@@ -69,7 +69,7 @@ function emptyWaveText(view: StateView, { group, revision, counts }: PolicyConte
     to === 0 || (typeof to === 'object' && (('where' in to && wanted === 0) || counts.offline === 0))
       ? 'no node matched the labels of this wave when it started'
       : `no node is available for this wave: ${counts.offline} of ${counts.nodes} ${areOrIs(counts.offline)} offline`
-  return `${why} (to roll back, run ${stopCommand(group, rollout)})`
+  return `${why} (to roll back, run ${stopCommand(view, group, rollout)})`
 }
 
 function blockersOf(
@@ -95,7 +95,7 @@ function described(
     verdict === undefined || verdict === null || findings.length === 0 ? [] : [findings.join('; ')]
   const text = stateDescription.replaceAll(/`(konor rollout [a-z]+)`/g, (_, command: string) =>
     command === 'konor rollout abort'
-      ? stopCommand(group, contextAt(view, rolloutAddress(group, revision)))
+      ? stopCommand(view, group, contextAt(view, rolloutAddress(group, revision)))
       : `${command} ${group}`,
   )
   return [text, ...(why === null ? [] : [why]), ...found].join(': ')
@@ -114,7 +114,7 @@ function unreachableQuorumText(
   const live = counts.nodes - counts.offline
   const gone = counts.offline + absent
   const refused = counts.rejected === 0 ? '' : `, ${counts.rejected} rejected the revision`
-  const stop = `run ${stopCommand(group, contextAt(view, rolloutAddress(group, revision)))}`
+  const stop = `run ${stopCommand(view, group, contextAt(view, rolloutAddress(group, revision)))}`
   // Policies ignore absent nodes, so only a policy with a fixed count can require more nodes than exist.
   const remedy =
     counts.offline > 0

@@ -73,7 +73,7 @@ test('a rollout reports an unreachable quorum at once, and absent nodes are list
   await cluster.apply('g')
   t.regex(
     reads.group('g').rollout?.waitsFor ?? '',
-    /^the policy requires 3 nodes: 2 are live, 5 are offline\. Start .*abort g/,
+    /^the policy requires 3 nodes: 2 are live, 5 are offline\. Start .*job undo /,
   )
   await cluster.sendToNode('n3', { type: 'LIVENESS', to: 'alive' })
   await cluster.report('n1', 'g', 1, 'applied')

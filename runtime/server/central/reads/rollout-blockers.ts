@@ -6,7 +6,7 @@ import { phaseFor } from '../../../../actors/domain/counts.ts'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
-import { stopCommand } from '../../../core/contract/stop-command.ts'
+import { stopCommand } from '../../../core/leader/stop-command.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import type { Cause } from '../../../core/contract/cause.ts'
@@ -49,7 +49,8 @@ export function rolloutBlockers(
     .map(record => contextOf(record))
     .flatMap(
       sub =>
-        linkBlocker(view, sub, rollout) ?? (hasReportedProblems ? blockersOn(sub, rollout, isBakeOver) : []),
+        linkBlocker(view, sub, rollout) ??
+        (hasReportedProblems ? blockersOn(view, sub, rollout, isBakeOver) : []),
     )
     .toSorted((one, other) => rankOf(one) - rankOf(other))
   const [first] = blockers
@@ -83,6 +84,7 @@ function linkBlocker(
 }
 
 function blockersOn(
+  view: StateView,
   sub: SubscriptionContext,
   rollout: RolloutContext,
   isBakeOver: boolean,
@@ -108,7 +110,7 @@ function blockersOn(
     const restarted = `${process} on ${node} restarted ${restarts === 1 ? 'once' : `${restarts} times`}`
     const suspect = {
       isSuspect: true,
-      remedy: `to roll back, run ${stopCommand(group, rollout)}. If the change is not the cause, restart the process`,
+      remedy: `to roll back, run ${stopCommand(view, group, rollout)}. If the change is not the cause, restart the process`,
     }
     if (hasCrashed(one, candidate))
       return [
@@ -123,7 +125,7 @@ function blockersOn(
         {
           text: `${process} on ${node} is unhealthy`,
           isSuspect: true,
-          remedy: `konor describe node ${node} shows why. To roll back, run ${stopCommand(group, rollout)}`,
+          remedy: `konor describe node ${node} shows why. To roll back, run ${stopCommand(view, group, rollout)}`,
         },
       ]
     if (one.state === 'gone' && restarts > 1)

@@ -1,0 +1,16 @@
+import { jobAddress } from '../../../actors/domain/addresses.ts'
+import { undoCommand } from '../contract/stop-command.ts'
+import { contextAt } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import { groupNamed } from './state-queries.ts'
+
+/** Returns the command that takes a group's unfinished change off its nodes. The job that created it has no undo. */
+export function stopCommand(
+  view: StateView,
+  group: string,
+  change: Parameters<typeof undoCommand>[0] = {},
+): string {
+  const createdSeq = contextAt(view, jobAddress(change.job ?? ''))?.createdSeq
+  const isFirst = createdSeq !== undefined && createdSeq === groupNamed(view, group)?.createdSeq
+  return (isFirst ? undefined : undoCommand(change)) ?? `konor rollout abort ${group}`
+}
