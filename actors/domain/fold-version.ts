@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 23
+export const FOLD_VERSION = 24
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -164,6 +164,8 @@ export const SINCE = {
   // A failed key check stalls a wait.
   /** In a new rollout, a wave with `each` or `step` repeats, and a `count` limits a `where`. */
   wavesRepeat: 23,
+
+  // Version 24. A replan can name the paths that its job has lost, and the job's waits then need none of their versions.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -277,6 +277,8 @@ export interface Replan {
   readonly groups: readonly string[]
   /** What the job still delivers, if the value was its own. */
   readonly scope?: JobScope
+  /** The paths that the job no longer changes. Since fold version 24. */
+  readonly lostPaths?: readonly string[]
 }
 
 export type JobEvent =

@@ -50,7 +50,7 @@ export function sendToWaits(
   event:
     | { readonly type: 'STOP'; readonly reason: string }
     | { readonly type: 'DISMISS' }
-    | { readonly type: 'DISCARD_PLAN'; readonly isNarrowed?: true },
+    | { readonly type: 'DISCARD_PLAN'; readonly isNarrowed?: true; readonly lostPaths?: readonly string[] },
 ): Instruction[] {
   const groups = context.outcomes.filter(one => phaseOf(one) === 'waiting')
   const waiting = new Set([...unstarted(context), ...groups].map(({ group }) => group))

@@ -81,9 +81,13 @@ export const supersedingInstructions = {
   ],
   discardWaitPlansAndWithdrawRollouts: (
     context: JobContext,
-    { groups, by, scope }: Replan,
+    { groups, by, scope, lostPaths }: Replan,
   ): readonly Instruction[] => [
-    ...sendToWaits(context, { type: 'DISCARD_PLAN', ...(scope && { isNarrowed: true }) }),
+    ...sendToWaits(context, {
+      type: 'DISCARD_PLAN',
+      ...(scope && { isNarrowed: true }),
+      ...(lostPaths && { lostPaths }),
+    }),
     ...groups.map(group => withdraw(context, group, supersededReason(by))),
   ],
   withdrawRolloutAndDeferWait(context: JobContext, { resource, to }: LockLost): readonly Instruction[] {

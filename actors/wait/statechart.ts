@@ -82,7 +82,12 @@ type WaitEvent =
   | { readonly type: 'START'; readonly job: string }
   | { readonly type: 'DISMISS'; readonly job: string }
   | { readonly type: 'SKIP' }
-  | { readonly type: 'DISCARD_PLAN'; readonly job: string; readonly isNarrowed?: true }
+  | {
+      readonly type: 'DISCARD_PLAN'
+      readonly job: string
+      readonly isNarrowed?: true
+      readonly lostPaths?: readonly string[]
+    }
   | { readonly type: 'PLAN_BLOCKED'; readonly blocker: Blocker }
   /** The blocker has ended in the group, or delivers other keys now. */
   | { readonly type: 'RECHECK' }
@@ -338,7 +343,15 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     },
     setBlocker: (_, { blocker }: On<WaitEvent, 'PLAN_BLOCKED'>) => ({ blocker }),
     clearBlocker: () => ({ blocker: undefined }),
-    discardPlan: () => ({ plan: null }),
+    discardPlan: ({ upstream }, { lostPaths }: On<WaitEvent, 'DISCARD_PLAN'>) => ({
+      plan: null,
+      ...(lostPaths && {
+        upstream: upstream.map(one => ({
+          ...one,
+          needs: one.needs.filter(({ path }) => !lostPaths.includes(path)),
+        })),
+      }),
+    }),
     setPlan: (_, { plan }: On<WaitEvent, 'PLANNED'>) => ({ plan }),
     recordGroupStatus({ name, group, plan, ready }, status: Status) {
       if (status.group === group) {

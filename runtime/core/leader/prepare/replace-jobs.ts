@@ -94,8 +94,9 @@ export function replacementFor(
     for (const group of layersOfJob(job).filter(one => !kept.has(one))) layers.add(group)
     const scope = remainingScope(preparation, job, own, kept)
     const hasOtherPaths = !own.isImmediate && job.kind === 'retry' && job.touched.length !== 1
+    const lostPaths = pathsOfJob(job).filter(path => !scope.paths.some(one => one.path === path))
     if (own.stopsOrder(job) || (isEmpty(scope) && !hasOtherPaths)) ended.push(job)
-    else replans.set(job.id, { scope, groups: [] })
+    else replans.set(job.id, { scope, groups: [], ...(lostPaths.length > 0 && { lostPaths }) })
   }
   // No plan has a value of a job that queues behind another.
   if (own.isImmediate || others.some(({ behind }) => behind === undefined))
