@@ -27,6 +27,8 @@ import { sameJobBench } from './benches/same-job.ts'
 import { simulatorBench } from './benches/simulator.ts'
 import { cliBench, startBench } from './benches/start.ts'
 import { codePathBench } from './benches/code-path.ts'
+import { guardedCostBench, manyGroupsBench } from './benches/rollout-cost.ts'
+import { undoBench } from './benches/undo.ts'
 import { writesBench } from './benches/writes.ts'
 
 /** In run order. The machine's baseline capabilities come first. */
@@ -50,6 +52,9 @@ export const allBenches: readonly Bench[] = [
   linksBench,
   timelineBench,
   fleetBench,
+  undoBench,
+  guardedCostBench,
+  manyGroupsBench,
   sharedLinksBench,
   failoverTimeBench,
   failoverBench,

@@ -7,11 +7,10 @@ import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { queryScript } from '../programs/central-script.ts'
-import { SimulatedFleet } from '../programs/simulated-fleet.ts'
+import { FLEET_AGENTS, SimulatedFleet } from '../programs/simulated-fleet.ts'
 
 const LINKED_AGENTS = 1_000
 const VIEWED_AGENTS = 5_000
-const FLEET_AGENTS = Number(process.env['KONOR_BENCH_AGENTS'] ?? 10_000)
 /** Lets the compilation and garbage collection that follow a burst of work finish. */
 const SETTLE_MS = 20_000
 const QUIET_MS = 5_000
@@ -166,7 +165,7 @@ async function measurePhases(
 async function measurePhase(
   fleet: SimulatedFleet,
   phase: string,
-  work: () => Promise<void>,
+  work: () => Promise<unknown>,
 ): Promise<Figure[]> {
   const { central, linksLost } = fleet
   const journaled = await fleet.journaled()

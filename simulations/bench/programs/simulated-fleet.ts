@@ -4,7 +4,7 @@ import type { CentralView } from '../../../runtime/core/contract/fleet-views.ts'
 import type { RolloutTimelineView } from '../../../runtime/core/contract/timeline-views.ts'
 import { ChildProgram } from '../../kit/child-program.test.kit.ts'
 import { startNats } from '../../kit/nats-servers.test.kit.ts'
-import { pollUntil } from '../../kit/poll-until.test.kit.ts'
+import { type PollOptions, pollUntil } from '../../kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
@@ -12,18 +12,24 @@ import { applyManifests, createToken, groupManifests, untilServed } from './cent
 import { type CentralScript, type CentralScriptOptions, startCentralScript } from './central-script.ts'
 import { expectStatus } from './http-client.ts'
 
-const GROUP = 'fleet'
+export const FLEET_AGENTS = Number(process.env['KONOR_BENCH_AGENTS'] ?? 10_000)
 const PATH = '/bench/fleet'
-const POLICY = { uses: 'gradual', with: { waves: ['1%', '10%', '50%', '100%'], bake: '1s' } }
+export const WAVES = ['1%', '10%', '50%', '100%']
+const POLICY = { uses: 'gradual', with: { waves: WAVES, bake: '1s' } }
 /** Keeps each process below common limits on open files. */
-const AGENTS_PER_PROCESS = 2_500
+export const AGENTS_PER_PROCESS = 2_500
 /** Rare enough that polling adds little to central's CPU time. */
 const SERVED_POLL_MS = 500
 const LONG_TIMEOUT = { timeoutMs: 600_000 }
 
 type Script = Parameters<typeof startCentralScript>[1]
 
-/** A real central with one group of simulated agents (`crowd.ts`), whose policy has four waves. */
+interface FleetOptions extends CentralScriptOptions {
+  /** The number of groups that every agent joins. They share one ConfigSet. Default: 1. */
+  readonly groups?: number
+}
+
+/** A real central with simulated agents (`crowd.ts`), whose policy has four waves. */
 export class SimulatedFleet {
   /** The leader. */
   central: CentralScript
@@ -31,9 +37,12 @@ export class SimulatedFleet {
   readonly #context: BenchContext
   readonly #script: Script
   readonly #crowds: ChildProgram[] = []
+  readonly #groups: readonly string[]
   #agents = 0
+  #changes = 0
 
-  private constructor(context: BenchContext, script: Script, central: CentralScript) {
+  private constructor(context: BenchContext, script: Script, central: CentralScript, groups: number) {
+    this.#groups = Array.from({ length: groups }, (_, index) => (index === 0 ? 'fleet' : `fleet${index}`))
     this.#context = context
     this.#script = script
     this.central = central
@@ -42,11 +51,17 @@ export class SimulatedFleet {
   static async start(
     context: BenchContext,
     script: Script,
-    options: CentralScriptOptions,
+    { groups = 1, ...options }: FleetOptions,
   ): Promise<SimulatedFleet> {
     const central = await startCentralScript(context, script, options)
-    await applyManifests(central.http, groupManifests(GROUP, PATH, POLICY))
-    return new SimulatedFleet(context, script, central)
+    const fleet = new SimulatedFleet(context, script, central, groups)
+    for (const group of fleet.#groups) await applyManifests(central.http, groupManifests(group, PATH, POLICY))
+    return fleet
+  }
+
+  async setPolicy(policy: object): Promise<void> {
+    for (const group of this.#groups)
+      await applyManifests(this.central.http, groupManifests(group, PATH, policy).slice(1))
   }
 
   /** Starts three centrals on one NATS server. */
@@ -91,15 +106,17 @@ export class SimulatedFleet {
   }
 
   createToken(uses: number): Promise<string> {
-    return createToken(this.central.http, GROUP, uses)
+    return createToken(this.central.http, 'fleet', uses)
   }
 
-  async join(agents: number): Promise<void> {
+  async join(agents: number, ...mode: [] | ['serve-requests']): Promise<void> {
     const script = fileURLToPath(new URL('crowd.js', import.meta.url))
     for (let left = agents; left > 0; left -= AGENTS_PER_PROCESS) {
       const count = Math.min(left, AGENTS_PER_PROCESS)
-      const token = await this.createToken(count)
-      const args = [script, `part${this.#crowds.length}`, String(count), token]
+      const tokens = await Promise.all(
+        this.#groups.map(group => createToken(this.central.http, group, count)),
+      )
+      const args = [script, `part${this.#crowds.length}`, String(count), tokens.join(), ...mode]
       this.#crowds.push(new ChildProgram(this.#context, process.execPath, args))
     }
     this.#agents += agents
@@ -112,23 +129,35 @@ export class SimulatedFleet {
       await crowd.waitUntil('all agents are linked', () => crowd.stdout.endsWith('up\n'), LONG_TIMEOUT)
   }
 
-  /** Rolls out revision 2, and waits until every agent has applied it. */
-  async rollOut(): Promise<void> {
+  /** Rolls out a new value, waits until every agent has applied it, and returns its job. */
+  async rollOut(): Promise<string> {
+    const job = await this.#succeed('PUT', `config${PATH}/key`, { value: `change ${++this.#changes}` })
+    await this.untilServed()
+    return job
+  }
+
+  /** Resolves when the undo has succeeded. */
+  async undo(job: string): Promise<void> {
+    await this.#succeed('POST', `jobs/${job}/undo`, {})
+  }
+
+  /** Waits until every agent runs the committed revisions. */
+  async untilServed(options: PollOptions = LONG_TIMEOUT): Promise<void> {
+    for (const group of this.#groups)
+      await untilServed(this.central.http, group, this.#agents, { ...options, intervalMs: SERVED_POLL_MS })
+  }
+
+  async #succeed(method: string, route: string, body: object): Promise<string> {
     const { http } = this.central
-    const { status } = await http.send(
-      'PUT',
-      `/api/v1/config${PATH}/key`,
-      { value: 'second' },
-      { prefer: 'wait=60' },
-    )
-    if (status >= 300) throw new Error(`the change was rejected with status ${status}`)
-    await untilServed(http, GROUP, this.#agents, { ...LONG_TIMEOUT, intervalMs: SERVED_POLL_MS })
+    const { status, text } = await http.send(method, `/api/v1/${route}`, body, { prefer: 'wait=300' })
+    if (status !== 200) throw new Error(`the job did not succeed (status ${status}): ${text.slice(0, 500)}`)
+    return (JSON.parse(text) as { readonly id: string }).id
   }
 
   /** Requests the timeline of the rollout until it is complete, as the inspector does. */
   async timeline(): Promise<RolloutTimelineView> {
     for (;;) {
-      const answer = await this.central.http.send('GET', `/api/v1/groups/${GROUP}/revisions/2/course`)
+      const answer = await this.central.http.send('GET', '/api/v1/groups/fleet/revisions/2/course')
       const view = expectStatus(answer, 200) as RolloutTimelineView
       if (view.unknown !== undefined) throw new Error(view.unknown)
       if (view.isPartial !== true) return view
