@@ -55,6 +55,8 @@ export interface LivenessOptions {
 const PROBE_AFTER_HEARTBEATS = 2
 /** Event loop turns in which buffered messages can still be read before a link counts as silent. */
 const GRACE_TURNS = 2
+/** After a restart, all nodes are open and each one that returns is an event. Only the sweep then judges them. */
+const JUDGED_AT_ONCE_MAX = 100
 /** Internal messages that a change causes per group of the node: subscription, group, rollouts, policies. */
 const MESSAGES_PER_GROUP = 6
 
@@ -309,6 +311,7 @@ export class LivenessMonitor {
   }
 
   #publishSoon(): void {
+    if (this.#open.size > JUDGED_AT_ONCE_MAX) return
     const sinceMs = this.#options.clock.monotonicMs() - this.#publishedAtMs
     if (this.#stopped || this.#cancelSoon !== undefined || sinceMs < LIVENESS_RECORD_INTERVAL_MS) return
     this.#cancelSoon = this.#options.clock.startTimer(0, () => {
