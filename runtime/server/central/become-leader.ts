@@ -174,7 +174,7 @@ function runSteps(
 }
 
 function takeCheckpoints(
-  { journal, logger, checkpointRecords: everyRecords, keepHistoryMs }: ComposeOptions,
+  { journal, logger, clock, checkpointRecords: everyRecords, keepHistoryMs }: ComposeOptions,
   leader: RunningLeader,
   { kernel, fromSeq: lastSeq }: OpenedKernel,
   isStandalone: boolean,
@@ -184,6 +184,7 @@ function takeCheckpoints(
     state: kernel.state,
     journal,
     logger,
+    clock,
     lastSeq,
     ...(everyRecords === undefined ? {} : { everyRecords }),
     ...(keepHistoryMs === undefined ? {} : { keepHistoryMs }),

@@ -127,3 +127,32 @@ test('retained checkpoints become sparser with age', t => {
     t.true(gap <= Math.max(50_000, (30_000_000 - seq) / 4), `${gap} records before ${seq}`)
   }
 })
+
+test('a few large records cause a checkpoint, but not while more of them follow', async t => {
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  await core.apply(declare('one'))
+  const names = Array.from({ length: 200 }, (_, index) => `n${index}`)
+  await core.join('web', ...names)
+  const { leader, kernel, journal, clock } = core
+  const checkpointer = startCheckpointer({
+    leader,
+    state: kernel.state,
+    journal,
+    logger: silentLogger,
+    clock,
+    lastSeq: 0,
+  })
+  t.teardown(() => checkpointer.stop())
+  const pass = async (ms: number) => {
+    clock.advanceBy(ms)
+    await core.quiet()
+  }
+  for (let round = 0; round < 110; round++) {
+    await core.liveness(round % 2 === 0 ? 'suspect' : 'alive', ...names)
+    await pass(500)
+  }
+  t.is(await journal.getCheckpoint(), undefined)
+  await pass(500)
+  t.true((await openKernel(REGISTRY, journal)).replayed <= 2)
+})

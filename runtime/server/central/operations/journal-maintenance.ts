@@ -102,6 +102,16 @@ async function compactAndSweep(
  */
 export const CHECKPOINT_RECORDS = 10_000
 
+/**
+ * One record can change thousands of actors. A checkpoint is also due after this many changes per actor, and at least
+ * the minimum. A replay of those takes about as long as loading the checkpoint.
+ */
+const CHANGES_PER_ACTOR = 2
+const CHANGES_MIN = 20_000
+/** Encoding a large state blocks central, so that checkpoint waits until no record has been this large for a while. */
+const BURST_CHANGES_MIN = 16
+const QUIET_MS = 1_000
+
 /** Checkpoints per retention period. History can outlive the period by at most one checkpoint interval. */
 const CHECKPOINTS_PER_HISTORY = 8
 
@@ -113,6 +123,8 @@ export interface CheckpointerOptions {
   /** Sequence number of the newest checkpoint, or 0. */
   readonly lastSeq: number
   readonly everyRecords?: number
+  /** Without it, changes of actors make no checkpoint due. */
+  readonly clock?: Clock
   /**
    * See `MaintenanceOptions.keepHistoryMs`. History is truncated only at checkpoints, so an idle journal needs them
    * too.
@@ -127,8 +139,8 @@ export interface Checkpointer {
 }
 
 /**
- * Creates a checkpoint after a number of records or an interval. Stores the state's canonical bytes outside the hash
- * chain, and their hash as a record in it. A failure only makes the next restart slower.
+ * Creates a checkpoint after a number of records or changes, or an interval. Stores the state's canonical bytes outside
+ * the hash chain, and their hash as a record in it. A failure only makes the next restart slower.
  */
 export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
   const { leader, state, journal, logger, everyRecords = CHECKPOINT_RECORDS } = options
@@ -136,8 +148,12 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
   let lastSeq = options.lastSeq
   // The age of the existing checkpoint is unknown, so the first record triggers a new one.
   let lastAtMs = -Infinity
+  // The replayed changes count too. Each actor's last one is known.
+  let changes = [...state.actors()].filter(({ changedSeq }) => changedSeq > lastSeq).length
+  let cancelQuiet: (() => void) | undefined
   let underWay: Promise<void> | undefined
   const take = async (): Promise<void> => {
+    changes = 0
     const bytes = encodeState(state)
     const { seq, timeMs } = state.position
     const stateHash = digestOfBytes(bytes)
@@ -154,9 +170,8 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
     const { seq, timeMs } = state.position
     return seq - lastSeq >= everyRecords || (seq > lastSeq && timeMs - lastAtMs > everyMs)
   }
-  const takeDue = (): void => {
-    if (underWay !== undefined || !isDue()) return
-    underWay = take()
+  const start = (): void => {
+    underWay ??= take()
       .catch((cause: unknown) =>
         logger.warn({ err: cause }, 'checkpoint failed; will retry at the next interval'),
       )
@@ -164,12 +179,26 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
         underWay = undefined
       })
   }
-  const unsubscribe = leader.onFolded(takeDue)
+  const hasManyChanges = (): boolean =>
+    changes >= CHANGES_MIN && changes >= CHANGES_PER_ACTOR * state.actorCount()
+  const unsubscribe = leader.onFolded(({ changed }) => {
+    changes += changed.size
+    if (isDue()) return start()
+    if (!hasManyChanges() || (cancelQuiet !== undefined && changed.size < BURST_CHANGES_MIN)) return
+    cancelQuiet?.()
+    cancelQuiet = options.clock?.startTimer(QUIET_MS, () => {
+      cancelQuiet = undefined
+      if (hasManyChanges()) start()
+    })
+  })
   return {
     async take() {
       await underWay
       if (state.position.seq > lastSeq) await take()
     },
-    stop: unsubscribe,
+    stop() {
+      unsubscribe()
+      cancelQuiet?.()
+    },
   }
 }
