@@ -165,7 +165,7 @@ export const SINCE = {
   /** In a new rollout, a wave with `each` or `step` repeats, and a `count` limits a `where`. */
   wavesRepeat: 23,
 
-  // Version 24. A replan can name the paths that its job has lost, and the job's waits then need none of their versions.
+  // Version 24. A replan can name the paths that its job has lost, whose versions its waits then do not need.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -145,6 +145,10 @@ export class Draft implements StateView {
     return this.#actors.size
   }
 
+  get hasEffectChanges(): boolean {
+    return this.#effects.size > 0
+  }
+
   /** Merges all changes into the underlying draft or state. */
   mergeInto(below: Draft | KernelState): void {
     for (const [address, record] of this.#actors) {

@@ -15,6 +15,7 @@ import type { LeaderOptions, RecordedInput, RunningLeader } from './leader.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
 import { runYielding, runAtOnce } from '../kernel/slices.ts'
+import { replyToRepeatedFact } from './repeated-facts.ts'
 import { BaseLeader } from './base-leader.ts'
 
 /** Maximum number of queued inputs. Beyond it, senders get a retryable error (backpressure). */
@@ -85,6 +86,14 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
 
   submitFact(input: Input, rebuild = (): Input => input): Promise<RecordedInput> {
     return this.#enqueue(true, () => ({ input: rebuild() }))
+  }
+
+  answerIfRepeated(input: Input): RecordedInput | undefined {
+    if (this.#stopped !== undefined) return undefined
+    const { kernel, clock } = this.#options
+    const reply = replyToRepeatedFact(kernel, input, clock.wallMs())
+    const { timeline, seq } = this.position
+    return reply?.ok === true ? { body: reply.body, timeline, seq } : undefined
   }
 
   dryRun<Result extends Prepared>(prepare: (preparation: Preparation) => Result): Promise<Result> {

@@ -69,6 +69,11 @@ export interface Leader {
    * stale, so `rebuild` recreates it at fold time.
    */
   submitFact(input: Input, rebuild?: () => Input): Promise<RecordedInput>
+  /**
+   * Answers a fact without a record if it would change nothing. The answer precedes all queued inputs, so the caller
+   * must have no earlier fact among them.
+   */
+  answerIfRepeated?(input: Input): RecordedInput | undefined
   /** Called after each durable batch, in order. */
   onFolded(listener: (folded: FoldedRecord) => void): () => void
   /** Called for each durable record, in order. Unlike `onFolded`, it shows the states within a batch. */

@@ -12,7 +12,6 @@ import { AGENTS_PER_PROCESS, FLEET_AGENTS, SimulatedFleet } from '../programs/si
 const GOSSIP = { assumesGossip: true }
 const BARE_ROUNDS = 7
 const UNDOS = 5
-const RESTARTS = 3
 /** A person needs at least this long to notice a bad change. */
 const REACTION_MS = 2_000
 
@@ -25,9 +24,7 @@ export const undoBench: Bench = {
     const fleet = await SimulatedFleet.start(context, 'weighed-central.js', GOSSIP)
     await fleet.join(FLEET_AGENTS)
     const steadyMs = await medianOf(context, 'undo', UNDOS, () => undoMs(fleet))
-    const restartedMs = await medianOf(context, 'undo after a restart', RESTARTS, () =>
-      undoMs(fleet, () => fleet.restart(GOSSIP)),
-    )
+    const restartedMs = await undoMs(fleet, () => fleet.restart(GOSSIP))
     const startMs = performance.now()
     await fleet.restart(GOSSIP)
     const readyMs = performance.now() - startMs

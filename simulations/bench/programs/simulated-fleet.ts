@@ -1,4 +1,6 @@
 import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import type { JobView } from '../../../runtime/core/contract/job-views.ts'
 import { fileURLToPath } from 'node:url'
 import type { CentralView } from '../../../runtime/core/contract/fleet-views.ts'
 import type { RolloutTimelineView } from '../../../runtime/core/contract/timeline-views.ts'
@@ -149,9 +151,14 @@ export class SimulatedFleet {
 
   async #succeed(method: string, route: string, body: object): Promise<string> {
     const { http } = this.central
-    const { status, text } = await http.send(method, `/api/v1/${route}`, body, { prefer: 'wait=300' })
-    if (status !== 200) throw new Error(`the job did not succeed (status ${status}): ${text.slice(0, 500)}`)
-    return (JSON.parse(text) as { readonly id: string }).id
+    const first = await http.send(method, `/api/v1/${route}`, body, { prefer: 'wait=60' })
+    let job = expectStatus(first, first.status === 202 ? 202 : 200) as JobView
+    while (job.finishedAt === undefined) {
+      await pause(SERVED_POLL_MS)
+      job = expectStatus(await http.send('GET', `/api/v1/jobs/${job.id}`), 200) as JobView
+    }
+    if (job.state !== 'succeeded') throw new Error(`job ${job.id} is ${job.state}: ${job.reason}`)
+    return job.id
   }
 
   /** Requests the timeline of the rollout until it is complete, as the inspector does. */

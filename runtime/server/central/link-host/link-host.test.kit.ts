@@ -77,6 +77,7 @@ export class TestHost {
           input.route === 'hello' || options.submitFact === undefined
             ? leader.submitFact(input, rebuild)
             : options.submitFact(input, rebuild),
+        answerIfRepeated: input => leader.answerIfRepeated?.(input),
         onFolded: listener => leader.onFolded(listener),
         getBlob: digest => leader.getBlob(digest),
         cachedBlob: digest => leader.cachedBlob?.(digest),

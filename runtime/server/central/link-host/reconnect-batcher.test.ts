@@ -1,5 +1,8 @@
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import * as fc from 'fast-check'
+import { subscriptionAddress } from '../../../../actors/domain/addresses.ts'
+import { contextOf } from '../../../core/kernel/actor-record.ts'
+import { reportInput } from './inputs.ts'
 import type { Input } from '../../../core/kernel/input.ts'
 import { declare } from '../../../core/leader/core.test.kit.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
@@ -53,7 +56,7 @@ test('agents that reconnect together share records, and a single agent does not 
   for (const name of names) {
     const agent = await world.dial(name)
     agents.push(agent)
-    agent.hello()
+    agent.hello(undefined, { version: '1.1.0' })
     await settle()
   }
   const welcomed = agents.filter(agent => agent.all('welcome').length > 0)
@@ -68,4 +71,53 @@ test('agents that reconnect together share records, and a single agent does not 
   await world.pass(RECONNECT_RECORD_INTERVAL_MS)
   for (const agent of agents) await agent.next('recorded')
   t.is(leader.position.seq - beforeSeq, RECONNECT_BURST_MAX + 2)
+})
+
+const APPLIED = { revision: 1, phase: 'applied' } as const
+
+async function withReport(t: ExecutionContext) {
+  const world = await TestHost.start()
+  t.teardown(() => world.stop())
+  await world.core.apply(declare('one'))
+  const first = await world.join('n1', 'web')
+  await first.report('web', APPLIED, 1)
+  await world.pass(1_000)
+  const subscription = () => contextOf(world.core.record(subscriptionAddress('web', 'n1')))
+  return { world, first, subscription, leader: world.core.leader }
+}
+
+test('a reconnect that changes nothing needs no record, and any change does', async t => {
+  const { world, leader, subscription } = await withReport(t)
+  const reconnect = async (seq: number, report: object, hello = {}): Promise<number> => {
+    const beforeSeq = leader.position.seq
+    const agent = await world.dial('n1')
+    agent.hello(undefined, hello)
+    await agent.next('welcome')
+    agent.sendReport([{ ...reportOf('web', APPLIED, 1), ...report }], seq)
+    t.is((await agent.next('recorded')).seq, seq)
+    return leader.position.seq - beforeSeq
+  }
+  t.is(await reconnect(10, {}), 0)
+  t.is(await reconnect(20, { processes: 3 }), 1)
+  t.is(subscription().processes, 3)
+  t.is(await reconnect(30, { processes: 3 }, { labels: { tier: 'b' } }), 1)
+})
+
+test('a node that the journal has as offline is recorded when it returns', async t => {
+  const { world, subscription } = await withReport(t)
+  await world.core.liveness('offline', 'n1')
+  t.true(subscription().offline)
+  await (await world.dial('n1')).welcomed()
+  t.false(subscription().offline)
+})
+
+test("a report that repeats the state does not overtake the same node's earlier report", async t => {
+  const { leader, subscription } = await withReport(t)
+  const batcher = new ReconnectBatcher(leader, new VirtualClock())
+  const report = (seq: number, processes: number) =>
+    reportInput({ t: 'report', seq, groups: [{ ...reportOf('web', APPLIED, 1), processes }] }, 'n1')
+  const [older, newer] = [{}, {}]
+  await batcher.hello(newer, report(10, 1), true)
+  await Promise.all([batcher.report(older, report(11, 5)), batcher.report(newer, report(12, 1))])
+  t.is(subscription().processes, 1)
 })

@@ -6,35 +6,38 @@ import { RECONNECT_BURST_MAX, RECONNECT_RECORD_INTERVAL_MS } from './link-host-o
 /**
  * Submits the facts of links, and makes agents that reconnect together share records. A token bucket limits the records
  * for the `hello` and the first report of such links. An input that finds the bucket empty waits for the next token, so
- * only a crowd waits. Each link has at most one `hello` and `REPORTS_WAITING_MAX` reports in a batch.
+ * only a crowd waits. If such an input changes nothing, it needs no record and does not wait.
+ * Each link has at most one `hello` and `REPORTS_WAITING_MAX` reports in a batch.
  */
 export class ReconnectBatcher {
-  readonly #leader: Pick<Leader, 'submitFact'>
+  readonly #leader: Pick<Leader, 'submitFact' | 'answerIfRepeated'>
   readonly #clock: Clock
   /** Links that have reconnected and not reported yet. */
   readonly #unreported = new WeakSet<object>()
   /** The links with an input in `#batch`. Their later inputs must not overtake it. */
   readonly #waiting = new Set<object>()
+  /** The number of inputs without a reply, by sender. Some may be from the sender's previous link. */
+  readonly #unanswered = new Map<string, number>()
   readonly #batch: (() => void)[] = []
   /** The time at which the bucket is full again. */
   #fullAtMs = -Infinity
   #cancel: CancelTimer = () => {}
 
-  constructor(leader: Pick<Leader, 'submitFact'>, clock: Clock) {
+  constructor(leader: Pick<Leader, 'submitFact' | 'answerIfRepeated'>, clock: Clock) {
     this.#leader = leader
     this.#clock = clock
   }
 
   /** @param isReconnect False for a link that has redeemed a token. A join never waits. */
   hello(link: object, input: Input, isReconnect: boolean): Promise<RecordedInput> {
-    if (!isReconnect) return this.#leader.submitFact(input)
+    if (!isReconnect) return this.#track(input, this.#leader.submitFact(input))
     this.#unreported.add(link)
-    return this.#pace(link, input)
+    return this.#answerOrPace(link, input)
   }
 
   report(link: object, input: Input): Promise<RecordedInput> {
     const isPaced = this.#unreported.delete(link) || this.#waiting.has(link)
-    return isPaced ? this.#pace(link, input) : this.#leader.submitFact(input)
+    return isPaced ? this.#answerOrPace(link, input) : this.#track(input, this.#leader.submitFact(input))
   }
 
   /** Submits the waiting inputs in one turn, so that they share a record. */
@@ -42,6 +45,22 @@ export class ReconnectBatcher {
     this.#cancel()
     this.#waiting.clear()
     for (const submit of this.#batch.splice(0)) submit()
+  }
+
+  #answerOrPace(link: object, input: Input): Promise<RecordedInput> {
+    const known = this.#unanswered.has(input.by) ? undefined : this.#leader.answerIfRepeated?.(input)
+    return known === undefined ? this.#track(input, this.#pace(link, input)) : Promise.resolve(known)
+  }
+
+  #track({ by }: Input, reply: Promise<RecordedInput>): Promise<RecordedInput> {
+    this.#unanswered.set(by, (this.#unanswered.get(by) ?? 0) + 1)
+    const forget = (): void => {
+      const left = (this.#unanswered.get(by) ?? 1) - 1
+      if (left === 0) this.#unanswered.delete(by)
+      else this.#unanswered.set(by, left)
+    }
+    reply.then(forget, forget)
+    return reply
   }
 
   #pace(link: object, input: Input): Promise<RecordedInput> {
