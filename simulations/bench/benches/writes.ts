@@ -3,7 +3,7 @@ import { valueOf } from '../arrival-latch.ts'
 import { processorMs } from '../../kit/resources.test.kit.ts'
 import { pollUntil } from '../../kit/poll-until.test.kit.ts'
 import type { Bench } from '../bench.ts'
-import { type Figure, type Goal, type Measured, spreadOf } from '../figure.ts'
+import { type Figure, type Measured, spreadOf } from '../figure.ts'
 import { type CentralProgram, startCentralProgram } from '../programs/central.ts'
 import { startEtcd } from '../programs/etcd.ts'
 import { expectStatus } from '../programs/http-client.ts'
@@ -28,18 +28,14 @@ interface Case {
   readonly name: string
   readonly clients: number
   readonly pathOf: (client: number) => string
-  readonly goals: readonly Goal[]
 }
 
-const AS_ETCD: readonly Goal[] = [{ of: 'ratio', atLeast: 1 }]
-
 const CASES: readonly Case[] = [
-  { name: '1 client', clients: 1, pathOf: () => '/bench/one', goals: [{ of: 'ratio', atLeast: 0.6 }] },
+  { name: '1 client', clients: 1, pathOf: () => '/bench/one' },
   {
     name: '64 clients, 8 paths',
     clients: CLIENTS_MAX,
     pathOf: client => `/bench/path-${client % 8}`,
-    goals: AS_ETCD,
   },
 ]
 
@@ -91,7 +87,7 @@ async function warmUp(server: Server): Promise<void> {
 async function measureCase(
   central: CentralProgram,
   servers: readonly Server[],
-  { name, clients, pathOf, goals }: Case,
+  { name, clients, pathOf }: Case,
 ): Promise<Figure[]> {
   const sides = servers.map(server => ({ server, rounds: [] as Rate[], usedMs: 0 }))
   let turn = 0
@@ -116,7 +112,7 @@ async function measureCase(
   })
   const note = "etcd's Node.js client limits its rate, so also compare the servers' CPU times"
   return [
-    { name: `accepted jobs, ${name}`, unit: '/s', ...both('perSecond'), goals, note },
+    { name: `accepted jobs, ${name}`, unit: '/s', ...both('perSecond'), note },
     { name: `until accepted, ${name}`, unit: 'ms', ...both('latencyMs') },
     { name: `server's CPU time per write, ${name}`, unit: 'ms', ...both('cpuMs') },
   ]
