@@ -67,6 +67,17 @@ test('a correction for one group does not retry the file that only another group
   t.deepEqual(await pipeline.valuesOf('name'), ['test', 'staging', 'prod'])
 })
 
+test('a correction for one group does not retry a shared file that another group rejected', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.core.apply(manifests('Group prod { sets: [/base, /prod], policy: eventual }'))
+  await pipeline.core.apply(files('pool: 666, color: red', 'name: typo'))
+  for (const group of ['dev', 'prod']) await pipeline.reject(group)
+  await pipeline.accept('dev', 'prod')
+  await pipeline.core.apply(files('pool: 666, color: red'))
+  await pipeline.core.quiet()
+  t.is((await pipeline.values('prod'))['pool'], 1)
+})
+
 test('an apply that corrects nothing does not retry a rejected job', async t => {
   const pipeline = await afterRejection(t)
   await pipeline.core.apply(files('pool: 2, color: typo, other: 1'))

@@ -1,6 +1,9 @@
 // A pipeline corrects one file of a rejected job, and applies all files again. The unchanged ones must come along.
 
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { includesVersion } from '../../../../actors/domain/revision.ts'
+import { outcomeIn } from '../../../../actors/job/context.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { versionsAt } from '../job-scope.ts'
 import type { Preparation } from '../preparation.ts'
@@ -53,7 +56,18 @@ export function restOfCorrectedJobs(
       .filter(({ job }) => repeated.has(job))
       .map(one => patchOf(preparation, path, one))
       .some(patch => patch.keys.some(key => !agreeAt(preparation, path)(key, patch.entries, entries)))
-  const isRest = (path: string): boolean => stoppedVersions(path).some(({ job }) => corrected.has(job))
+  // A shared path returns to all its groups. Unless the gate needs it, it stays away from one that rejected it.
+  const reachesRejection = (path: string): boolean =>
+    groupsBehindHead(view, path).some(
+      group =>
+        !concerned.has(group) &&
+        [...corrected].some(
+          id => outcomeIn(contextAt(view, jobAddress(id))?.outcomes ?? [], group)?.outcome === 'rolled-back',
+        ),
+    )
+  const isRest = (path: string): boolean =>
+    stoppedVersions(path).some(({ job }) => corrected.has(job)) &&
+    (refusals.length > 0 || !reachesRejection(path))
   if (corrected.size + repeated.size === 0) return []
   return unchanged.flatMap(([path, { entries }]) =>
     isRest(path) || isCorrection(path, entries) ? [path] : [],
