@@ -111,6 +111,8 @@ const CHANGES_MIN = 20_000
 /** Encoding a large state blocks central, so that checkpoint waits until no record has been this large for a while. */
 const BURST_CHANGES_MIN = 16
 const QUIET_MS = 1_000
+/** At this many times the changes that make it due, a checkpoint no longer waits. */
+const OVERDUE_FACTOR = 4
 
 /** Checkpoints per retention period. History can outlive the period by at most one checkpoint interval. */
 const CHECKPOINTS_PER_HISTORY = 8
@@ -123,7 +125,7 @@ export interface CheckpointerOptions {
   /** Sequence number of the newest checkpoint, or 0. */
   readonly lastSeq: number
   readonly everyRecords?: number
-  /** Without it, changes of actors make no checkpoint due. */
+  /** Without it, changes of actors cause a checkpoint only once it is overdue. */
   readonly clock?: Clock
   /**
    * See `MaintenanceOptions.keepHistoryMs`. History is truncated only at checkpoints, so an idle journal needs them
@@ -179,11 +181,11 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
         underWay = undefined
       })
   }
-  const hasManyChanges = (): boolean =>
-    changes >= CHANGES_MIN && changes >= CHANGES_PER_ACTOR * state.actorCount()
+  const hasManyChanges = (factor = 1): boolean =>
+    changes >= factor * CHANGES_MIN && changes >= factor * CHANGES_PER_ACTOR * state.actorCount()
   const unsubscribe = leader.onFolded(({ changed }) => {
     changes += changed.size
-    if (isDue()) return start()
+    if (isDue() || hasManyChanges(OVERDUE_FACTOR)) return start()
     if (!hasManyChanges() || (cancelQuiet !== undefined && changed.size < BURST_CHANGES_MIN)) return
     cancelQuiet?.()
     cancelQuiet = options.clock?.startTimer(QUIET_MS, () => {
