@@ -11,6 +11,7 @@ import { firstVerdictsWaitMs } from './first-verdicts.ts'
 import { DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
 import { systemInput } from './input-of.ts'
+import { LEASE_MS } from './lease.ts'
 import type { LeaderOptions, RecordedInput, RunningLeader } from './leader.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
@@ -43,6 +44,8 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   #running: Promise<void> | undefined
   #stopped: KonorError | undefined
   #isDeposed = false
+  /** The start of the last successful append, which proved that no other central was the leader. */
+  #appendedAtMs = -Infinity
 
   constructor(options: LeaderOptions) {
     super(options)
@@ -89,8 +92,9 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   }
 
   answerIfRepeated(input: Input): RecordedInput | undefined {
-    if (this.#stopped !== undefined) return undefined
     const { kernel, clock } = this.#options
+    // Another central can claim only after several silent leases.
+    if (this.#stopped !== undefined || clock.monotonicMs() - this.#appendedAtMs >= LEASE_MS) return undefined
     const reply = replyToRepeatedFact(kernel, input, clock.wallMs())
     const { timeline, seq } = this.position
     return reply?.ok === true ? { body: reply.body, timeline, seq } : undefined
@@ -257,6 +261,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     // The records are durable, but another central may be the leader now. Callers must get the outcome from that
     // central.
     if (this.#isDeposed) throw outcomeUnknownError(LOST_ROLE)
+    this.#appendedAtMs = startedMs
     this.#options.onAppended?.({
       durationMs: this.#options.clock.monotonicMs() - startedMs,
       bytes: pending.reduce(

@@ -31,6 +31,7 @@ export interface AbsenceWatchOptions {
   readonly leader: Leader
   readonly clock: Clock
   readonly logger: Logger
+  readonly linkOf: (node: string) => object | undefined
 }
 
 /**
@@ -77,6 +78,8 @@ export class AbsenceWatch {
     let endedCount = 0
     for (const [node, dueMs] of this.#gone) {
       if (dueMs > nowMs || (!mayAccuse && this.#inherited.has(node))) continue
+      // The node may have returned before its leave was durable. The next liveness record corrects that.
+      if (this.#options.linkOf(node) !== undefined) continue
       if (absent.length + endedCount >= ABSENCES_PER_INPUT_MAX) break
       const counting = this.#groupsCounting(node)
       const isEphemeral = contextAt(this.#options.leader.view, nodeAddress(node))?.ephemeral === true

@@ -1,7 +1,10 @@
 import test, { type ExecutionContext } from 'ava'
 import * as fc from 'fast-check'
 import { subscriptionAddress } from '../../../../actors/domain/addresses.ts'
-import { contextOf } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
+import { LEASE_MS } from '../../../core/leader/lease.ts'
+import { silentLogger } from '../../../lib/ports/logger.ts'
+import { AbsenceWatch } from './absence-watch.ts'
 import { reportInput } from './inputs.ts'
 import type { Input } from '../../../core/kernel/input.ts'
 import { declare } from '../../../core/leader/core.test.kit.ts'
@@ -120,4 +123,27 @@ test("a report that repeats the state does not overtake the same node's earlier 
   await batcher.hello(newer, report(10, 1), true)
   await Promise.all([batcher.report(older, report(11, 5)), batcher.report(newer, report(12, 1))])
   t.is(subscription().processes, 1)
+})
+
+test('a leader without a recent append proves with a record that it still leads', async t => {
+  const { world, leader } = await withReport(t)
+  await world.pass(LEASE_MS)
+  const beforeSeq = leader.position.seq
+  await (await world.dial('n1')).welcomed()
+  t.is(leader.position.seq, beforeSeq + 1)
+})
+
+test('a connected node is not marked absent for a leave that was recorded after its return', async t => {
+  const { world } = await withReport(t)
+  await world.core.liveness('left', 'n1')
+  const watch = new AbsenceWatch({
+    leader: world.core.leader,
+    clock: world.core.clock,
+    logger: silentLogger,
+    linkOf: () => ({}),
+  })
+  watch.onLiveness('n1', 'left')
+  watch.check(true)
+  await settle()
+  t.true(isInState(world.core.record(subscriptionAddress('web', 'n1')), 'following'))
 })
