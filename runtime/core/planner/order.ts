@@ -62,8 +62,17 @@ export function neededVersions(
   running?: Pin,
 ): Upstream['needs'] {
   const versions =
-    plus === undefined ? [version] : [version, ...plus].filter(one => !includesVersion(running, one))
+    plus === undefined
+      ? [newestLacking(version, running)]
+      : [version, ...plus].filter(one => !includesVersion(running, one))
   return versions.map(one => ({ path, version: one, digest }))
+}
+
+/** A group may have received the newest versions early, such as an urgent change that upstream groups never commit. */
+function newestLacking(version: number, running: Pin | undefined): number {
+  let lacking = version
+  while (running?.plus?.includes(lacking) === true) lacking--
+  return includesVersion(running, lacking) ? version : lacking
 }
 
 /** Returns the plan with the order in its steps, so that its digest covers the order. */
