@@ -15,7 +15,7 @@ import type { JobIntent } from './plan-job.ts'
 
 /**
  * Returns the unchanged paths that are the rest of a corrected job, or its correction. Only the groups that the apply
- * changes or that failed the gate count, so it retries nothing that an unrelated group rejected.
+ * changes or that failed the gate count.
  */
 export function restOfCorrectedJobs(
   preparation: Preparation,

@@ -65,6 +65,8 @@ test('another spelling or the removal of a past freeze loses no protection', t =
 
 test('a change of a custom machine or of its own options may lose protections', t => {
   t.regex(lost(custom('a'), custom('b')), /its machine/)
+  t.regex(lost(gradual({ waves: [{ each: 'zone' }] }), custom('a')), /its machine/)
+  t.notRegex(lost(using('eventual'), custom('a')), /its machine/)
   t.is(lost(gradual(), custom('a')).split(', which')[0], 'a change of its machine')
   t.regex(lost(custom('a', { windows: [1] }), custom('a', { windows: [2] })), /its machine/)
 })

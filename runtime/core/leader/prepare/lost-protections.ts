@@ -109,7 +109,7 @@ export function lostProtections(earlier: Chain, later: Chain, at: Circumstances)
     'no staging on every node first':
       before.some(isStrong) && !after.some(isStrong) && is.length <= was.length,
     'a change of its machine, which may protect less':
-      hasOwnMachine(before, after) || (isNewMachine && was.length > 1),
+      hasOwnMachine(before, after) || (isNewMachine && was.length > 0),
   }
   const options = OPTIONS.filter(([option, , isWeaker]) =>
     before.some(old => {

@@ -104,7 +104,7 @@ export const CHECKPOINT_RECORDS = 10_000
 
 /**
  * One record can change thousands of actors. A checkpoint is also due after this many changes per actor, and at least
- * the minimum. A replay of those takes about as long as loading the checkpoint.
+ * the minimum. That is about three rollouts to every node.
  */
 const CHANGES_PER_ACTOR = 2
 const CHANGES_MIN = 20_000
