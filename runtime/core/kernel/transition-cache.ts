@@ -202,16 +202,38 @@ function runCachedTransitions(
     const changed = runCachedTransition(chart, move, context, event, step)
     if (changed === undefined) return undefined
     context = changed.context
-    const { nodes, value, status }: CachedTransition['to'] = move.to
+    const { nodes, status }: Configuration = move.to
     const next: Transition | 'several' | undefined =
       status === 'active' ? eventless(chart, nodes, context, event) : undefined
     if (next === undefined) {
-      const after = { ...snapshot, context, _nodes: nodes, value, status } as unknown as Snapshot
+      const after = snapshotAt(move.to, context, snapshot)
       return { snapshot: after, instructions: step.instructions, timers: step.timers, handled: true }
     }
     move = next === 'several' ? undefined : moves.findNext(move.to, next)
   }
   return undefined
+}
+
+/** Lists the fields in XState's order, so that all snapshots share one shape. A spread is several times slower. */
+function snapshotAt({ nodes, value, status }: Configuration, context: never, from: Snapshot): Snapshot {
+  const { output, error, machine, tags, children, historyValue, matches, hasTag, can, getMeta, toJSON } = from
+  return {
+    status,
+    output,
+    error,
+    machine,
+    context,
+    _nodes: nodes,
+    value,
+    tags,
+    children,
+    historyValue,
+    matches,
+    hasTag,
+    can,
+    getMeta,
+    toJSON,
+  } as unknown as Snapshot
 }
 
 /** Runs the actions of a move. Appends their instructions and timers to the step, and returns the new context. */
