@@ -106,6 +106,26 @@ test('a reconnect that changes nothing needs no record, and any change does', as
   t.is(await reconnect(30, { processes: 3 }, { labels: { tier: 'b' } }), 1)
 })
 
+test('agents that reconnect together unchanged are welcomed together, without a record', async t => {
+  const world = await TestHost.start()
+  t.teardown(() => world.stop())
+  await world.core.apply(declare('one'))
+  const names = Array.from({ length: 2 * RECONNECT_BURST_MAX }, (_, index) => `n${index}`)
+  for (const name of names) await world.join(name, 'web')
+  const beforeSeq = world.core.leader.position.seq
+  const agents = []
+  for (const name of names) {
+    const agent = await world.dial(name)
+    agents.push(agent)
+    agent.hello()
+    await settle()
+  }
+  t.is(agents.filter(agent => agent.all('welcome').length > 0).length, RECONNECT_BURST_MAX)
+  await world.pass(RECONNECT_RECORD_INTERVAL_MS)
+  for (const agent of agents) await agent.next('welcome')
+  t.is(world.core.leader.position.seq, beforeSeq)
+})
+
 test('a node that the journal has as offline is recorded when it returns', async t => {
   const { world, subscription } = await withReport(t)
   await world.core.liveness('offline', 'n1')

@@ -6,7 +6,8 @@ import { RECONNECT_BURST_MAX, RECONNECT_RECORD_INTERVAL_MS } from './link-host-o
 /**
  * Submits the facts of links, and makes agents that reconnect together share records. A token bucket limits the records
  * for the `hello` and the first report of such links. An input that finds the bucket empty waits for the next token, so
- * only a crowd waits. If such an input changes nothing, it needs no record and does not wait.
+ * only a crowd waits. If such an input changes nothing, it needs no record. It still waits, because the reports that
+ * follow a batch of replies then share records too.
  * Each link has at most one `hello` and `REPORTS_WAITING_MAX` reports in a batch.
  */
 export class ReconnectBatcher {
@@ -30,14 +31,14 @@ export class ReconnectBatcher {
 
   /** @param isReconnect False for a link that has redeemed a token. A join never waits. */
   hello(link: object, input: Input, isReconnect: boolean): Promise<RecordedInput> {
-    if (!isReconnect) return this.#track(input, this.#leader.submitFact(input))
+    if (!isReconnect) return this.#submit(input)
     this.#unreported.add(link)
-    return this.#answerOrPace(link, input)
+    return this.#pace(link, input)
   }
 
   report(link: object, input: Input): Promise<RecordedInput> {
     const isPaced = this.#unreported.delete(link) || this.#waiting.has(link)
-    return isPaced ? this.#answerOrPace(link, input) : this.#track(input, this.#leader.submitFact(input))
+    return isPaced ? this.#pace(link, input) : this.#submit(input)
   }
 
   /** Submits the waiting inputs in one turn, so that they share a record. */
@@ -47,12 +48,14 @@ export class ReconnectBatcher {
     for (const submit of this.#batch.splice(0)) submit()
   }
 
-  #answerOrPace(link: object, input: Input): Promise<RecordedInput> {
+  #submitIfNew(input: Input): Promise<RecordedInput> {
     const known = this.#unanswered.has(input.by) ? undefined : this.#leader.answerIfRepeated?.(input)
-    return known === undefined ? this.#track(input, this.#pace(link, input)) : Promise.resolve(known)
+    return known === undefined ? this.#submit(input) : Promise.resolve(known)
   }
 
-  #track({ by }: Input, reply: Promise<RecordedInput>): Promise<RecordedInput> {
+  #submit(input: Input): Promise<RecordedInput> {
+    const { by } = input
+    const reply = this.#leader.submitFact(input)
     this.#unanswered.set(by, (this.#unanswered.get(by) ?? 0) + 1)
     const forget = (): void => {
       const left = (this.#unanswered.get(by) ?? 1) - 1
@@ -68,10 +71,10 @@ export class ReconnectBatcher {
       const nowMs = this.#clock.monotonicMs()
       this.#fullAtMs = Math.max(this.#fullAtMs, nowMs) + RECONNECT_RECORD_INTERVAL_MS
       const waitMs = this.#fullAtMs - nowMs - RECONNECT_BURST_MAX * RECONNECT_RECORD_INTERVAL_MS
-      if (waitMs <= 0) return this.#leader.submitFact(input)
+      if (waitMs <= 0) return this.#submitIfNew(input)
       this.#cancel = this.#clock.startTimer(Math.ceil(waitMs), () => this.flush())
     }
     this.#waiting.add(link)
-    return new Promise(resolve => this.#batch.push(() => resolve(this.#leader.submitFact(input))))
+    return new Promise(resolve => this.#batch.push(() => resolve(this.#submitIfNew(input))))
   }
 }
