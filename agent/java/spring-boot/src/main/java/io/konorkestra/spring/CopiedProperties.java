@@ -1,9 +1,13 @@
 package io.konorkestra.spring;
 
+import io.konorkestra.spring.Origin.Kind;
 import java.beans.PropertyDescriptor;
 import java.lang.reflect.Field;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Set;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -37,16 +41,28 @@ final class CopiedProperties {
     // A library's running resource, such as a connection pool, applies or rejects a value in its setter.
     if (bean.getInstance() instanceof AutoCloseable && !code.isApplication(type.getName())) return false;
     if (isReplaced && code.stores(type)) return true;
-    return injections.evaluates(bean.getName(), name.getElement(0, Form.UNIFORM)) || isCopied(type, name, isReplaced);
+    return injections.evaluates(bean.getName(), name.getElement(0, Form.UNIFORM))
+        || isCopied(type, name, isReplaced, code::copies, code::mayRead);
   }
 
-  private boolean isCopied(Class<?> type, ConfigurationPropertyName name, boolean isReplaced) {
-    if (code.copies(type)) return true;
-    if (!code.mayRead(type, name.getElement(0, Form.UNIFORM))) return false;
+  /** Returns whether a value with these origins contains the property. */
+  static boolean isAmong(Set<Origin> origins, ConfigurationPropertiesBean bean, ConfigurationPropertyName name) {
+    Class<?> type = ClassUtils.getUserClass(bean.getInstance());
+    boolean isReplaced = bean.asBindTarget().getBindMethod() == BindMethod.VALUE_OBJECT;
+    Predicate<Class<?>> copies = one -> StartupCode.namesOf(one).anyMatch(
+        owner -> origins.contains(new Origin(Kind.COPY, owner)) || (isReplaced && origins.contains(new Origin(Kind.REFERENCE, owner))));
+    return binds(type, name) && isCopied(type, name, isReplaced, copies, (one, property) ->
+        StartupCode.namesOf(one).anyMatch(owner -> origins.contains(new Origin(Kind.MEMBER, StartupCode.member(owner, property)))));
+  }
+
+  private static boolean isCopied(Class<?> type, ConfigurationPropertyName name, boolean isReplaced, Predicate<Class<?>> copies,
+      BiPredicate<Class<?>, String> reads) {
+    if (copies.test(type)) return true;
+    if (!reads.test(type, name.getElement(0, Form.UNIFORM))) return false;
     PropertyDescriptor property = propertyOf(type, name);
     if (isReplaced || property == null || property.getWriteMethod() != null || name.getNumberOfElements() == 1) return true;
     // A nested object without a setter is updated in place, so a reference to it stays current.
-    return isCopied(property.getPropertyType(), name.subName(1), false);
+    return isCopied(property.getPropertyType(), name.subName(1), false, copies, reads);
   }
 
   private static boolean binds(Class<?> type, ConfigurationPropertyName name) {

@@ -12,6 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.springframework.asm.AnnotationVisitor;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
@@ -31,6 +33,9 @@ final class KeptValues {
   private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
   private static final Pattern GENERATED = Pattern.compile("\\$(\\$|\\w*(Proxy|Mock|ByteBuddy))");
 
+  /** The result of an inspection that has not finished. */
+  static final KeptValues UNKNOWN = new KeptValues();
+
   private record ClassFile(ClassReader reader, Set<String> signatures, Map<String, String> fieldGenerics, boolean isCached) {}
 
   private final StartupCode code;
@@ -46,10 +51,21 @@ final class KeptValues {
   private final Set<Origin> kept = new HashSet<>();
   private final Map<String, Set<String>> copies = new HashMap<>();
   private final Set<String> followed = new HashSet<>();
+  /** What a thread holds while it is at a site. Line 0 stands for a whole lambda. */
+  private final Map<Origin, Set<Origin>> held = new HashMap<>();
+  /** What the scheduling triggers of each class read. */
+  private final Map<String, Set<Origin>> triggers = new HashMap<>();
+  private final Set<String> statefulTriggers = new HashSet<>();
   private int depth;
   private long steps;
   private long bytesHeld;
   private boolean isIncomplete;
+
+  private KeptValues() {
+    code = null;
+    loader = null;
+    isIncomplete = true;
+  }
 
   /** Follows every method of the given classes, and of the application classes that they use. */
   KeptValues(StartupCode code, ClassLoader loader, Collection<String> roots) {
@@ -65,6 +81,7 @@ final class KeptValues {
     // Only the results stay in memory between changes.
     List.of(classes, methods, handed).forEach(Map::clear);
     called.clear();
+    if (isIncomplete) held.clear();
   }
 
   private void followAll(Collection<String> roots) {
@@ -110,8 +127,47 @@ final class KeptValues {
     return followed.contains(owner);
   }
 
-  boolean isApplication(String type) {
-    return code.isApplication(type);
+  void hold(Origin site, Set<Origin> origins) {
+    bytesHeld += 150;
+    spend(1);
+    held.merge(site, origins, (known, more) -> {
+      spend(known.size() + more.size());
+      bytesHeld += 8L * (known.size() + more.size());
+      return Stream.concat(known.stream(), more.stream()).collect(Collectors.toUnmodifiableSet());
+    });
+  }
+
+  /** Returns the origins of the values that the loops of a running thread hold. */
+  Set<Origin> heldBy(StackTraceElement[] stack) {
+    Set<Origin> origins = new HashSet<>();
+    String callee = "";
+    for (StackTraceElement frame : stack) {
+      String owner = frame.getClassName().replace('.', '/');
+      String method = frame.getMethodName();
+      Set<Origin> ofLine = held.getOrDefault(Origin.site(owner, method, frame.getLineNumber(), ""), Set.of());
+      origins.addAll(held.getOrDefault(Origin.site(owner, method, frame.getLineNumber(), callee), ofLine));
+      origins.addAll(held.getOrDefault(Origin.site(owner, method, 0, ""), Set.of()));
+      callee = method;
+    }
+    return origins;
+  }
+
+  void addTrigger(String owner, MethodFlow body) {
+    triggers.computeIfAbsent(owner, absent -> new HashSet<>()).addAll(body.result.origins);
+    if (body.mutates) statefulTriggers.add(owner);
+  }
+
+  Set<Origin> readByTriggersOf(String owner) {
+    return triggers.getOrDefault(owner, Set.of());
+  }
+
+  /** Returns true if an extra call of a trigger of this class may change its schedule. */
+  boolean hasStatefulTrigger(String owner) {
+    return isIncomplete || statefulTriggers.contains(owner);
+  }
+
+  boolean isInspected(String type) {
+    return code.isInspected(type);
   }
 
   boolean isSingleton(String type) {
@@ -131,7 +187,7 @@ final class KeptValues {
   List<MethodFlow> resolve(String owner, String signature, boolean isVirtual) {
     List<MethodFlow> targets = new ArrayList<>();
     Set<String> types = new HashSet<>(Set.of(owner));
-    if (isVirtual && isApplication(owner)) types.addAll(code.implementationsOf(owner));
+    if (isVirtual && isInspected(owner)) types.addAll(code.implementationsOf(owner));
     for (String type : types) {
       while (include(type) && !classes.get(type).signatures().contains(signature)) type = classes.get(type).reader().getSuperName();
       MethodFlow target = hasFollowed(type) && depth < DEPTH_MAX ? follow(type, signature) : null;
@@ -149,7 +205,7 @@ final class KeptValues {
   /** Queues an application class. Returns whether its code is available. */
   private boolean include(String owner) {
     if (classes.containsKey(owner)) return hasFollowed(owner);
-    classes.put(owner, isApplication(owner) ? parse(owner) : null);
+    classes.put(owner, isInspected(owner) ? parse(owner) : null);
     if (classes.get(owner) == null) return false;
     queue.add(owner);
     followed.add(owner);

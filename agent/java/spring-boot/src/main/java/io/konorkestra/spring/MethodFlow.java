@@ -2,6 +2,7 @@ package io.konorkestra.spring;
 
 import io.konorkestra.spring.Origin.Kind;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.springframework.asm.AnnotationVisitor;
 import org.springframework.asm.Handle;
 import org.springframework.asm.Label;
@@ -18,6 +20,7 @@ import org.springframework.asm.Type;
 final class MethodFlow extends OperandStack {
   private static final Pattern LOOKUP = Pattern.compile(
       "org/springframework/(core/env/|boot/context/properties/bind/Binder).*|org/springframework/.*\\.get(Bean|Object|IfAvailable)");
+  private static final Pattern KEYED = Pattern.compile("org/springframework/(core/env/.*\\.(\\w+Property|resolve\\w+)|.*/Binder\\.bind.*)");
   /** These calls do not copy the properties of an argument. */
   private static final Pattern NO_COPY = Pattern.compile("(java/(util|io/PrintStream|lang/(System|Object))|org/slf4j|kotlin/jvm"
       + "|org/apache/(commons/)?logging|org/springframework/util/Assert).*");
@@ -28,6 +31,8 @@ final class MethodFlow extends OperandStack {
   private static final Pattern ADDS = Pattern.compile("(put|add|offer|push|compute|merge|register|init|configure).*");
   private static final Pattern REPEATS = Pattern.compile("schedule(AtFixedRate|WithFixedDelay)");
   private static final Pattern WAITS = Pattern.compile(".*(Blocking\\w+\\.(take|poll)|Socket\\w*\\.(accept|receive)|Consumer\\.poll)");
+  private static final Pattern MUTATES = Pattern.compile(
+      "java/util/(concurrent/.*|\\w*(Iterator|Queue|Deque|List|Stack|Set|Map))\\.(?!get(?!And)|is|contains|size|to|of).*");
   /** Excludes the tests that end a loop over data, such as {@code page.isLast()}. */
   private static final Pattern FLAG = Pattern.compile("get|interrupted|is(?!(Empty|Blank|Present|Last|AfterLast)$).*");
 
@@ -38,6 +43,9 @@ final class MethodFlow extends OperandStack {
 
   private record Load(int at, int assignedAt, Operand value) {}
 
+  /** The start of a line, with an empty callee, or a call. */
+  private record Point(int at, int line, String callee) {}
+
   final Set<Origin> kept = new HashSet<>();
   /** The methods and lambdas that this method runs. It also keeps what they keep. */
   final Set<MethodFlow> runs = new HashSet<>();
@@ -45,6 +53,10 @@ final class MethodFlow extends OperandStack {
   final Set<String> copies = new HashSet<>();
   final Operand result = new Operand();
   final List<Operand> parameters = new ArrayList<>();
+  /** Whether the method changes a field, an array or a collection. */
+  boolean mutates;
+  /** The positions of the parameters that a loop holds until it ends. */
+  private final BitSet looped = new BitSet();
   private final KeptValues program;
   private final String owner;
   private final String name;
@@ -53,6 +65,7 @@ final class MethodFlow extends OperandStack {
   private final List<Branch> branches = new ArrayList<>();
   private final List<Exit> exits = new ArrayList<>();
   private final List<Load> loads = new ArrayList<>();
+  private final List<Point> points = new ArrayList<>(List.of(new Point(0, -1, "")));
   /** Orders the labels, branches and variable accesses. */
   private int position;
   private int waitedAt = -1;
@@ -93,6 +106,7 @@ final class MethodFlow extends OperandStack {
   @Override
   public void visitLineNumber(int number, Label start) {
     line = number;
+    points.add(new Point(position, line, ""));
   }
 
   @Override
@@ -142,13 +156,38 @@ final class MethodFlow extends OperandStack {
     jump(otherwise, true);
   }
 
-  /** A loop that waits for work, or ends only on a flag, keeps the variables that were assigned before it. */
+  /** A loop that waits for work, or ends only on a flag, keeps the variables that were assigned before it. Others hold them for a time. */
   private void closeLoop(int start, boolean isUnconditional) {
     boolean isRetry = exits.stream().anyMatch(one -> one.at() > start && one.jumpedAt() < start);
     boolean endsByItself = isRetry || returnedAt > start || branches.stream().anyMatch(one -> one.at() > start && !one.condition().isFlag
         && (!labels.containsKey(one.target()) || (!isUnconditional && one.at() == position)));
-    if (endsByItself && waitedAt < start) return;
-    for (Load load : loads) if (load.at() > start && load.assignedAt() < start) kept.addAll(load.value().contents());
+    List<Operand> carried = loads.stream().filter(one -> one.at() > start && one.assignedAt() < start).map(Load::value).toList();
+    if (!endsByItself || waitedAt >= start) {
+      for (Operand value : carried) kept.addAll(value.contents());
+      return;
+    }
+    Set<Origin> held = hold(carried);
+    if (held.isEmpty()) return;
+    int header = points.stream().filter(one -> one.at() <= start).reduce((first, second) -> second).orElseThrow().line();
+    for (Point point : points) {
+      // In `for (Job job : queue.poll())`, the call has the loop's line but precedes it.
+      boolean isInside = point.at() > start || point.callee().isEmpty();
+      if (point.at() > start || point.line() == header)
+        program.hold(Origin.site(owner, name, point.line(), point.callee()), isInside ? held : Set.of());
+    }
+  }
+
+  /** Returns the origins of the values. The callers resolve those that are parameters. */
+  private Set<Origin> hold(List<Operand> values) {
+    Set<Origin> held = new HashSet<>();
+    for (Operand value : values) if (value.type == null || !program.isSingleton(value.type)) held.addAll(value.contents());
+    program.spend(held.size());
+    for (Origin origin : held) if (origin.kind() == Kind.PARAMETER) looped.set(Integer.parseInt(origin.name()));
+    return held.stream().filter(origin -> origin.kind() != Kind.PARAMETER).collect(Collectors.toUnmodifiableSet());
+  }
+
+  private List<Operand> loopedOf(List<Operand> arguments) {
+    return looped.stream().filter(index -> index < arguments.size()).mapToObj(arguments::get).toList();
   }
 
   @Override
@@ -177,11 +216,13 @@ final class MethodFlow extends OperandStack {
   public void visitEnd() {
     super.visitEnd();
     List.of(labels, assignments).forEach(Map::clear);
-    List.of(branches, exits, loads).forEach(List::clear);
+    List.of(branches, exits, loads, points).forEach(List::clear);
+    if (name.equals("nextExecution")) program.addTrigger(owner, this);
   }
 
   @Override
   void onArrayStore(Operand array, Operand value) {
+    mutates |= !array.origins.isEmpty();
     store(array, value.contents());
   }
 
@@ -205,6 +246,7 @@ final class MethodFlow extends OperandStack {
       push(typed(read, type), type.getSize());
       return;
     }
+    mutates |= !name.equals("<init>");
     // A sum such as `total += fee` takes a new value each time.
     if (value.origins.contains(member) && type.getSort() < Type.ARRAY) return;
     program.hand(owner, value.deferred);
@@ -225,13 +267,18 @@ final class MethodFlow extends OperandStack {
     for (int index = 0; index < types.length; index++) {
       Operand argument = arguments.get(index + (hasReceiver ? 1 : 0));
       if (!callees.isEmpty()) program.hand(holder, argument.deferred);
-      boolean losesType = !program.isApplication(holder) || types[index].getDescriptor().equals("Ljava/lang/Object;");
+      boolean losesType = !program.isInspected(holder) || types[index].getDescriptor().equals("Ljava/lang/Object;");
       if (argument.type == null || !losesType || NO_COPY.matcher(holder).matches()) continue;
       copies.add(argument.type);
       value.origins.add(new Origin(Kind.COPY, argument.type));
     }
     if (callees.isEmpty()) callUnknown(holder, method, descriptor, arguments, hasReceiver, value);
     for (MethodFlow callee : callees) call(callee, arguments, value);
+    points.add(new Point(++position, line, method));
+    Set<Origin> held = hold(method.equals("forEach") ? arguments : callees.stream().flatMap(one -> one.loopedOf(arguments).stream()).toList());
+    if (!held.isEmpty()) program.hold(Origin.site(owner, name, line, method), held);
+    if (KEYED.matcher(holder + "." + method).matches() && !(method.endsWith("Property") && arguments.stream().limit(2).anyMatch(one -> one.text != null)))
+      value.origins.add(Origin.COMPUTED_KEY);
     // The caller's line replaces that of a helper method, which may also serve reads that are not kept.
     boolean isHelper = callees.stream().anyMatch(MethodFlow::returnsLookup);
     if (isHelper || LOOKUP.matcher(holder + "." + method).matches()) {
@@ -254,6 +301,7 @@ final class MethodFlow extends OperandStack {
 
   private void run(MethodFlow callee, List<Operand> arguments) {
     runs.add(callee);
+    mutates |= callee.mutates;
     for (int index = 0; index < Math.min(arguments.size(), callee.parameters.size()); index++)
       if (callee.kept.contains(new Origin(Kind.PARAMETER, String.valueOf(index)))) kept.addAll(arguments.get(index).origins);
   }
@@ -281,7 +329,7 @@ final class MethodFlow extends OperandStack {
       // An Optional, a future or a stream passes its contents to the lambda.
       if (hasReceiver && argument.keepsArgument) kept.addAll(arguments.get(0).origins);
       inputs.addAll(argument.deferred);
-      if (inputs.remove(LOOKUP_REFERENCE)) inputs.add(Origin.site(owner, name, line, method));
+      if (inputs.remove(LOOKUP_REFERENCE)) inputs.addAll(List.of(Origin.site(owner, name, line, method), Origin.COMPUTED_KEY));
       // A library that wraps a supplier may call it only once.
       if (Type.getReturnType(descriptor).getClassName().matches(".*(Supplier|Lazy)")) kept.addAll(argument.deferred);
       // The target of a copy, as in copyProperties(source, target).
@@ -290,6 +338,7 @@ final class MethodFlow extends OperandStack {
     value.origins.addAll(inputs);
     if (WAITS.matcher(holder + "." + method).matches()) waitedAt = ++position;
     if (!hasReceiver) return;
+    mutates |= MUTATES.matcher(holder + "." + method).matches();
     Operand receiver = arguments.get(0);
     value.origins.addAll(receiver.origins);
     value.origins.addAll(receiver.deferred);
@@ -320,6 +369,9 @@ final class MethodFlow extends OperandStack {
     if (target.getTag() == H_NEWINVOKESPECIAL) captured.add(0, new Operand());
     for (MethodFlow body : bodies) {
       run(body, captured);
+      Set<Origin> held = hold(body.loopedOf(captured));
+      if (!held.isEmpty()) program.hold(Origin.site(body.owner, body.name, 0, ""), held);
+      if (type.getClassName().equals("org.springframework.scheduling.Trigger")) program.addTrigger(owner, body);
       value.keepsArgument |= body.kept.stream().anyMatch(one -> one.kind() == Kind.PARAMETER && Integer.parseInt(one.name()) >= captured.size());
       Operand returned = target.getTag() == H_NEWINVOKESPECIAL ? body.parameters.get(0) : body.result;
       value.deferred.addAll(substitute(returned.contents(), captured, true));
@@ -334,7 +386,7 @@ final class MethodFlow extends OperandStack {
   }
 
   private Operand typed(Operand value, Type type) {
-    if (type.getSort() != Type.OBJECT || !program.isApplication(type.getInternalName())) return value;
+    if (type.getSort() != Type.OBJECT || !program.isInspected(type.getInternalName())) return value;
     value.type = type.getInternalName();
     value.isShared |= program.isSingleton(value.type);
     return value;

@@ -19,6 +19,9 @@ record Origin(Kind kind, String name) {
     CALLBACK
   }
 
+  /** Stands for each key that is not a constant of its lookup. */
+  static final Origin COMPUTED_KEY = new Origin(Kind.KEY, "*");
+
   static Origin site(String owner, String method, int line, String callee) {
     return new Origin(Kind.SITE, owner + "#" + method + ":" + line + ":" + callee);
   }

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -85,12 +86,29 @@ final class Rebinder {
           if (changed.contains(read.name()) && reads.includes(read.name())) read.check(now, next, application.getClassLoader());
       Map<String, LogLevel> levels = logLevels.read(next);
       if (!isActive) return;
-      Set<ConfigurationPropertyName> readOnce = readOnce(changed, bound, next);
+      StartupCode code = code();
+      code.inspection().ifPresent(Inspection::allowWaiting);
+      Set<ConfigurationPropertyName> readOnce = readOnce(changed, bound, next, code);
+      Function<Set<Origin>, Set<ConfigurationPropertyName>> namesIn = origins -> namesIn(origins, changed, bound);
+      TriggerTasks triggers = new TriggerTasks(application, code, origins -> code.kept().isIncomplete() ? readOnce : namesIn.apply(origins));
+      List<Bound> former = triggers.canReject() ? bindCopies(now, changed, bound) : List.of();
       Runnable recheck = injections.checkLater(now, next, changesOf(bound, one -> one.fresh() == null));
       group.replace(next.groupProperties());
-      bindInPlace(bound, trial, now, recheck);
-      for (Bound one : bound) if (one.fresh() != null) readOnce.addAll(takeEffect(one));
-      changed.stream().filter(name -> !readOnce.contains(name)).forEach(pending::forget);
+      bindInPlace(bound, trial, now, () -> {
+        recheck.run();
+        try {
+          for (Bound one : bound) if (one.fresh() != null) readOnce.addAll(takeEffect(one));
+          triggers.check();
+        } catch (RuntimeException rejection) {
+          former.forEach(this::takeEffect);
+          throw rejection;
+        }
+      });
+      if (code.inspection().isPresent()) readOnce.addAll(RunningLoops.holding(code.kept(), namesIn, readOnce));
+      // An earlier value does not revive a task, so its key starts over.
+      Set<ConfigurationPropertyName> ended = triggers.inputsOfEnded();
+      changed.stream().filter(name -> !readOnce.contains(name) || ended.contains(name)).forEach(pending::forget);
+      readOnce.addAll(ended);
       pending.update(change, now, next, readOnce);
       pending.report(change);
       logLevels.apply(levels);
@@ -102,7 +120,9 @@ final class Rebinder {
 
   private StartupCode code() {
     Set<String> callers = reads.late().callers();
-    if (code == null || !code.isCurrent(callers)) code = new StartupCode(application.getBeanFactory(), callers);
+    if (code != null && code.isCurrent(callers)) return code;
+    if (code != null) code.inspection().ifPresent(Inspection::cancel);
+    code = new StartupCode(application.getBeanFactory(), callers);
     return code;
   }
 
@@ -131,14 +151,17 @@ final class Rebinder {
     Map<String, Bound> copies = bound.stream().filter(one -> one.fresh() != null)
         .collect(Collectors.toMap(one -> one.bean().getName(), one -> one));
     // A copy lacks the state that startup code adds. Compare it with another copy, so that this difference rejects nothing.
-    ValueInjections.Inputs before = new ValueInjections.Inputs(now, name -> {
-      if (!copies.containsKey(name)) return null;
-      try (TrialContext trial = new TrialContext(application, now)) {
-        return bind(trial, changed, List.of(copies.get(name).bean())).get(0).fresh();
-      }
-    });
+    ValueInjections.Inputs before = new ValueInjections.Inputs(
+        now, name -> copies.containsKey(name) ? bindCopies(now, changed, List.of(copies.get(name))).get(0).fresh() : null);
     ValueInjections.Inputs after = new ValueInjections.Inputs(next, name -> copies.containsKey(name) ? copies.get(name).fresh() : null);
     injections.check(before, after, changed, changesOf(bound, one -> one.fresh() != null));
+  }
+
+  /** Binds the beans that can be copied to another revision. */
+  private List<Bound> bindCopies(RevisionEnvironment revision, Set<ConfigurationPropertyName> changed, List<Bound> bound) {
+    try (TrialContext trial = new TrialContext(application, revision)) {
+      return bind(trial, changed, bound.stream().filter(one -> one.fresh() != null).map(Bound::bean).toList());
+    }
   }
 
   private static Map<String, Set<ConfigurationPropertyName>> changesOf(List<Bound> bound, Predicate<Bound> filter) {
@@ -147,10 +170,10 @@ final class Rebinder {
 
   /** Returns the changed properties of which the application keeps an old value. */
   private Set<ConfigurationPropertyName> readOnce(
-      Set<ConfigurationPropertyName> changed, List<Bound> bound, RevisionEnvironment next) {
+      Set<ConfigurationPropertyName> changed, List<Bound> bound, RevisionEnvironment next, StartupCode code) {
     Set<ConfigurationPropertyName> names = changed.stream().filter(reads::includes).collect(Collectors.toCollection(HashSet::new));
-    names.addAll(reads.late().keptOf(changed, code()));
-    CopiedProperties copied = new CopiedProperties(application.getBeanFactory(), injections, code());
+    names.addAll(reads.late().keptOf(changed, code));
+    CopiedProperties copied = new CopiedProperties(application.getBeanFactory(), injections, code);
     for (Bound one : bound) {
       ConfigurationPropertyName at = ConfigurationPropertyName.of(one.bean().getAnnotation().prefix());
       for (ConfigurationPropertyName name : changed) {
@@ -159,6 +182,18 @@ final class Rebinder {
         boolean keepsRemoved = one.fresh() == null && next.valueOf(name) == null;
         if (keepsRemoved || copied.includes(one.bean(), name.subName(at.getNumberOfElements()))) names.add(name);
       }
+    }
+    return names;
+  }
+
+  /** Returns the changed properties that a value with these origins contains. */
+  private Set<ConfigurationPropertyName> namesIn(Set<Origin> origins, Set<ConfigurationPropertyName> changed, List<Bound> bound) {
+    Set<ConfigurationPropertyName> names = reads.late().readBy(origins, changed);
+    for (Origin origin : origins) if (origin.kind() == Origin.Kind.KEY) names.add(ConfigurationPropertyName.adapt(origin.name(), '.'));
+    names.retainAll(changed);
+    for (Bound one : bound) {
+      int depth = ConfigurationPropertyName.of(one.bean().getAnnotation().prefix()).getNumberOfElements();
+      one.changed().stream().filter(name -> CopiedProperties.isAmong(origins, one.bean(), name.subName(depth))).forEach(names::add);
     }
     return names;
   }
@@ -177,8 +212,8 @@ final class Rebinder {
     return beans;
   }
 
-  /** Binds the beans that cannot be copied. They can still reject the revision, so they precede all other beans. */
-  private void bindInPlace(List<Bound> bound, TrialContext trial, RevisionEnvironment now, Runnable recheck) {
+  /** Binds the beans that cannot be copied. They can still reject the revision, so they precede the {@code rest} of the change. */
+  private void bindInPlace(List<Bound> bound, TrialContext trial, RevisionEnvironment now, Runnable rest) {
     List<ConfigurationPropertiesBean> touched = new ArrayList<>();
     try {
       for (Bound one : bound) {
@@ -186,7 +221,7 @@ final class Rebinder {
         touched.add(one.bean());
         trial.bind(one.bean().getInstance(), one.bean().getName());
       }
-      recheck.run();
+      rest.run();
     } catch (RuntimeException rejection) {
       group.replace(now.groupProperties());
       try (TrialContext undo = new TrialContext(application, now)) {

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -50,7 +51,7 @@ final class StartupCode {
   private record ClassFile(String parent, Map<String, Body> methods) {}
 
   private final ConfigurableListableBeanFactory factory;
-  private final Set<String> packages = new HashSet<>();
+  private final OwnClasses own;
   private final Map<String, ClassFile> classes = new HashMap<>();
   private final Set<String> members = new HashSet<>();
   private final Set<String> storedTypes = new HashSet<>();
@@ -64,7 +65,7 @@ final class StartupCode {
   private final int callerCount;
   private boolean isIncomplete;
   /** Null until it is needed. */
-  private KeptValues kept;
+  private Inspection inspection;
 
   /** @param callers classes that have read properties after startup */
   StartupCode(ConfigurableListableBeanFactory factory, Set<String> callers) {
@@ -72,13 +73,14 @@ final class StartupCode {
     roots = new HashSet<>(callers);
     callerCount = roots.size();
     singletonCount = factory.getSingletonCount();
+    own = new OwnClasses(factory.getBeanClassLoader());
     for (String bean : factory.getBeanDefinitionNames()) {
       if (!(factory.getBeanDefinition(bean) instanceof AnnotatedBeanDefinition definition)) continue;
       String type = definition.getMetadata().getClassName();
       roots.add(type.replace('.', '/'));
       // Spring gives short names to main classes and scanned components, and full class names to imported ones.
       String parent = ClassUtils.getPackageName(type);
-      if (definition.getFactoryMethodName() == null && (parent.isEmpty() || !bean.contains(type))) packages.add(parent);
+      if (definition.getFactoryMethodName() == null && (parent.isEmpty() || !bean.contains(type))) own.addComponent(type);
     }
     Deque<Call> queue = new ArrayDeque<>();
     for (String bean : factory.getBeanDefinitionNames())
@@ -87,7 +89,7 @@ final class StartupCode {
           && Stream.of(factory.getDependentBeans(bean)).anyMatch(factory::containsSingleton))) addEntryPoints(bean, queue);
     while (!queue.isEmpty()) {
       Call call = queue.pop();
-      if (!visited.add(call) || !isApplication(call.owner())) continue;
+      if (!visited.add(call) || !isInspected(call.owner())) continue;
       ClassFile file = classes.computeIfAbsent(call.owner(), this::parse);
       Body body = file.methods().get(call.signature());
       for (String type : implementationsOf(call.owner())) queue.add(new Call(type, call.signature()));
@@ -108,17 +110,26 @@ final class StartupCode {
   }
 
   KeptValues kept() {
-    if (kept != null) return kept;
-    roots.addAll(classes.keySet());
-    kept = new KeptValues(this, factory.getBeanClassLoader(), roots);
-    return kept;
+    if (inspection == null) {
+      roots.addAll(classes.keySet());
+      inspection = new Inspection(() -> new KeptValues(this, factory.getBeanClassLoader(), roots));
+    }
+    return inspection.await();
+  }
+
+  /** Is empty until a change has needed {@link #kept}. */
+  Optional<Inspection> inspection() {
+    return Optional.ofNullable(inspection);
   }
 
   /** Returns true if startup code reads the property, if later code keeps it, or if the code is unknown, as for a library. */
   boolean mayRead(Class<?> type, String property) {
     if (isIncomplete || !isApplication(type.getName()) || kept().isIncomplete()) return true;
-    return namesOf(type).map(owner -> member(owner, property))
-        .anyMatch(member -> members.contains(member) || kept().origins().contains(new Origin(Kind.MEMBER, member)));
+    // A library can call the getters of its own interfaces and superclasses.
+    return typesOf(type).filter(one -> !isInspected(one.getName())).flatMap(one -> Stream.of(one.getMethods()))
+        .anyMatch(one -> one.getParameterCount() == 0 && getter("", one.getName()).equals(member("", property)))
+        || namesOf(type).map(owner -> member(owner, property))
+            .anyMatch(member -> members.contains(member) || kept().origins().contains(new Origin(Kind.MEMBER, member)));
   }
 
   /** Returns whether a library receives the whole object during startup, or later for a result that is kept. */
@@ -181,21 +192,25 @@ final class StartupCode {
     return implementations.getOrDefault(type, Set.of());
   }
 
-  private static Stream<String> namesOf(Class<?> type) {
+  static Stream<String> namesOf(Class<?> type) {
+    return typesOf(type).map(Type::getInternalName);
+  }
+
+  private static Stream<Class<?>> typesOf(Class<?> type) {
     return Stream.concat(Stream.<Class<?>>iterate(type, Objects::nonNull, Class::getSuperclass),
-        ClassUtils.getAllInterfacesForClassAsSet(type).stream()).map(Type::getInternalName);
+        ClassUtils.getAllInterfacesForClassAsSet(type).stream());
   }
 
   List<TypedRead> typedReads() {
     return typedReads;
   }
 
-  /** @param type null for the parent of Object */
   boolean isApplication(String type) {
-    if (type == null || type.startsWith("[")) return false;
-    String name = ClassUtils.getPackageName(type.replace('/', '.'));
-    while (!packages.contains(name) && name.contains(".")) name = ClassUtils.getPackageName(name);
-    return packages.contains(name);
+    return own.isScanned(type);
+  }
+
+  boolean isInspected(String type) {
+    return own.includes(type);
   }
 
   private void addEntryPoints(String bean, Deque<Call> queue) {
@@ -205,7 +220,7 @@ final class StartupCode {
     Object singleton = factory.getSingleton(bean);
     Class<?> type = singleton == null ? factory.getType(bean, false) : AopProxyUtils.ultimateTargetClass(singleton);
     if (type == null || type.isInterface()) return;
-    for (type = ClassUtils.getUserClass(type); type != null && isApplication(type.getName()); type = type.getSuperclass()) {
+    for (type = ClassUtils.getUserClass(type); type != null && isInspected(type.getName()); type = type.getSuperclass()) {
       if (type.isHidden() || Proxy.isProxyClass(type)) continue;
       String owner = Type.getInternalName(type);
       singletons.add(owner);

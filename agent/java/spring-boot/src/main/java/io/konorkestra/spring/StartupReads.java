@@ -42,7 +42,7 @@ final class StartupReads extends LookupObserver implements InstantiationAwareBea
 
   /** The value is true if a Binder read the name. A Binder also reads the names below it. */
   private final Map<ConfigurationPropertyName, Boolean> names = new ConcurrentHashMap<>();
-  private final LateReads late = new LateReads();
+  private final LateReads late = new LateReads(System::nanoTime);
   private final ThreadLocal<List<String>> creating = new ThreadLocal<>();
   private volatile Thread startupThread = Thread.currentThread();
   private volatile ConfigurableListableBeanFactory factory;

@@ -2,6 +2,7 @@ package io.konorkestra.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.konorkestra.TestKonor;
 import java.io.ByteArrayInputStream;
@@ -13,6 +14,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -163,6 +166,12 @@ class InspectionLimitsTest {
   }
 
   @Test
+  void aKeyAboveTheSamplingLimitIsInUseIfNoComputedKeyIsCached() {
+    for (int request = 0; request < 50_000; request++) context.getBean(Service.class).handle();
+    assertEquals(List.of(), namedOf("live"));
+  }
+
+  @Test
   void readsANewerClassFileVersion() {
     alter(Helper.class, bytes -> {
       bytes[7] = 99;
@@ -199,6 +208,16 @@ class InspectionLimitsTest {
     for (int index = 0; index < 8000; index++) writer.visitMethod(0, "method" + index, "()V", null, null).visitInsn(Opcodes.RETURN);
     alter(Helper.class, bytes -> writer.toByteArray());
     assertEquals(List.of("app.dto"), namedOf("app.dto"));
+  }
+
+  @Test
+  void aSlowInspectionDelaysAChangeForLessThanTheDefaultTimeout() {
+    CompletableFuture<Void> resumed = new CompletableFuture<Void>().completeOnTimeout(null, 60, TimeUnit.SECONDS);
+    alter(Helper.class, bytes -> resumed.thenApply(unused -> bytes).join());
+    assertEquals(List.of("app.dto", "live"), namedOf("app.dto", "live", "unread"));
+    assertTrue(resumed.complete(null));
+    // The inspection has continued, so the next change gets its result.
+    assertEquals(List.of("app.helper"), namedOf("app.helper", "app.log"));
   }
 
   @Test
