@@ -28,7 +28,7 @@ final class KeptValues {
   /** A deeper call counts as a call of a library. */
   private static final int DEPTH_MAX = 64;
   /** Bounds the time. Unlike a timeout, it does not depend on the load. */
-  private static final long STEPS_MAX = 6_000_000;
+  private static final long STEPS_MAX = 8_000_000;
   /** Bounds the estimated memory, because the application shares its heap. */
   private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
   private static final Pattern GENERATED = Pattern.compile("\\$(\\$|\\w*(Proxy|Mock|ByteBuddy))");
