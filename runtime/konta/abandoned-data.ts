@@ -8,7 +8,6 @@ import { isWithin, overlaps } from './folder-files.ts'
 import { hasFiles } from './persistent-mounts.ts'
 import type { Placement } from './place-mounts.ts'
 import { releasePathOf, writtenNames } from './release-files.ts'
-import { isSameRole } from './removed-apps.ts'
 import { isSameSlot, type Mount } from './storage-record.ts'
 import type { Volumes } from './volumes.ts'
 
@@ -21,6 +20,9 @@ const SYSTEM_PATHS = [
   /^\/var\/lib\/(containerd|dbus|docker)(?!\/volumes\/)(\/|$)/,
 ]
 
+/** Limits the length of a refusal. */
+const NAMED_MAX = 10
+
 /** An earlier mount and the storage that takes its place. Without one, the service writes into its container. */
 export interface Replacement {
   readonly service: string
@@ -30,16 +32,16 @@ export interface Replacement {
 
 export interface StorageChange extends Placement {
   readonly dataDir: string
-  readonly project: string
-  readonly services: readonly string[]
   /** The application's recorded mounts. */
   readonly before: readonly Mount[]
   /** The mounts that earlier releases dropped. */
   readonly retired: readonly Mount[]
-  /** The mounts of the applications that it may replace. */
-  readonly inherited: readonly Mount[]
-  /** The mounts of removed applications that run the same programs. */
-  readonly removed: readonly { readonly project: string; readonly old: Mount }[]
+  /** Abandoned data, with the new service or mount that may be its successor. */
+  readonly succeeded: readonly Replacement[]
+  /** The data of removed services, with the mount of another application that may be its successor. */
+  readonly handedOver: readonly Replacement[]
+  /** The storage that the user has chosen to start without. */
+  readonly declined: readonly string[]
   /** The earlier mounts that a service of this release needs, unless it has a replacement. */
   readonly expected: readonly Omit<Replacement, 'next'>[]
   readonly volumes: Volumes
@@ -56,36 +58,29 @@ export async function abandonedData(change: StorageChange): Promise<string | und
   } of change.transfers)
     if (name !== undefined)
       return `a file from Git would replace ${join(from.path, name)}, which the application wrote: commit its content or move it away`
-  for (const replacement of replacements(change)) {
-    if (!(await losesData(replacement, change))) continue
+  const losses = new Set<string>()
+  for (const replacement of [...replacements(change), ...change.handedOver]) {
     const { service, old, next } = replacement
-    const remedy =
-      old.kind !== 'bind'
-        ? `mount a volume with \`name: ${old.source}\` there`
-        : next === undefined || next.kind === 'anonymous'
-          ? 'restore that mount'
-          : `move its contents into ${nameOf(next)}`
+    if (change.declined.includes(old.source) || !(await losesData(replacement, change))) continue
     const { target } = next ?? old
-    return `${service} would start without its data at ${target}, which is in ${nameOf(old)}: ${remedy}`
+    const remedy = await remedyFor(replacement, change)
+    losses.add(`${service} would start without its data at ${target}, which is in ${nameOf(old)}: ${remedy}`)
   }
-  return undefined
+  const more = losses.size > NAMED_MAX ? [`${losses.size - NAMED_MAX} more mounts have data`] : []
+  return losses.size === 0 ? undefined : [...[...losses].slice(0, NAMED_MAX), ...more].join('; ')
 }
 
-/** Names the data that the release leaves behind on purpose, or that may belong to an unrelated application. */
-export async function leftoverData(
-  change: StorageChange,
-  doubts: readonly Replacement[],
-): Promise<readonly string[]> {
+/** Names the data that the release leaves behind on purpose. */
+export async function leftoverData(change: StorageChange): Promise<readonly string[]> {
+  const { before, mounts } = change
+  const isNew = (one: Mount) => !before.some(old => isSameSlot(one, old))
   const found = new Set<string>()
-  for (const doubt of doubts) {
-    const { service, old, next } = doubt
-    const isMounted = change.mounts.some(({ source }) => source === old.source)
-    if (!old.isWritable || isMounted || !(await losesData(doubt, change))) continue
-    found.add(
-      next === undefined
-        ? `the data that ${service} had at ${old.target} stays in ${nameOf(old)}`
-        : `${service} starts empty at ${next.target}, and the data of an earlier ${old.service} stays in ${nameOf(old)}`,
-    )
+  for (const old of before.filter(one => one.isWritable)) {
+    const { service, source, target } = old
+    const takesOver = (one: Mount) =>
+      one.source === source || isSameSlot(one, old) || (one.target === target && isNew(one))
+    if (!mounts.some(takesOver) && (await losesData({ service, old, next: undefined }, change)))
+      found.add(`the data that ${service} had at ${target} stays in ${nameOf(old)}`)
   }
   return [...found]
 }
@@ -99,7 +94,20 @@ export function replacements(change: StorageChange): readonly Replacement[] {
     .filter(({ service, old }) => !replaced.some(one => one.old === old && one.service === service))
     .filter(({ old }) => !change.mounts.some(one => isKept(old, one)))
     .map(({ service, old }) => ({ service, old, next: storageAt({ ...old, service }, change) }))
-  return [...replaced, ...dropped].filter(({ old }) => old.isWritable)
+  const succeeded = change.succeeded.map(({ service, old, next }) => ({
+    service,
+    old,
+    next: next ?? storageAt({ ...old, service }, change),
+  }))
+  return [...replaced, ...dropped, ...succeeded].filter(({ old }) => old.isWritable)
+}
+
+async function remedyFor({ old, next }: Replacement, { dataDir }: StorageChange): Promise<string> {
+  if (old.kind !== 'bind') return `mount a volume with \`name: ${old.source}\` there`
+  if (next !== undefined && next.kind !== 'anonymous') return `move its contents into ${nameOf(next)}`
+  return (await releasePathOf(dataDir, old.source)) === undefined
+    ? 'mount that path there'
+    : 'restore that mount'
 }
 
 function nameOf({ kind, source }: Mount): string {
@@ -114,26 +122,17 @@ function isKept(old: Mount, next: Mount): boolean {
   )
 }
 
-/** Returns the earlier mounts whose place a mount takes. */
+/** Returns the mounts of the same service whose place a mount takes. */
 function replacedBy(mount: Mount, change: StorageChange): readonly Mount[] {
-  const { project, before, retired, inherited, removed, services, transfers } = change
+  const { before, retired, transfers } = change
   if (!mount.isWritable || before.some(old => old.isReplaced !== true && isKept(old, mount))) return []
   const isNear = ({ target, service, kind }: Mount) =>
-    overlaps(target, mount.target) ||
-    (service === mount.service && kind === 'volume' && mount.kind === 'volume')
+    service === mount.service &&
+    (overlaps(target, mount.target) || (kind === 'volume' && mount.kind === 'volume'))
   const isMoved = (old: Mount) =>
     transfers.some(({ from, to }) => join(to.path, relative(from.path, old.source)) === mount.source)
-  const isNewSlot = !before.some(old => isSameSlot(old, mount))
-  const isOwnOrGone = ({ service }: Mount) => service === mount.service || !services.includes(service)
-  const replaced = [
-    ...[
-      ...before.filter(isOwnOrGone),
-      ...retired.filter(old => isNewSlot && (isOwnOrGone(old) || old.image === mount.image)),
-      ...inherited.filter(({ service, image }) => service === mount.service || image === mount.image),
-    ].filter(isNear),
-    ...removed.filter(one => isSameRole(one.old, one.project, mount, project)).map(({ old }) => old),
-  ]
-  return isNewSlot ? [...replaced, ...hiddenBy(mount, change).filter(old => !isMoved(old))] : replaced
+  if (before.some(old => isSameSlot(old, mount))) return before.filter(isNear)
+  return [...[...before, ...retired].filter(isNear), ...hiddenBy(mount, change).filter(old => !isMoved(old))]
 }
 
 /** Returns what the service now has at the target of a dropped mount: a folder of an outer mount, or nothing. */

@@ -26,7 +26,14 @@ import {
 import { planStorage, programsOf, type StoragePlan } from './plan-storage.ts'
 import { planTransfer, transferFiles } from './release-files.ts'
 import { type RunCompose, startServices, type UpFailure } from './start-services.ts'
-import { type Mount, readStorage, settledStorage, withReplaced, writeStorage } from './storage-record.ts'
+import {
+  type Mount,
+  readStorage,
+  settledStorage,
+  withDeclined,
+  withReplaced,
+  writeStorage,
+} from './storage-record.ts'
 import {
   isOurService,
   type Owner,
@@ -86,6 +93,9 @@ export type UpResult =
   | (Required<Pick<Release, 'images' | 'names' | 'done'>> & Pick<Release, 'traits'>)
   | UpFailure
 
+/** Another application that has something which a release needs. */
+export type Obstacle = UpFailure & { readonly holder: string }
+
 /** Drives Docker Compose through its CLI. It only touches containers that were created from our folders. */
 export class Compose {
   readonly #owner: Owner
@@ -101,20 +111,19 @@ export class Compose {
 
   /** Records the storage of a release that an older konta started, and returns its traits. */
   async adopt(app: string, folder: string): Promise<Traits> {
-    const request = { app, folder, deployed: [app], leaving: [], arriving: [], warn: () => undefined }
+    const alone = { deployed: [app], leaving: [], changing: [], preview: async () => ({}) }
+    const request = { ...alone, app, folder, isRestore: true, warn: () => undefined }
     const { project, model, record } = await openRelease(this.#owner, request, false)
     await writeStorage(this.#owner.dataDir, app, { ...record, services: programsOf(project, model) })
     return traitsOf(model)
   }
 
   /** Throws if `up` would refuse the release with the images that are present. It changes nothing. */
-  async check(request: OpenRequest): Promise<ComposeModel> {
+  async check(request: OpenRequest): Promise<{ model: ComposeModel; obstacle: Obstacle | undefined }> {
     const opened = await openRelease(this.#owner, request, true)
-    const { project, rival, model } = opened
-    await planStorage({ ...opened, images: {} })
-    if (rival !== undefined && !request.leaving.includes(rival))
-      throw appFailedError(projectTakenProblem(project, rival))
-    return model
+    const obstacle = obstacleOf(request, opened, await planStorage({ ...opened, images: {} }))
+    if (obstacle?.cause === 'could-not-prepare') throw appFailedError(obstacle.problem)
+    return { model: opened.model, obstacle }
   }
 
   /**
@@ -124,7 +133,7 @@ export class Compose {
   async up(request: UpRequest): Promise<UpResult> {
     const { app, folder, before = {}, isExact = false, canRollBack = false, settings } = request
     const opened = await openRelease(this.#owner, request, false)
-    const { call, model, project, record, rival } = opened
+    const { call, model, project } = opened
     const services = servicesToRun(model)
     const off = Object.entries(model.services ?? {}).flatMap(([name, { provider }]) =>
       services[name] === undefined && provider === undefined ? [name] : [],
@@ -142,11 +151,11 @@ export class Compose {
     const imageFailure = await prepareImages(request, project, Object.fromEntries(withoutImage), compose)
     if (imageFailure !== undefined) return imageFailure
     const storage = await planStorage({ ...opened, images: kept })
-    if (rival !== undefined) {
-      // `could-not-start` makes the sync remove the other application and try again.
-      const cause = request.leaving.includes(rival) ? 'could-not-start' : 'could-not-prepare'
-      return { problem: projectTakenProblem(project, rival), cause }
-    }
+    const declined = request.allowEmpty === true ? storage.inherited.map(({ old }) => old.source) : []
+    const record = withDeclined(opened.record, declined)
+    if (declined.length > 0) await writeStorage(this.#owner.dataDir, app, record)
+    const obstacle = obstacleOf(request, opened, storage)
+    if (obstacle !== undefined) return obstacle
     await this.#override({ ...additions, storage })
     const binds = storage.mounts.filter(({ kind, isWritable }) => kind === 'bind' && isWritable)
     const others = (record.pending ?? []).filter(old => binds.every(({ source }) => source !== old.source))
@@ -183,10 +192,10 @@ export class Compose {
         one => isOurService(one) && one.service in services,
       )
       await recordStorage(
-        opened,
+        { ...opened, record },
         storage,
         started.flatMap(one => one.mounts),
-        request.arriving,
+        request.changing,
       )
       // An older konta stored only image IDs, so such an image may have had another name.
       const certain = Object.entries(names).flatMap(([service, name]) => {
@@ -306,10 +315,10 @@ async function prepareImages(
 
 /** Records the mounts of a healthy release, and marks those that it replaced. */
 async function recordStorage(
-  { dataDir, app, project, model, record, predecessors, removed }: Opened,
-  { replaced, mounts: planned }: StoragePlan,
+  { dataDir, app, project, model, record }: Opened,
+  { replaced, inherited, mounts: planned }: StoragePlan,
   observed: readonly Mount[],
-  arriving: Situation['arriving'],
+  changing: Situation['changing'],
 ): Promise<void> {
   // The container of a pinned image has an ID in place of the image's name.
   const mounts = observed.map(mount => ({
@@ -318,11 +327,28 @@ async function recordStorage(
   }))
   const settled = settledStorage(withReplaced(record, replaced), mounts)
   await writeStorage(dataDir, app, { ...settled, services: programsOf(project, model) })
-  // Another new application may be the one that needs the data.
-  if (arriving.some(name => name !== app)) return
-  for (const { app: name, mounts: own } of [...predecessors, ...removed])
-    if (own.some(old => replaced.includes(old)))
-      await writeStorage(dataDir, name, withReplaced(await readStorage(dataDir, name), replaced))
+  for (const owner of new Set(inherited.flatMap(one => one.owner?.app ?? []))) {
+    // Another application may be the one that needs the data.
+    if (changing.some(name => name !== app && name !== owner)) continue
+    const taken = inherited.flatMap(one => (one.owner?.app === owner ? [one.old] : []))
+    await writeStorage(dataDir, owner, withReplaced(await readStorage(dataDir, owner), taken))
+  }
+}
+
+/** Returns what another application must release first. After `could-not-start`, the sync tries again. */
+function obstacleOf(
+  { leaving }: Situation,
+  { project, rival }: Opened,
+  { contested }: StoragePlan,
+): Obstacle | undefined {
+  if (rival !== undefined) {
+    const cause = leaving.includes(rival) ? 'could-not-start' : 'could-not-prepare'
+    return { problem: projectTakenProblem(project, rival), cause, holder: rival }
+  }
+  if (contested?.owner === undefined) return undefined
+  const { owner, old } = contested
+  const problem = `${old.service} of ${owner.app} still writes to ${old.source}: stop it, then run konta retry`
+  return { problem, cause: 'could-not-start', holder: owner.app }
 }
 
 export function projectTakenProblem(project: string, owner: string): string {

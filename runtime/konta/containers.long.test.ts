@@ -155,6 +155,7 @@ testWithDocker('files that an application writes next to its Compose file outliv
     docker('exec', containers(name), '/bin/busybox', ...args)
   const mounts = ['./site:/site', './da$$ta:/own', './kept:/kept']
   write(name, { mounts })
+  write(app('other'))
   mkdirSync(join(home, 'repository/apps', name, 'kept'))
   writeFileSync(join(home, 'repository/apps', name, 'kept/.gitkeep'), '')
   commit()
@@ -171,7 +172,6 @@ testWithDocker('files that an application writes next to its Compose file outliv
   t.regex((await status(name)).reason, /\.\.\/other is outside the application's folder/)
 
   remove(name)
-  write(app('other'))
   commit()
   t.is((await konta('run', '--prune')).code, FINE)
   t.is(readFileSync(join(data, 'shared', name, 'da$ta/db'), 'utf8'), 'mine\n')

@@ -1,5 +1,5 @@
 import { runCommand } from '../lib/ports/node/run-command.ts'
-import { type Compose, projectTakenProblem } from './compose.ts'
+import { type Compose, type Obstacle, projectTakenProblem } from './compose.ts'
 import type { ComposeModel } from './compose-model.ts'
 import type { Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
@@ -14,6 +14,7 @@ interface DryRunContext extends SituationContext {
 export async function checkSteps(tools: DryRunContext, steps: readonly Step[]): Promise<readonly Step[]> {
   const models = new Map<string, ComposeModel>()
   const problems = new Map<string, string>()
+  const obstacles = new Map<string, Obstacle>()
   for (const step of steps) {
     const { app } = step
     const wanted = tools.apps.get(app)
@@ -22,7 +23,8 @@ export async function checkSteps(tools: DryRunContext, steps: readonly Step[]): 
     try {
       const { source, content, files } = wanted
       const check = (folder: string) => tools.compose.check({ ...request, folder })
-      const model = await tools.releases.withPreview({ source, app, content, files }, check)
+      const { model, obstacle } = await tools.releases.withPreview({ source, app, content, files }, check)
+      if (obstacle !== undefined) obstacles.set(app, obstacle)
       const [rival] = [...models].find(([, { name }]) => name === model.name) ?? []
       if (rival === undefined) models.set(app, model)
       else problems.set(app, projectTakenProblem(model.name ?? app, rival))
@@ -40,6 +42,12 @@ export async function checkSteps(tools: DryRunContext, steps: readonly Step[]): 
       if ((await runCommand('docker', [kind, 'inspect', '--', name])).code !== 0)
         problems.set(app, `external ${kind} ${name} does not exist`)
     }
+  }
+  for (const [app, { holder, problem }] of obstacles) {
+    const willChange = steps.some(
+      step => step.app === holder && (step.do === 'deploy' || step.do === 'remove'),
+    )
+    if (!willChange || problems.has(holder)) problems.set(app, problem)
   }
   return steps.map(step => {
     const reason = problems.get(step.app)

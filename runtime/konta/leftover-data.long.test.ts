@@ -33,47 +33,44 @@ testWithDocker('asks once if a renamed service loses its mount', async t => {
   await deploy({ services: { store: { ...CHECKED, volumes: ['new:/data'] } }, volumes: { new: {} } })
 })
 
-testWithDocker('names the data of a service that may have moved to another application', async t => {
-  const { name, app, deploy, inside, konta, write, commit } = oneApp(t)
-  const other = app('other')
-  write(other, files({ main: CHECKED }))
+testWithDocker('names the data of a removed service', async t => {
+  const { name, deploy, inside, konta, write, commit } = oneApp(t)
   await deploy(release({ main: CHECKED, db: DB }))
   inside('db', 'echo orders > /data/table')
-  for (const [changed, services] of [
-    [name, { main: CHECKED }],
-    [other, { main: CHECKED, db: DB }],
-  ] as const) {
-    write(changed, files(services))
-    commit()
-    const { code, stderr } = await konta('run')
-    t.is(code, SUCCESS, stderr)
-    t.regex(stderr, new RegExp(`${changed}: .*stays in volume ${name}_data`))
-  }
+  write(name, files({ main: CHECKED }))
+  commit()
+  const { code, stderr } = await konta('run')
+  t.is(code, SUCCESS, stderr)
+  t.regex(stderr, new RegExp(`stays in volume ${name}_data`))
 })
 
-testWithDocker('a new tag is the same application, and one common image only causes a warning', async t => {
-  const { name, app, deploy, inside, konta, write, commit, remove } = oneApp(t)
-  const [bumped, image] = [`${IMAGE}-${name}`, imageWith(t, `${name}-shop`, 'LABEL a=shop')]
-  docker('tag', IMAGE, bumped)
-  t.teardown(() => void docker('rmi', '-f', bumped))
-  await deploy(release({ db: DB }))
-  inside('db', 'echo orders > /data/table')
-  remove(name)
-  write(app('other'), files({ main: CHECKED }))
-  commit()
-  await konta('run', '--prune')
-  for (const [services, expected] of [
-    [{ db: DB, web: { ...CHECKED, image } }, SUCCESS],
-    [{ db: { ...DB, image } }, SUCCESS],
-    [{ db: { ...DB, image: bumped } }, FAILED],
-  ] as const) {
-    write(app('new'), files(services))
+testWithDocker(
+  'a removed application may return with more services, another image or another tag',
+  async t => {
+    const { name, app, deploy, inside, konta, write, commit, remove } = oneApp(t)
+    const [bumped, image] = [`${IMAGE}-${name}`, imageWith(t, `${name}-shop`, 'LABEL a=shop')]
+    docker('tag', IMAGE, bumped)
+    t.teardown(() => void docker('rmi', '-f', bumped))
+    await deploy(release({ db: DB }))
+    inside('db', 'echo orders > /data/table')
+    remove(name)
+    write(app('other'), files({ main: { ...CHECKED, image } }))
     commit()
-    const { code, stderr } = await konta('run')
-    t.is(code, expected, stderr)
-    t.regex(stderr, new RegExp(`in volume ${name}_data`))
-  }
-})
+    t.is((await konta('run')).code, SUCCESS)
+    const renamed = app('new')
+    for (const services of [
+      { db: DB, web: { ...CHECKED, image } },
+      { db: { ...DB, image } },
+      { db: { ...DB, image: bumped } },
+    ]) {
+      write(renamed, files(services))
+      commit()
+      const { code, stderr } = await konta('run')
+      t.is(code, FAILED, stderr)
+      t.regex(stderr, new RegExp(`in volume ${name}_data`))
+    }
+  },
+)
 
 testWithDocker('restores a release without mounts after an interrupted one added a mount', async t => {
   const { name, deploy, write, commit, command } = oneApp(t, 'health_timeout: 60')

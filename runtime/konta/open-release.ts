@@ -12,7 +12,7 @@ import {
   otherVariables,
   withoutFiles,
 } from './compose-call.ts'
-import { contentFilesOf, parseModel, variablesOf } from './compose-model.ts'
+import { type ComposeModel, contentFilesOf, parseModel, variablesOf } from './compose-model.ts'
 import { envErrorIn } from './env-file.ts'
 import { isWithin } from './folder-files.ts'
 import { PASS_MARK } from './leftovers.ts'
@@ -23,8 +23,8 @@ import {
   type Owner,
   projectContainers,
 } from './observed-containers.ts'
+import { otherApps } from './other-apps.ts'
 import type { StorageRequest } from './plan-storage.ts'
-import { removedApps, unclaimedMounts } from './removed-apps.ts'
 import { missingFileProblem } from './server-files.ts'
 import type { RunCompose } from './start-services.ts'
 import { readStorage, type StorageRecord, writeStorage } from './storage-record.ts'
@@ -41,8 +41,10 @@ export interface Situation {
   readonly deployed: readonly string[]
   /** Those of them that their repository no longer has. */
   readonly leaving: readonly string[]
-  /** The applications in the repositories that have had no healthy release. */
-  readonly arriving: readonly string[]
+  /** The applications whose content in the repository has yet to become healthy. */
+  readonly changing: readonly string[]
+  /** Runs `read` on a temporary copy of that content. */
+  readonly preview: (app: string, read: (folder: string) => Promise<ComposeModel>) => Promise<ComposeModel>
   /** Starts services on empty storage even if their data exists elsewhere. */
   readonly allowEmpty?: boolean
   /** Whether the user has asked for an earlier release. */
@@ -66,30 +68,26 @@ export interface Opened extends Omit<StorageRequest, 'images'> {
 
 /** Reads a release, chooses its project and records where its data is. Throws if the release cannot start. */
 export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: boolean): Promise<Opened> {
-  const { app, folder, deployed, leaving, arriving, warn, isRestore = false, allowEmpty = false } = request
+  const { app, folder, deployed, leaving, changing, warn, isRestore = false, allowEmpty = false } = request
   const { dataDir } = owner
   const all = await listContainers(owner)
   const containers = all.filter(one => isOurService(one) && one.app === app)
   const stored = await storageOf(dataDir, app, all)
   const isNew = !deployed.includes(app)
   const names = isNew ? [...new Set([...(stored.predecessors ?? []), ...leaving])] : []
-  const predecessors = await Promise.all(
-    names.map(async name => ({ ...(await storageOf(dataDir, name, all)), app: name })),
-  )
-  const others = all.filter(
-    one => isOurService(one) && deployed.includes(one.app) && !leaving.includes(one.app),
-  )
-  const removed = (isNew ? await removedApps(dataDir, [app, ...deployed, ...arriving, ...names]) : []).map(
-    one => ({
-      ...one,
-      mounts: unclaimedMounts(one, others),
-    }),
-  )
-  const unused = async () =>
-    (await removedApps(dataDir, [app])).map(one => {
-      const isRunning = deployed.includes(one.app) && !leaving.includes(one.app)
-      return { ...one, mounts: unclaimedMounts(isRunning ? { ...one, mounts: [] } : one, others) }
-    })
+  const others = isRestore
+    ? { apps: [] }
+    : await otherApps({
+        dataDir,
+        app,
+        changing,
+        predecessors: names,
+        staying: deployed.filter(name => !leaving.includes(name)),
+        containers: all.filter(isOurService),
+        recordOf: name => storageOf(dataDir, name, all),
+        modelOf: (name, used) =>
+          request.preview(name, async copy => (await readModel(owner, name, copy, async () => used)).model),
+      })
   const { call, model, project } = await readModel(owner, app, folder, async declared => {
     const used = stored.project ?? app
     if (declared === used) return used
@@ -115,9 +113,8 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
     isRestore,
     allowEmpty,
     isDryRun,
-    predecessors,
-    removed,
-    unused,
+    isNew,
+    others,
     warn,
     isPinned: request.isPinned === true,
   }

@@ -10,8 +10,9 @@ import { Releases } from './releases.ts'
 import { writeFiles } from './repository.test.kit.ts'
 import { type KontaState, NEW_APP } from './state.ts'
 import { type Mount, settledStorage, type StorageRecord } from './storage-record.ts'
+import { successorsOf } from './successors.ts'
 
-const NO_HISTORY = { project: 'a', inherited: [], removed: [], expected: [], declared: [] }
+const NO_HISTORY = { succeeded: [], handedOver: [], declined: [], expected: [], declared: [] }
 
 const read = ({ source }: Mount, name: string) => readFileSync(join(source, name), 'utf8')
 
@@ -38,7 +39,10 @@ function server(t: ExecutionContext) {
     },
     async problem(old: Mount, next: Mount, pending: Mount[] = []): Promise<string> {
       const placed = await placeMounts(dataDir, [next], { mounts: [old], pending })
-      const rest = { ...NO_HISTORY, services: [next.service], retired: [], volumes: new Map() }
+      const candidates = placed.mounts.map(one => ({ ...one, project: 'a', next: one }))
+      const successors = successorsOf({ old, project: 'a', isRelated: true }, candidates)
+      const succeeded = successors.filter(one => one.service !== old.service).map(one => ({ ...one, old }))
+      const rest = { ...NO_HISTORY, succeeded, retired: [], volumes: new Map() }
       return (await abandonedData({ ...placed, ...rest, dataDir, before: [old] })) ?? ''
     },
   }
@@ -182,7 +186,7 @@ test('an empty volume cannot replace one that an earlier release dropped, or hid
     isWritable: true,
   }
   const volumes = new Map([['old', { name: 'old', project: 'a', mountpoint: join(dataDir, 'old') }]])
-  const rest = { ...NO_HISTORY, dataDir, volumes, services: ['db'], transfers: [] }
+  const rest = { ...NO_HISTORY, dataDir, volumes, transfers: [] }
   const problem = async ({ mounts: before, retired = [] }: StorageRecord, ...mounts: Mount[]) =>
     (await abandonedData({ ...rest, before, retired, mounts })) ?? ''
   const [record, next] = [{ mounts: [old] }, { ...old, source: 'new' }]

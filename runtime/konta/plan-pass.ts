@@ -34,6 +34,8 @@ export type Step = { readonly app: string; readonly reason: string } & (
       readonly why: Reason
       /** The key under which a failure is recorded. Defaults to the content ID. */
       readonly attempt?: string
+      /** The repair that the current release needs if this one is refused. */
+      readonly repair?: Step
     }
   | {
       readonly do: 'heal'
@@ -87,7 +89,13 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
   const gone = from(read).filter(([, { pin, pausedAt }]) => pin === null && !pausedAt)
   const known = Object.values(state.apps).filter(({ repository = '' }) => read.includes(repository)).length
   const guard = options.prune ? '' : whyNotRemove(known, gone.length, wanted.length)
-  const own = wanted.map(app => stepFor(app, state.apps[app.name], observed, options))
+  const own = wanted.map(app => {
+    const before = state.apps[app.name]
+    const step = stepFor(app, before, observed, options)
+    if (step.do !== 'deploy') return step
+    const repair = stepForCurrent({ app: app.name, before, held: '' }, observed, options)
+    return repair.do === 'heal' ? { ...step, repair } : step
+  })
   const stepForOther = ([app, before]: (typeof others)[number]): Step => {
     const { pin, good, repository = '' } = before
     if (pin !== null || unread.includes(repository))

@@ -28,8 +28,8 @@ async function afterRemoval(t: ExecutionContext) {
 testWithDocker('an application that returns under another name waits for its data', async t => {
   const { name, app, model, add, run, konta, status, containers, data } = await afterRemoval(t)
   const [unrelated, renamed] = [app('shop'), app('docs')]
-  const web = { ...CHECKED, image: imageWith(t, `${name}-shop`, 'LABEL a=shop') }
-  add(unrelated, { ...model, services: { ...model.services, web } })
+  const image = imageWith(t, `${name}-shop`, 'LABEL a=shop')
+  add(unrelated, { services: { db: { ...mounting('orders:/data'), image } }, volumes: { orders: {} } })
   await run()
   add(renamed, model)
   t.regex((await konta('run', '--dry-run')).stdout, new RegExp(`block, db would start .*${name}_data`))

@@ -13,7 +13,7 @@ import type { StateStore } from './state-file.ts'
 export interface StepContext {
   readonly state: StateStore
   readonly compose: Pick<Compose, 'up' | 'down' | 'restartUnhealthy'>
-  readonly releases: Pick<Releases, 'folderOf'>
+  readonly releases: Pick<Releases, 'folderOf' | 'withPreview'>
   readonly apps: ReadonlyMap<string, FetchedApp>
   readonly settings: UpRequest['settings']
   /** The containers at the start of the sync. */
@@ -59,7 +59,7 @@ export type StepOutcome = 'well' | 'failed' | 'failed again' | 'cut off'
 /**
  * Runs one step for one application and records its outcome. If a deployment fails, the cause determines what follows:
  *
- * - `could-not-prepare`: the previous release was never touched. The new one is retried with exponential backoff.
+ * - `could-not-prepare`: the previous release is only repaired. The new one is retried with exponential backoff.
  * - `could-not-start`: the previous release is restored. The new one gets `TRIES_MAX` attempts in total.
  * - `unhealthy`: the previous release is restored. The new one is abandoned until a new commit or a retry.
  */
@@ -127,9 +127,28 @@ async function deploy(tools: StepContext, before: AppState, step: DeployStep): P
   const { app, release } = step
   await tools.state.saveApp(app, { ...before, state: 'deploying', reason: step.reason, applied: null })
   const result = await bringUp(tools, app, release, { canRollBack: before.good !== null })
-  if ('problem' in result) return failDeployment(tools, before, step, result)
+  if ('problem' in result) {
+    const outcome = await failDeployment(tools, before, step, result)
+    if (outcome !== 'cut off' && result.cause === 'could-not-prepare') await repairCurrent(tools, step)
+    return outcome
+  }
   await tools.state.saveApp(app, stateAfterDeploy(before, step, { ...release, ...result }))
   return 'well'
+}
+
+/** Repairs the current release after a newer one was refused. The state keeps the reason for the refusal. */
+async function repairCurrent(tools: StepContext, { app, repair }: DeployStep): Promise<void> {
+  if (repair?.do !== 'heal') return
+  const { state } = tools
+  const { reason } = state.appState(app)
+  if ((await runStep(tools, { ...repair, held: reason })) === 'well') return
+  const after = state.appState(app)
+  if (after.reason !== reason)
+    await state.saveApp(app, {
+      ...after,
+      state: 'failed',
+      reason: `${reason}; ${repair.reason}: ${after.reason}`,
+    })
 }
 
 /**
@@ -309,19 +328,36 @@ async function bringUp(
   }
 }
 
-export type SituationContext = Pick<StepContext, 'state' | 'apps' | 'unread' | 'log' | 'allowEmpty'>
+export type SituationContext = Pick<
+  StepContext,
+  'state' | 'apps' | 'releases' | 'unread' | 'log' | 'allowEmpty'
+>
 
 export function situationOf(
-  { state, apps, unread = [], log, allowEmpty = false }: SituationContext,
+  { state, apps, releases, unread = [], log, allowEmpty = false }: SituationContext,
   app: string,
 ): Situation {
   const deployed = Object.keys(state.now.apps).filter(name => state.appState(name).good !== null)
   const leaving = deployed.filter(
     name => !apps.has(name) && !unread.includes(state.appState(name).repository ?? ''),
   )
-  const arriving = [...apps.keys()].filter(name => !deployed.includes(name))
+  const changing = [...apps.values()]
+    .filter(({ name, content }) => state.appState(name).good?.content !== content)
+    .map(({ name }) => name)
+  const preview: Situation['preview'] = (name, read) => {
+    const { source, content = '', files } = apps.get(name) ?? {}
+    return releases.withPreview({ source, app: name, content, files }, read)
+  }
   const isPinned = state.appState(app).pin !== null
-  return { deployed, leaving, arriving, allowEmpty, isPinned, warn: text => log(`${app}: ${text}`, 'warn') }
+  return {
+    deployed,
+    leaving,
+    changing,
+    preview,
+    allowEmpty,
+    isPinned,
+    warn: text => log(`${app}: ${text}`, 'warn'),
+  }
 }
 
 /** Records the images that konta pulled or built, so that it can remove them later. */

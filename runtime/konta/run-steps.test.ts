@@ -3,6 +3,7 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import type { UpResult } from './compose.ts'
 import { runSteps } from './run-steps.ts'
 import { rejectedImages, type Step } from './plan-pass.ts'
+import { Releases } from './releases.ts'
 import { NEW_APP } from './state.ts'
 import { readState, StateStore } from './state-file.ts'
 
@@ -38,7 +39,7 @@ async function serverWithPort(t: ExecutionContext, holder: string, signal?: Abor
   const tools = {
     state,
     compose,
-    releases: { folderOf: async () => dataDir },
+    releases: Object.assign(new Releases(dataDir, undefined), { folderOf: async () => dataDir }),
     apps: new Map(),
     settings: { healthTimeoutMs: 1, buildTimeoutMs: 1, removeOrphans: true },
     containers: [],
@@ -106,7 +107,8 @@ test('a sync whose last step was interrupted is incomplete', async t => {
   const { tools } = await serverWithPort(t, 'old', AbortSignal.abort())
   t.like(await runSteps(tools, [deploy('new')]), { isWhole: false, steps: [], failed: [] })
   const ending = new AbortController()
-  const cut = { ...tools, signal: ending.signal, releases: { folderOf: async () => (ending.abort(), '') } }
+  const releases = Object.assign(tools.releases, { folderOf: async () => (ending.abort(), '') })
+  const cut = { ...tools, signal: ending.signal, releases }
   t.like(await runSteps(cut, [deploy('new')]), { isWhole: false, failed: [] })
 })
 

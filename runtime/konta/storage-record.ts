@@ -31,6 +31,8 @@ export interface StorageRecord {
   readonly retired?: readonly Mount[]
   /** Applications that left the repository when this one appeared. It may be one of them under a new name. */
   readonly predecessors?: readonly string[]
+  /** The storage of other applications that the user has chosen to start this one without, newest first. */
+  readonly declined?: readonly string[]
 }
 
 export async function readStorage(dataDir: string, app: string): Promise<StorageRecord> {
@@ -73,7 +75,15 @@ export function settledStorage(before: StorageRecord, mounts: readonly Mount[]):
   const retired = [...before.mounts, ...(before.retired ?? [])].filter(
     old => mayHoldData(old) && !isInUse(old),
   )
-  return { ...before, mounts, pending: [], predecessors: [], retired: retired.slice(0, RETIRED_MAX) }
+  const declined = (before.declined ?? []).filter(source => mounts.every(one => one.source !== source))
+  return {
+    ...before,
+    mounts,
+    declined,
+    pending: [],
+    predecessors: [],
+    retired: retired.slice(0, RETIRED_MAX),
+  }
 }
 
 /** Marks the record's mounts that a healthy release has replaced, so that they hold up no later one. */
@@ -83,6 +93,17 @@ export function withReplaced(record: StorageRecord, replaced: readonly Mount[]):
       ? { ...old, isReplaced: true }
       : old
   return { ...record, mounts: record.mounts.map(mark), retired: (record.retired ?? []).map(mark) }
+}
+
+/** Records a confirmation at once, because the first start may fail until another application has left. */
+export function withDeclined(record: StorageRecord, sources: readonly string[]): StorageRecord {
+  if (sources.length === 0) return record
+  return { ...record, declined: [...new Set([...sources, ...(record.declined ?? [])])].slice(0, RETIRED_MAX) }
+}
+
+/** Returns the retired mounts whose place nothing has taken. */
+export function retiredOf({ mounts, retired = [] }: StorageRecord): readonly Mount[] {
+  return retired.filter(old => old.isReplaced !== true && !mounts.some(one => isSameSlot(one, old)))
 }
 
 export function isSameSlot(one: Mount, other: Mount): boolean {

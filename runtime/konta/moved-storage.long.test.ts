@@ -1,0 +1,121 @@
+import type { ExecutionContext } from 'ava'
+import { CHECKED, FAILED, imageWith, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
+import { docker, testWithDocker } from './server.test.kit.ts'
+
+const DB = { ...CHECKED, volumes: ['data:/data'] }
+
+/** A server whose application has data in `db`. */
+async function withData(t: ExecutionContext, services: object = { main: CHECKED, db: DB }) {
+  const server = oneApp(t)
+  const set = (app: string, own: object, data = {}) => {
+    server.write(app, { files: { 'compose.yaml': JSON.stringify({ services: own, volumes: { data } }) } })
+    server.commit()
+  }
+  set(server.name, services)
+  await server.run()
+  const db = docker('ps', '-q', '--filter', `label=konta.app=${server.name}`, '--filter', 'volume=/data')
+  docker('exec', db, ...sh('echo orders > /data/table'))
+  /** Expects the dry run and the real run to name the data and both ways to proceed. */
+  const refuses = async (app: string, volume = `${server.name}_data`) => {
+    const reason = `without its data at /data.*\`name: ${volume}\`.*konta run ${app} --allow-empty`
+    t.regex((await server.konta('run', '--dry-run')).stdout, new RegExp(`${app}.*block, .*${reason}`))
+    await server.run(FAILED)
+    t.regex((await server.status(app)).reason, new RegExp(reason))
+  }
+  return { ...server, set, refuses, kept: { name: `${server.name}_data` } }
+}
+
+testWithDocker('a service that moves in one commit waits for its data, in either order', async t => {
+  const { name, app, set, run, refuses, kept, containers } = await withData(t)
+  const [earlier, later] = [app('a'), app('z')]
+  set(earlier, { main: CHECKED })
+  await run()
+  set(name, { main: CHECKED })
+  set(earlier, { main: CHECKED, db: DB })
+  await refuses(earlier)
+  set(earlier, { main: CHECKED, db: DB }, kept)
+  await run()
+  t.is(docker('exec', `${earlier}-db-1`, ...sh('cat /data/table')), 'orders')
+  set(earlier, { main: CHECKED })
+  set(later, { postgres: DB })
+  await refuses(later)
+  t.is(containers(later), '')
+})
+
+testWithDocker('a service that moves in two commits waits, and one confirmation is enough', async t => {
+  const { name, app, set, run, konta, refuses } = await withData(t)
+  const [other, unrelated, image] = [app('other'), app('unrelated'), imageWith(t, `${name}-b`, 'LABEL a=b')]
+  set(name, { main: CHECKED })
+  set(other, { main: CHECKED })
+  set(unrelated, { store: { ...DB, image }, db: { ...CHECKED, image } })
+  await run()
+  set(other, { main: CHECKED, db: DB })
+  await refuses(other)
+  t.is((await konta('run', other, '--allow-empty')).code, SUCCESS)
+  set(app('third'), { db: DB })
+  await run()
+})
+
+testWithDocker('a copy starts beside a running service, and takes its data only after it stops', async t => {
+  const { name, app, set, run, refuses, kept, inside, konta } = await withData(t)
+  const copy = app('copy')
+  const saving = sh('trap "echo saved > /data/last; exit 0" TERM; sleep 100000 & wait')
+  set(name, { main: CHECKED, db: { ...DB, command: saving } })
+  set(copy, { db: DB })
+  await run()
+  set(name, { main: CHECKED })
+  await refuses(name)
+  t.is(inside('db', 'cat /data/table'), 'orders')
+  const loading = sh('cat /data/last > /data/seen; trap "exit 0" TERM; sleep 100000 & wait')
+  set(copy, { db: { ...DB, command: loading } }, kept)
+  t.regex((await konta('run', copy, '--dry-run')).stdout, /block, db of .* still writes to/)
+  await run()
+  t.is(docker('exec', `${copy}-db-1`, ...sh('cat /data/table /data/seen')), 'orders\nsaved')
+})
+
+testWithDocker('a renamed application waits although its image, service or mount changes', async t => {
+  const { name, app, set, remove, refuses, konta, run, containers } = await withData(t, {
+    db: { ...DB, container_name: `fixed-${process.pid}` },
+  })
+  const [renamed, image] = [app('shop'), imageWith(t, `${name}-fork`, 'LABEL a=fork')]
+  remove(name)
+  for (const services of [{ store: { ...DB, image } }, { db: { ...CHECKED, image } }]) {
+    set(renamed, services)
+    await refuses(renamed)
+  }
+  // The old container holds the name, so the confirmation must outlast this run.
+  set(renamed, { db: { ...DB, image, container_name: `fixed-${process.pid}` } })
+  await konta('run', renamed, '--allow-empty')
+  await run()
+  t.is(containers(name), '')
+})
+
+testWithDocker('a dry run expects the VOLUME of an image that it has not pulled', async t => {
+  const image = imageWith(t, `database-${process.pid}`, 'VOLUME /data')
+  const { name, app, set, remove, konta, write, commit } = await withData(t, { db: { ...CHECKED, image } })
+  const [renamed, db] = [app('shop'), { ...CHECKED, image: `${image}:not-pulled` }]
+  remove(name)
+  set(renamed, { db })
+  t.regex((await konta('run', '--dry-run')).stdout, /block, db would start without its data at \/data/)
+  write(renamed, { files: { 'compose.yaml': JSON.stringify({ name, services: { db } }) } })
+  commit()
+  t.regex((await konta('run', '--dry-run')).stdout, /deploy, it is new/)
+})
+
+testWithDocker('services that are renamed together cannot drop a mount', async t => {
+  const { name, set, refuses, run } = await withData(t)
+  set(name, { front: CHECKED, store: CHECKED })
+  await refuses(name)
+  set(name, { front: CHECKED, store: DB })
+  await run()
+})
+
+testWithDocker('a run that refuses a release repairs the current one', async t => {
+  const { name, set, run, inside, now } = await withData(t)
+  set(name, { main: CHECKED, db: CHECKED })
+  docker('rm', '-f', `${name}-db-1`)
+  await run(FAILED)
+  t.like(await now(), { state: 'failed' })
+  t.regex((await now()).reason, /^db would start without its data(?!.*is missing)/)
+  t.is(inside('db', 'cat /data/table'), 'orders')
+})
