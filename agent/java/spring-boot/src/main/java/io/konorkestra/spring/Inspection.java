@@ -30,8 +30,10 @@ final class Inspection {
   KeptValues await() {
     if (awaited != null) return awaited;
     awaited = result.exceptionally(failure -> KeptValues.UNKNOWN).completeOnTimeout(KeptValues.UNKNOWN, WAIT_SECONDS_MAX, TimeUnit.SECONDS).join();
-    if (awaited == KeptValues.UNKNOWN) System.getLogger("io.konorkestra").log(System.Logger.Level.WARNING,
-        "The inspection of the application's code has not finished, so each changed property that the code reads needs a restart");
+    if (awaited != KeptValues.UNKNOWN) return awaited;
+    Throwable cause = result.handle((values, failure) -> failure).getNow(null);
+    System.getLogger("io.konorkestra").log(System.Logger.Level.WARNING, "The inspection of the application's code has "
+        + (cause == null ? "not finished" : "failed") + ", so each changed property that the code reads needs a restart", cause);
     return awaited;
   }
 
