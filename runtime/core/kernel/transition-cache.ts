@@ -214,7 +214,7 @@ function runCachedTransitions(
   return undefined
 }
 
-/** Lists the fields in XState's order, so that all snapshots share one shape. A spread is several times slower. */
+/** Lists the fields in XState's order, so that all snapshots share one shape. A spread slows the fold by a fifth. */
 function snapshotAt({ nodes, value, status }: Configuration, context: never, from: Snapshot): Snapshot {
   const { output, error, machine, tags, children, historyValue, matches, hasTag, can, getMeta, toJSON } = from
   return {
