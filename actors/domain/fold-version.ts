@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 24
+export const FOLD_VERSION = 25
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -166,6 +166,10 @@ export const SINCE = {
   wavesRepeat: 23,
 
   // Version 24. A replan can name the paths that its job has lost, whose versions its waits then do not need.
+
+  // Version 25.
+  /** A closed loss gate does not defer an event that the policy's state ignores. */
+  gateIgnoresBystanders: 25,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -91,6 +91,8 @@ export interface StepControl<Context> {
   deliver(event: ActorEvent, accepts?: (instructions: readonly Instruction[]) => boolean): boolean
   /** Returns the instructions that an event would cause. */
   preview(event: ActorEvent): readonly Instruction[]
+  /** Returns whether an active state has a transition for this event type, whatever its guard. */
+  listensTo(type: string): boolean
   instruct(instruction: Instruction): void
   /** Starts or restarts a timer, whose event has the ID as its type. Null cancels it. */
   setTimer(id: string, delayMs: number | null): void

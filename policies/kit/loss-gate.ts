@@ -100,9 +100,14 @@ function deliver(run: Run, event: ActorEvent): void {
     const isTimedOut = isPaused && (gate.isTimedOut || pauseReason === undefined)
     if (isTimedOut !== gate.isTimedOut || (event.type === 'FACTS' && gate.facts !== undefined))
       run.update({ gate: { ...gate, isTimedOut, ...(event.type === 'FACTS' && { facts: undefined }) } })
-  } else defer(run, gate, event)
+  } else if (!isBystander(run, event)) defer(run, gate, event)
   // A rollout that has not started cannot time out.
   if (losses?.status === 'held') for (const { id } of run.stateTimers()) run.setTimer(id, null)
+}
+
+/** An `always` transition that the gate holds back would fire on any event, even on one that the state ignores. */
+function isBystander(run: Run, { type }: ActorEvent): boolean {
+  return run.fold >= SINCE.gateIgnoresBystanders && type !== 'FACTS' && !run.listensTo(type)
 }
 
 function defer(run: Run, gate: ClosedGate, { expectsReply, ...event }: ActorEvent): void {

@@ -49,6 +49,10 @@ export class InterceptedStep implements StepControl<never>, ActorStep {
     }
   }
 
+  listensTo(type: string): boolean {
+    return this.snapshot._nodes.some(({ transitions }) => transitions.has(type))
+  }
+
   instruct(instruction: Instruction): void {
     this.instructions.push(instruction)
     this.handled = true

@@ -358,3 +358,17 @@ test('a node that joins does not replace a canary whose process has stopped', as
   await fleet.join('new')
   t.deepEqual(fleet.offered, [canary])
 })
+
+test('a policy that cannot pause refuses a pause while the gate holds back its commit', async t => {
+  const fleet = await start(t, timedWith({ bake: '1m' }), 3)
+  await fleet.load(await fleet.write())
+  await fleet.wait(MINUTE_MS)
+  const [, returning = '', last = ''] = fleet.offered
+  await fleet.load(...fleet.offered.filter(node => node !== last))
+  await fleet.kill(returning)
+  await fleet.load(last)
+  await fleet.revive(returning)
+  await t.throwsAsync(fleet.control('pause'), { code: 'KONOR_ENGINE_NOT_POSSIBLE' })
+  t.is(fleet.outcome, 'pending')
+  t.is(await fleet.finish(), 'committed')
+})
