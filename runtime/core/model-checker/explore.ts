@@ -54,6 +54,8 @@ export class Exploration {
   readonly states: SearchNode[] = []
   /** Whether the search stopped at `statesMax` with states left to explore. */
   isBounded = false
+  /** The number of states in fully explored test groups. No step leads from them to a later state. */
+  closedCount = 0
   readonly #harness: RolloutHarness
   readonly #options: ExploreOptions
   readonly #known = new Map<string, SearchNode>()
@@ -87,6 +89,7 @@ export class Exploration {
           take()
           if (++steps % 128 === 0) yield
         }
+    this.closedCount = this.states.length
   }
 
   #step(
@@ -327,7 +330,7 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
     Object.entries(play.deadlines)
       .map(([id, { behind, laterMs, carried }]) => [id, behind, laterMs, carried])
       .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)),
-    play.pendingRequests,
+    play.pendingRequests.toSorted(),
     roster?.losses.lost,
     gate && [
       roster?.losses.status,

@@ -136,10 +136,11 @@ class GuaranteeChecker {
     }
   }
 
-  verdict({ states, isBounded }: Exploration, gaps: CoverageGaps): Verification {
+  verdict({ states, isBounded, closedCount }: Exploration, gaps: CoverageGaps): Verification {
     // States after a failed step or beyond the bound are unknown, and must not count as dead ends.
     const isWhole = !isBounded && !this.#hasFaulted
-    if (isWhole) this.#checkLiveness(states, gaps)
+    if (!this.#hasFaulted) this.#checkLiveness(states.slice(0, closedCount))
+    if (isWhole) this.#checkSuccess(gaps)
     if (gaps.orphans.length > 0)
       this.#refute('uses-every-state', undefined, `no transition leads to ${statesNamed(gaps.orphans)}`)
     const bounded = isBounded
@@ -178,12 +179,15 @@ class GuaranteeChecker {
     if (cutShort.isByDeadline) this.#timedBake ??= { message, ...traceOf(step, end) }
   }
 
-  #checkLiveness(moments: readonly SearchNode[], { unenteredStates }: CoverageGaps): void {
+  #checkLiveness(moments: readonly SearchNode[]): void {
     const [stuck, late] = [findNonTermination(moments), findPostponedDeadline(moments)]
     if (stuck !== undefined) this.#refute('always-ends', ...stuck)
     if (late !== undefined) this.#refute('deadlines-hold', ...late)
     const paused = findStuckPause(moments)
-    if (paused !== undefined) return this.#refute('can-succeed', ...paused)
+    if (paused !== undefined) this.#refute('can-succeed', ...paused)
+  }
+
+  #checkSuccess({ unenteredStates }: CoverageGaps): void {
     const { activated, committed, handedOver } = this.#seen
     if (handedOver || (activated && committed)) return
     const never = activated

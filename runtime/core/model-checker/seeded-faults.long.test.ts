@@ -202,7 +202,7 @@ test("a commit after one node's acknowledgement gets a warning with a minimal tr
   t.is(verdict, 'proved')
   t.regex(
     warnings[0]?.story?.join('; ') ?? '',
-    /^a rollout starts; n. applies it; it commits, and 1 of 3 nodes has applied it; the quorum is/,
+    /^a rollout starts; n. applies it; it commits, and 1 of 3 nodes has applied it$/,
   )
 })
 
@@ -215,6 +215,14 @@ test('an incomplete search is bounded, and a guard that was never true is report
   t.is(found.verdict, 'bounded')
   t.regex(found.bounded ?? '', /no run reaches the state behind/)
   t.true(found.warnings?.some(({ message }) => /calendar-open in the state one was never true/.test(message)))
+})
+
+test('an incomplete search still finds an endless wait in a test group that it has completed', t => {
+  const waiting = ofOne({ ...ONE, after: {} })
+  const { moments } = verified(waiting)
+  const { verdict, promises } = verified(waiting, {}, moments - 10)
+  t.is(verdict, 'refuted')
+  t.like(promises[0], { verdict: 'bounded' })
 })
 
 test('a policy that never activates, or proceeds without a next policy, is refuted with that reason', t => {
