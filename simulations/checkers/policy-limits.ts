@@ -54,7 +54,11 @@ function allowedNodeCount(history: RolloutHistory, step: Step | undefined): numb
   const readers = history.readersOf(step)
   // With overrides, a wave gains a node whose values change.
   const witness = step.group.overrides === undefined ? 0 : 1
-  if (typeof reach !== 'object') return Math.max(before, nodesIn(reach, readers.length)) + witness
+  if (typeof reach === 'number') return Math.max(before, reach) + witness
+  if (typeof reach === 'string') {
+    const shares = history.readerPoolsOf(step).reduce((sum, pool) => sum + nodesIn(reach, pool.length), 0)
+    return Math.max(before, shares) + witness
+  }
   const regions = history.evidence.topology.nodes
     .filter(({ name }) => readers.includes(name))
     .flatMap(({ labels, laterLabels }) => [labels?.['region'], laterLabels?.['region']])

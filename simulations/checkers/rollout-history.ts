@@ -116,6 +116,23 @@ export class RolloutHistory extends ChangeHistory {
     return this.membersAt(group.name, from.seq).filter(node => own.some(one => one.node === node))
   }
 
+  /**
+   * Returns the readers in the pools that a percentage applies to separately. An agent reports its processes only with
+   * a revision, so central knows of none on a node that has had no revision since its group was declared again.
+   */
+  readerPoolsOf(step: Step): string[][] {
+    const { group, from } = step
+    const deleted = this.ofType('group.deleted').findLast(
+      one => one.group === group.name && one.seq < from.seq,
+    )
+    const recent = this.evidence.reactions.filter(
+      one => one.group === group.name && one.atMs > (deleted?.atMs ?? -1) && one.atMs < from.atMs,
+    )
+    const readers = this.readersOf(step)
+    const isKnown = (node: string): boolean => deleted === undefined || recent.some(one => one.node === node)
+    return [readers.filter(isKnown), readers.filter(node => !isKnown(node))].filter(pool => pool.length > 0)
+  }
+
   /** Returns whether no fault and no freeze can have delayed a decision of central. */
   isUndisturbed({ fromMs, toMs }: Period): boolean {
     const last = this.ofType('cluster.frozen', 'cluster.thawed').findLast(({ atMs }) => atMs <= toMs)
