@@ -30,10 +30,15 @@ export interface Replacement {
   readonly next: Mount | undefined
 }
 
-export interface StorageChange extends Placement {
+export interface MountChange extends Placement {
   readonly dataDir: string
   /** The application's recorded mounts. */
   readonly before: readonly Mount[]
+  readonly volumes: Volumes
+  readonly declared: readonly VolumeDefinition[]
+}
+
+export interface StorageChange extends MountChange {
   /** The mounts that earlier releases dropped. */
   readonly retired: readonly Mount[]
   /** Abandoned data, with the new service or mount that may be its successor. */
@@ -44,8 +49,6 @@ export interface StorageChange extends Placement {
   readonly declined: readonly string[]
   /** The earlier mounts that a service of this release needs, unless it has a replacement. */
   readonly expected: readonly Omit<Replacement, 'next'>[]
-  readonly volumes: Volumes
-  readonly declared: readonly VolumeDefinition[]
 }
 
 /** Returns a sentence that names the data and the way to keep it. */
@@ -71,7 +74,7 @@ export async function abandonedData(change: StorageChange): Promise<string | und
 }
 
 /** Names the data that the release leaves behind on purpose. */
-export async function leftoverData(change: StorageChange): Promise<readonly string[]> {
+export async function leftoverData(change: MountChange): Promise<readonly string[]> {
   const { before, mounts } = change
   const isNew = (one: Mount) => !before.some(old => isSameSlot(one, old))
   const found = new Set<string>()
@@ -83,6 +86,25 @@ export async function leftoverData(change: StorageChange): Promise<readonly stri
       found.add(`the data that ${service} had at ${target} stays in ${nameOf(old)}`)
   }
   return [...found]
+}
+
+/** Names the data that another application keeps, and that a copy of its service starts without. */
+export async function uncopiedData(
+  copies: readonly Replacement[],
+  change: MountChange,
+): Promise<readonly string[]> {
+  const found: string[] = []
+  for (const copy of copies)
+    if (found.length < NAMED_MAX && (await losesData(copy, change)))
+      found.push(
+        `${copy.service} starts on empty storage: if it is a copy, its data is in ${nameOf(copy.old)}`,
+      )
+  return found
+}
+
+/** Whether a mount has data that is not from Git, so that it needs no other. */
+export async function hasOwnData(mount: Mount, change: MountChange): Promise<boolean> {
+  return (await releasePathOf(change.dataDir, mount.source)) === undefined && hasData(mount, change)
 }
 
 /** Lists the earlier writable mounts that the release replaces or drops. */
@@ -160,13 +182,13 @@ function hiddenBy(mount: Mount, { before, volumes }: StorageChange): readonly Mo
 }
 
 /** A service that still mounts the data, for example to migrate it, has not lost it. */
-function isStillMounted({ service, old }: Replacement, { mounts, transfers }: StorageChange): boolean {
+function isStillMounted({ service, old }: Replacement, { mounts, transfers }: MountChange): boolean {
   const moved = transfers.filter(({ from }) => from.path === old.source).map(({ to }) => to.path)
   const own = mounts.filter(one => one.service === service)
   return own.some(({ source }) => source === old.source || moved.some(path => isWithin(source, path)))
 }
 
-async function losesData(replacement: Replacement, change: StorageChange): Promise<boolean> {
+async function losesData(replacement: Replacement, change: MountChange): Promise<boolean> {
   const { old, next } = replacement
   if (isStillMounted(replacement, change)) return false
   // Written files follow their folder, even if its path is a symlink.
@@ -187,7 +209,7 @@ async function losesData(replacement: Replacement, change: StorageChange): Promi
 }
 
 /** Storage that konta cannot read, such as a network share, counts as having data. */
-async function hasData({ kind, source }: Mount, { volumes, declared }: StorageChange): Promise<boolean> {
+async function hasData({ kind, source }: Mount, { volumes, declared }: MountChange): Promise<boolean> {
   if (kind === 'bind') return holdsData(source)
   const existing = volumes.get(source)
   const volume = existing ?? declared.find(({ name }) => name === source)

@@ -23,7 +23,14 @@ import {
   type Situation,
   storageOf,
 } from './open-release.ts'
-import { planStorage, programsOf, type StoragePlan } from './plan-storage.ts'
+import {
+  type Handover,
+  handoversOf,
+  leftoversOf,
+  planStorage,
+  programsOf,
+  type StoragePlan,
+} from './plan-storage.ts'
 import { planTransfer, transferFiles } from './release-files.ts'
 import { type RunCompose, startServices, type UpFailure } from './start-services.ts'
 import {
@@ -111,7 +118,12 @@ export class Compose {
 
   /** Records the storage of a release that an older konta started, and returns its traits. */
   async adopt(app: string, folder: string): Promise<Traits> {
-    const alone = { deployed: [app], leaving: [], changing: [], preview: async () => ({}) }
+    const alone = {
+      deployed: [app],
+      leaving: [],
+      changing: [],
+      preview: () => Promise.reject(new Error('a restore reads no other application')),
+    }
     const request = { ...alone, app, folder, isRestore: true, warn: () => undefined }
     const { project, model, record } = await openRelease(this.#owner, request, false)
     await writeStorage(this.#owner.dataDir, app, { ...record, services: programsOf(project, model) })
@@ -124,6 +136,11 @@ export class Compose {
     const obstacle = obstacleOf(request, opened, await planStorage({ ...opened, images: {} }))
     if (obstacle?.cause === 'could-not-prepare') throw appFailedError(obstacle.problem)
     return { model: opened.model, obstacle }
+  }
+
+  /** Returns the data that a release may take from the services of other applications. It changes nothing. */
+  async handovers(request: OpenRequest): Promise<readonly Handover[]> {
+    return handoversOf({ ...(await openRelease(this.#owner, request, true)), images: {} })
   }
 
   /**
@@ -244,6 +261,17 @@ export class Compose {
     return result.code === 0 ? undefined : reasonOf(result)
   }
 
+  /** Names the data of a removed application that no container mounts. */
+  async leftovers(app: string): Promise<readonly string[]> {
+    const { dataDir } = this.#owner
+    const used = (await listContainers(this.#owner)).flatMap(one => one.mounts.map(({ source }) => source))
+    const { mounts } = await readStorage(dataDir, app)
+    return leftoversOf(
+      dataDir,
+      mounts.filter(({ source }) => !used.includes(source)),
+    )
+  }
+
   /** Resolves variables as Compose does, by having it interpolate a file that references them. */
   async #valuesOf(app: string, names: readonly string[], call: RunCompose): Promise<Record<string, string>> {
     if (names.length === 0) return {}
@@ -347,8 +375,12 @@ function obstacleOf(
   }
   if (contested?.owner === undefined) return undefined
   const { owner, old } = contested
-  const problem = `${old.service} of ${owner.app} still writes to ${old.source}: stop it, then run konta retry`
+  const problem = `${stillWritesProblem(owner.app, old)}, then run konta retry`
   return { problem, cause: 'could-not-start', holder: owner.app }
+}
+
+export function stillWritesProblem(app: string, { service, source }: Mount): string {
+  return `${service} of ${app} still writes to ${source}: complete its removal from ${app}`
 }
 
 export function projectTakenProblem(project: string, owner: string): string {

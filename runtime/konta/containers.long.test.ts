@@ -155,7 +155,6 @@ testWithDocker('files that an application writes next to its Compose file outliv
     docker('exec', containers(name), '/bin/busybox', ...args)
   const mounts = ['./site:/site', './da$$ta:/own', './kept:/kept']
   write(name, { mounts })
-  write(app('other'))
   mkdirSync(join(home, 'repository/apps', name, 'kept'))
   writeFileSync(join(home, 'repository/apps', name, 'kept/.gitkeep'), '')
   commit()
@@ -172,8 +171,13 @@ testWithDocker('files that an application writes next to its Compose file outliv
   t.regex((await status(name)).reason, /\.\.\/other is outside the application's folder/)
 
   remove(name)
+  const other = app('other')
+  write(other)
   commit()
-  t.is((await konta('run', '--prune')).code, FINE)
+  // The same service and image under another name is a rename that drops the mounts.
+  t.is((await konta('run', '--prune')).code, FAILED)
+  t.regex((await status(other)).reason, /main would start without its data at \/own/)
+  t.is((await konta('run', other, '--allow-empty')).code, FINE)
   t.is(readFileSync(join(data, 'shared', name, 'da$ta/db'), 'utf8'), 'mine\n')
   const left = readdirSync(join(data, 'releases', name)).filter(one => !one.endsWith('.json'))
   t.deepEqual(

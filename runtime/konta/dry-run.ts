@@ -1,7 +1,7 @@
 import { runCommand } from '../lib/ports/node/run-command.ts'
 import { type Compose, type Obstacle, projectTakenProblem } from './compose.ts'
 import type { ComposeModel } from './compose-model.ts'
-import type { Step } from './plan-pass.ts'
+import { keptUntilReason, type Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
 import { situationOf, type SituationContext } from './run-step.ts'
 
@@ -50,7 +50,8 @@ export async function checkSteps(tools: DryRunContext, steps: readonly Step[]): 
     if (!willChange || problems.has(holder)) problems.set(app, problem)
   }
   return steps.map(step => {
-    const reason = problems.get(step.app)
+    const awaited = step.do === 'remove' ? step.after?.find(name => problems.has(name)) : undefined
+    const reason = awaited === undefined ? problems.get(step.app) : keptUntilReason(awaited)
     return reason === undefined ? step : { do: 'block', app: step.app, reason }
   })
 }

@@ -1,6 +1,8 @@
+import { rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { CHECKED, FAILED, imageWith, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
-import { docker, testWithDocker } from './server.test.kit.ts'
+import { docker, IMAGE, testWithDocker } from './server.test.kit.ts'
 
 const DB = { ...CHECKED, volumes: ['data:/data'] }
 
@@ -26,13 +28,16 @@ async function withData(t: ExecutionContext, services: object = { main: CHECKED,
 }
 
 testWithDocker('a service that moves in one commit waits for its data, in either order', async t => {
-  const { name, app, set, run, refuses, kept, containers } = await withData(t)
+  const { name, app, set, run, refuses, kept, containers, inside, now } = await withData(t)
   const [earlier, later] = [app('a'), app('z')]
   set(earlier, { main: CHECKED })
   await run()
   set(name, { main: CHECKED })
   set(earlier, { main: CHECKED, db: DB })
   await refuses(earlier)
+  t.is(inside('db', 'cat /data/table'), 'orders')
+  t.like(await now(), { state: 'blocked' })
+  t.regex((await now()).reason, new RegExp(`db is kept, because it may have moved to ${earlier}`))
   set(earlier, { main: CHECKED, db: DB }, kept)
   await run()
   t.is(docker('exec', `${earlier}-db-1`, ...sh('cat /data/table')), 'orders')
@@ -40,6 +45,76 @@ testWithDocker('a service that moves in one commit waits for its data, in either
   set(later, { postgres: DB })
   await refuses(later)
   t.is(containers(later), '')
+  t.is(docker('exec', `${earlier}-db-1`, ...sh('cat /data/table')), 'orders')
+})
+
+testWithDocker('a refused move keeps and repairs the old service until the user decides', async t => {
+  const { name, app, set, remove, run, konta, inside, containers } = await withData(t)
+  const other = app('z')
+  set(other, { front: CHECKED })
+  await run()
+  set(name, { main: CHECKED })
+  set(other, { front: CHECKED, db: DB })
+  docker('rm', '-f', `${name}-db-1`)
+  await run(FAILED)
+  t.is(inside('db', 'cat /data/table'), 'orders')
+  remove(name)
+  set(other, { front: CHECKED, db: DB })
+  t.regex((await konta('run', '--dry-run')).stdout, new RegExp(`${name}: block, db is kept.*--prune`))
+  await run(FAILED)
+  t.is(inside('db', 'cat /data/table'), 'orders')
+  t.is((await konta('run', other, '--allow-empty')).code, SUCCESS)
+  await run()
+  t.is(containers(name), '')
+})
+
+testWithDocker('a moved service does not share its volume with an old one that konta repairs', async t => {
+  const { name, app, set, run, kept, inside, containers } = await withData(t)
+  const other = app('a')
+  set(name, { main: { ...CHECKED, misspelled: true } })
+  set(other, { db: DB }, kept)
+  docker('stop', `${name}-db-1`)
+  await run(FAILED)
+  t.is(inside('db', 'cat /data/table'), 'orders')
+  t.is(containers(other), '')
+  set(name, { main: CHECKED })
+  await run()
+  t.is(docker('exec', `${other}-db-1`, ...sh('cat /data/table')), 'orders')
+})
+
+testWithDocker('a copy that initializes itself and each later removal name the old data', async t => {
+  const { name, app, set, remove, commit, konta, kept } = await withData(t)
+  const copy = app('copy')
+  const logs = async (text: string) => {
+    const { code, stderr } = await konta('run')
+    t.is(code, SUCCESS, stderr)
+    t.true(stderr.includes(text), stderr)
+  }
+  set(copy, { db: DB })
+  await logs(`db starts on empty storage: if it is a copy, its data is in volume ${name}_data`)
+  docker('exec', `${copy}-db-1`, ...sh('echo new > /data/table'))
+  set(name, { main: CHECKED })
+  await logs(`stays in volume ${name}_data`)
+  set(copy, { db: DB }, kept)
+  await logs(`${copy}: deploying`)
+  t.is(docker('exec', `${copy}-db-1`, ...sh('cat /data/table')), 'orders')
+  remove(copy)
+  commit()
+  await logs(`${copy}: the data that db had at /data stays in volume ${name}_data`)
+})
+
+testWithDocker('an unreadable record stops only what may need its data, and is named', async t => {
+  const { name, set, run, now, data, home } = await withData(t)
+  const file = join(data, 'storage', 'gone.json')
+  const db = { ...DB, volumes: [...DB.volumes, `${home}/repository:/full`] }
+  writeFileSync(file, '{}')
+  set(name, { main: CHECKED, db })
+  await run()
+  set(name, { main: { ...CHECKED, volumes: ['./new:/new'] }, db })
+  await run(FAILED)
+  t.regex((await now()).reason, new RegExp(`cannot read ${file}: restore it, or remove it.*--allow-empty`))
+  rmSync(file)
+  await run()
 })
 
 testWithDocker('a service that moves in two commits waits, and one confirmation is enough', async t => {
@@ -96,10 +171,34 @@ testWithDocker('a dry run expects the VOLUME of an image that it has not pulled'
   const [renamed, db] = [app('shop'), { ...CHECKED, image: `${image}:not-pulled` }]
   remove(name)
   set(renamed, { db })
-  t.regex((await konta('run', '--dry-run')).stdout, /block, db would start without its data at \/data/)
+  const { stdout } = await konta('run', '--dry-run')
+  t.regex(stdout, /block, db would start without its data at \/data/)
+  t.regex(stdout, new RegExp(`${name}: block, .*kept until`))
   write(renamed, { files: { 'compose.yaml': JSON.stringify({ name, services: { db } }) } })
   commit()
   t.regex((await konta('run', '--dry-run')).stdout, /deploy, it is new/)
+})
+
+testWithDocker('a dry run judges a missing image by another tag, and reports the guess', async t => {
+  const image = imageWith(t, `database-${process.pid}`, 'VOLUME /data')
+  const { name, app, set, konta, write, refuses, run } = await withData(t, {
+    main: CHECKED,
+    db: { ...DB, image, volumes: [...DB.volumes, '/extra'] },
+  })
+  const next = { ...CHECKED, image: `${image}:2`, build: { context: '.', network: 'none' } }
+  const files = { Dockerfile: `FROM ${IMAGE}\nVOLUME /data` }
+  const other = app('other')
+  t.teardown(() => void docker('rmi', '-f', next.image))
+  docker('exec', `${name}-db-1`, ...sh('echo x > /extra/x'))
+  set(name, { main: CHECKED, db: { ...DB, image: next.image } })
+  const { stdout, stderr } = await konta('run', '--dry-run')
+  t.regex(stdout, /block, db would start without its data at \/extra/)
+  t.regex(stderr, /:2 is not on this server yet/)
+  set(name, { main: CHECKED })
+  await run()
+  write(other, { files })
+  set(other, { store: next })
+  await refuses(other)
 })
 
 testWithDocker('services that are renamed together cannot drop a mount', async t => {

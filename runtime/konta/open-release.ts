@@ -12,7 +12,7 @@ import {
   otherVariables,
   withoutFiles,
 } from './compose-call.ts'
-import { type ComposeModel, contentFilesOf, parseModel, variablesOf } from './compose-model.ts'
+import { contentFilesOf, parseModel, variablesOf } from './compose-model.ts'
 import { envErrorIn } from './env-file.ts'
 import { isWithin } from './folder-files.ts'
 import { PASS_MARK } from './leftovers.ts'
@@ -44,7 +44,7 @@ export interface Situation {
   /** The applications whose content in the repository has yet to become healthy. */
   readonly changing: readonly string[]
   /** Runs `read` on a temporary copy of that content. */
-  readonly preview: (app: string, read: (folder: string) => Promise<ComposeModel>) => Promise<ComposeModel>
+  readonly preview: <Result>(app: string, read: (folder: string) => Promise<Result>) => Promise<Result>
   /** Starts services on empty storage even if their data exists elsewhere. */
   readonly allowEmpty?: boolean
   /** Whether the user has asked for an earlier release. */

@@ -67,6 +67,8 @@ export interface Observed {
   readonly renewed?: readonly string[]
   /** By application, the services whose tag now points to another image, with its ID. */
   readonly newer?: Readonly<Record<string, Release['images']>>
+  /** By application, why it must keep its current release for the sake of another one. */
+  readonly held?: ReadonlyMap<string, string>
 }
 
 export interface PassOptions {
@@ -82,7 +84,7 @@ export interface PassOptions {
  * steps have run, it plans nothing.
  */
 export function planPass(state: KontaState, observed: Observed, options: PassOptions): readonly Step[] {
-  const { wanted, read, unread = [], moved = [] } = observed
+  const { wanted, read, unread = [], moved = [], held } = observed
   const others = Object.entries(state.apps).filter(([name]) => wanted.every(one => one.name !== name))
   const from = (names: readonly string[]) =>
     others.filter(([, { repository = '' }]) => names.includes(repository))
@@ -91,7 +93,8 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
   const guard = options.prune ? '' : whyNotRemove(known, gone.length, wanted.length)
   const own = wanted.map(app => {
     const before = state.apps[app.name]
-    const step = stepFor(app, before, observed, options)
+    const problem = held?.get(app.name)
+    const step = stepFor(problem === undefined ? app : { ...app, problem }, before, observed, options)
     if (step.do !== 'deploy') return step
     const repair = stepForCurrent({ app: app.name, before, held: '' }, observed, options)
     return repair.do === 'heal' ? { ...step, repair } : step
@@ -111,8 +114,8 @@ export function planPass(state: KontaState, observed: Observed, options: PassOpt
     if (reason !== '') return { do: 'block', app, reason }
     const after = options.prune || good === null ? [] : neverHealthyApps(repository, wanted, state)
     const waiting = after.find(name => own.every(step => step.app !== name || step.do !== 'deploy'))
-    if (waiting !== undefined)
-      return stepForCurrent({ app, before, held: keptUntilReason(waiting) }, observed, options)
+    const hold = waiting === undefined ? held?.get(app) : keptUntilReason(waiting)
+    if (hold !== undefined) return stepForCurrent({ app, before, held: hold }, observed, options)
     return { do: 'remove', app, after, reason: 'it was removed from the repository (its volumes are kept)' }
   }
   const steps = [...own, ...others.map(stepForOther)]

@@ -3,7 +3,14 @@
 import { join } from 'node:path'
 import process from 'node:process'
 import { appFailedError } from '../lib/git/commit-files.ts'
-import { abandonedData, leftoverData, replacements, type StorageChange } from './abandoned-data.ts'
+import {
+  abandonedData,
+  hasOwnData,
+  leftoverData,
+  replacements,
+  type StorageChange,
+  uncopiedData,
+} from './abandoned-data.ts'
 import { declaresDriver, driverDigest, outdatedVolumeProblem } from './attachments.ts'
 import { type ComposeModel, type ComposeVolume, replicaCountOf, servicesToRun } from './compose-model.ts'
 import { isWithin } from './folder-files.ts'
@@ -15,6 +22,7 @@ import { immovablePath } from './release-files.ts'
 import type { Release } from './state.ts'
 import { isSameSlot, type Mount, retiredOf, withoutTag } from './storage-record.ts'
 import {
+  additionsOf,
   earlySuccessors,
   isBorrowed,
   presumedVolumes,
@@ -23,7 +31,7 @@ import {
   successions,
 } from './successions.ts'
 import { programOf } from './successors.ts'
-import { imageVolumesOf, inspectVolumes } from './volumes.ts'
+import { anyTagOf, imageVolumesOf, inspectVolumes } from './volumes.ts'
 
 export interface StorageRequest extends SuccessionRequest {
   readonly dataDir: string
@@ -50,6 +58,15 @@ export interface StoragePlan extends Placement {
   readonly contested: Succession | undefined
   /** Containers that must be removed, because Compose would pass a dropped mount on to the image's `VOLUME`. */
   readonly outdated: readonly ObservedContainer[]
+}
+
+/** Data that another application's current release has, and that a release may need. */
+export interface Handover {
+  readonly from: string
+  readonly old: Mount
+  /** Whether the release mounts the same storage, which only one of them may write to. */
+  readonly isTakeover: boolean
+  readonly isRefused: boolean
 }
 
 export async function planStorage(request: StorageRequest): Promise<StoragePlan> {
@@ -94,9 +111,10 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
         `another user owns ${path}, so konta cannot move it to the new release: run konta as root, or change the owner`,
       )
   }
-  const succeeded = await successions(request, mounts)
+  const similar = await successions(request, mounts)
+  const succeeded = similar.filter(({ isKept }) => !isKept)
   const handedOver = await earlySuccessors(request, succeeded)
-  const foreign = [...succeeded.map(({ old }) => old), ...handedOver.flatMap(({ next }) => next ?? [])]
+  const foreign = [...similar.map(({ old }) => old), ...handedOver.flatMap(({ next }) => next ?? [])]
   const change = {
     ...placed,
     dataDir,
@@ -108,12 +126,14 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
     declined: record.declined ?? [],
     before: record.mounts,
     retired: retiredOf(record),
-    expected: request.isPinned ? [] : await expectedMounts(request),
+    expected: request.isPinned ? [] : expectedMounts(request),
   }
-  const problem = request.allowEmpty ? undefined : await abandonedData(change)
+  const problem = request.allowEmpty ? undefined : await problemOf(request, change)
   if (problem !== undefined)
     throw appFailedError(`${problem}, or run \`konta run ${app} --allow-empty\` to start without it`)
-  for (const text of await leftoverData(change)) request.warn(text)
+  const copies = similar.filter(({ isKept, next }) => isKept && next !== undefined)
+  for (const text of [...(await leftoverData(change)), ...(await uncopiedData(copies, change))])
+    request.warn(text)
   const overrides: Record<string, ComposeVolume[]> = {}
   for (const { service, kind, source, target } of [...mounts.filter(one => one.kind === 'bind'), ...reused]) {
     const volume = services[service]?.volumes?.find(one => one.target === target)
@@ -128,14 +148,47 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
     change.declined.includes(old.source) ||
     record.mounts.every(({ source }) => source !== next?.source || source === old.source)
   const inherited = succeeded.filter(one => one.owner !== undefined && isTaken(one))
-  // Applications may share a folder of the host.
-  const contested = inherited.find(
-    ({ owner, old, next }) =>
-      next?.source === old.source &&
-      (old.kind !== 'bind' || isWithin(dataDir, old.source)) &&
-      owner?.running.some(one => isSameSlot(one, old) && one.source === old.source) === true,
-  )
+  const contested = inherited
+    .filter(one => isTakeover(dataDir, one))
+    .find(
+      ({ owner, old }) =>
+        owner?.running.some(one => isSameSlot(one, old) && one.source === old.source) === true,
+    )
   return { mounts, transfers, overrides, reused, replaced, inherited, contested, outdated }
+}
+
+export async function handoversOf(request: StorageRequest): Promise<readonly Handover[]> {
+  const found = (await successions(request, await wantedMounts(request))).flatMap(one => {
+    const { owner, old, isKept } = one
+    if (isKept || owner?.mounts.includes(old) !== true) return []
+    return [{ from: owner.app, old, isTakeover: isTakeover(request.dataDir, one) }]
+  })
+  if (found.length === 0) return []
+  // The release's own step reports the reason.
+  const isRefused = (await planStorage(request).catch(() => undefined)) === undefined
+  return found.map(one => ({ ...one, isRefused }))
+}
+
+/** Names the data in the mounts of a removed application. */
+export async function leftoversOf(dataDir: string, before: readonly Mount[]): Promise<readonly string[]> {
+  const volumes = await inspectVolumes(volumeNames(before))
+  return leftoverData({ dataDir, before, volumes, mounts: [], transfers: [], declared: [] })
+}
+
+/** An unreadable record may name data for any new service, and for any new mount that has none. */
+async function problemOf(request: StorageRequest, change: StorageChange): Promise<string | undefined> {
+  const { failure } = request.others
+  const { added, arrived } = additionsOf(request, change.mounts)
+  if (failure !== undefined)
+    for (const { service, next } of [...arrived, ...added])
+      if (next === undefined || !(await hasOwnData(next, change)))
+        return `${service} may need data of another application: ${failure.message}`
+  return abandonedData(change)
+}
+
+/** Applications may share a folder of the host, but no other storage. */
+function isTakeover(dataDir: string, { old, next }: Succession): boolean {
+  return next?.source === old.source && (old.kind !== 'bind' || isWithin(dataDir, old.source))
 }
 
 function volumeNames(mounts: readonly Mount[]): readonly string[] {
@@ -148,20 +201,26 @@ export function programsOf(project: string, model: ComposeModel): Readonly<Recor
 }
 
 /** Returns the earlier mounts of the release's services, except those that `wantedMounts` cannot see. */
-async function expectedMounts(request: StorageRequest): Promise<StorageChange['expected']> {
-  const { project, model, images, record, isDryRun } = request
+function expectedMounts({ model, record }: StorageRequest): StorageChange['expected'] {
   const services = servicesToRun(model)
-  const expected: StorageChange['expected'][number][] = []
-  for (const old of record.mounts) {
-    const name = old.service
-    const service = services[name]
-    if (service === undefined || isBorrowed(old, service, record.mounts)) continue
-    // A dry run pulls nothing, so it does not know the `VOLUME` paths of a new image.
-    const image = images[name] ?? service.image ?? `${project}-${name}`
-    if (!isDryRun || old.kind !== 'anonymous' || (await imageOf(image)) !== '')
-      expected.push({ service: name, old })
-  }
-  return expected
+  return record.mounts.flatMap(old => {
+    const service = services[old.service]
+    return service === undefined || isBorrowed(old, service, record.mounts)
+      ? []
+      : [{ service: old.service, old }]
+  })
+}
+
+/** A dry run pulls and builds nothing, so it judges a missing image by another tag, or else by the recorded data. */
+async function guessedVolumes(
+  request: StorageRequest,
+  service: string,
+  image: string,
+): Promise<readonly string[]> {
+  if ([request.record, ...request.others.apps].some(({ mounts }) => mounts.some(one => one.isWritable)))
+    request.warn(`${image} is not on this server yet, so a real run may still refuse its VOLUME paths`)
+  const sibling = await anyTagOf(image)
+  return sibling === undefined ? presumedVolumes(request, service) : imageVolumesOf(sibling)
 }
 
 /** Lists the mounts of the Compose file, and the anonymous volumes that the images add. */
@@ -175,7 +234,7 @@ async function wantedMounts(request: StorageRequest): Promise<readonly Mount[]> 
     const taken = new Set([...volumes.map(({ target }) => target), ...tmpfs.map(one => one.split(':')[0])])
     const isUnknown = isDryRun && (await imageOf(image)) === ''
     const paths = isUnknown
-      ? presumedVolumes(request, service)
+      ? await guessedVolumes(request, service, image)
       : await imageVolumesOf(images[service] ?? image)
     const implicit = (donors === undefined ? paths : [])
       .filter(target => !taken.has(target))

@@ -15,6 +15,7 @@ import {
   locationsToStore,
   problemsOf,
 } from './fetch-repositories.ts'
+import { heldApps } from './handovers.ts'
 import { type HookRun, Hooks } from './hooks.ts'
 import { newerImages, removeImages } from './images.ts'
 import { primaryReason, sendNotifications, reasonOfStep } from './notifications.ts'
@@ -111,17 +112,18 @@ async function pass(request: PassRequest): Promise<PassReport> {
     renewed,
   }
   const nowMs = request.willRetry === true ? { nowMs: Date.now() } : {}
-  const planned = planPass(state.now, observed, { heal: settings.heal, prune, ...nowMs })
+  const options = { heal: settings.heal, prune, ...nowMs }
+  const isWanted = ({ app }: Step) => only.length === 0 || only.includes(app)
+  const apps = new Map(fetched.apps.map(app => [app.name, app]))
+  const tools = { ...request, state, apps, unread, compose, releases }
+  const held = await heldApps(tools, planPass(state.now, observed, options).filter(isWanted))
+  const planned = planPass(state.now, { ...observed, held }, options)
   const unknown = only.find(name => planned.every(({ app }) => app !== name))
   if (unknown !== undefined) throw new KonorError('KONOR_APPS_UNKNOWN', `application ${unknown} not found`)
-  const wanted = planned.filter(({ app }) => only.length === 0 || only.includes(app))
+  const wanted = planned.filter(isWanted)
   const commit = fetched.repositories[0]?.commit ?? ''
   const report = { commit, ...(notRead === undefined ? {} : { notRead }) }
-  if (dryRun) {
-    const apps = new Map(fetched.apps.map(app => [app.name, app]))
-    const steps = await checkSteps({ ...request, state, apps, unread, compose, releases }, wanted)
-    return { ...report, steps, failed: [] }
-  }
+  if (dryRun) return { ...report, steps: await checkSteps(tools, wanted), failed: [] }
   for (const step of planned) {
     const left = state.appState(step.app)
     if (step.do !== 'deploy' || wanted.includes(step) || left.state !== 'healthy') continue

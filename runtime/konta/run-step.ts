@@ -12,7 +12,7 @@ import type { StateStore } from './state-file.ts'
 
 export interface StepContext {
   readonly state: StateStore
-  readonly compose: Pick<Compose, 'up' | 'down' | 'restartUnhealthy'>
+  readonly compose: Pick<Compose, 'up' | 'down' | 'leftovers' | 'restartUnhealthy'>
   readonly releases: Pick<Releases, 'folderOf' | 'withPreview'>
   readonly apps: ReadonlyMap<string, FetchedApp>
   readonly settings: UpRequest['settings']

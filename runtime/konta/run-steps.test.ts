@@ -31,6 +31,7 @@ async function serverWithPort(t: ExecutionContext, holder: string, signal?: Abor
       has = has === app ? undefined : has
       return undefined
     },
+    leftovers: async () => [],
     restartUnhealthy: async () => undefined,
   }
   const dataDir = tempDir(t)

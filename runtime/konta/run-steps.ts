@@ -57,8 +57,11 @@ export async function runSteps(
     const { app } = step
     const { good } = state.appState(app)
     const [missing] = missingFor(step)
-    if (missing === undefined || good === null) await state.removeApp(app)
-    else if (isWhole) {
+    if (missing === undefined || good === null) {
+      const leftovers = await tools.compose.leftovers(app).catch((thrown: Error) => [thrown.message])
+      for (const text of leftovers) log(`${app}: ${text}`, 'warn')
+      await state.removeApp(app)
+    } else if (isWhole) {
       // The removed application was not the blocker, so restore it.
       ends.delete(step)
       const reason = keptUntilReason(missing)

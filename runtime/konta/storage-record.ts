@@ -38,10 +38,12 @@ export interface StorageRecord {
 export async function readStorage(dataDir: string, app: string): Promise<StorageRecord> {
   const file = join(dataDir, 'storage', `${app}.json`)
   try {
-    return JSON.parse(await readFile(file, 'utf8')) as StorageRecord
+    const record = JSON.parse(await readFile(file, 'utf8')) as StorageRecord
+    if (!Array.isArray(record.mounts)) throw new TypeError('it has no list of mounts')
+    return record
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return { mounts: [] }
-    const message = `cannot read ${file}: restore it, or remove it while the application's containers exist`
+    const message = `cannot read ${file}: restore it, or remove it to make konta forget the data that no container of ${app} mounts`
     throw new KonorError('KONOR_APPS_FAILED', message, { cause })
   }
 }

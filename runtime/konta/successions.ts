@@ -25,17 +25,18 @@ export interface SuccessionRequest {
 export interface Succession extends Replacement {
   /** Undefined if the data is the application's own. */
   readonly owner: OtherApp | undefined
+  /** Whether the owner still needs the data. A copy then looks the same as a service that is new. */
+  readonly isKept: boolean
 }
 
 type Recorded = Abandoned & Pick<Succession, 'owner'>
 
-/** Returns the abandoned data, of any application, that the release's new services and mounts may need. */
-export async function successions(
+/** Returns the release's new writable mounts and its new services. */
+export function additionsOf(
   request: SuccessionRequest,
   mounts: readonly Mount[],
-): Promise<readonly Succession[]> {
-  const { project, model, record, others, isPinned, allowEmpty } = request
-  const services = servicesToRun(model)
+): Readonly<Record<'added' | 'arrived', readonly Candidate[]>> {
+  const { project, record, isPinned } = request
   const known = isEstablished(request) ? record.mounts : []
   const added = mounts
     .filter(one => one.isWritable)
@@ -43,12 +44,19 @@ export async function successions(
       one => !known.some(old => isSameSlot(old, one) && (one.kind !== 'volume' || old.source === one.source)),
     )
     .map(next => ({ project, service: next.service, image: next.image, next }))
-  const arrived = isPinned ? [] : newServices(request)
-  if (added.length + arrived.length === 0) return []
-  if (others.failure !== undefined && !allowEmpty) throw others.failure
-  const recorded = recordedData(request)
+  return { added, arrived: isPinned ? [] : newServices(request) }
+}
+
+/** Returns the recorded data, of any application, that the release's new services and mounts may need. */
+export async function successions(
+  request: SuccessionRequest,
+  mounts: readonly Mount[],
+): Promise<readonly Succession[]> {
+  const { model, record } = request
+  const services = servicesToRun(model)
+  const { added, arrived } = additionsOf(request, mounts)
   const found: Succession[] = []
-  for (const data of recorded) {
+  for (const data of recordedData(request)) {
     const { old, owner } = data
     const { mounts: siblings, services: programs = {} } = owner ?? record
     // A service that both releases have is its own successor.
@@ -59,8 +67,8 @@ export async function successions(
         !isBorrowed(old, services[service] ?? {}, siblings),
     )
     const successors = successorsOf<Candidate>(data, [...added, ...bare])
-    if (successors.length === 0 || (await owner?.abandons(old)) === false) continue
-    found.push(...successors.map(({ service, next }) => ({ service, old, next, owner })))
+    const isKept = successors.length > 0 && (await owner?.abandons(old)) === false
+    found.push(...successors.map(({ service, next }) => ({ service, old, next, owner, isKept })))
   }
   return found
 }
@@ -87,10 +95,13 @@ export async function earlySuccessors(
   return found
 }
 
-/** Returns the `VOLUME` paths that a new service's image probably has, judging by the services that it may succeed. */
+/** Returns the `VOLUME` paths that a service's image probably has, judging by the services that it may succeed. */
 export function presumedVolumes(request: SuccessionRequest, service: string): readonly string[] {
   const candidate = newServices(request).find(one => one.service === service)
-  if (candidate === undefined) return []
+  if (candidate === undefined)
+    return request.record.mounts.flatMap(one =>
+      one.service === service && one.kind === 'anonymous' ? [one.target] : [],
+    )
   const program = programOf(request.project, service, candidate.image)
   const isSameProgram = ({ old, project }: Abandoned) =>
     program !== '' && programOf(project, old.service, old.image) === program

@@ -1,6 +1,7 @@
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import type { VolumeDefinition } from './attachments.ts'
+import { withoutTag } from './storage-record.ts'
 
 export interface ObservedVolume extends VolumeDefinition {
   readonly mountpoint: string
@@ -37,6 +38,12 @@ export async function inspectVolumes(names: readonly string[]): Promise<Volumes>
 export async function projectHasVolumes(project: string): Promise<boolean> {
   const filter = `--filter=label=com.docker.compose.project=${project}`
   return (await runCommand('docker', ['volume', 'ls', '--quiet', filter])).stdout.trim() !== ''
+}
+
+/** Returns the newest local image that has this name with any tag. */
+export async function anyTagOf(image: string): Promise<string | undefined> {
+  const { stdout } = await runCommand('docker', ['image', 'ls', '--quiet', '--', withoutTag(image)])
+  return stdout.split('\n').find(id => id !== '')
 }
 
 /** Returns the paths that a local image declares with `VOLUME`. */
