@@ -120,6 +120,7 @@
           <!-- The classes of Spring Boot 4 name annotations that it does not bring. -->
           <compilerArgs combine.self="override">
             <arg>-Xlint:all,-classfile,-processing</arg>
+            <arg>-parameters</arg>
             <arg>-Werror</arg>
           </compilerArgs>
           <!-- Writes META-INF/spring-configuration-metadata.json, by which editors complete konorkestra.*. -->

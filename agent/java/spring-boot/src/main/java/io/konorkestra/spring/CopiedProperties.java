@@ -35,8 +35,10 @@ final class CopiedProperties {
     // Such a bean has no setters that could receive the change.
     if (bean.getInstance() instanceof Map || bean.getInstance() instanceof Collection) return true;
     Class<?> type = ClassUtils.getUserClass(bean.getInstance());
-    if (!binds(type, name)) return false;
     boolean isReplaced = bean.asBindTarget().getBindMethod() == BindMethod.VALUE_OBJECT;
+    // A constructor may store its parameter in any field.
+    if (!binds(type, name)) return isReplaced && Stream.of(type.getDeclaredConstructors()).flatMap(one -> Stream.of(one.getParameters()))
+        .anyMatch(parameter -> isNamed(parameter.getName(), name));
     if (isReplaced && Stream.of(factory.getDependentBeans(bean.getName())).anyMatch(factory::containsSingleton)) return true;
     // A library's running resource, such as a connection pool, applies or rejects a value in its setter.
     if (bean.getInstance() instanceof AutoCloseable && !code.isApplication(type.getName())) return false;
@@ -46,13 +48,13 @@ final class CopiedProperties {
   }
 
   /** Returns whether a value with these origins contains the property. */
-  static boolean isAmong(Set<Origin> origins, ConfigurationPropertiesBean bean, ConfigurationPropertyName name) {
+  static boolean isAmong(StartupCode code, Set<Origin> origins, ConfigurationPropertiesBean bean, ConfigurationPropertyName name) {
     Class<?> type = ClassUtils.getUserClass(bean.getInstance());
     boolean isReplaced = bean.asBindTarget().getBindMethod() == BindMethod.VALUE_OBJECT;
     Predicate<Class<?>> copies = one -> StartupCode.namesOf(one).anyMatch(
         owner -> origins.contains(new Origin(Kind.COPY, owner)) || (isReplaced && origins.contains(new Origin(Kind.REFERENCE, owner))));
     return binds(type, name) && isCopied(type, name, isReplaced, copies, (one, property) ->
-        StartupCode.namesOf(one).anyMatch(owner -> origins.contains(new Origin(Kind.MEMBER, StartupCode.member(owner, property)))));
+        code.membersOf(one, property).anyMatch(member -> origins.contains(new Origin(Kind.MEMBER, member))));
   }
 
   private static boolean isCopied(Class<?> type, ConfigurationPropertyName name, boolean isReplaced, Predicate<Class<?>> copies,

@@ -36,6 +36,9 @@ final class KeptValues {
   /** The result of an inspection that has not finished. */
   static final KeptValues UNKNOWN = new KeptValues();
 
+  /** The method of a scheduling trigger. {@code creator} is the class that declares the lambda, or the trigger's own class. */
+  record TriggerCode(String creator, String owner, String method, Set<Origin> reads, boolean isStateful) {}
+
   private record ClassFile(ClassReader reader, Set<String> signatures, Map<String, String> fieldGenerics, boolean isCached) {}
 
   private final StartupCode code;
@@ -53,9 +56,7 @@ final class KeptValues {
   private final Set<String> followed = new HashSet<>();
   /** What a thread holds while it is at a site. Line 0 stands for a whole lambda. */
   private final Map<Origin, Set<Origin>> held = new HashMap<>();
-  /** What the scheduling triggers of each class read. */
-  private final Map<String, Set<Origin>> triggers = new HashMap<>();
-  private final Set<String> statefulTriggers = new HashSet<>();
+  final Set<TriggerCode> triggers = new HashSet<>();
   private int depth;
   private long steps;
   private long bytesHeld;
@@ -153,17 +154,7 @@ final class KeptValues {
   }
 
   void addTrigger(String owner, MethodFlow body) {
-    triggers.computeIfAbsent(owner, absent -> new HashSet<>()).addAll(body.result.origins);
-    if (body.mutates) statefulTriggers.add(owner);
-  }
-
-  Set<Origin> readByTriggersOf(String owner) {
-    return triggers.getOrDefault(owner, Set.of());
-  }
-
-  /** Returns true if an extra call of a trigger of this class may change its schedule. */
-  boolean hasStatefulTrigger(String owner) {
-    return isIncomplete || statefulTriggers.contains(owner);
+    triggers.add(new TriggerCode(owner, body.owner, body.name, Set.copyOf(body.result.origins), body.mutates));
   }
 
   boolean isInspected(String type) {

@@ -29,7 +29,7 @@ final class MethodFlow extends OperandStack {
   private static final Origin LOOKUP_REFERENCE = new Origin(Kind.SITE, "");
   private static final Pattern STORES = Pattern.compile("set.*|compareAndSet|(get|update)And(Set|Update|Get)|.*IfAbsent|complete");
   private static final Pattern ADDS = Pattern.compile("(put|add|offer|push|compute|merge|register|init|configure).*");
-  private static final Pattern REPEATS = Pattern.compile("schedule(AtFixedRate|WithFixedDelay)");
+  private static final Pattern REPEATS = Pattern.compile("schedule(AtFixedRate|WithFixedDelay)\\(.*|schedule\\(.*/Trigger;\\).*");
   private static final Pattern WAITS = Pattern.compile(".*(Blocking\\w+\\.(take|poll)|Socket\\w*\\.(accept|receive)|Consumer\\.poll)");
   private static final Pattern MUTATES = Pattern.compile(
       "java/util/(concurrent/.*|\\w*(Iterator|Queue|Deque|List|Stack|Set|Map))\\.(?!get(?!And)|is|contains|size|to|of).*");
@@ -58,8 +58,8 @@ final class MethodFlow extends OperandStack {
   /** The positions of the parameters that a loop holds until it ends. */
   private final BitSet looped = new BitSet();
   private final KeptValues program;
-  private final String owner;
-  private final String name;
+  final String owner;
+  final String name;
   private final Map<Label, Integer> labels = new HashMap<>();
   private final Map<Integer, Integer> assignments = new HashMap<>();
   private final List<Branch> branches = new ArrayList<>();
@@ -325,7 +325,7 @@ final class MethodFlow extends OperandStack {
     Set<Origin> inputs = new HashSet<>(copied);
     for (Operand argument : passed) {
       inputs.addAll(argument.contents());
-      if (REPEATS.matcher(method).matches() || (holder + "." + method).equals("java/lang/System.setProperty")) kept.addAll(argument.contents());
+      if (REPEATS.matcher(method + descriptor).matches() || (holder + "." + method).equals("java/lang/System.setProperty")) kept.addAll(argument.contents());
       // An Optional, a future or a stream passes its contents to the lambda.
       if (hasReceiver && argument.keepsArgument) kept.addAll(arguments.get(0).origins);
       inputs.addAll(argument.deferred);

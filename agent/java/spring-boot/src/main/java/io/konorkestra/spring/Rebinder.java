@@ -18,6 +18,7 @@ import org.springframework.boot.context.properties.bind.BindMethod;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -36,6 +37,8 @@ final class Rebinder {
   private final StartupReads reads;
   private final LogLevels logLevels;
   private final PendingProperties pending;
+  /** The inputs of triggers outside of a registrar whose tasks may have ended. */
+  private final Set<ConfigurationPropertyName> stopped = new HashSet<>();
   /** Null until the first change. */
   private ValueInjections injections;
   private StartupCode code;
@@ -90,15 +93,18 @@ final class Rebinder {
       code.inspection().ifPresent(Inspection::allowWaiting);
       Set<ConfigurationPropertyName> readOnce = readOnce(changed, bound, next, code);
       Function<Set<Origin>, Set<ConfigurationPropertyName>> namesIn = origins -> namesIn(origins, changed, bound);
-      TriggerTasks triggers = new TriggerTasks(application, code, origins -> code.kept().isIncomplete() ? readOnce : namesIn.apply(origins));
+      TriggerTasks triggers = new TriggerTasks(application.getBeanFactory(), code,
+          origins -> code.kept().isIncomplete() ? readOnce : namesIn.apply(origins));
       List<Bound> former = triggers.canReject() ? bindCopies(now, changed, bound) : List.of();
+      triggers.check(trialObjects(now, former), trialObjects(next, bound));
       Runnable recheck = injections.checkLater(now, next, changesOf(bound, one -> one.fresh() == null));
       group.replace(next.groupProperties());
       bindInPlace(bound, trial, now, () -> {
         recheck.run();
         try {
           for (Bound one : bound) if (one.fresh() != null) readOnce.addAll(takeEffect(one));
-          triggers.check();
+          // A copy does not see the new values if the trigger reads them through a static field or a proxy.
+          triggers.check(TriggerTasks.LIVE, TriggerTasks.LIVE);
         } catch (RuntimeException rejection) {
           former.forEach(this::takeEffect);
           throw rejection;
@@ -107,6 +113,9 @@ final class Rebinder {
       if (code.inspection().isPresent()) readOnce.addAll(RunningLoops.holding(code.kept(), namesIn, readOnce));
       // An earlier value does not revive a task, so its key starts over.
       Set<ConfigurationPropertyName> ended = triggers.inputsOfEnded();
+      stopped.addAll(triggers.stopped);
+      triggers.unchecked.stream().filter(name -> !CronExpression.isValidExpression(next.valueOf(name))).forEach(stopped::add);
+      changed.stream().filter(stopped::contains).forEach(ended::add);
       changed.stream().filter(name -> !readOnce.contains(name) || ended.contains(name)).forEach(pending::forget);
       readOnce.addAll(ended);
       pending.update(change, now, next, readOnce);
@@ -116,6 +125,11 @@ final class Rebinder {
       // Omit the cause. Its message contains the value, which may be a secret.
       throw new IllegalStateException(Misfit.reasonOf(misfit, next.groupProperties()));
     }
+  }
+
+  private TrialObjects trialObjects(RevisionEnvironment revision, List<Bound> copies) {
+    return new TrialObjects(code, live -> live == application.getEnvironment() ? revision
+        : copies.stream().filter(one -> one.fresh() != null && one.bean().getInstance() == live).map(Bound::fresh).findFirst().orElse(live));
   }
 
   private StartupCode code() {
@@ -193,7 +207,7 @@ final class Rebinder {
     names.retainAll(changed);
     for (Bound one : bound) {
       int depth = ConfigurationPropertyName.of(one.bean().getAnnotation().prefix()).getNumberOfElements();
-      one.changed().stream().filter(name -> CopiedProperties.isAmong(origins, one.bean(), name.subName(depth))).forEach(names::add);
+      one.changed().stream().filter(name -> CopiedProperties.isAmong(code, origins, one.bean(), name.subName(depth))).forEach(names::add);
     }
     return names;
   }

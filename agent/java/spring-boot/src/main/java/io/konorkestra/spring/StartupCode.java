@@ -44,6 +44,9 @@ final class StartupCode {
   private static final Pattern STARTUP_SIGNATURE = Pattern.compile("(<init>|afterPropertiesSet|afterSingletonsInstantiated)\\(.*"
       + "|run\\(\\[Ljava/lang/String;\\)V|.*/(ApplicationArguments|(ApplicationReady|ApplicationStarted|ContextRefreshed)Event);.*");
   private static final Pattern GETTER = Pattern.compile("^(get|is)(?=[A-Z])");
+  private static final Set<String> LOGGERS = Set.of("Lorg/slf4j/Logger;", "Lorg/apache/commons/logging/Log;", "Lorg/apache/logging/log4j/Logger;");
+  /** Bounds the time and the memory of the scan. A step is a constant of a parsed class, or a followed call. */
+  private static final long STEPS_MAX = Math.min(2_000_000, Runtime.getRuntime().maxMemory() / 400);
 
   /** The signature is a method's name and descriptor. */
   private record Call(String owner, String signature) {}
@@ -63,6 +66,7 @@ final class StartupCode {
   private final Set<String> roots;
   private final int singletonCount;
   private final int callerCount;
+  private long steps;
   private boolean isIncomplete;
   /** Null until it is needed. */
   private Inspection inspection;
@@ -87,8 +91,9 @@ final class StartupCode {
       // A prototype lives as long as the singleton that holds it.
       if (factory.containsSingleton(bean) || (factory.getMergedBeanDefinition(bean).isPrototype()
           && Stream.of(factory.getDependentBeans(bean)).anyMatch(factory::containsSingleton))) addEntryPoints(bean, queue);
-    while (!queue.isEmpty()) {
+    while (!queue.isEmpty() && ++steps <= STEPS_MAX) {
       Call call = queue.pop();
+      if (call.signature().contains("()")) members.add(getter(call.owner(), call.signature().replaceFirst("\\(.*", "")));
       if (!visited.add(call) || !isInspected(call.owner())) continue;
       ClassFile file = classes.computeIfAbsent(call.owner(), this::parse);
       Body body = file.methods().get(call.signature());
@@ -100,8 +105,17 @@ final class StartupCode {
         // A method that catches exceptions may tolerate an invalid value.
         if (!body.catches) typedReads.addAll(body.typedReads);
         queue.addAll(body.calls);
+        body.logged.stream().filter(one -> !isPlainGetter(one)).forEach(queue::add);
       }
     }
+    if (steps <= STEPS_MAX) return;
+    isIncomplete = true;
+    System.getLogger("io.konorkestra").log(System.Logger.Level.WARNING, "The startup code is too large to inspect, so each bound property needs a restart");
+  }
+
+  private boolean isPlainGetter(Call call) {
+    Body body = isInspected(call.owner()) ? classes.computeIfAbsent(call.owner(), this::parse).methods().get(call.signature()) : null;
+    return body != null && body.calls.isEmpty() && body.assigned.isEmpty();
   }
 
   /** Returns false once a lazy singleton has been created, or another class has read a property. */
@@ -128,8 +142,20 @@ final class StartupCode {
     // A library can call the getters of its own interfaces and superclasses.
     return typesOf(type).filter(one -> !isInspected(one.getName())).flatMap(one -> Stream.of(one.getMethods()))
         .anyMatch(one -> one.getParameterCount() == 0 && getter("", one.getName()).equals(member("", property)))
-        || namesOf(type).map(owner -> member(owner, property))
-            .anyMatch(member -> members.contains(member) || kept().origins().contains(new Origin(Kind.MEMBER, member)));
+        || membersOf(type, property).anyMatch(member -> members.contains(member) || kept().origins().contains(new Origin(Kind.MEMBER, member)));
+  }
+
+  /** Returns the getter and the fields that hold the property. A setter may assign fields of other names, such as a compiled pattern. */
+  Stream<String> membersOf(Class<?> type, String property) {
+    Set<String> fields = new HashSet<>();
+    namesOf(type).filter(classes::containsKey).forEach(owner -> classes.get(owner).methods().forEach((signature, body) -> {
+      String method = signature.substring(0, signature.indexOf('('));
+      if (BeanUpdate.uniform(method).equals("set" + property)) fields.addAll(body.assigned);
+      else if (getter("", method).equals(member("", property)) && body.calls.isEmpty() && body.members.size() == 1)
+        body.members.forEach(read -> fields.add(read.substring(read.indexOf('#') + 1)));
+    }));
+    fields.add(property);
+    return namesOf(type).flatMap(owner -> fields.stream().map(field -> member(owner, field)));
   }
 
   /** Returns whether a library receives the whole object during startup, or later for a result that is kept. */
@@ -151,12 +177,13 @@ final class StartupCode {
     addAccessors(type, bound, queue);
     Set<Call> seen = new HashSet<>();
     Set<Field> fields = new HashSet<>();
-    while (!queue.isEmpty()) {
+    for (long last = steps + STEPS_MAX; !queue.isEmpty() && ++steps <= last; ) {
       Call call = queue.pop();
       if (!seen.add(call) || !(bound.contains(call.owner()) || isApplication(call.owner()))) continue;
       ClassFile file = classes.computeIfAbsent(call.owner(), this::parse);
       Body body = file.methods().get(call.signature());
       queue.addAll(body == null ? List.of(new Call(file.parent(), call.signature())) : body.calls);
+      if (body != null) queue.addAll(body.logged);
       if (body != null) body.statics.forEach(used -> addField(used, fields));
     }
     return List.copyOf(fields);
@@ -226,6 +253,7 @@ final class StartupCode {
       singletons.add(owner);
       Stream.concat(Stream.ofNullable(type.getSuperclass()), ClassUtils.getAllInterfacesForClassAsSet(type).stream())
           .forEach(parent -> implementations.computeIfAbsent(Type.getInternalName(parent), absent -> new HashSet<>()).add(owner));
+      if (steps > STEPS_MAX) continue;
       classes.computeIfAbsent(owner, this::parse).methods().forEach((signature, body) -> {
         boolean isInit = signature.startsWith(definition.getInitMethodName() + "(");
         if (isInit || body.isAnnotated || STARTUP_SIGNATURE.matcher(signature).matches()) queue.add(new Call(owner, signature));
@@ -257,6 +285,7 @@ final class StartupCode {
     Map<String, Body> methods = new HashMap<>();
     try (InputStream bytes = factory.getBeanClassLoader().getResourceAsStream(owner + ".class")) {
       ClassReader reader = new ClassReader(bytes);
+      steps += reader.getItemCount();
       reader.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
         @Override
         public MethodVisitor visitMethod(int access, String name, String descriptor, String generics, String[] exceptions) {
@@ -275,6 +304,11 @@ final class StartupCode {
     final Set<String> members = new HashSet<>();
     final List<Call> calls = new ArrayList<>();
     final Set<String> storedTypes = new HashSet<>();
+    final Set<String> assigned = new HashSet<>();
+    /** The getters whose results only a logger receives. They are not among the calls. */
+    final List<Call> logged = new ArrayList<>();
+    /** The number of calls before the arguments of a log message, or -1 outside of such arguments. */
+    private int messageStart = -1;
     /** The static fields that the method writes, and the collections that it may fill. Each signature is a field's name. */
     final List<Call> statics = new ArrayList<>();
     /** The lambda that the next call receives. */
@@ -322,6 +356,7 @@ final class StartupCode {
     @Override
     public void visitVarInsn(int opcode, int index) {
       text = null;
+      if (opcode > Opcodes.ALOAD) messageStart = -1;
     }
 
     @Override
@@ -330,8 +365,12 @@ final class StartupCode {
       if (name.equals("TYPE") && owner.startsWith("java/lang/")) visitLdcInsn(Type.getObjectType(owner));
       text = null;
       if (opcode == Opcodes.PUTSTATIC || (opcode == Opcodes.GETSTATIC && descriptor.startsWith("Ljava/util/"))) statics.add(new Call(owner, name));
-      if (opcode == Opcodes.GETFIELD) members.add(member(owner, name));
+      // A constant may have the name of a property, so a static field gets a name of its own.
+      if (opcode == Opcodes.GETFIELD || opcode == Opcodes.GETSTATIC) members.add(member(owner, opcode == Opcodes.GETFIELD ? name : "static" + name));
+      if (LOGGERS.contains(descriptor)) messageStart = calls.size();
       if (opcode != Opcodes.PUTFIELD && opcode != Opcodes.PUTSTATIC) return;
+      messageStart = -1;
+      assigned.addAll(List.of(name, opcode == Opcodes.PUTFIELD ? name : "static" + name));
       storedTypes.add(descriptor);
       lambda = List.of();
     }
@@ -343,8 +382,14 @@ final class StartupCode {
         operands = null;
       }
       text = null;
-      if (descriptor.startsWith("()")) members.add(getter(owner, name));
+      if (messageStart >= 0 && LOGGERS.contains("L" + owner + ";") && descriptor.endsWith(")V")) {
+        logged.addAll(calls.subList(messageStart, calls.size()));
+        calls.subList(messageStart, calls.size()).clear();
+      }
       calls.add(new Call(owner, name + descriptor));
+      boolean keepsNothing = descriptor.startsWith("()") ? GETTER.matcher(name).find() : name.equals("valueOf") && owner.startsWith("java/lang/");
+      if (!keepsNothing || LOGGERS.contains("L" + owner + ";")) messageStart = -1;
+      if (LOGGERS.contains(descriptor.substring(descriptor.indexOf(')') + 1))) messageStart = calls.size();
       if (owner.matches("java/util/(Optional.*|stream/.*)")) calls.addAll(lambda);
       lambda = List.of();
     }

@@ -103,6 +103,12 @@ final class StartupReads extends LookupObserver implements InstantiationAwareBea
     if (names.size() >= NAMES_MAX) return;
     List<StackWalker.StackFrame> frames = StackWalker.getInstance().walk(all -> all.limit(FRAMES_MAX).toList());
     if (frames.stream().anyMatch(StartupReads::isRepeatedOnChange)) return;
+    // The scheduler calls a trigger for the first time during startup, and again after each run. It creates a lazy bean only once.
+    if (frames.stream().map(StackWalker.StackFrame::getClassName).takeWhile(type -> !type.startsWith("org.springframework.beans."))
+        .anyMatch(type -> type.endsWith(".concurrent.ReschedulingRunnable"))) {
+      late.record(property);
+      return;
+    }
     boolean isBound = frames.stream().anyMatch(frame -> frame.getClassName().equals(Binder.class.getName()));
     names.merge(ConfigurationPropertyName.adapt(property, '.'), isBound, Boolean::logicalOr);
   }

@@ -2,6 +2,7 @@ package io.konorkestra.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.konorkestra.TestKonor;
@@ -15,9 +16,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.logging.Level;
+import java.util.logging.LogRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -208,6 +212,45 @@ class InspectionLimitsTest {
     for (int index = 0; index < 8000; index++) writer.visitMethod(0, "method" + index, "()V", null, null).visitInsn(Opcodes.RETURN);
     alter(Helper.class, bytes -> writer.toByteArray());
     assertEquals(List.of("app.dto"), namedOf("app.dto"));
+  }
+
+  @Test
+  void startupCodeAboveTheLimitCountsAsReadingEveryValue() {
+    String owner = Type.getInternalName(Service.class);
+    ClassWriter writer = new ClassWriter(0);
+    writer.visit(Opcodes.V17, 0, owner, null, "java/lang/Object", null);
+    for (int index = 0; index < 101; index++) {
+      MethodVisitor method = writer.visitMethod(0, "<init>", "(" + "I".repeat(index) + ")V", null, null);
+      for (int call = 0; call < 20_000; call++) method.visitMethodInsn(Opcodes.INVOKESTATIC, "java/lang/Thread", "yield", "()V", false);
+    }
+    alter(Service.class, bytes -> writer.toByteArray());
+    assertEquals("The startup code is too large to inspect, so each bound property needs a restart", warningsOfChange().get(0).getMessage());
+  }
+
+  @Test
+  void aFailedInspectionLogsItsCause() {
+    Error cause = new LinkageError("broken jar");
+    alter(Helper.class, bytes -> {
+      throw cause;
+    });
+    LogRecord warning = warningsOfChange().get(0);
+    assertEquals("The inspection of the application's code has failed, so each changed property that the code reads needs a restart", warning.getMessage());
+    assertSame(cause, warning.getThrown().getCause());
+  }
+
+  /** Changes a key that the code does not keep, and expects that it is named nevertheless. */
+  private List<LogRecord> warningsOfChange() {
+    List<LogRecord> warnings = new CopyOnWriteArrayList<>();
+    java.util.logging.Logger logger = java.util.logging.Logger.getLogger("io.konorkestra");
+    logger.setLevel(Level.WARNING);
+    logger.setFilter(warning -> !warnings.add(warning));
+    try {
+      assertEquals(List.of("app.dto"), namedOf("app.dto"));
+    } finally {
+      logger.setFilter(null);
+      logger.setLevel(null);
+    }
+    return warnings;
   }
 
   @Test

@@ -33,6 +33,7 @@ class TriggersTest {
 
   @ConfigurationProperties("report")
   public static class Report extends IndirectCopiesTest.Sized {
+    final AtomicInteger writes = new AtomicInteger();
     private volatile String cron = EACH_SECOND;
 
     public String getCron() {
@@ -41,6 +42,7 @@ class TriggersTest {
 
     public void setCron(String cron) {
       this.cron = cron;
+      writes.incrementAndGet();
     }
   }
 
@@ -59,6 +61,7 @@ class TriggersTest {
   }
 
   static class Tasks implements SchedulingConfigurer {
+    static Environment shared;
     final Semaphore runs = new Semaphore(0);
     final Report report;
     final Backoff backoff;
@@ -68,12 +71,14 @@ class TriggersTest {
       this.report = report;
       this.backoff = backoff;
       this.environment = environment;
+      shared = environment;
     }
 
     @Override
     public void configureTasks(ScheduledTaskRegistrar registrar) {
       registrar.addTriggerTask(runs::release, last -> report.getCron().equals("off") ? null : new CronTrigger(report.getCron()).nextExecution(last));
       registrar.addTriggerTask(() -> {}, last -> new CronTrigger(environment.getProperty("nightly", "@daily")).nextExecution(last));
+      registrar.addTriggerTask(() -> {}, last -> new CronTrigger(shared.getProperty("weekly", "@weekly")).nextExecution(last));
       registrar.addTriggerTask(() -> {}, backoff);
     }
   }
@@ -111,9 +116,21 @@ class TriggersTest {
     assertEquals(EACH_SECOND, tasks.report.getCron());
     assertNull(context.getEnvironment().getProperty("other"));
     assertEquals("nightly is invalid for a scheduling trigger", konor.push(Map.of("nightly", "soon")).reason());
-    assertNull(konor.push(Map.of("report.cron", "*/1 * * * * *")).reason());
+    assertNull(konor.push(Map.of("report.cron", "*/1 * * * * *", "nightly", "@hourly")).reason());
     assertEquals(List.of(), konor.restartRequired());
     assertTrue(runs(2, 20));
+  }
+
+  @Test
+  void aRejectedValueNeverReachesTheLiveBean() {
+    assertEquals("report.cron is invalid for a scheduling trigger", konor.push(Map.of("report.cron", "soon")).reason());
+    assertEquals(0, tasks.report.writes.get());
+  }
+
+  @Test
+  void rejectsAValueThatATriggerReadsThroughAStaticField() {
+    assertEquals("weekly is invalid for a scheduling trigger", konor.push(Map.of("weekly", "soon")).reason());
+    assertNull(context.getEnvironment().getProperty("weekly"));
   }
 
   @Test
