@@ -1,6 +1,6 @@
 import test from 'ava'
 import fc from 'fast-check'
-import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { contextOf, isDone, isInState } from '../../kernel/actor-record.ts'
 import { mapInBlob } from '../../manifest/canonical-entries.ts'
@@ -45,14 +45,15 @@ test('a value that every group has dropped reappears only on explicit request', 
         const seen = await valuesOf(core)
         const jobOf = new Map<string, string | undefined>()
         for (const [index, one] of operations.entries()) {
-          const queuedBefore = queuedJobs(core)
+          const jobsBefore = openJobs(core)
           await perform(one, index)
           const [now, queued] = [await valuesOf(core), queuedJobs(core)]
-          const newJob = queued.find(job => !queuedBefore.includes(job))
+          const newJob = openJobs(core).find(job => !jobsBefore.includes(job))
           if (one.do === 'edit') jobOf.set(`${one.key}-${index}`, newJob)
-          // Another job's candidate can carry a value and then lose it, while the value's own job is still queued.
+          // A value is not dropped while its job still awaits a complete attempt of its own.
+          const untried = [...queued, ...jobsWithoutVerdict(core)]
           for (const value of seen)
-            if (!now.has(value) && !queued.some(job => job === jobOf.get(value))) left.add(value)
+            if (!now.has(value) && !untried.some(job => job === jobOf.get(value))) left.add(value)
           // An undo explicitly requests every value that it restores.
           if (one.do === 'undo') for (const value of now) left.delete(value)
           const returned = [...now].filter(value => left.has(value))
@@ -95,6 +96,24 @@ async function start() {
     await core.quiet()
   }
   return { core, carryOut: perform }
+}
+
+function openJobs(core: TestCore): string[] {
+  return [...core.leader.view.list('job')]
+    .filter(job => !isDone(job) && !isInState(job, 'following'))
+    .map(job => job.address)
+}
+
+/** Returns the open jobs whose newest revision in some group was a rejected batch, or was interrupted. */
+function jobsWithoutVerdict(core: TestCore): string[] {
+  const groups = [...core.leader.view.list('group')].filter(group => !isDone(group))
+  return openJobs(core).filter(job =>
+    groups.some(group => {
+      const { revisions } = contextOf(group)
+      const newest = revisions.find(one => jobAddress(one.job) === job && one.kind !== 'restore')
+      return newest?.batch === 'split' || newest?.isWithdrawn === true
+    }),
+  )
 }
 
 function queuedJobs(core: TestCore): string[] {
