@@ -373,10 +373,10 @@ function obstacleOf(
     const cause = leaving.includes(rival) ? 'could-not-start' : 'could-not-prepare'
     return { problem: projectTakenProblem(project, rival), cause, holder: rival }
   }
-  if (contested?.owner === undefined) return undefined
-  const { owner, old } = contested
-  const problem = `${stillWritesProblem(owner.app, old)}, then run konta retry`
-  return { problem, cause: 'could-not-start', holder: owner.app }
+  if (contested === undefined) return undefined
+  const { holder, mount } = contested
+  const problem = `${stillWritesProblem(holder, mount)}, then run konta retry`
+  return { problem, cause: 'could-not-start', holder }
 }
 
 export function stillWritesProblem(app: string, { service, source }: Mount): string {

@@ -82,6 +82,27 @@ testWithDocker('a moved service does not share its volume with an old one that k
   t.is(docker('exec', `${other}-db-1`, ...sh('cat /data/table')), 'orders')
 })
 
+testWithDocker('a rollback does not start a moved service on the volume that its successor uses', async t => {
+  const { name, app, set, run, konta, kept, now } = await withData(t)
+  const other = app('z')
+  set(other, { front: CHECKED })
+  await run()
+  set(name, { main: CHECKED })
+  set(other, { front: CHECKED, db: DB }, kept)
+  await run()
+  t.is((await konta('rollback', name)).code, FAILED)
+  t.regex((await now()).reason, new RegExp(`db of ${other} still writes to ${kept.name}`))
+  const writers = () => docker('ps', '--format={{.Names}}', '--filter', `volume=${kept.name}`)
+  t.is(writers(), `${other}-db-1`)
+  set(name, { main: CHECKED, db: DB })
+  await konta('unpin', name)
+  await run(FAILED)
+  t.is(writers(), `${other}-db-1`)
+  set(other, { front: CHECKED })
+  await run()
+  t.is(writers(), `${name}-db-1`)
+})
+
 testWithDocker('a copy that initializes itself and each later removal name the old data', async t => {
   const { name, app, set, remove, commit, konta, kept } = await withData(t)
   const copy = app('copy')

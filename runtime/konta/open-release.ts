@@ -115,6 +115,7 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
     isDryRun,
     isNew,
     others,
+    neighbors: all.filter(one => isOurService(one) && one.app !== app && one.status === 'running'),
     warn,
     isPinned: request.isPinned === true,
   }

@@ -15,8 +15,6 @@ export interface OtherApp extends StorageRecord {
   readonly isGone: boolean
   /** Whether it left the repository when the application in question appeared. */
   readonly isPredecessor: boolean
-  /** The mounts of its running containers. */
-  readonly running: readonly Mount[]
   /** Whether no service needs a recorded mount once the server matches the repositories. */
   readonly abandons: (mount: Mount) => Promise<boolean>
 }
@@ -71,8 +69,7 @@ function otherApp(app: string, record: StorageRecord, request: OtherAppsRequest)
     wanted ??= request.modelOf(app, project).catch(() => ({}))
     return !keeps(await wanted, project, old)
   }
-  const running = containers.flatMap(one => (one.app === app && one.status === 'running' ? one.mounts : []))
-  return { ...record, app, project, isGone, isPredecessor: predecessors.includes(app), running, abandons }
+  return { ...record, app, project, isGone, isPredecessor: predecessors.includes(app), abandons }
 }
 
 /** Whether a Compose file still gives the storage to its service, also under a new name. */

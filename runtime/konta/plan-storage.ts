@@ -34,6 +34,8 @@ import { programOf } from './successors.ts'
 import { anyTagOf, imageVolumesOf, inspectVolumes } from './volumes.ts'
 
 export interface StorageRequest extends SuccessionRequest {
+  /** The running service containers of other applications. */
+  readonly neighbors: readonly ObservedContainer[]
   readonly dataDir: string
   readonly app: string
   readonly folder: string
@@ -55,7 +57,7 @@ export interface StoragePlan extends Placement {
   /** Those of them that belong to other applications. */
   readonly inherited: readonly Succession[]
   /** Storage that the release takes over while its earlier service still writes to it. */
-  readonly contested: Succession | undefined
+  readonly contested: { readonly holder: string; readonly mount: Mount } | undefined
   /** Containers that must be removed, because Compose would pass a dropped mount on to the image's `VOLUME`. */
   readonly outdated: readonly ObservedContainer[]
 }
@@ -148,12 +150,19 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
     change.declined.includes(old.source) ||
     record.mounts.every(({ source }) => source !== next?.source || source === old.source)
   const inherited = succeeded.filter(one => one.owner !== undefined && isTaken(one))
-  const contested = inherited
-    .filter(one => isTakeover(dataDir, one))
-    .find(
-      ({ owner, old }) =>
-        owner?.running.some(one => isSameSlot(one, old) && one.source === old.source) === true,
-    )
+  // A rollback or a revert can return a service to the storage that it handed over.
+  const reclaimed = (record.retired ?? []).filter(
+    old =>
+      old.isReplaced === true &&
+      mounts.some(next => next.isWritable && isSameSlot(next, old) && isTakeover(dataDir, { old, next })),
+  )
+  const [contested] = request.neighbors.flatMap(({ app: holder, mounts: held }) => {
+    const taken = inherited.filter(one => one.owner?.app === holder && isTakeover(dataDir, one))
+    const isContested = (one: Mount): boolean =>
+      taken.some(({ old }) => isSameSlot(one, old) && one.source === old.source) ||
+      (one.isWritable && reclaimed.some(({ source }) => source === one.source))
+    return held.filter(isContested).map(mount => ({ holder, mount }))
+  })
   return { mounts, transfers, overrides, reused, replaced, inherited, contested, outdated }
 }
 
@@ -187,7 +196,7 @@ async function problemOf(request: StorageRequest, change: StorageChange): Promis
 }
 
 /** Applications may share a folder of the host, but no other storage. */
-function isTakeover(dataDir: string, { old, next }: Succession): boolean {
+function isTakeover(dataDir: string, { old, next }: Pick<Succession, 'old' | 'next'>): boolean {
   return next?.source === old.source && (old.kind !== 'bind' || isWithin(dataDir, old.source))
 }
 
