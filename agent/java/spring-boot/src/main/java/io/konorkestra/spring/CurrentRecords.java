@@ -46,7 +46,6 @@ final class CurrentRecords implements Scope, BeanFactoryPostProcessor {
 
   @Override
   public Object get(String name, ObjectFactory<?> factory) {
-    RunningLoops.recordReader();
     Object known = records.get(name);
     if (known != null) return known;
     Object made = factory.getObject();

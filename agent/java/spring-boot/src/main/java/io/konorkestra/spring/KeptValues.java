@@ -153,6 +153,10 @@ final class KeptValues {
     return origins;
   }
 
+  Set<Origin> heldByAny() {
+    return held.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
+  }
+
   void addTrigger(String owner, MethodFlow body) {
     triggers.add(new TriggerCode(owner, body.owner, body.name, Set.copyOf(body.result.origins), body.mutates));
   }

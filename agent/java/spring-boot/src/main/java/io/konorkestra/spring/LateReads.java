@@ -49,7 +49,6 @@ final class LateReads {
   }
 
   void record(String property) {
-    RunningLoops.recordReader();
     Samples samples = names.get(property);
     if (samples == null ? names.size() >= NAMES_MAX : samples.isStopped) return;
     List<StackFrame> frames = StackWalker.getInstance().walk(LateReads::nearest);

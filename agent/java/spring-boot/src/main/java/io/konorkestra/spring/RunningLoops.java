@@ -1,14 +1,13 @@
 package io.konorkestra.spring;
 
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
-import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,37 +19,37 @@ final class RunningLoops {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   /** The servlet request that each thread is serving. Under load, consecutive requests have equal stacks. */
   static final Map<Thread, Object> REQUESTS = new ConcurrentHashMap<>();
-  /** The JVM does not list virtual threads, so this set holds those that have read a value. */
-  private static final Set<Thread> READERS = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
   private RunningLoops() {}
-
-  static void recordReader() {
-    Thread thread = Thread.currentThread();
-    if (thread.getClass().getName().equals("java.lang.VirtualThread") && !REQUESTS.containsKey(thread)) READERS.add(thread);
-  }
 
   /** Returns the properties of the loops that do not end in time, except the known ones. Call it after the new values are in place. */
   static Set<ConfigurationPropertyName> holding(
       KeptValues values, Function<Set<Origin>, Set<ConfigurationPropertyName>> namesIn, Set<ConfigurationPropertyName> known) {
+    Set<ConfigurationPropertyName> possible = namesIn.apply(values.heldByAny());
+    if (known.containsAll(possible)) return Set.of();
     Map<Set<Origin>, Set<ConfigurationPropertyName>> cache = new HashMap<>(Map.of(Set.of(), Set.of()));
     Function<StackTraceElement[], Set<ConfigurationPropertyName>> heldBy = stack -> cache.computeIfAbsent(values.heldBy(stack), namesIn);
-    Map<Thread, Set<ConfigurationPropertyName>> threads = new HashMap<>();
     Map<Thread, Object> requests = new HashMap<>(REQUESTS);
-    Map<Thread, StackTraceElement[]> stacks = new HashMap<>(Thread.getAllStackTraces());
-    Stream.concat(requests.keySet().stream(), Stream.of(READERS.toArray(new Thread[0]))).forEach(one -> stacks.computeIfAbsent(one, Thread::getStackTrace));
-    stacks.forEach((thread, stack) -> {
-      if (thread != Thread.currentThread() && (requests.containsKey(thread) || Stream.of(stack).noneMatch(RunningLoops::isHandler)))
-        threads.put(thread, new HashSet<>(heldBy.apply(stack)));
-    });
-    long startedAt = System.nanoTime();
-    while (true) {
-      threads.entrySet().removeIf(one -> known.containsAll(one.getValue()) || REQUESTS.get(one.getKey()) != requests.get(one.getKey()));
-      if (threads.isEmpty() || System.nanoTime() - startedAt > WAIT_NANOS_MAX) break;
-      LockSupport.parkNanos(PAUSE_NANOS);
-      threads.forEach((thread, names) -> names.retainAll(heldBy.apply(thread.getStackTrace())));
+    Map<Long, Thread> listed = Stream.concat(requests.keySet().stream(), Thread.getAllStackTraces().keySet().stream()).distinct()
+        .collect(Collectors.toMap(Thread::getId, one -> one));
+    Map<Long, Set<ConfigurationPropertyName>> holders = null;
+    for (long startedAt = 0; ; LockSupport.parkNanos(PAUSE_NANOS)) {
+      Map<Long, Set<ConfigurationPropertyName>> before = holders;
+      Map<Long, Set<ConfigurationPropertyName>> now = holders = new HashMap<>();
+      BiConsumer<Long, StackTraceElement[]> sample = (id, stack) -> {
+        Set<ConfigurationPropertyName> names = new HashSet<>(heldBy.apply(stack));
+        if (before != null) names.retainAll(before.getOrDefault(id, Set.of()));
+        Thread thread = listed.get(id);
+        Object request = requests.get(thread);
+        boolean isSameWork = request == null ? Stream.of(stack).noneMatch(RunningLoops::isHandler) : REQUESTS.get(thread) == request;
+        if (isSameWork && id != Thread.currentThread().getId() && !known.containsAll(names)) now.put(id, names);
+      };
+      for (long id : before == null ? listed.keySet() : before.keySet()) if (listed.containsKey(id)) sample.accept(id, listed.get(id).getStackTrace());
+      // Without the stacks, any loop of the code may be running.
+      if ((before == null || !listed.keySet().containsAll(before.keySet())) && !VirtualThreads.forEach(sample)) return possible;
+      if (before == null) startedAt = System.nanoTime();
+      if (now.isEmpty() || System.nanoTime() - startedAt > WAIT_NANOS_MAX) return now.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
     }
-    return threads.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
   }
 
   /** The next request or message reads again. Under load, its stack looks like that of the previous one. */

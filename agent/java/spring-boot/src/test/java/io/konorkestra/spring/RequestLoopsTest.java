@@ -17,11 +17,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -31,6 +33,9 @@ import org.springframework.web.bind.annotation.RestController;
 class RequestLoopsTest {
   @ConfigurationProperties("export")
   public static class Export extends IndirectCopiesTest.Sized {}
+
+  @ConfigurationProperties("batch")
+  public static class Batch extends IndirectCopiesTest.Sized {}
 
   @ConfigurationProperties("app")
   record Values(String url) {}
@@ -79,6 +84,52 @@ class RequestLoopsTest {
     }
   }
 
+  static class Worker {
+    final Semaphore uses = new Semaphore(0);
+    final Batch batch;
+
+    Worker(Batch batch) {
+      this.batch = batch;
+    }
+
+    Object work(int rounds) throws InterruptedException {
+      String text = "size " + batch.getSize();
+      for (int round = 0; round < rounds; round++) {
+        uses.release(text.isEmpty() ? 0 : 1);
+        Thread.sleep(100);
+      }
+      return null;
+    }
+  }
+
+  @EnableConfigurationProperties(Batch.class)
+  @Import(Worker.class)
+  static class Workers {}
+
+  @Test
+  @EnabledForJreRange(min = JRE.JAVA_21)
+  void namesAGettersValueOnlyIfAVirtualThreadStillHoldsIt() throws Exception {
+    ExecutorService threads = virtualThreads();
+    try (ConfigurableApplicationContext context = new SpringApplicationBuilder(Workers.class).web(WebApplicationType.NONE)
+        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=off")) {
+      Worker worker = context.getBean(Worker.class);
+      TestKonor konor = context.getBean(TestKonor.class);
+      for (int rounds : List.of(20, 600)) {
+        worker.uses.drainPermits();
+        threads.submit(() -> worker.work(rounds));
+        worker.uses.acquire();
+        assertNull(konor.push(Map.of("batch.size", rounds)).reason());
+        assertEquals(rounds == 20 ? List.of() : List.of("batch.size"), konor.restartRequired());
+      }
+    } finally {
+      threads.shutdownNow();
+    }
+  }
+
+  private static ExecutorService virtualThreads() throws Exception {
+    return (ExecutorService) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+  }
+
   @Test
   void namesOnlyTheValueOfALongRequest() throws Exception {
     assertEquals(List.of("export.size"), namedWith(Executors.newCachedThreadPool(), false));
@@ -87,8 +138,7 @@ class RequestLoopsTest {
   @Test
   @EnabledForJreRange(min = JRE.JAVA_21)
   void namesTheValuesOfVirtualThreads() throws Exception {
-    ExecutorService threads = (ExecutorService) Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-    assertEquals(List.of("app.url", "export.size", "task"), namedWith(threads, true));
+    assertEquals(List.of("app.url", "export.size", "task"), namedWith(virtualThreads(), true));
   }
 
   /** No sample is likely to fall between two of these requests. */
