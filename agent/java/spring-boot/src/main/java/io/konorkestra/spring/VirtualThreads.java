@@ -14,6 +14,7 @@ import org.springframework.util.FileSystemUtils;
 
 /** Reads the stacks of virtual threads. The JVM lists them only in a thread dump, which it writes to a file. */
 final class VirtualThreads {
+  private static final long BYTES_MAX = 64 << 20;
   private static final Pattern FRAME = Pattern.compile("(?m)^ +(?:at )?(?:[^(\\n]*/)?([^/(\\n]+)\\.([^.(\\n]+)\\((?:.*:(\\d+)|.*)\\)$");
 
   private VirtualThreads() {}
@@ -30,6 +31,7 @@ final class VirtualThreads {
       file = Files.createTempDirectory("konorkestra").toAbsolutePath().resolve("threads");
       ManagementFactory.getPlatformMBeanServer().invoke(new ObjectName("com.sun.management:type=HotSpotDiagnostic"), "dumpThreads",
           new Object[] {file.toString(), "TEXT_PLAIN"}, new String[] {"java.lang.String", "java.lang.String"});
+      if (Files.size(file) > BYTES_MAX) return false;
       try (Scanner dump = new Scanner(file, "UTF-8").useDelimiter("\\n#(?=\\d+ \")")) {
         dump.tokens().skip(1).forEach(thread -> action.accept(Long.valueOf(thread.split(" ", 2)[0]), FRAME.matcher(thread).results()
             .map(at -> new StackTraceElement(at.group(1), at.group(2), null, at.group(3) == null ? -1 : Integer.parseInt(at.group(3))))

@@ -110,8 +110,7 @@ class RequestLoopsTest {
   @EnabledForJreRange(min = JRE.JAVA_21)
   void namesAGettersValueOnlyIfAVirtualThreadStillHoldsIt() throws Exception {
     ExecutorService threads = virtualThreads();
-    try (ConfigurableApplicationContext context = new SpringApplicationBuilder(Workers.class).web(WebApplicationType.NONE)
-        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=off")) {
+    try (ConfigurableApplicationContext context = startWorkers()) {
       Worker worker = context.getBean(Worker.class);
       TestKonor konor = context.getBean(TestKonor.class);
       for (int rounds : List.of(20, 600)) {
@@ -124,6 +123,27 @@ class RequestLoopsTest {
     } finally {
       threads.shutdownNow();
     }
+  }
+
+  @Test
+  @EnabledForJreRange(min = JRE.JAVA_21)
+  void namesEachValueThatALoopCanHoldIfTheDumpIsIncomplete() throws Exception {
+    ExecutorService threads = virtualThreads();
+    threads.submit(() -> null).get();
+    System.setProperty("jdk.trackAllThreads", "false");
+    try (ConfigurableApplicationContext context = startWorkers()) {
+      TestKonor konor = context.getBean(TestKonor.class);
+      assertNull(konor.push(Map.of("batch.size", 7, "other", 7)).reason());
+      assertEquals(List.of("batch.size"), konor.restartRequired());
+    } finally {
+      System.clearProperty("jdk.trackAllThreads");
+      threads.shutdownNow();
+    }
+  }
+
+  private static ConfigurableApplicationContext startWorkers() {
+    return new SpringApplicationBuilder(Workers.class).web(WebApplicationType.NONE)
+        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=off");
   }
 
   private static ExecutorService virtualThreads() throws Exception {
