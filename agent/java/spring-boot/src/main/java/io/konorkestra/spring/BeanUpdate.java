@@ -36,12 +36,18 @@ final class BeanUpdate {
         if (Objects.equals(value, read(bean, property))) continue;
         if (property.getWriteMethod() != null) write(bean, property, value);
         else if (value != null) unapplied.addAll(fill(value, read(bean, property), below, depth + 1));
+        // A setter that only adds entries leaves the removed ones.
+        if (sizeOf(read(bean, property)) > sizeOf(value)) unapplied.addAll(below);
       } catch (RuntimeException sealed) {
         // The fresh instance accepted the value, so a restart applies it.
         unapplied.addAll(below);
       }
     }
     return unapplied;
+  }
+
+  private static int sizeOf(Object value) {
+    return value instanceof Map<?, ?> map ? map.size() : value instanceof Collection<?> members ? members.size() : 0;
   }
 
   /** Updates a property that has a getter but no setter. */

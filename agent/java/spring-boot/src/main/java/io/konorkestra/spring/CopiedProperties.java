@@ -2,7 +2,7 @@ package io.konorkestra.spring;
 
 import io.konorkestra.spring.Origin.Kind;
 import java.beans.PropertyDescriptor;
-import java.lang.reflect.Field;
+import java.lang.reflect.AnnotatedElement;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Set;
@@ -38,13 +38,13 @@ final class CopiedProperties {
     boolean isReplaced = bean.asBindTarget().getBindMethod() == BindMethod.VALUE_OBJECT;
     // A constructor may store its parameter in any field.
     if (!binds(type, name)) return isReplaced && Stream.of(type.getDeclaredConstructors()).flatMap(one -> Stream.of(one.getParameters()))
-        .anyMatch(parameter -> isNamed(parameter.getName(), name));
+        .anyMatch(parameter -> isNamed(boundName(parameter, parameter.getName()), name));
     if (isReplaced && Stream.of(factory.getDependentBeans(bean.getName())).anyMatch(factory::containsSingleton)) return true;
     // A library's running resource, such as a connection pool, applies or rejects a value in its setter.
     if (bean.getInstance() instanceof AutoCloseable && !code.isApplication(type.getName())) return false;
     if (isReplaced && code.stores(type)) return true;
     return injections.evaluates(bean.getName(), name.getElement(0, Form.UNIFORM))
-        || isCopied(type, name, isReplaced, code::copies, code::mayRead);
+        || isCopied(type, name, isReplaced, one -> StartupCode.namesOf(one).anyMatch(code::copies), code::mayRead);
   }
 
   /** Returns whether a value with these origins contains the property. */
@@ -68,11 +68,11 @@ final class CopiedProperties {
   }
 
   private static boolean binds(Class<?> type, ConfigurationPropertyName name) {
-    return propertyOf(type, name) != null || Stream.of(type.getDeclaredFields()).anyMatch(field -> isNamed(boundName(field), name));
+    return propertyOf(type, name) != null || Stream.of(type.getDeclaredFields()).anyMatch(field -> isNamed(boundName(field, field.getName()), name));
   }
 
-  private static String boundName(Field field) {
-    return field.isAnnotationPresent(Name.class) ? field.getAnnotation(Name.class).value() : field.getName();
+  private static String boundName(AnnotatedElement element, String declared) {
+    return element.isAnnotationPresent(Name.class) ? element.getAnnotation(Name.class).value() : declared;
   }
 
   private static PropertyDescriptor propertyOf(Class<?> type, ConfigurationPropertyName name) {

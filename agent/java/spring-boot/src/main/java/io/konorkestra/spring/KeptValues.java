@@ -41,7 +41,7 @@ final class KeptValues {
 
   private record ClassFile(ClassReader reader, Set<String> signatures, Map<String, String> fieldGenerics, boolean isCached) {}
 
-  private final StartupCode code;
+  final StartupCode code;
   private final ClassLoader loader;
   private final Map<String, ClassFile> classes = new HashMap<>();
   private final Deque<String> queue = new ArrayDeque<>();
@@ -57,6 +57,8 @@ final class KeptValues {
   /** What a thread holds while it is at a site. Line 0 stands for a whole lambda. */
   private final Map<Origin, Set<Origin>> held = new HashMap<>();
   final Set<TriggerCode> triggers = new HashSet<>();
+  /** The fields of singletons that refer to each fixed collection. */
+  final Map<String, Set<String>> aliases = new HashMap<>();
   private int depth;
   private long steps;
   private long bytesHeld;

@@ -1,6 +1,7 @@
 package io.konorkestra.spring;
 
 import io.konorkestra.spring.Origin.Kind;
+import io.konorkestra.spring.StartupCode.Call;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -49,7 +50,7 @@ final class MethodFlow extends OperandStack {
   final Set<Origin> kept = new HashSet<>();
   /** The methods and lambdas that this method runs. It also keeps what they keep. */
   final Set<MethodFlow> runs = new HashSet<>();
-  /** The classes whose properties this method may copy through reflection. */
+  /** The classes whose properties this method may copy through reflection, and the fixed collections whose entries it may copy. */
   final Set<String> copies = new HashSet<>();
   final Operand result = new Operand();
   final List<Operand> parameters = new ArrayList<>();
@@ -65,6 +66,7 @@ final class MethodFlow extends OperandStack {
   private final List<Branch> branches = new ArrayList<>();
   private final List<Exit> exits = new ArrayList<>();
   private final List<Load> loads = new ArrayList<>();
+  private final List<Operand> collections = new ArrayList<>();
   private final List<Point> points = new ArrayList<>(List.of(new Point(0, -1, "")));
   /** Orders the labels, branches and variable accesses. */
   private int position;
@@ -216,7 +218,11 @@ final class MethodFlow extends OperandStack {
   public void visitEnd() {
     super.visitEnd();
     List.of(labels, assignments).forEach(Map::clear);
-    List.of(branches, exits, loads, points).forEach(List::clear);
+    for (Operand value : collections) {
+      program.aliases.computeIfAbsent(value.collection, absent -> new HashSet<>()).addAll(value.fields);
+      if (value.uses > 0 || value.fields.isEmpty()) copies.add(value.collection);
+    }
+    List.of(branches, exits, loads, points, collections).forEach(List::clear);
     if (name.equals("nextExecution")) program.addTrigger(owner, this);
   }
 
@@ -247,6 +253,7 @@ final class MethodFlow extends OperandStack {
       return;
     }
     mutates |= !name.equals("<init>");
+    if (descriptor.startsWith("Ljava/util/") && program.isSingleton(holder)) value = value.storeIn(Set.of(member.name()));
     // A sum such as `total += fee` takes a new value each time.
     if (value.origins.contains(member) && type.getSort() < Type.ARRAY) return;
     program.hand(owner, value.deferred);
@@ -263,6 +270,12 @@ final class MethodFlow extends OperandStack {
     List<Operand> arguments = popArguments(descriptor, hasReceiver);
     List<MethodFlow> callees = program.resolve(holder, method + descriptor, opcode == INVOKEVIRTUAL || opcode == INVOKEINTERFACE);
     Operand value = new Operand();
+    value.collection = program.code.collections.get(new Call(holder, method + descriptor));
+    if (value.collection != null) collections.add(value);
+    for (int index = 0; callees.size() == 1 && index < arguments.size(); index++) {
+      Operand parameter = callees.get(0).parameters.get(index);
+      if (parameter.uses == 0 && !parameter.fields.isEmpty()) arguments.set(index, arguments.get(index).storeIn(parameter.fields));
+    }
     Type[] types = Type.getArgumentTypes(descriptor);
     for (int index = 0; index < types.length; index++) {
       Operand argument = arguments.get(index + (hasReceiver ? 1 : 0));
@@ -292,7 +305,7 @@ final class MethodFlow extends OperandStack {
 
   long estimateBytes() {
     int origins = kept.size() + result.origins.size() + parameters.stream().mapToInt(one -> one.origins.size()).sum();
-    return 1200 + 350L * parameters.size() + 60L * (origins + runs.size());
+    return 1200 + 420L * parameters.size() + 60L * (origins + runs.size());
   }
 
   private boolean returnsLookup() {
@@ -363,6 +376,8 @@ final class MethodFlow extends OperandStack {
     push(value, type.getSize());
     if (constants.length < 2 || !(constants[1] instanceof Handle target)) return;
     List<MethodFlow> bodies = program.resolve(target.getOwner(), target.getName() + target.getDesc(), true);
+    String collection = program.code.collections.get(new Call(target.getOwner(), target.getName() + target.getDesc()));
+    if (collection != null) copies.add(collection);
     // A change listener stores each new value.
     if (type.getClassName().equals("io.konorkestra.Listener")) return;
     if (LOOKUP.matcher(target.getOwner() + "." + target.getName()).matches()) value.deferred.add(LOOKUP_REFERENCE);

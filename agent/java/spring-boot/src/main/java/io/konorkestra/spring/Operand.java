@@ -26,6 +26,11 @@ final class Operand {
   boolean isFlag;
   /** Whether the value is a lambda that keeps an argument of its caller. */
   boolean keepsArgument;
+  /** The member whose fixed collection this value is, or null. */
+  String collection;
+  /** The fields of singletons that receive this collection, and the number of its other uses. */
+  final Set<String> fields = new HashSet<>();
+  int uses;
 
   static Operand of(Collection<Operand> inputs) {
     Operand result = new Operand();
@@ -40,6 +45,7 @@ final class Operand {
     for (Operand input : List.of(one, other)) {
       result.deferred.addAll(input.deferred);
       result.holders.add(input);
+      input.uses++;
       result.isShared |= input.isShared;
       if (input.type != null) result.type = input.type;
     }
@@ -51,6 +57,16 @@ final class Operand {
     Set<Origin> all = new HashSet<>(origins);
     if (type != null) all.add(new Origin(Kind.REFERENCE, type));
     return all;
+  }
+
+  /** Returns what the fields keep. A reference to a fixed collection keeps none of its entries. */
+  Operand storeIn(Set<String> targets) {
+    fields.addAll(targets);
+    uses--;
+    if (collection == null) return this;
+    Operand rest = of(List.of(this));
+    rest.origins.remove(new Origin(Kind.MEMBER, collection));
+    return rest;
   }
 
   void receive(Set<Origin> stored) {

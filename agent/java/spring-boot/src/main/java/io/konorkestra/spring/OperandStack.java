@@ -41,6 +41,7 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
     List<Operand> top = stack.subList(Math.max(0, stack.size() - slots), stack.size());
     List<Operand> values = new ArrayList<>(top);
     top.clear();
+    for (Operand value : values) value.uses++;
     while (values.size() < slots) values.add(0, new Operand());
     return values;
   }
@@ -133,6 +134,7 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
     int size = opcode == LLOAD || opcode == DLOAD || opcode == LSTORE || opcode == DSTORE ? 2 : 1;
     if (opcode <= ALOAD) push(locals.computeIfAbsent(index, absent -> new Operand()), size);
     else locals.put(index, pop(size).get(0));
+    if (opcode == ASTORE) locals.get(index).uses--;
   }
 
   @Override

@@ -49,7 +49,7 @@ final class StartupCode {
   private static final long STEPS_MAX = Math.min(2_000_000, Runtime.getRuntime().maxMemory() / 400);
 
   /** The signature is a method's name and descriptor. */
-  private record Call(String owner, String signature) {}
+  record Call(String owner, String signature) {}
 
   private record ClassFile(String parent, Map<String, Body> methods) {}
 
@@ -62,6 +62,8 @@ final class StartupCode {
   private final Map<String, Set<String>> implementations = new HashMap<>();
   private final List<TypedRead> typedReads = new ArrayList<>();
   private final Set<Call> visited = new HashSet<>();
+  /** The getters of fixed collections that startup code calls. {@link MethodFlow} decides whether such a call reads the entries. */
+  final Map<Call, String> collections = new HashMap<>();
   private final Set<String> singletons = new HashSet<>();
   private final Set<String> roots;
   private final int singletonCount;
@@ -104,7 +106,7 @@ final class StartupCode {
         storedTypes.addAll(body.storedTypes);
         // A method that catches exceptions may tolerate an invalid value.
         if (!body.catches) typedReads.addAll(body.typedReads);
-        queue.addAll(body.calls);
+        body.calls.stream().filter(one -> collections.computeIfAbsent(one, this::fixedCollection) == null).forEach(queue::add);
         body.logged.stream().filter(one -> !isPlainGetter(one)).forEach(queue::add);
       }
     }
@@ -116,6 +118,16 @@ final class StartupCode {
   private boolean isPlainGetter(Call call) {
     Body body = isInspected(call.owner()) ? classes.computeIfAbsent(call.owner(), this::parse).methods().get(call.signature()) : null;
     return body != null && body.calls.isEmpty() && body.assigned.isEmpty();
+  }
+
+  /** Returns the getter's member if it is a fixed collection, or null. A rebinding fills it, and replaces neither it nor its owner. */
+  private String fixedCollection(Call call) {
+    if (!call.signature().matches("get\\w+\\(\\)Ljava/util/(Map|List|Set);") || !isApplication(call.owner()) || !isPlainGetter(call)) return null;
+    Map<String, Body> methods = classes.get(call.owner()).methods();
+    String member = getter(call.owner(), call.signature().replaceFirst("\\(.*", ""));
+    boolean isFixed = methods.entrySet().stream().allMatch(one -> one.getKey().startsWith("<init>") ? one.getKey().equals("<init>()V")
+        : one.getValue().assigned.stream().noneMatch(field -> member(call.owner(), field).equals(member)));
+    return isFixed && implementationsOf(call.owner()).isEmpty() && methods.get(call.signature()).members.equals(Set.of(member)) ? member : null;
   }
 
   /** Returns false once a lazy singleton has been created, or another class has read a property. */
@@ -142,7 +154,8 @@ final class StartupCode {
     // A library can call the getters of its own interfaces and superclasses.
     return typesOf(type).filter(one -> !isInspected(one.getName())).flatMap(one -> Stream.of(one.getMethods()))
         .anyMatch(one -> one.getParameterCount() == 0 && getter("", one.getName()).equals(member("", property)))
-        || membersOf(type, property).anyMatch(member -> members.contains(member) || kept().origins().contains(new Origin(Kind.MEMBER, member)));
+        || membersOf(type, property).anyMatch(member -> members.contains(member) || kept().origins().contains(new Origin(Kind.MEMBER, member))
+            || (collections.containsValue(member) && (copies(member) || aliasesOf(member).anyMatch(field -> copies(field.split("#")[0])))));
   }
 
   /** Returns the getter and the fields that hold the property. A setter may assign fields of other names, such as a compiled pattern. */
@@ -155,13 +168,17 @@ final class StartupCode {
         body.members.forEach(read -> fields.add(read.substring(read.indexOf('#') + 1)));
     }));
     fields.add(property);
-    return namesOf(type).flatMap(owner -> fields.stream().map(field -> member(owner, field)));
+    return namesOf(type).flatMap(owner -> fields.stream().map(field -> member(owner, field))).flatMap(one -> Stream.concat(Stream.of(one), aliasesOf(one)));
   }
 
-  /** Returns whether a library receives the whole object during startup, or later for a result that is kept. */
-  boolean copies(Class<?> type) {
-    return namesOf(type).anyMatch(name -> kept().origins().contains(new Origin(Kind.COPY, name))
-        || visited.stream().anyMatch(call -> kept().copiesOf(call.owner(), call.signature()).contains(name)));
+  private Stream<String> aliasesOf(String member) {
+    return kept().aliases.getOrDefault(member, Set.of()).stream();
+  }
+
+  /** Returns whether a library receives the whole object, or code reads the fixed collection, during startup, or later for a result that is kept. */
+  boolean copies(String name) {
+    return kept().origins().contains(new Origin(Kind.COPY, name))
+        || visited.stream().anyMatch(call -> kept().copiesOf(call.owner(), call.signature()).contains(name));
   }
 
   /** Returns whether startup code assigns a field of this type, or later code keeps such an object. */

@@ -17,6 +17,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.context.properties.bind.Name;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
@@ -88,8 +89,8 @@ class FieldNamesTest {
   static class Filter {
     final Pattern compiled;
 
-    Filter(@DefaultValue("a") String regex) {
-      compiled = Pattern.compile(regex);
+    Filter(@DefaultValue("a") String regex, @Name("case") @DefaultValue("0") int flags) {
+      compiled = Pattern.compile(regex, flags);
     }
   }
 
@@ -134,7 +135,7 @@ class FieldNamesTest {
 
   @Test
   void namesAPropertyWhoseFieldHasAnotherName() {
-    expect(List.of("app.cached", "app.host", "app.regex", "filter.regex"), "filter.unknown");
+    expect(List.of("app.cached", "app.host", "app.regex", "filter.case", "filter.regex"), "filter.unknown");
   }
 
   @Test
