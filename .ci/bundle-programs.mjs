@@ -74,7 +74,12 @@ async function bundle(name, { main, packages }) {
   )
   const all = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })
   const external = all.filter(one => !packages.includes(one))
-  await bundleScript(main, join(TARGET, `${name}.js`), { external, plugins: [moduleLocations] })
+  await bundleScript(main, join(TARGET, `${name}.js`), {
+    external,
+    plugins: [moduleLocations],
+    // V8 keeps the source in memory, and every node runs these two. Stack traces keep their function names.
+    ...(['agent', 'run'].includes(name) && { minifyWhitespace: true, lineLimit: 200 }),
+  })
 }
 
 /** Writes a script that evaluates to a function of `require` and the script's URL, which runs the program. */
