@@ -59,6 +59,8 @@ final class KeptValues {
   final Set<TriggerCode> triggers = new HashSet<>();
   /** The fields of singletons that refer to each fixed collection. */
   final Map<String, Set<String>> aliases = new HashMap<>();
+  /** Null after the inspection. */
+  LibraryCaches libraries;
   private int depth;
   private long steps;
   private long bytesHeld;
@@ -74,6 +76,7 @@ final class KeptValues {
   KeptValues(StartupCode code, ClassLoader loader, Collection<String> roots) {
     this.code = code;
     this.loader = loader;
+    libraries = new LibraryCaches(this, loader);
     try {
       followAll(roots);
     } catch (RuntimeException | StackOverflowError failure) {
@@ -84,6 +87,7 @@ final class KeptValues {
     // Only the results stay in memory between changes.
     List.of(classes, methods, handed).forEach(Map::clear);
     called.clear();
+    libraries = null;
     if (isIncomplete) held.clear();
   }
 
@@ -117,6 +121,11 @@ final class KeptValues {
     if (steps > STEPS_MAX || bytesHeld > BYTES_MAX) throw new IllegalStateException("the code is too large");
   }
 
+  void reserve(long bytes) {
+    bytesHeld += bytes;
+    spend(1);
+  }
+
   Set<Origin> origins() {
     return kept;
   }
@@ -131,8 +140,7 @@ final class KeptValues {
   }
 
   void hold(Origin site, Set<Origin> origins) {
-    bytesHeld += 150;
-    spend(1);
+    reserve(150);
     held.merge(site, origins, (known, more) -> {
       spend(known.size() + more.size());
       bytesHeld += 8L * (known.size() + more.size());
@@ -241,8 +249,7 @@ final class KeptValues {
       if (bytes == null && (GENERATED.matcher(owner).find() || !ClassUtils.isPresent(owner.replace('/', '.'), loader))) return null;
       ClassReader reader = new ClassReader(bytes);
       // The reader holds the class file and its decoded constants.
-      bytesHeld += 60L * reader.getItemCount();
-      spend(1);
+      reserve(60L * reader.getItemCount());
       reader.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
         @Override
         public AnnotationVisitor visitAnnotation(String descriptor, boolean isVisible) {

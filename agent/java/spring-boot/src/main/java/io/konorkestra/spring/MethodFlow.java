@@ -349,6 +349,7 @@ final class MethodFlow extends OperandStack {
       if (descriptor.endsWith(")V") && argument != passed.get(0)) store(argument, copied);
     }
     value.origins.addAll(inputs);
+    if (!inputs.isEmpty() && !program.isInspected(holder)) keep(program.libraries.of(holder, method + descriptor), arguments);
     if (WAITS.matcher(holder + "." + method).matches()) waitedAt = ++position;
     if (!hasReceiver) return;
     mutates |= MUTATES.matcher(holder + "." + method).matches();
@@ -366,6 +367,16 @@ final class MethodFlow extends OperandStack {
     if (isLoaded || isStore || (isGuarded && ADDS.matcher(method).matches())) store(receiver, inputs);
     // A builder or a local collection holds its arguments. A shared service, such as an HTTP client, only uses them.
     else if (!receiver.isShared && receiver.holders.stream().noneMatch(one -> one.type != null)) receiver.receive(inputs);
+  }
+
+  private void keep(LibraryCaches.Cached cached, List<Operand> arguments) {
+    for (int index = 0; index < arguments.size(); index++) {
+      Operand argument = arguments.get(index);
+      Set<Origin> stored = argument.contents();
+      stored.addAll(argument.deferred);
+      if (cached.inClass().contains(index)) kept.addAll(stored);
+      if (cached.inReceiver().contains(index)) store(arguments.get(0), stored);
+    }
   }
 
   @Override

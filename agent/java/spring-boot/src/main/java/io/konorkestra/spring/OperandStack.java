@@ -19,9 +19,10 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
   private static final String CONVERSION_PUSHES = "21211212212111111111";
 
   final Map<Integer, Operand> locals = new HashMap<>();
+  /** Whether the last instruction continues with the next one. */
+  boolean isReachable = true;
   private final List<Operand> stack = new ArrayList<>();
   private final Map<Label, Frame> targets = new HashMap<>();
-  private boolean isReachable = true;
 
   OperandStack() {
     super(SpringAsmInfo.ASM_VERSION);

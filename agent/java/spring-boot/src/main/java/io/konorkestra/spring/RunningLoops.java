@@ -17,7 +17,10 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 final class RunningLoops {
   private static final long WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-  /** The servlet request that each thread is serving. Under load, consecutive requests have equal stacks. */
+  /**
+   * The servlet request that each thread is serving. Under load, consecutive requests have equal stacks.
+   * Any other thread holds its value until a sample finds it outside the loop.
+   */
   static final Map<Thread, Object> REQUESTS = new ConcurrentHashMap<>();
 
   private RunningLoops() {}
@@ -40,8 +43,7 @@ final class RunningLoops {
         Set<ConfigurationPropertyName> names = new HashSet<>(heldBy.apply(stack));
         if (before != null) names.retainAll(before.getOrDefault(id, Set.of()));
         Thread thread = listed.get(id);
-        Object request = requests.get(thread);
-        boolean isSameWork = request == null ? Stream.of(stack).noneMatch(RunningLoops::isHandler) : REQUESTS.get(thread) == request;
+        boolean isSameWork = thread == null || REQUESTS.get(thread) == requests.get(thread);
         if (isSameWork && id != Thread.currentThread().getId() && !known.containsAll(names)) now.put(id, names);
       };
       for (long id : before == null ? listed.keySet() : before.keySet()) if (listed.containsKey(id)) sample.accept(id, listed.get(id).getStackTrace());
@@ -50,10 +52,5 @@ final class RunningLoops {
       if (before == null) startedAt = System.nanoTime();
       if (now.isEmpty() || System.nanoTime() - startedAt > WAIT_NANOS_MAX) return now.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
     }
-  }
-
-  /** The next request or message reads again. Under load, its stack looks like that of the previous one. */
-  private static boolean isHandler(StackTraceElement frame) {
-    return frame.getClassName().endsWith(".InvocableHandlerMethod") || frame.getClassName().startsWith("jakarta.servlet.");
   }
 }

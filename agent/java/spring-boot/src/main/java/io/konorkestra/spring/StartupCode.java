@@ -60,6 +60,8 @@ final class StartupCode {
   private final Set<String> storedTypes = new HashSet<>();
   /** The classes of the singletons that implement each interface, or extend each class. */
   private final Map<String, Set<String>> implementations = new HashMap<>();
+  /** The same for the singletons of libraries. */
+  final Map<String, Set<String>> libraryBeans = new HashMap<>();
   private final List<TypedRead> typedReads = new ArrayList<>();
   private final Set<Call> visited = new HashSet<>();
   /** The getters of fixed collections that startup code calls. {@link MethodFlow} decides whether such a call reads the entries. */
@@ -264,7 +266,11 @@ final class StartupCode {
     Object singleton = factory.getSingleton(bean);
     Class<?> type = singleton == null ? factory.getType(bean, false) : AopProxyUtils.ultimateTargetClass(singleton);
     if (type == null || type.isInterface()) return;
-    for (type = ClassUtils.getUserClass(type); type != null && isInspected(type.getName()); type = type.getSuperclass()) {
+    type = ClassUtils.getUserClass(type);
+    String library = Type.getInternalName(type);
+    if (!isInspected(library) && !library.startsWith("org/springframework/"))
+      namesOf(type).skip(1).forEach(parent -> libraryBeans.computeIfAbsent(parent, absent -> new HashSet<>()).add(library));
+    for (; type != null && isInspected(type.getName()); type = type.getSuperclass()) {
       if (type.isHidden() || Proxy.isProxyClass(type)) continue;
       String owner = Type.getInternalName(type);
       singletons.add(owner);

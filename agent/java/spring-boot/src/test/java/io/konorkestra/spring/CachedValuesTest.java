@@ -1,11 +1,9 @@
 package io.konorkestra.spring;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
+import static io.konorkestra.spring.TestApplication.expect;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.konorkestra.Konor;
-import io.konorkestra.TestKonor;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -23,8 +21,6 @@ import org.junit.platform.commons.support.ReflectionSupport;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.BeanUtils;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.cache.annotation.Cacheable;
@@ -196,23 +192,13 @@ class CachedValuesTest {
 
   @BeforeEach
   void start() {
-    context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
-        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=WARN");
+    context = TestApplication.start(Application.class);
     service = context.getBean(Service.class);
   }
 
   @AfterEach
   void stop() {
     context.close();
-  }
-
-  private void expect(List<String> named, String... inUse) {
-    Map<String, Object> values = new HashMap<>();
-    for (String key : named) values.put(key, 7);
-    for (String key : inUse) values.put(key, 7);
-    TestKonor konor = context.getBean(TestKonor.class);
-    assertNull(konor.push(values).reason());
-    assertEquals(named, konor.restartRequired());
   }
 
   @Test
@@ -223,7 +209,7 @@ class CachedValuesTest {
     service.work(new LinkedBlockingQueue<>(List.of("nullnullstop")));
     service.tick();
     context.getBean(Late.class);
-    expect(List.of("cacheable", "field", "flag", "getter.size", "holder", "lazy", "loop", "map.a", "memo", "put", "record.cacheable",
+    expect(context, List.of("cacheable", "field", "flag", "getter.size", "holder", "lazy", "loop", "map.a", "memo", "put", "record.cacheable",
         "record.choice", "record.field", "record.holder", "record.lazy", "record.loop", "record.map", "record.memo", "record.put",
         "record.reference", "record.supplier", "reference", "supplier", "text.a", "whole.size"),
         "live", "live.a", "beside", "polled", "deferred", "map.b", "record.live", "record.polled", "record.fee", "record.retries",
@@ -232,14 +218,14 @@ class CachedValuesTest {
 
   @Test
   void oneRequestOrNoneIsEnough() throws InterruptedException {
-    expect(List.of(), "record.live", "record.lazy", "memo");
+    expect(context, List.of(), "record.live", "record.lazy", "memo");
     service.handle("a");
-    expect(List.of(), "live", "live.a", "listener");
+    expect(context, List.of(), "live", "live.a", "listener");
   }
 
   @Test
   void namesABeanThatALibraryCopiesAtStartup() {
-    expect(List.of("converted.size", "copied.size"), "logged.size");
+    expect(context, List.of("converted.size", "copied.size"), "logged.size");
   }
 
   @Test
@@ -248,6 +234,6 @@ class CachedValuesTest {
       // JUnit stands for a library: it calls the Environment, and its code is not inspected.
       ReflectionSupport.invokeMethod(Environment.class.getMethod("getProperty", String.class), context.getEnvironment(), key);
     }
-    expect(List.of("once"), "twice");
+    expect(context, List.of("once"), "twice");
   }
 }

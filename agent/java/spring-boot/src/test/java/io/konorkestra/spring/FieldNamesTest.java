@@ -1,19 +1,12 @@
 package io.konorkestra.spring;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.konorkestra.TestKonor;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Semaphore;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -121,15 +114,9 @@ class FieldNamesTest {
   }
 
   private static void expect(List<String> named, String... inUse) {
-    try (ConfigurableApplicationContext context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
-        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=WARN")) {
+    try (ConfigurableApplicationContext context = TestApplication.start(Application.class)) {
       context.getBean(Service.class).handle();
-      Map<String, Object> values = new HashMap<>();
-      for (String key : named) values.put(key, 7);
-      for (String key : inUse) values.put(key, 7);
-      TestKonor konor = context.getBean(TestKonor.class);
-      assertNull(konor.push(values).reason());
-      assertEquals(named, konor.restartRequired());
+      TestApplication.expect(context, named, inUse);
     }
   }
 

@@ -1,10 +1,9 @@
 package io.konorkestra.spring;
 
+import static io.konorkestra.spring.TestApplication.push;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.konorkestra.TestKonor;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,8 +14,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -125,8 +122,7 @@ class HeldCollectionsTest {
 
   @BeforeEach
   void start() {
-    context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
-        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=WARN");
+    context = TestApplication.start(Application.class);
     holder = context.getBean(Holder.class);
   }
 
@@ -135,17 +131,11 @@ class HeldCollectionsTest {
     context.close();
   }
 
-  private List<String> push(Map<String, ?> values) {
-    TestKonor konor = context.getBean(TestKonor.class);
-    assertNull(konor.push(values).reason());
-    return konor.restartRequired();
-  }
-
   @Test
   void aReferenceSeesAddedChangedAndRemovedEntries() {
     for (Map<String, Integer> entries : List.of(Map.of("a", 1, "b", 2), Map.of("a", 3), Map.<String, Integer>of())) {
       List<String> hosts = List.copyOf(entries.keySet());
-      List<String> named = push(entries.isEmpty() ? Map.of() : Map.of("app.held", entries, "app.passed", entries, "app.hosts", hosts));
+      List<String> named = push(context, entries.isEmpty() ? Map.of() : Map.of("app.held", entries, "app.passed", entries, "app.hosts", hosts));
       assertEquals(entries, holder.reference);
       assertEquals(entries, context.getBean(Router.class).weights());
       assertEquals(hosts, holder.hosts);
@@ -157,15 +147,15 @@ class HeldCollectionsTest {
   void namesAMapThatIsReplacedOrWhoseEntriesAreKept() {
     holder.first();
     List<String> keys = List.of("app.cached.a", "app.copied.a", "app.early.a", "app.replaced.a", "app.serialized.a", "app.sized.a", "bound.table.a");
-    assertEquals(keys, push(keys.stream().collect(Collectors.toMap(key -> key, key -> 7))));
+    assertEquals(keys, push(context, keys.stream().collect(Collectors.toMap(key -> key, key -> 7))));
     assertEquals(0, holder.first());
     for (Map<String, Integer> stale : List.of(holder.copied, holder.replaced, holder.bound)) assertEquals(Map.of(), stale);
   }
 
   @Test
   void namesARemovedEntryThatASetterLeaves() {
-    assertEquals(List.of(), push(Map.of("app.merged.a", 1, "app.merged.b", 2)));
-    List<String> named = push(Map.of("app.merged.a", 1));
+    assertEquals(List.of(), push(context, Map.of("app.merged.a", 1, "app.merged.b", 2)));
+    List<String> named = push(context, Map.of("app.merged.a", 1));
     assertEquals(Map.of("a", 1, "b", 2), context.getBean(Tables.class).getMerged());
     assertEquals(List.of("app.merged.b"), named);
   }

@@ -1,20 +1,17 @@
 package io.konorkestra.spring;
 
+import static io.konorkestra.spring.TestApplication.namedOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.konorkestra.TestKonor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -32,8 +29,6 @@ import org.springframework.asm.MethodVisitor;
 import org.springframework.asm.Opcodes;
 import org.springframework.asm.Type;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -128,8 +123,7 @@ class InspectionLimitsTest {
 
   @BeforeEach
   void start() {
-    context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
-        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=ERROR");
+    context = TestApplication.start(Application.class);
     context.getBean(Service.class).handle();
     context.getBean(Service.class).handle();
   }
@@ -137,14 +131,6 @@ class InspectionLimitsTest {
   @AfterEach
   void stop() {
     context.close();
-  }
-
-  private List<String> namedOf(String... keys) {
-    Map<String, Object> values = new HashMap<>();
-    for (String key : keys) values.put(key, 7);
-    TestKonor konor = context.getBean(TestKonor.class);
-    assertNull(konor.push(values).reason());
-    return konor.restartRequired();
   }
 
   /** Changes the class file that the starter reads. A null result hides the file. */
@@ -166,13 +152,13 @@ class InspectionLimitsTest {
   @Test
   void ordinaryRequestCodeKeepsNothing() {
     assertEquals(List.of("app.worker"),
-        namedOf("live", "app.dto", "app.builder", "app.log", "app.list", "app.retry", "app.page", "app.worker"));
+        namedOf(context, "live", "app.dto", "app.builder", "app.log", "app.list", "app.retry", "app.page", "app.worker"));
   }
 
   @Test
   void aKeyAboveTheSamplingLimitIsInUseIfNoComputedKeyIsCached() {
     for (int request = 0; request < 50_000; request++) context.getBean(Service.class).handle();
-    assertEquals(List.of(), namedOf("live"));
+    assertEquals(List.of(), namedOf(context, "live"));
   }
 
   @Test
@@ -181,7 +167,7 @@ class InspectionLimitsTest {
       bytes[7] = 99;
       return bytes;
     });
-    assertEquals(List.of("app.helper"), namedOf("app.helper", "app.dto"));
+    assertEquals(List.of("app.helper"), namedOf(context, "app.helper", "app.dto"));
   }
 
   @Test
@@ -190,19 +176,19 @@ class InspectionLimitsTest {
       bytes[10] = 99;
       return bytes;
     });
-    assertEquals(List.of("app.helper", "live"), namedOf("app.helper", "live", "unread"));
+    assertEquals(List.of("app.helper", "live"), namedOf(context, "app.helper", "live", "unread"));
   }
 
   @Test
   void aDamagedClassRejectsNothing() {
     alter(Service.class, bytes -> Arrays.copyOf(bytes, 100));
-    assertEquals(List.of("app.helper", "live"), namedOf("app.helper", "live"));
+    assertEquals(List.of("app.helper", "live"), namedOf(context, "app.helper", "live"));
   }
 
   @Test
   void aClassWithoutAFileCountsAsKeepingEveryValue() {
     alter(Helper.class, bytes -> null);
-    assertEquals(List.of("app.helper"), namedOf("app.helper"));
+    assertEquals(List.of("app.helper"), namedOf(context, "app.helper"));
   }
 
   @Test
@@ -211,7 +197,7 @@ class InspectionLimitsTest {
     writer.visit(Opcodes.V17, 0, Type.getInternalName(Helper.class), null, "java/lang/Object", null);
     for (int index = 0; index < 8000; index++) writer.visitMethod(0, "method" + index, "()V", null, null).visitInsn(Opcodes.RETURN);
     alter(Helper.class, bytes -> writer.toByteArray());
-    assertEquals(List.of("app.dto"), namedOf("app.dto"));
+    assertEquals(List.of("app.dto"), namedOf(context, "app.dto"));
   }
 
   @Test
@@ -245,7 +231,7 @@ class InspectionLimitsTest {
     logger.setLevel(Level.WARNING);
     logger.setFilter(warning -> !warnings.add(warning));
     try {
-      assertEquals(List.of("app.dto"), namedOf("app.dto"));
+      assertEquals(List.of("app.dto"), namedOf(context, "app.dto"));
     } finally {
       logger.setFilter(null);
       logger.setLevel(null);
@@ -257,10 +243,10 @@ class InspectionLimitsTest {
   void aSlowInspectionDelaysAChangeForLessThanTheDefaultTimeout() {
     CompletableFuture<Void> resumed = new CompletableFuture<Void>().completeOnTimeout(null, 60, TimeUnit.SECONDS);
     alter(Helper.class, bytes -> resumed.thenApply(unused -> bytes).join());
-    assertEquals(List.of("app.dto", "live"), namedOf("app.dto", "live", "unread"));
+    assertEquals(List.of("app.dto", "live"), namedOf(context, "app.dto", "live", "unread"));
     assertTrue(resumed.complete(null));
     // The inspection has continued, so the next change gets its result.
-    assertEquals(List.of("app.helper"), namedOf("app.helper", "app.log"));
+    assertEquals(List.of("app.helper"), namedOf(context, "app.helper", "app.log"));
   }
 
   @Test
@@ -275,6 +261,6 @@ class InspectionLimitsTest {
     method.visitFieldInsn(Opcodes.PUTFIELD, owner, "value", "Ljava/lang/Object;");
     method.visitMaxs(2, 2);
     alter(Helper.class, bytes -> writer.toByteArray());
-    assertEquals(List.of("app.worker"), namedOf("app.worker"));
+    assertEquals(List.of("app.worker"), namedOf(context, "app.worker"));
   }
 }

@@ -1,20 +1,14 @@
 package io.konorkestra.spring;
 
+import static io.konorkestra.spring.TestApplication.namedOf;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.konorkestra.TestKonor;
 import io.konorkestra.unscanned.Unscanned;
-import java.net.URL;
 import java.security.Principal;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -77,8 +71,7 @@ public class OtherPackagesTest {
 
   @BeforeEach
   void start() {
-    context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
-        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=WARN");
+    context = TestApplication.start(Application.class);
   }
 
   @AfterEach
@@ -86,39 +79,21 @@ public class OtherPackagesTest {
     context.close();
   }
 
-  private List<String> namedOf(String... keys) {
-    Map<String, Object> values = new HashMap<>();
-    for (String key : keys) values.put(key, 7);
-    TestKonor konor = context.getBean(TestKonor.class);
-    assertNull(konor.push(values).reason());
-    return konor.restartRequired();
-  }
-
   @Test
   void inspectsOtherPackagesOfTheSameJar() {
     assertEquals(List.of("app.constructed", "app.lazy", "passed.first", "passed.once"),
-        namedOf("app.constructed", "app.lazy", "app.live", "passed.first", "passed.once", "passed.trimmed"));
+        namedOf(context, "app.constructed", "app.lazy", "app.live", "passed.first", "passed.once", "passed.trimmed"));
   }
 
   @Test
-  void inspectsAClassOfAnotherJarThatRefersToTheApplication() {
-    context.getBeanFactory().setBeanClassLoader(new ClassLoader(getClass().getClassLoader()) {
-      @Override
-      public URL getResource(String name) {
-        URL found = super.getResource(name);
-        try {
-          // The same file under another root.
-          return name.contains("/unscanned/") ? new URL(found.toString().replace("/test-classes/", "/test-classes//")) : found;
-        } catch (java.net.MalformedURLException impossible) {
-          throw new AssertionError(impossible);
-        }
-      }
-    });
-    assertEquals(List.of("app.constructed", "app.lazy"), namedOf("app.constructed", "app.lazy", "app.live", "passed.trimmed"));
+  void inspectsTheClassesOfAnotherJar() {
+    TestApplication.moveUnscanned(context);
+    assertEquals(List.of("app.constructed", "app.lazy", "passed.first", "passed.once"),
+        namedOf(context, "app.constructed", "app.lazy", "app.live", "passed.first", "passed.once", "passed.trimmed"));
   }
 
   @Test
   void namesAGetterThatALibraryDeclares() {
-    assertEquals(List.of("app.name"), namedOf("app.name", "app.live"));
+    assertEquals(List.of("app.name"), namedOf(context, "app.name", "app.live"));
   }
 }

@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledForJreRange;
 import org.junit.jupiter.api.condition.JRE;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -110,7 +109,7 @@ class RequestLoopsTest {
   @EnabledForJreRange(min = JRE.JAVA_21)
   void namesAGettersValueOnlyIfAVirtualThreadStillHoldsIt() throws Exception {
     ExecutorService threads = virtualThreads();
-    try (ConfigurableApplicationContext context = startWorkers()) {
+    try (ConfigurableApplicationContext context = TestApplication.start(Workers.class)) {
       Worker worker = context.getBean(Worker.class);
       TestKonor konor = context.getBean(TestKonor.class);
       for (int rounds : List.of(20, 600)) {
@@ -131,7 +130,7 @@ class RequestLoopsTest {
     ExecutorService threads = virtualThreads();
     threads.submit(() -> null).get();
     System.setProperty("jdk.trackAllThreads", "false");
-    try (ConfigurableApplicationContext context = startWorkers()) {
+    try (ConfigurableApplicationContext context = TestApplication.start(Workers.class)) {
       TestKonor konor = context.getBean(TestKonor.class);
       assertNull(konor.push(Map.of("batch.size", 7, "other", 7)).reason());
       assertEquals(List.of("batch.size"), konor.restartRequired());
@@ -139,11 +138,6 @@ class RequestLoopsTest {
       System.clearProperty("jdk.trackAllThreads");
       threads.shutdownNow();
     }
-  }
-
-  private static ConfigurableApplicationContext startWorkers() {
-    return new SpringApplicationBuilder(Workers.class).web(WebApplicationType.NONE)
-        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=off");
   }
 
   private static ExecutorService virtualThreads() throws Exception {
@@ -159,6 +153,19 @@ class RequestLoopsTest {
   @EnabledForJreRange(min = JRE.JAVA_21)
   void namesTheValuesOfVirtualThreads() throws Exception {
     assertEquals(List.of("app.url", "export.size", "task"), namedWith(virtualThreads(), true));
+  }
+
+  @Test
+  void namesOnlyTheValueOfALongWebFluxRequest() throws Exception {
+    ExecutorService threads = Executors.newCachedThreadPool();
+    try (ConfigurableApplicationContext context = start(false, "--spring.main.web-application-type=reactive")) {
+      Application application = context.getBean(Application.class);
+      threads.submit(() -> get("http://127.0.0.1:" + context.getEnvironment().getProperty("local.server.port") + "/export"));
+      application.uses.acquire();
+      TestApplication.expect(context, List.of("export.size"), "brief");
+    } finally {
+      threads.shutdownNow();
+    }
   }
 
   /** No sample is likely to fall between two of these requests. */
@@ -182,11 +189,11 @@ class RequestLoopsTest {
     }
   }
 
-  private static ConfigurableApplicationContext start(boolean isVirtual) {
+  private static ConfigurableApplicationContext start(boolean isVirtual, String... arguments) {
     return new SpringApplicationBuilder(Application.class).properties(
         "spring.main.banner-mode=off", "logging.level.root=off", "konorkestra.test=true", "server.port=0", "server.address=127.0.0.1",
         "server.shutdown=immediate", "server.tomcat.threads.max=2", "server.tomcat.threads.min-spare=2",
-        "spring.threads.virtual.enabled=" + isVirtual).run();
+        "spring.threads.virtual.enabled=" + isVirtual).run(arguments);
   }
 
   private static List<String> namedWith(ExecutorService threads, boolean isVirtual) throws Exception {

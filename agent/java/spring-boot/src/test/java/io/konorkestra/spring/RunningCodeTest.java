@@ -1,10 +1,7 @@
 package io.konorkestra.spring;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
+import static io.konorkestra.spring.TestApplication.expect;
 
-import io.konorkestra.TestKonor;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -17,8 +14,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.ObjectProvider;
-import org.springframework.boot.WebApplicationType;
-import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -109,8 +104,7 @@ class RunningCodeTest {
 
   @BeforeEach
   void start() {
-    context = new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
-        .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=WARN");
+    context = TestApplication.start(Application.class);
     service = context.getBean(Service.class);
   }
 
@@ -118,15 +112,6 @@ class RunningCodeTest {
   void stop() {
     threads.shutdownNow();
     context.close();
-  }
-
-  private void expect(List<String> named, String... inUse) {
-    Map<String, Object> values = new HashMap<>();
-    for (String key : named) values.put(key, 7);
-    for (String key : inUse) values.put(key, 7);
-    TestKonor konor = context.getBean(TestKonor.class);
-    assertNull(konor.push(values).reason());
-    assertEquals(named, konor.restartRequired());
   }
 
   private void run(Callable<Object> work) throws InterruptedException {
@@ -139,7 +124,7 @@ class RunningCodeTest {
   void namesAComputedKeyThatIsCachedAfterManyReads() {
     for (int request = 0; request < 500; request++) List.of("cached", "live").forEach(service::read);
     service.readOnce("cached");
-    expect(List.of("cached"), "live");
+    expect(context, List.of("cached"), "live");
   }
 
   @Test
@@ -147,7 +132,7 @@ class RunningCodeTest {
     for (int request = 0; request < 100_000; request++) service.read("cached");
     service.readOnce("cached");
     service.read("live");
-    expect(List.of("cached"), "live");
+    expect(context, List.of("cached"), "live");
   }
 
   @Test
@@ -156,22 +141,27 @@ class RunningCodeTest {
     run(service::pass);
     run(service.capture());
     Thread.sleep(200);
-    expect(List.of("app.captured", "app.counted", "app.passed", "counted", "getter.size"), "app.fresh", "fresh", "app.brief");
+    expect(context, List.of("app.captured", "app.counted", "app.passed", "counted", "getter.size"), "app.fresh", "fresh", "app.brief");
   }
 
   @Test
   void aLoopThatEndsHoldsNothing() throws Exception {
     service.count(1);
     run(service::awaitWork);
-    // A saturated server thread is always in some request.
+    run(() -> {
+      while (true) service.use(String.valueOf(service.brief()).substring(0, 0));
+    });
+    expect(context, List.of(), "app.counted", "counted", "getter.size", "app.brief", "brief", "app.idle");
+  }
+
+  /** Spring calls message listeners through a class of this name, too. */
+  @Test
+  void namesAValueThatALongHandlerHolds() throws Exception {
     run(() -> new InvocableHandlerMethod(service, "request") {
       Object call() throws Exception {
         return doInvoke();
       }
     }.call());
-    run(() -> {
-      while (true) service.use(String.valueOf(service.brief()).substring(0, 0));
-    });
-    expect(List.of(), "app.counted", "counted", "getter.size", "app.brief", "brief", "app.request", "app.idle");
+    expect(context, List.of("app.request"), "app.fresh");
   }
 }

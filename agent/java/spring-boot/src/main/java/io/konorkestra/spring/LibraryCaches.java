@@ -1,0 +1,236 @@
+package io.konorkestra.spring;
+
+import io.konorkestra.spring.Origin.Kind;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.Handle;
+import org.springframework.asm.Label;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.SpringAsmInfo;
+import org.springframework.asm.Type;
+
+/**
+ * Finds the arguments that a library stores only on its first call. Other stores do not count: loggers, buffers and pools store almost
+ * every argument, but the next call still uses the new one.
+ */
+final class LibraryCaches {
+  /** Counts the application's call. */
+  private static final int DEPTH_MAX = 4;
+  /** {@link MethodFlow} knows the caches of these by their names. */
+  private static final Pattern PLATFORM = Pattern.compile("(\\[|java/|jdk/|org/springframework/).*");
+  private static final Pattern FILLS = Pattern.compile("java/util/.*\\.(\\w+IfAbsent|compareAndSet)");
+  private static final Pattern WRITES = Pattern.compile("java/util/.*\\.(set|put)");
+
+  /** The positions of the cached arguments, by the lifetime of the cache. The receiver is first. */
+  record Cached(Set<Integer> inClass, Set<Integer> inReceiver) {
+    Cached() {
+      this(new HashSet<>(), new HashSet<>());
+    }
+  }
+
+  private final KeptValues program;
+  private final ClassLoader loader;
+  private final Map<String, Optional<ClassReader>> classes = new HashMap<>();
+  private final Map<String, Cached> methods = new HashMap<>();
+
+  LibraryCaches(KeptValues program, ClassLoader loader) {
+    this.program = program;
+    this.loader = loader;
+  }
+
+  /** A call of an interface reaches each singleton that implements it. */
+  Cached of(String owner, String signature) {
+    return of(owner, signature, 1);
+  }
+
+  private Cached of(String owner, String signature, int depth) {
+    String id = depth + owner + "." + signature;
+    if (methods.containsKey(id)) return methods.get(id);
+    Cached cached = new Cached();
+    if (depth > DEPTH_MAX || PLATFORM.matcher(owner).matches()) return cached;
+    methods.put(id, cached);
+    program.reserve(400);
+    follow(owner, signature, depth, cached);
+    for (String type : program.code.libraryBeans.getOrDefault(owner, Set.of())) follow(type, signature, depth, cached);
+    return cached;
+  }
+
+  private void follow(String owner, String signature, int depth, Cached cached) {
+    ClassReader reader = PLATFORM.matcher(owner).matches() ? null : classes.computeIfAbsent(owner, this::parse).orElse(null);
+    if (reader == null) return;
+    boolean[] isDeclared = {false};
+    program.spend(1 + reader.getItemCount() / 40);
+    reader.accept(new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+      @Override
+      public MethodVisitor visitMethod(int access, String name, String descriptor, String generics, String[] exceptions) {
+        if (!signature.equals(name + descriptor)) return null;
+        isDeclared[0] = true;
+        return new Flow(descriptor, (access & Flow.ACC_STATIC) != 0, depth, cached);
+      }
+    }, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+    if (!isDeclared[0]) follow(reader.getSuperName(), signature, depth, cached);
+  }
+
+  private Optional<ClassReader> parse(String owner) {
+    try (InputStream bytes = loader.getResourceAsStream(owner + ".class")) {
+      if (bytes == null) return Optional.empty();
+      ClassReader reader = new ClassReader(bytes);
+      program.reserve(60L * reader.getItemCount());
+      return Optional.of(reader);
+    } catch (IOException | IllegalArgumentException unreadable) {
+      throw new IllegalStateException(owner + " is unreadable");
+    }
+  }
+
+  /** Follows the parameters of one method. A value is shared if it comes from a static field. */
+  private final class Flow extends OperandStack {
+    private final int depth;
+    private final Cached cached;
+    private final Operand receiver;
+    /** The fields that the open branches have tested for null or false, without regard to an argument. */
+    private final Map<Label, Set<Origin>> guards = new HashMap<>();
+    private final Set<Origin> written = new HashSet<>();
+    /** The fields that the method has compared with an argument. Such a cache follows the argument. */
+    private final Set<Origin> compared = new HashSet<>();
+    /** What the method stores under each guard. It is a cache only if the method also writes that guard. */
+    private final Map<Origin, Cached> stored = new HashMap<>();
+
+    Flow(String descriptor, boolean isStatic, int depth, Cached cached) {
+      this.depth = depth;
+      this.cached = cached;
+      List<Type> types = new ArrayList<>(List.of(Type.getArgumentTypes(descriptor)));
+      if (!isStatic) types.add(0, Type.getType(Object.class));
+      for (int index = 0, slot = 0; index < types.size(); slot += types.get(index++).getSize()) {
+        locals.put(slot, new Operand());
+        if (isStatic || index > 0) locals.get(slot).origins.add(new Origin(Kind.PARAMETER, String.valueOf(index)));
+      }
+      receiver = isStatic ? null : locals.get(0);
+    }
+
+    @Override
+    public void visitJumpInsn(int opcode, Label target) {
+      Operand tested = Operand.of(opcode == GOTO ? List.of() : pop(opcode >= IF_ICMPEQ && opcode <= IF_ACMPNE ? 2 : 1));
+      if (!positionsIn(tested).isEmpty()) compared.addAll(tested.origins);
+      else if (opcode <= IFNE || opcode >= IFNULL) guards.computeIfAbsent(target, absent -> new HashSet<>()).addAll(tested.origins);
+      jump(target, opcode == GOTO);
+    }
+
+    @Override
+    public void visitLabel(Label label) {
+      // After an early return, the guard holds for the rest of the method.
+      if (isReachable) guards.remove(label);
+      super.visitLabel(label);
+    }
+
+    @Override
+    public void visitFieldInsn(int opcode, String holder, String field, String descriptor) {
+      Type type = Type.getType(descriptor);
+      Operand value = opcode == PUTFIELD || opcode == PUTSTATIC ? pop(type.getSize()).get(0) : null;
+      Operand target = opcode == GETSTATIC || opcode == PUTSTATIC ? null : pop(1).get(0);
+      Operand slot = target == null ? new Operand() : Operand.of(List.of(target));
+      slot.isShared = target == null || target.isShared;
+      if (isLasting(target)) slot.origins.add(new Origin(Kind.MEMBER, holder + "#" + field));
+      if (value == null) push(slot, type.getSize());
+      // A number is a counter or a position, and not a guard.
+      else if (isLasting(target)) write(slot, value, type.getSort() == Type.BOOLEAN || type.getSort() == Type.OBJECT);
+    }
+
+    @Override
+    public void visitMethodInsn(int opcode, String holder, String method, String descriptor, boolean isInterface) {
+      List<Operand> arguments = popArguments(descriptor, opcode != INVOKESTATIC);
+      Operand target = opcode == INVOKESTATIC ? new Operand() : arguments.get(0);
+      Operand value = Operand.of(arguments);
+      if (isLasting(target) && arguments.size() > 1) {
+        Operand last = arguments.get(arguments.size() - 1);
+        // A cache with the argument as its key holds an entry for each value.
+        Set<Integer> unkeyed = positionsIn(last);
+        unkeyed.removeAll(positionsIn(Operand.of(arguments.subList(1, arguments.size() - 1))));
+        if (FILLS.matcher(holder + "." + method).matches()) cacheOf(target, cached).addAll(unkeyed);
+        else if (WRITES.matcher(holder + "." + method).matches()) write(target, last, true);
+      }
+      if (!positionsIn(value).isEmpty()) {
+        Cached callee = of(holder, method + descriptor, depth + 1);
+        for (int index : callee.inClass()) cached.inClass().addAll(positionsIn(arguments.get(index)));
+        if (isLasting(target)) for (int index : callee.inReceiver()) cacheOf(target, cached).addAll(positionsIn(arguments.get(index)));
+      }
+      // A constructor or a builder holds its arguments.
+      if (!isLasting(target)) target.origins.addAll(value.origins);
+      push(value, Type.getReturnType(descriptor).getSize());
+    }
+
+    private void write(Operand slot, Operand value, boolean canGuard) {
+      if (canGuard) written.addAll(slot.origins);
+      if (slot.origins.stream().anyMatch(value.origins::contains)) return;
+      for (Set<Origin> tested : guards.values())
+        for (Origin guard : tested) cacheOf(slot, stored.computeIfAbsent(guard, absent -> new Cached())).addAll(positionsIn(value));
+    }
+
+    @Override
+    public void visitEnd() {
+      super.visitEnd();
+      stored.forEach((guard, one) -> {
+        if (!written.contains(guard) || compared.contains(guard)) return;
+        cached.inClass().addAll(one.inClass());
+        cached.inReceiver().addAll(one.inReceiver());
+      });
+    }
+
+    /** Returns whether the object outlives the call. Null stands for a class. */
+    private boolean isLasting(Operand target) {
+      return target == null || target == receiver || (positionsIn(target).isEmpty() && !target.origins.isEmpty());
+    }
+
+    private static Set<Integer> cacheOf(Operand target, Cached caches) {
+      return target.isShared ? caches.inClass() : caches.inReceiver();
+    }
+
+    private static Set<Integer> positionsIn(Operand value) {
+      Set<Integer> positions = new HashSet<>();
+      for (Origin origin : value.origins) if (origin.kind() == Kind.PARAMETER) positions.add(Integer.valueOf(origin.name()));
+      return positions;
+    }
+
+    @Override
+    public void visitInvokeDynamicInsn(String method, String descriptor, Handle bootstrap, Object... constants) {
+      push(Operand.of(popArguments(descriptor, false)), Type.getReturnType(descriptor).getSize());
+    }
+
+    @Override
+    public void visitTypeInsn(int opcode, String type) {
+      if (opcode != CHECKCAST) compute(opcode == NEW ? 0 : 1, 1);
+    }
+
+    @Override
+    public void visitTableSwitchInsn(int min, int max, Label otherwise, Label... cases) {
+      visitLookupSwitchInsn(otherwise, null, cases);
+    }
+
+    @Override
+    public void visitLookupSwitchInsn(Label otherwise, int[] keys, Label[] cases) {
+      pop(1);
+      for (Label one : cases) jump(one, false);
+      jump(otherwise, true);
+    }
+
+    @Override
+    void onArrayStore(Operand array, Operand value) {
+      if (!isLasting(array)) array.origins.addAll(value.origins);
+    }
+
+    @Override
+    void onReturn(Operand value) {}
+
+    @Override
+    void onVoidReturn() {}
+  }
+}

@@ -1,0 +1,75 @@
+package io.konorkestra.unscanned;
+
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** A library that knows nothing of the application. Each method returns the value that it uses. */
+public class Library {
+  public interface Mailer {
+    String send(String host);
+  }
+
+  public static class LazyMailer implements Mailer {
+    private final Library connections = new Library();
+
+    @Override
+    public String send(String host) {
+      return connections.lazy(host.trim());
+    }
+  }
+
+  private final Map<String, String> known = new ConcurrentHashMap<>();
+  private final AtomicReference<String> reference = new AtomicReference<>();
+  private StringBuilder connection;
+  private StringBuilder buffer;
+  private boolean isOpen;
+  private String opened;
+  private String early;
+  private String current;
+  private String last;
+
+  public String lazy(String url) {
+    if (connection == null) connection = new StringBuilder(url);
+    return connection.toString();
+  }
+
+  public String flagged(String url) {
+    if (!isOpen) {
+      opened = url;
+      isOpen = true;
+    }
+    return opened;
+  }
+
+  public String returnsEarly(String url) {
+    if (early != null) return early;
+    early = url;
+    return early;
+  }
+
+  public String atomic(String url) {
+    reference.compareAndSet(null, url);
+    return reference.get();
+  }
+
+  public String named(String name, String url) {
+    return known.computeIfAbsent(name, absent -> url);
+  }
+
+  public String keyed(String url) {
+    return known.computeIfAbsent(url, absent -> url.trim());
+  }
+
+  public String refreshed(String url) {
+    if (current == null || !current.equals(url)) current = url;
+    return current;
+  }
+
+  public String buffered(String url) {
+    if (buffer == null) buffer = new StringBuilder();
+    buffer.append(url);
+    last = url;
+    return last;
+  }
+}
