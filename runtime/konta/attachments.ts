@@ -14,8 +14,19 @@ export interface VolumeDefinition extends Resource {
   readonly driver_opts?: Readonly<Record<string, string>>
 }
 
+export interface NetworkDefinition extends Resource {
+  readonly driver?: string
+  readonly driver_opts?: Readonly<Record<string, string>>
+  readonly labels?: Readonly<Record<string, string>>
+  readonly internal?: boolean
+  readonly enable_ipv6?: boolean
+  readonly ipam?: { readonly config?: readonly { readonly subnet?: string }[] }
+}
+
 export interface Attachments {
   readonly networks: readonly string[]
+  /** The result of `settingsOf`, by network. */
+  readonly settings?: Readonly<Record<string, readonly string[]>>
   /** By mount target. `driver` is a `driverDigest`. */
   readonly volumes: Readonly<Record<string, { readonly name: string; readonly driver?: string }>>
 }
@@ -46,6 +57,19 @@ export function outdatedVolume(wanted?: Attachments, actual?: Attachments): stri
     ([at, { driver }]) => driver !== undefined && (actual?.volumes[at]?.driver ?? driver) !== driver,
   )
   return found && outdatedVolumeProblem(found[1].name)
+}
+
+/** Returns a difference that only a new network repairs. Compose did not create the network, and others may use it. */
+export function outdatedNetwork(wanted?: Attachments, actual?: Attachments): string | undefined {
+  for (const [name, settings] of Object.entries(wanted?.settings ?? {})) {
+    const missing = settings.find(one => actual?.settings?.[name]?.includes(one) === false)
+    if (missing !== undefined) return outdatedNetworkProblem(name, missing)
+  }
+  return undefined
+}
+
+export function outdatedNetworkProblem(name: string, setting: string): string {
+  return `network ${name} exists without \`${setting}\`, and Docker cannot change it: give the network a new name in the Compose file, or declare it external`
 }
 
 export function outdatedVolumeProblem(name: string): string {

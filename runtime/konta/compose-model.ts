@@ -5,15 +5,16 @@ import {
   type Attachments,
   declaresDriver,
   driverDigest,
-  type Resource,
+  type NetworkDefinition,
   type VolumeDefinition,
 } from './attachments.ts'
+import { settingsOf } from './networks.ts'
 import type { ServiceTraits, Traits } from './state.ts'
 
 /** The parts of the resolved Compose model that konta uses. */
 export interface ComposeModel {
   readonly name?: string
-  readonly networks?: Readonly<Record<string, Resource>>
+  readonly networks?: Readonly<Record<string, NetworkDefinition>>
   readonly volumes?: Readonly<Record<string, VolumeDefinition>>
   readonly services?: Readonly<Record<string, ComposeService>>
   readonly configs?: Readonly<Record<string, ContentSource>>
@@ -101,8 +102,13 @@ function attachmentsOf(service: ComposeService, model: ComposeModel): Attachment
     if (volume === undefined) return []
     return [[target, { name: volume.name, ...(declaresDriver(volume) && { driver: driverDigest(volume) }) }]]
   })
+  const networks = Object.keys(service.networks ?? {}).map(key => model.networks?.[key] ?? { name: key })
+  const settings = networks
+    .filter(one => one.external !== true && settingsOf(one).length > 0)
+    .map(one => [one.name, settingsOf(one)])
   return {
-    networks: Object.keys(service.networks ?? {}).map(key => model.networks?.[key]?.name ?? key),
+    networks: networks.map(({ name }) => name),
+    ...(settings.length > 0 && { settings: Object.fromEntries(settings) }),
     volumes: Object.fromEntries(volumes),
   }
 }

@@ -18,6 +18,8 @@ export interface ComposeFiles {
   readonly variables: Variables
   /** Returns a file's text, or an empty string if it is not in Git. */
   read(path: string): Promise<string>
+  /** Receives the path of each service's `env_file`, including an absolute one. */
+  onEnvFile?(path: string): void
 }
 
 type Fields = Readonly<Record<string, unknown>>
@@ -88,6 +90,8 @@ class Search {
   async #service(service: Fields, path: string, base: string): Promise<void> {
     for (const one of [...toArray(service['env_file']), ...toArray(service['label_file'])])
       this.add(fieldsOf(one, 'path')['path'], base, 'read')
+    for (const { path: file } of toArray(service['env_file']).map(one => fieldsOf(one, 'path')))
+      if (typeof file === 'string') this.#compose.onEnvFile?.(withVariables(file, this.#variables))
     for (const one of toArray(service['volumes'])) {
       const { type, source } = fieldsOf(one, 'source')
       // Without a leading dot, the short syntax names a volume.

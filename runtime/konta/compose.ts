@@ -3,6 +3,8 @@ import { join } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import { PASS_MARK } from './leftovers.ts'
+import { networkInUseProblem } from './networks.ts'
+import { withReplacedFolder } from './replaced-folders.ts'
 import {
   type ComposeModel,
   type ComposeService,
@@ -48,7 +50,7 @@ import {
   foreignContainerProblem,
   REUSED,
   withExitCauses,
-  withVolumeDrivers,
+  withDefinitions,
 } from './observed-containers.ts'
 import {
   servicesWithChangedImage,
@@ -101,7 +103,7 @@ export type UpResult =
   | UpFailure
 
 /** Another application that has something which a release needs. */
-export type Obstacle = UpFailure & { readonly holder: string }
+export type Obstacle = UpFailure & { readonly holder: string; readonly network?: string }
 
 /** Drives Docker Compose through its CLI. It only touches containers that were created from our folders. */
 export class Compose {
@@ -113,7 +115,10 @@ export class Compose {
 
   /** Returns the containers of all our services, including exited ones. */
   async containers(): Promise<readonly ObservedContainer[]> {
-    return withVolumeDrivers(await withExitCauses((await listContainers(this.#owner)).filter(isOurService)))
+    const own = (await listContainers(this.#owner)).filter(isOurService)
+    const dataDir = await realpath(this.#owner.dataDir).catch(() => this.#owner.dataDir)
+    const checked = await Promise.all(own.map(one => withReplacedFolder(dataDir, one)))
+    return withDefinitions(await withExitCauses(checked))
   }
 
   /** Records the storage of a release that an older konta started, and returns its traits. */
@@ -366,12 +371,18 @@ async function recordStorage(
 /** Returns what another application must release first. After `could-not-start`, the sync tries again. */
 function obstacleOf(
   { leaving }: Situation,
-  { project, rival }: Opened,
+  { project, rival, networkUser }: Opened,
   { contested }: StoragePlan,
 ): Obstacle | undefined {
   if (rival !== undefined) {
-    const cause = leaving.includes(rival) ? 'could-not-start' : 'could-not-prepare'
-    return { problem: projectTakenProblem(project, rival), cause, holder: rival }
+    if (!leaving.includes(rival))
+      return { problem: projectTakenProblem(project, rival), cause: 'could-not-prepare', holder: rival }
+    const problem = `it takes over project ${project} after konta has removed the application ${rival}`
+    return { problem, cause: 'could-not-start', holder: rival, isWaiting: true }
+  }
+  if (networkUser !== undefined) {
+    const { app: holder, network } = networkUser
+    return { problem: networkInUseProblem(networkUser), cause: 'could-not-start', holder, network }
   }
   if (contested === undefined) return undefined
   const { holder, mount } = contested

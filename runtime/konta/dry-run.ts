@@ -18,12 +18,14 @@ export async function checkSteps(tools: DryRunContext, steps: readonly Step[]): 
   for (const step of steps) {
     const { app } = step
     const wanted = tools.apps.get(app)
-    if (!('release' in step) || wanted?.content !== step.release.content) continue
+    if (!('release' in step)) continue
     const request = { ...situationOf(tools, app), app, isRestore: step.do === 'heal' }
     try {
-      const { source, content, files } = wanted
+      const { content } = step.release
+      const isEarlier = wanted?.content !== content
+      const release = { source: wanted?.source, app, content, files: isEarlier ? undefined : wanted.files }
       const check = (folder: string) => tools.compose.check({ ...request, folder })
-      const { model, obstacle } = await tools.releases.withPreview({ source, app, content, files }, check)
+      const { model, obstacle } = await tools.releases.withPreview(release, check, isEarlier)
       if (obstacle !== undefined) obstacles.set(app, obstacle)
       const [rival] = [...models].find(([, { name }]) => name === model.name) ?? []
       if (rival === undefined) models.set(app, model)
@@ -43,11 +45,12 @@ export async function checkSteps(tools: DryRunContext, steps: readonly Step[]): 
         problems.set(app, `external ${kind} ${name} does not exist`)
     }
   }
-  for (const [app, { holder, problem }] of obstacles) {
+  for (const [app, { holder, problem, network }] of obstacles) {
     const willChange = steps.some(
       step => step.app === holder && (step.do === 'deploy' || step.do === 'remove'),
     )
-    if (!willChange || problems.has(holder)) problems.set(app, problem)
+    const stays = Object.values(models.get(holder)?.networks ?? {}).some(({ name }) => name === network)
+    if (!willChange || stays || problems.has(holder)) problems.set(app, problem)
   }
   return steps.map(step => {
     const awaited = step.do === 'remove' ? step.after?.find(name => problems.has(name)) : undefined

@@ -4,6 +4,7 @@ import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Container } from './plan-pass.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import { driverDigest } from './attachments.ts'
+import { inspectNetworks, settingsOf } from './networks.ts'
 import { type Mount, withoutTag } from './storage-record.ts'
 import { inspectVolumes } from './volumes.ts'
 
@@ -20,6 +21,7 @@ interface Inspected {
   readonly State: {
     readonly Status: string
     readonly ExitCode: number
+    readonly Pid?: number
     readonly StartedAt: string
     readonly FinishedAt: string
     readonly Health?: { readonly Status: string }
@@ -49,6 +51,8 @@ interface Inspected {
 
 export interface ObservedContainer extends Container {
   readonly id: string
+  /** Its main process on the host. */
+  readonly pid?: number | undefined
   readonly project: string
   readonly mounts: readonly Mount[]
   /** The volumes in its `REUSED` label. */
@@ -163,20 +167,22 @@ export async function withExitCauses(
   })
 }
 
-/** Adds the driver of each named volume. */
-export async function withVolumeDrivers(
+/** Adds the driver of each named volume, and the settings of each network. */
+export async function withDefinitions(
   containers: readonly ObservedContainer[],
 ): Promise<readonly ObservedContainer[]> {
   const named = containers.flatMap(one => one.mounts).filter(({ kind }) => kind === 'volume')
   // One failing volume plugin must not stop the repair of every application.
   const found = await inspectVolumes(named.map(({ source }) => source)).catch(() => undefined)
+  const networks = await inspectNetworks(containers.flatMap(one => one.networks))
+  const settings = Object.fromEntries(networks.map(one => [one.name, settingsOf(one)]))
   return containers.map(one => {
     if (one.attached === undefined) return one
     const volumes = Object.entries(one.attached.volumes).map(([target, { name }]) => {
       const volume = found?.get(name)
       return [target, { name, ...(volume && { driver: driverDigest(volume) }) }] as const
     })
-    return { ...one, attached: { ...one.attached, volumes: Object.fromEntries(volumes) } }
+    return { ...one, attached: { ...one.attached, settings, volumes: Object.fromEntries(volumes) } }
   })
 }
 
@@ -234,6 +240,7 @@ function containerOf(seen: Inspected, maker: ObservedContainer['maker'], isCut: 
   const networks = Object.entries(seen.NetworkSettings?.Networks ?? {})
   return {
     id,
+    pid: State.Pid,
     app: labels['konta.app'] ?? project,
     project,
     service,

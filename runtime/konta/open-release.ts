@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import type { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { appFailedError } from '../lib/git/commit-files.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
@@ -16,6 +17,7 @@ import { contentFilesOf, parseModel, variablesOf } from './compose-model.ts'
 import { envErrorIn } from './env-file.ts'
 import { isWithin } from './folder-files.ts'
 import { PASS_MARK } from './leftovers.ts'
+import { checkNetworks, networkInUseProblem, type NetworkUser } from './networks.ts'
 import {
   foreignContainerProblem,
   isOurService,
@@ -24,8 +26,8 @@ import {
   projectContainers,
 } from './observed-containers.ts'
 import { otherApps } from './other-apps.ts'
-import type { StorageRequest } from './plan-storage.ts'
-import { missingFileProblem } from './server-files.ts'
+import { programsOf, type StorageRequest } from './plan-storage.ts'
+import { missingFileProblem, strandedFilesProblem } from './server-files.ts'
 import type { RunCompose } from './start-services.ts'
 import { readStorage, type StorageRecord, writeStorage } from './storage-record.ts'
 import { projectHasVolumes } from './volumes.ts'
@@ -64,6 +66,8 @@ export interface Opened extends Omit<StorageRequest, 'images'> {
   readonly call: RunCompose
   /** Another application that runs in the same project. */
   readonly rival: string | undefined
+  /** A container on a changed network, whose application may leave that network in the same sync. */
+  readonly networkUser: (NetworkUser & { readonly app: string }) | undefined
 }
 
 /** Reads a release, chooses its project and records where its data is. Throws if the release cannot start. */
@@ -108,8 +112,24 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
   if (problem !== undefined) throw appFailedError(problem)
   for (const file of contentFilesOf(model).filter(path => isWithin(folder, path)))
     if (!existsSync(file)) throw missingFileError(dataDir, app, folder, file)
+  for (const old of isNew ? others.apps.filter(one => one.isGone) : []) {
+    const isAlike = old.isPredecessor && isDeepStrictEqual(old.services, programsOf(project, model))
+    if (old.project !== project && !isAlike) continue
+    const shared = join(dataDir, 'shared')
+    const stranded = await strandedFilesProblem(folder, join(shared, app), join(shared, old.app))
+    if (stranded !== undefined) throw appFailedError(stranded)
+  }
   const rival = found.find(one => isOurService(one) && one.app !== app && deployed.includes(one.app))?.app
+  const own = { name: project, containers: found.map(({ id }) => id) }
+  const isChange = !isRestore || request.isPinned === true
+  const users = isChange ? await checkNetworks(Object.values(model.networks ?? {}), own, warn) : []
+  const [networkUser] = users.map(user => {
+    const holder = all.find(one => isOurService(one) && one.id === user.id)?.app ?? ''
+    if (![...leaving, ...changing].includes(holder)) throw appFailedError(networkInUseProblem(user))
+    return { ...user, app: holder }
+  })
   const options = {
+    networkUser,
     isRestore,
     allowEmpty,
     isDryRun,

@@ -1,4 +1,4 @@
-import { type Attachments, missingAttachment, outdatedVolume } from './attachments.ts'
+import { type Attachments, missingAttachment, outdatedNetwork, outdatedVolume } from './attachments.ts'
 import type { AppState, KontaState, Reason, Release } from './state.ts'
 
 /** An application as its repository declares it. */
@@ -25,6 +25,8 @@ export interface Container {
   readonly health: string
   readonly image: string
   readonly attached?: Attachments
+  /** A mount's source that is now another folder than the one that the container has. */
+  readonly replacedFolder?: string
 }
 
 export type Step = { readonly app: string; readonly reason: string } & (
@@ -45,6 +47,8 @@ export type Step = { readonly app: string; readonly reason: string } & (
       readonly isExact?: boolean
       /** Why a newer release does not run. The application is then not healthy even after this one is restored. */
       readonly held?: string
+      /** The release that ran last, if it needs a repair. It is repaired if this one is refused. */
+      readonly running?: Release
     }
   | {
       readonly do: 'remove'
@@ -259,18 +263,35 @@ function stepForCurrent(
   const hold = held || (before?.envProblem ?? '')
   if (drift === undefined) {
     if (hold !== '') return { do: 'block', app, reason: hold }
-    const reason = volumeDriftOf(app, release, containers) ?? ''
+    const reason = reportedDriftOf(app, release, containers) ?? ''
     return { do: reason === '' ? 'keep' : 'tell', app, reason }
   }
   if (isStarted && !options.heal) return { do: 'tell', app, reason: drift }
   const wait = backoffUntil(before, release.content, options)
-  if (wait !== undefined) return { do: 'block', app, reason: `${drift}; retrying at ${wait}` }
+  const running = isStarted || !before ? undefined : releaseToRepair(app, before, containers, options)
+  if (wait !== undefined && running === undefined)
+    return { do: 'block', app, reason: `${drift}; retrying at ${wait}` }
   const isDrift = isStarted || (before?.pin === null && before.applied === null)
   const why = before?.isRetried === true ? 'manual' : isDrift ? 'drift' : 'rollback'
   // If konta was interrupted, the images of a new .env may not have been tried yet.
   const isExact = isStarted ? renewal === undefined : why === 'rollback'
   const still = isExact ? hold : held
-  return { do: 'heal', app, release, why, isExact, reason: drift, ...(still === '' ? {} : { held: still }) }
+  const more = { ...(still === '' ? {} : { held: still }), ...(running && { running }) }
+  return { do: 'heal', app, release, why, isExact, reason: drift, ...more }
+}
+
+/** Returns the release that a rollback has yet to replace, if its repair is due. */
+function releaseToRepair(
+  app: string,
+  before: AppState,
+  containers: readonly Container[],
+  options: PassOptions,
+): Release | undefined {
+  const { good, history, applied } = before
+  const running = [good, ...history.map(({ release }) => release)].find(one => one?.content === applied)
+  if (!running || !options.heal || backoffUntil(before, running.content, options) !== undefined)
+    return undefined
+  return driftOf(app, running, containers) === undefined ? undefined : running
 }
 
 /** Returns the time of this content's next attempt, if it is in backoff. */
@@ -312,13 +333,18 @@ export function driftOf(
   return undefined
 }
 
-/** Returns drift that konta only reports, because the repair would delete a volume. */
-export function volumeDriftOf(
+/** Returns drift that konta only reports. A repair would delete a volume or a network, or start on a partial copy. */
+export function reportedDriftOf(
   app: string,
   { traits = {} }: Release,
   containers: readonly Container[],
 ): string | undefined {
-  return containers
-    .filter(one => one.app === app)
-    .flatMap(({ service, attached }) => outdatedVolume(traits[service]?.attached, attached) ?? [])[0]
+  for (const { service, attached, replacedFolder } of containers.filter(one => one.app === app)) {
+    if (replacedFolder !== undefined)
+      return `${replacedFolder} was replaced, and ${service} still has the earlier folder: restart its container`
+    const wanted = traits[service]?.attached
+    const outdated = outdatedVolume(wanted, attached) ?? outdatedNetwork(wanted, attached)
+    if (outdated !== undefined) return outdated
+  }
+  return undefined
 }

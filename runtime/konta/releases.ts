@@ -18,7 +18,7 @@ import { folderNameOf, type GitSource, treeOf } from './git-source.ts'
 import { layeredEnv } from './env-file.ts'
 import { digestOf, LIST, markOf, setModes, walk, writeOwnFile } from './folder-files.ts'
 import { dropSecrets, decryptSecrets } from './decrypt-secrets.ts'
-import { findServerFiles, linkServerFiles, type ServerFiles } from './server-files.ts'
+import { findHostEnvFiles, findServerFiles, linkServerFiles, type ServerFiles } from './server-files.ts'
 import type { KontaState } from './state.ts'
 
 /** Suffix of the file, next to a release, that stores its `Origin`. */
@@ -50,6 +50,8 @@ interface Origin {
   readonly digests?: Readonly<Record<string, string | undefined>>
   /** The files that are symlinks to the server's shared folder. */
   readonly linked?: ServerFiles
+  /** Each `env_file` with an absolute path, as of the last start. An older konta did not store them. */
+  readonly hostFiles?: ServerFiles
 }
 
 /** The pending writes for the `.env` in `folder`. */
@@ -80,15 +82,25 @@ export class Releases {
     return this.#addServerFiles(app, release)
   }
 
-  /** Calls `use` with a temporary copy of a release, so that no file of a running application changes. */
+  /**
+   * Calls `use` with a temporary copy of a release, so that no file of a running application changes. With `orStored`,
+   * it gets the release itself if Git cannot supply a copy.
+   */
   async withPreview<Result>(
     wanted: WantedRelease,
     use: (folder: string, release: string) => Promise<Result>,
+    orStored = false,
   ): Promise<Result> {
-    const release = `${this.#releaseOf(wanted.app, wanted.content)}-preview`
+    const stored = this.#releaseOf(wanted.app, wanted.content)
+    const release = `${stored}-preview`
     await removeRelease(release)
     try {
-      await this.#write(release, wanted)
+      try {
+        await this.#write(release, wanted)
+      } catch (thrown) {
+        if (!orStored || !(await exists(stored))) throw thrown
+        return await use(join(stored, (await originOf(stored)).app), stored)
+      }
       return await use(await this.#addServerFiles(wanted.app, release), release)
     } finally {
       await removeRelease(release)
@@ -117,7 +129,9 @@ export class Releases {
     const shared = join(this.#dataDir, 'shared', app)
     const [known, linked] = [await originOf(release), await findServerFiles(folder, shared)]
     await linkServerFiles(folder, shared, linked, known.linked ?? {})
-    if (!isDeepStrictEqual(linked, known.linked ?? {})) await writeOrigin(release, { ...known, linked })
+    const hostFiles = await findHostEnvFiles(folder)
+    if (!isDeepStrictEqual([linked, hostFiles], [known.linked ?? {}, known.hostFiles]))
+      await writeOrigin(release, { ...known, linked, hostFiles })
     return folder
   }
 
@@ -176,8 +190,10 @@ export class Releases {
       const { folder, env } = await this.#envOf(app, root)
       const files = await findServerFiles(folder, join(this.#dataDir, 'shared', app))
       // An older konta linked no files, and an upgrade must not restart its applications.
-      const { linked = files } = await originOf(root)
-      if (env !== undefined || !isDeepStrictEqual(files, linked)) found.push(app)
+      const { linked = files, hostFiles } = await originOf(root)
+      const isHostSame =
+        hostFiles === undefined || isDeepStrictEqual(await findHostEnvFiles(folder), hostFiles)
+      if (env !== undefined || !isDeepStrictEqual(files, linked) || !isHostSame) found.push(app)
     }
     return found
   }

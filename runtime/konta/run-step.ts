@@ -183,7 +183,7 @@ async function failDeployment(
   tools: StepContext,
   before: AppState,
   step: DeployStep,
-  { cause, problem }: UpFailure,
+  { cause, problem, isWaiting = false }: UpFailure,
 ): Promise<StepOutcome> {
   const { app, release, why, attempt = release.content } = step
   const entry = { at: new Date().toISOString(), commit: release.commit, why }
@@ -198,7 +198,8 @@ async function failDeployment(
       ? { applied: before.applied, sequel: `retrying at ${again.at}` }
       : await rollBack(tools, app, before)
   const reason = `${step.attempt === undefined ? '' : 'with a newer image, '}${problem}; ${sequel}`
-  tools.log(`${app}: failed, ${reason}`, 'error')
+  if (isWaiting) tools.log(`${app}: waiting, ${problem}`)
+  else tools.log(`${app}: failed, ${reason}`, 'error')
   const next = isGivenUp ? { failed: attempt, rejected: rejectedImages(before), again: null } : { again }
   const after = { ...before, state: 'failed', reason, applied, ...next } as const
   const failure = { ...entry, outcome: 'failed', detail: reason, release: null } as const
@@ -249,8 +250,22 @@ async function heal(tools: StepContext, before: AppState, step: HealStep): Promi
   if (hasOtherImages === true && (await restoreImages(tools, before, step, problem))) return 'failed'
   const healing = nextRetry(before.healing, release.content)
   const after = { ...before, state: 'drifted', applied: null, reason: problem, healing } as const
-  await state.saveApp(app, withRollbackEntry(after))
+  const isRefused = cause === 'could-not-prepare' || 'holder' in result
+  const isPending = isRefused && before.applied !== release.content
+  await state.saveApp(app, withRollbackEntry(isPending ? { ...after, applied: before.applied } : after))
+  if (isPending && step.running !== undefined) await repairRunning(tools, app, step.running)
   return healing.times === 1 ? 'failed' : 'failed again'
+}
+
+/** Repairs the release that a refused rollback leaves in place. `healing` already has the rollback's backoff. */
+async function repairRunning(tools: StepContext, app: string, running: Release): Promise<void> {
+  const commit = running.commit.slice(0, 12)
+  tools.log(`${app}: restoring ${commit}, because the rollback is refused`)
+  const result = await bringUp(tools, app, running, { isExact: true, isRestore: true })
+  const before = tools.state.appState(app)
+  if (!('problem' in result)) return tools.state.saveApp(app, { ...before, again: null })
+  const reason = `${before.reason}; repair of ${commit} failed: ${result.problem}`
+  return tools.state.saveApp(app, { ...before, reason, again: nextRetry(before.again, running.content) })
 }
 
 /** An application whose newest release does not run is not healthy, even if the previous release runs again. */

@@ -33,6 +33,8 @@ export interface UpFailure {
   readonly cause: FailureCause
   /** Whether it ran with images other than the release's recorded ones. */
   readonly hasOtherImages?: boolean
+  /** Whether it only waits for the removal of another application. */
+  readonly isWaiting?: boolean
 }
 
 interface StartOptions {

@@ -89,7 +89,7 @@ export interface AppState {
   readonly failed: string | null
   /** Newer images that did not become healthy. They are retained while `failed` names a later commit. */
   readonly rejected?: readonly string[]
-  /** Backoff for newer content that failed to start, possibly for a transient reason. */
+  /** Backoff for newer content that failed to start, or for the repair after a refused rollback. */
   readonly again?: Retry | null
   /** Backoff for repairing the current release. */
   readonly healing?: Retry | null

@@ -1,7 +1,7 @@
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { AppReport } from '../network/links/protocol.ts'
 import { Compose } from './compose.ts'
-import { driftOf, volumeDriftOf } from './plan-pass.ts'
+import { driftOf, reportedDriftOf } from './plan-pass.ts'
 import type { ObservedContainer } from './observed-containers.ts'
 import type { KontaSettings } from './settings.ts'
 import type { AppState, KontaState, Release, RepositoryProblem } from './state.ts'
@@ -83,7 +83,7 @@ function currentStateOf(
     problem ??
     (current === null
       ? undefined
-      : (driftOf(name, current, containers) ?? volumeDriftOf(name, current, containers)))
+      : (driftOf(name, current, containers) ?? reportedDriftOf(name, current, containers)))
   // The stored reason claims that the previous release runs again, which may no longer be true.
   if (state === 'failed' && applied !== null && drift !== undefined)
     return { state, reason: `${reason}; now ${drift}` }

@@ -197,8 +197,13 @@ function declareControls(program: Command): void {
         const { notRead, ...report } = await pass.catch(throwQueued)
         // A release that is stored locally needs no repository.
         if (notRead !== undefined && action !== 'rollback' && action !== 'resume') throw notRead
-        const { pin = null, pausedAt } = (await readState(options.data)).apps[app] ?? {}
+        const { pin = null, pausedAt, applied, reason } = (await readState(options.data)).apps[app] ?? {}
         if (pausedAt) return out(`${app} is paused; this takes effect after konta resume ${app}\n`)
+        if (pin !== null && applied && applied !== pin.content && report.failed.includes(app))
+          throw new KonorError(
+            'KONOR_APPS_FAILED',
+            `${app} keeps its release and retries the rollback until konta unpin ${app}: ${reason}`,
+          )
         out(
           pin === null
             ? summaryText(report, false)
