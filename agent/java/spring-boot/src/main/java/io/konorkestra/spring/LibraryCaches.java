@@ -26,17 +26,20 @@ import org.springframework.asm.Type;
 final class LibraryCaches {
   /** Counts the application's call. */
   private static final int DEPTH_MAX = 4;
-  /** {@link MethodFlow} knows the caches of these by their names. */
-  private static final Pattern PLATFORM = Pattern.compile("(\\[|java/|jdk/|org/springframework/).*");
+  /** {@link MethodFlow} knows the platform's caches by their names. Jackson caches by type. */
+  private static final Pattern PLATFORM = Pattern.compile("(\\[|java/|jdk/|org/springframework/|com/fasterxml/|tools/jackson/).*");
   private static final Pattern FILLS = Pattern.compile("java/util/.*\\.(\\w+IfAbsent|compareAndSet)");
-  private static final Pattern WRITES = Pattern.compile("java/util/.*\\.(set|put)");
+  private static final Pattern WRITES = Pattern.compile("java/util/.*\\.(set|put|compareAndSet|getAndSet)");
 
   /** The positions of the cached arguments, by the lifetime of the cache. The receiver is first. */
-  record Cached(Set<Integer> inClass, Set<Integer> inReceiver) {
+  record Cached(Set<Integer> inClass, Set<Integer> inReceiver, Set<Write> writes) {
     Cached() {
-      this(new HashSet<>(), new HashSet<>());
+      this(new HashSet<>(), new HashSet<>(), new HashSet<>());
     }
   }
+
+  /** A store in a lasting field. The guard may be in the caller. */
+  private record Write(Set<Origin> field, boolean isStatic, Set<Integer> positions, boolean isZero) {}
 
   private final KeptValues program;
   private final ClassLoader loader;
@@ -97,13 +100,16 @@ final class LibraryCaches {
     private final int depth;
     private final Cached cached;
     private final Operand receiver;
-    /** The fields that the open branches have tested for null or false, without regard to an argument. */
+    /** The fields that are null, or flags, until each label. */
     private final Map<Label, Set<Origin>> guards = new HashMap<>();
-    private final Set<Origin> written = new HashSet<>();
-    /** The fields that the method has compared with an argument. Such a cache follows the argument. */
-    private final Set<Origin> compared = new HashSet<>();
-    /** What the method stores under each guard. It is a cache only if the method also writes that guard. */
+    /** The fields that are null from each label on. */
+    private final Map<Label, Set<Origin>> laterGuards = new HashMap<>();
+    /** The fields that follow an argument: the method compares them with it, or also stores it if they have a value. */
+    private final Set<Origin> refreshed = new HashSet<>();
+    /** What the method stores under each guard. */
     private final Map<Origin, Cached> stored = new HashMap<>();
+    /** The last constant null, false or 0. */
+    private Operand zero;
 
     Flow(String descriptor, boolean isStatic, int depth, Cached cached) {
       this.depth = depth;
@@ -120,16 +126,26 @@ final class LibraryCaches {
     @Override
     public void visitJumpInsn(int opcode, Label target) {
       Operand tested = Operand.of(opcode == GOTO ? List.of() : pop(opcode >= IF_ICMPEQ && opcode <= IF_ACMPNE ? 2 : 1));
-      if (!positionsIn(tested).isEmpty()) compared.addAll(tested.origins);
-      else if (opcode <= IFNE || opcode >= IFNULL) guards.computeIfAbsent(target, absent -> new HashSet<>()).addAll(tested.origins);
+      if (!positionsIn(tested).isEmpty()) refreshed.addAll(tested.origins);
+      else if (opcode != GOTO && (opcode <= IFNE || opcode >= IFNULL)) {
+        if (opcode != IFNULL) guards.computeIfAbsent(target, absent -> new HashSet<>()).addAll(tested.origins);
+        if (opcode != IFNONNULL) laterGuards.computeIfAbsent(target, absent -> new HashSet<>()).addAll(tested.origins);
+      }
       jump(target, opcode == GOTO);
     }
 
     @Override
     public void visitLabel(Label label) {
+      guards.remove(label);
       // After an early return, the guard holds for the rest of the method.
-      if (isReachable) guards.remove(label);
+      if (!isReachable && laterGuards.containsKey(label)) guards.put(new Label(), laterGuards.get(label));
       super.visitLabel(label);
+    }
+
+    @Override
+    public void visitInsn(int opcode) {
+      super.visitInsn(opcode);
+      if (opcode == ACONST_NULL || opcode == ICONST_0) zero = top();
     }
 
     @Override
@@ -139,10 +155,12 @@ final class LibraryCaches {
       Operand target = opcode == GETSTATIC || opcode == PUTSTATIC ? null : pop(1).get(0);
       Operand slot = target == null ? new Operand() : Operand.of(List.of(target));
       slot.isShared = target == null || target.isShared;
-      if (isLasting(target)) slot.origins.add(new Origin(Kind.MEMBER, holder + "#" + field));
-      if (value == null) push(slot, type.getSize());
       // A number is a counter or a position, and not a guard.
-      else if (isLasting(target)) write(slot, value, type.getSort() == Type.BOOLEAN || type.getSort() == Type.OBJECT);
+      boolean canGuard = type.getSort() == Type.BOOLEAN || type.getSort() >= Type.ARRAY;
+      if (isLasting(target)) slot.origins.add(new Origin(Kind.MEMBER, StartupCode.member(holder, field)));
+      if (value == null) push(slot, type.getSize());
+      else if (isLasting(target) && slot.origins.stream().noneMatch(value.origins::contains))
+        write(new Write(canGuard ? slot.origins : Set.of(), slot.isShared, positionsIn(value), value == zero));
     }
 
     @Override
@@ -150,36 +168,43 @@ final class LibraryCaches {
       List<Operand> arguments = popArguments(descriptor, opcode != INVOKESTATIC);
       Operand target = opcode == INVOKESTATIC ? new Operand() : arguments.get(0);
       Operand value = Operand.of(arguments);
+      if (target == receiver && arguments.size() == 1) value.origins.add(new Origin(Kind.MEMBER, StartupCode.getter(holder, method)));
       if (isLasting(target) && arguments.size() > 1) {
         Operand last = arguments.get(arguments.size() - 1);
         // A cache with the argument as its key holds an entry for each value.
         Set<Integer> unkeyed = positionsIn(last);
         unkeyed.removeAll(positionsIn(Operand.of(arguments.subList(1, arguments.size() - 1))));
-        if (FILLS.matcher(holder + "." + method).matches()) cacheOf(target, cached).addAll(unkeyed);
-        else if (WRITES.matcher(holder + "." + method).matches()) write(target, last, true);
+        if (FILLS.matcher(holder + "." + method).matches()) cacheOf(target.isShared, cached).addAll(unkeyed);
+        if (WRITES.matcher(holder + "." + method).matches()) write(new Write(Set.copyOf(target.origins), target.isShared, unkeyed, last == zero));
       }
       if (!positionsIn(value).isEmpty()) {
         Cached callee = of(holder, method + descriptor, depth + 1);
-        for (int index : callee.inClass()) cached.inClass().addAll(positionsIn(arguments.get(index)));
-        if (isLasting(target)) for (int index : callee.inReceiver()) cacheOf(target, cached).addAll(positionsIn(arguments.get(index)));
+        cached.inClass().addAll(positionsIn(arguments, callee.inClass()));
+        if (isLasting(target)) cacheOf(target.isShared, cached).addAll(positionsIn(arguments, callee.inReceiver()));
+        for (Write one : callee.writes())
+          if (one.isStatic() || target == receiver)
+            write(new Write(one.field(), one.isStatic(), positionsIn(arguments, one.positions()), one.isZero()));
       }
       // A constructor or a builder holds its arguments.
       if (!isLasting(target)) target.origins.addAll(value.origins);
       push(value, Type.getReturnType(descriptor).getSize());
     }
 
-    private void write(Operand slot, Operand value, boolean canGuard) {
-      if (canGuard) written.addAll(slot.origins);
-      if (slot.origins.stream().anyMatch(value.origins::contains)) return;
-      for (Set<Origin> tested : guards.values())
-        for (Origin guard : tested) cacheOf(slot, stored.computeIfAbsent(guard, absent -> new Cached())).addAll(positionsIn(value));
+    private void write(Write write) {
+      program.reserve(200);
+      cached.writes().add(write);
+      List<Origin> open = guards.values().stream().flatMap(Set::stream).toList();
+      if (!write.positions().isEmpty() && write.field().stream().noneMatch(open::contains)) refreshed.addAll(write.field());
+      for (Origin guard : open) cacheOf(write.isStatic(), stored.computeIfAbsent(guard, absent -> new Cached())).addAll(write.positions());
     }
 
     @Override
     public void visitEnd() {
       super.visitEnd();
       stored.forEach((guard, one) -> {
-        if (!written.contains(guard) || compared.contains(guard)) return;
+        // A method that sets a guard and also clears it uses it as a lock.
+        long states = cached.writes().stream().filter(write -> write.field().contains(guard)).map(Write::isZero).distinct().count();
+        if (states != 1 || refreshed.contains(guard)) return;
         cached.inClass().addAll(one.inClass());
         cached.inReceiver().addAll(one.inReceiver());
       });
@@ -190,8 +215,12 @@ final class LibraryCaches {
       return target == null || target == receiver || (positionsIn(target).isEmpty() && !target.origins.isEmpty());
     }
 
-    private static Set<Integer> cacheOf(Operand target, Cached caches) {
-      return target.isShared ? caches.inClass() : caches.inReceiver();
+    private static Set<Integer> cacheOf(boolean isStatic, Cached caches) {
+      return isStatic ? caches.inClass() : caches.inReceiver();
+    }
+
+    private static Set<Integer> positionsIn(List<Operand> arguments, Set<Integer> indexes) {
+      return positionsIn(Operand.of(indexes.stream().map(arguments::get).toList()));
     }
 
     private static Set<Integer> positionsIn(Operand value) {

@@ -28,6 +28,8 @@ final class MethodFlow extends OperandStack {
   private static final Pattern PROVIDER = Pattern.compile("/ObjectProvider<[+-]?L([^;<]+)");
   /** Marks a method reference such as {@code environment::getProperty}. The call that receives it is its site. */
   private static final Origin LOOKUP_REFERENCE = new Origin(Kind.SITE, "");
+  /** The JDK's methods of this name create a new object. */
+  private static final Pattern SINGLETON = Pattern.compile("(?!java).*\\.(getInstance|instance)\\(\\).*");
   private static final Pattern STORES = Pattern.compile("set.*|compareAndSet|(get|update)And(Set|Update|Get)|.*IfAbsent|complete");
   private static final Pattern ADDS = Pattern.compile("(put|add|offer|push|compute|merge|register|init|configure).*");
   private static final Pattern REPEATS = Pattern.compile("schedule(AtFixedRate|WithFixedDelay)\\(.*|schedule\\(.*/Trigger;\\).*");
@@ -351,6 +353,7 @@ final class MethodFlow extends OperandStack {
     value.origins.addAll(inputs);
     if (!inputs.isEmpty() && !program.isInspected(holder)) keep(program.libraries.of(holder, method + descriptor), arguments);
     if (WAITS.matcher(holder + "." + method).matches()) waitedAt = ++position;
+    value.isShared |= !hasReceiver && SINGLETON.matcher(holder + "." + method + descriptor).matches();
     if (!hasReceiver) return;
     mutates |= MUTATES.matcher(holder + "." + method).matches();
     Operand receiver = arguments.get(0);

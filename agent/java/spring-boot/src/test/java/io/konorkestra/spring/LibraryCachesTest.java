@@ -3,6 +3,7 @@ package io.konorkestra.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
 import io.konorkestra.unscanned.Library;
 import java.util.List;
 import java.util.Map;
@@ -20,13 +21,14 @@ import org.springframework.context.annotation.Import;
 class LibraryCachesTest {
   @ConfigurationProperties("app")
   record Values(String lazy, String flagged, String early, String atomic, String named, @DefaultValue("0") String mailer,
-      @DefaultValue("0") String keyed, String refreshed, String buffered, String local, String json) {}
+      @DefaultValue("0") String keyed, String refreshed, String buffered, String local, String json,
+      String instance, String helped, String started, String either, String locked) {}
 
   static class Service {
     final ObjectProvider<Values> values;
     final Library.Mailer mailer;
     final Library library = new Library();
-    final ObjectMapper mapper = new ObjectMapper();
+    final ObjectReader reader = new ObjectMapper().reader();
 
     Service(ObjectProvider<Values> values, Library.Mailer mailer) {
       this.values = values;
@@ -42,11 +44,16 @@ class LibraryCachesTest {
       used.put("app.atomic", library.atomic("" + now.atomic()));
       used.put("app.named", library.named("main", "" + now.named()));
       used.put("app.mailer", mailer.send(now.mailer()));
+      used.put("app.instance", Library.getInstance().lazy("" + now.instance()));
+      used.put("app.helped", library.helped("" + now.helped()));
+      used.put("app.started", library.started("" + now.started()));
+      used.put("app.either", library.either("" + now.either()));
+      used.put("app.locked", library.locked("" + now.locked()));
       used.put("app.keyed", library.keyed(now.keyed()));
       used.put("app.refreshed", library.refreshed("" + now.refreshed()));
       used.put("app.buffered", library.buffered("" + now.buffered()));
       used.put("app.local", new Library().lazy("" + now.local()));
-      used.put("app.json", mapper.readTree(mapper.writeValueAsString(now.json())).asText());
+      used.put("app.json", reader.readTree("" + now.json()).asText());
       LoggerFactory.getLogger(Service.class).info("{}", now.json());
       return used;
     }
@@ -63,7 +70,7 @@ class LibraryCachesTest {
       Service service = context.getBean(Service.class);
       List<String> named = TestApplication.namedOf(context, service.used().keySet().toArray(String[]::new));
       List<String> stale = service.used().entrySet().stream().filter(one -> !one.getValue().equals("7")).map(Map.Entry::getKey).toList();
-      assertEquals(6, stale.size());
+      assertEquals(9, stale.size());
       assertEquals(stale, named);
     }
   }

@@ -2,6 +2,7 @@ package io.konorkestra.unscanned;
 
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** A library that knows nothing of the application. Each method returns the value that it uses. */
@@ -19,6 +20,9 @@ public class Library {
     }
   }
 
+  private static final Library INSTANCE = new Library();
+
+  private final AtomicBoolean isStarted = new AtomicBoolean();
   private final Map<String, String> known = new ConcurrentHashMap<>();
   private final AtomicReference<String> reference = new AtomicReference<>();
   private StringBuilder connection;
@@ -28,6 +32,10 @@ public class Library {
   private String early;
   private String current;
   private String last;
+  private String[] hosts;
+  private String first;
+  private String both;
+  private boolean isBusy;
 
   public String lazy(String url) {
     if (connection == null) connection = new StringBuilder(url);
@@ -55,6 +63,45 @@ public class Library {
 
   public String named(String name, String url) {
     return known.computeIfAbsent(name, absent -> url);
+  }
+
+  public static Library getInstance() {
+    return INSTANCE;
+  }
+
+  public String helped(String url) {
+    if (getHosts() == null) connect(url);
+    return hosts[0];
+  }
+
+  private String[] getHosts() {
+    return hosts;
+  }
+
+  private void connect(String url) {
+    hosts = url.split(",");
+  }
+
+  public String started(String url) {
+    if (isStarted.compareAndSet(false, true)) first = url;
+    return first;
+  }
+
+  public String either(String url) {
+    if (both == null) both = url;
+    else both = url.trim();
+    return both;
+  }
+
+  public String locked(String url) {
+    if (isBusy) throw new IllegalStateException("busy");
+    isBusy = true;
+    try {
+      last = url;
+      return last;
+    } finally {
+      isBusy = false;
+    }
   }
 
   public String keyed(String url) {
