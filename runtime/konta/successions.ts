@@ -2,6 +2,7 @@
 
 import type { Replacement } from './abandoned-data.ts'
 import { type ComposeModel, type ComposeService, servicesToRun } from './compose-model.ts'
+import { overlaps } from './folder-files.ts'
 import type { ObservedContainer } from './observed-containers.ts'
 import type { OtherApp, OtherApps } from './other-apps.ts'
 import { isSameSlot, type Mount, retiredOf, type StorageRecord } from './storage-record.ts'
@@ -66,7 +67,10 @@ export async function successions(
         (service === old.service || mayBeRenamed(service)) &&
         !isBorrowed(old, services[service] ?? {}, siblings),
     )
-    const successors = successorsOf<Candidate>(data, [...added, ...bare])
+    const open = added.filter(
+      ({ next }) => owner === undefined || next?.source === old.source || !hasOwnPredecessor(request, next),
+    )
+    const successors = successorsOf<Candidate>(data, [...open, ...bare])
     const isKept = successors.length > 0 && (await owner?.abandons(old)) === false
     found.push(...successors.map(({ service, next }) => ({ service, old, next, owner, isKept })))
   }
@@ -153,6 +157,15 @@ function newServices(request: SuccessionRequest): readonly Candidate[] {
 /** Whether the record describes a healthy release. Otherwise it may have the mounts of a failed first attempt. */
 function isEstablished({ isNew, record }: SuccessionRequest): boolean {
   return !isNew || record.services !== undefined
+}
+
+/** A mount that continues the service's own storage needs none of another application. */
+function hasOwnPredecessor(request: SuccessionRequest, next: Mount | undefined): boolean {
+  if (next === undefined || !isEstablished(request)) return false
+  return request.record.mounts.some(
+    ({ service, source, target, isWritable }) =>
+      isWritable && service === next.service && (source === next.source || overlaps(target, next.target)),
+  )
 }
 
 function isUnclaimed({ isWritable, isReplaced }: Mount): boolean {
