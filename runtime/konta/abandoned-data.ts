@@ -51,8 +51,11 @@ export interface StorageChange extends MountChange {
   readonly expected: readonly Omit<Replacement, 'next'>[]
 }
 
-/** Returns a sentence that names the data and the way to keep it. */
-export async function abandonedData(change: StorageChange): Promise<string | undefined> {
+/** Returns a sentence that names the data and the way to keep it, after the losses that are already `found`. */
+export async function abandonedData(
+  change: StorageChange,
+  found: readonly string[] = [],
+): Promise<string | undefined> {
   if (change.duplicates !== undefined)
     return `an interrupted deployment left both ${change.duplicates.join(' and ')}: move the unwanted one away`
   for (const {
@@ -61,14 +64,23 @@ export async function abandonedData(change: StorageChange): Promise<string | und
   } of change.transfers)
     if (name !== undefined)
       return `a file from Git would replace ${join(from.path, name)}, which the application wrote: commit its content or move it away`
-  const losses = new Set<string>()
+  const losses = new Set(found)
   for (const replacement of [...replacements(change), ...change.handedOver]) {
-    const { service, old, next } = replacement
-    if (change.declined.includes(old.source) || !(await losesData(replacement, change))) continue
-    const { target } = next ?? old
-    const remedy = await remedyFor(replacement, change)
-    losses.add(`${service} would start without its data at ${target}, which is in ${nameOf(old)}: ${remedy}`)
+    if (change.declined.includes(replacement.old.source) || !(await losesData(replacement, change))) continue
+    losses.add(lossOf(replacement, await remedyFor(replacement, change)))
   }
+  return refusalOf(losses)
+}
+
+export function lossOf({ service, old, next }: Replacement, remedy: string): string {
+  return `${service} would start without its data at ${(next ?? old).target}, which is in ${nameOf(old)}: ${remedy}`
+}
+
+export function isSystemPath(source: string): boolean {
+  return SYSTEM_PATHS.some(path => path.test(source))
+}
+
+export function refusalOf(losses: ReadonlySet<string>): string | undefined {
   const more = losses.size > NAMED_MAX ? [`${losses.size - NAMED_MAX} more mounts have data`] : []
   return losses.size === 0 ? undefined : [...[...losses].slice(0, NAMED_MAX), ...more].join('; ')
 }
@@ -124,7 +136,7 @@ export function replacements(change: StorageChange): readonly Replacement[] {
   return [...replaced, ...dropped, ...succeeded].filter(({ old }) => old.isWritable)
 }
 
-async function remedyFor({ old, next }: Replacement, { dataDir }: StorageChange): Promise<string> {
+export async function remedyFor({ old, next }: Replacement, { dataDir }: StorageChange): Promise<string> {
   if (old.kind !== 'bind') return `mount a volume with \`name: ${old.source}\` there`
   if (next !== undefined && next.kind !== 'anonymous') return `move its contents into ${nameOf(next)}`
   return (await releasePathOf(dataDir, old.source)) === undefined
@@ -132,7 +144,7 @@ async function remedyFor({ old, next }: Replacement, { dataDir }: StorageChange)
     : 'restore that mount'
 }
 
-function nameOf({ kind, source }: Mount): string {
+export function nameOf({ kind, source }: Mount): string {
   return kind === 'bind' ? source : `volume ${source}`
 }
 
@@ -158,7 +170,7 @@ function replacedBy(mount: Mount, change: StorageChange): readonly Mount[] {
 }
 
 /** Returns what the service now has at the target of a dropped mount: a folder of an outer mount, or nothing. */
-function storageAt({ service, target }: Mount, { mounts, volumes }: StorageChange): Mount | undefined {
+export function storageAt({ service, target }: Mount, { mounts, volumes }: StorageChange): Mount | undefined {
   const [outer] = mounts
     .filter(one => one.service === service && isWithin(one.target, target))
     .sort((a, b) => b.target.length - a.target.length)
@@ -182,18 +194,18 @@ function hiddenBy(mount: Mount, { before, volumes }: StorageChange): readonly Mo
 }
 
 /** A service that still mounts the data, for example to migrate it, has not lost it. */
-function isStillMounted({ service, old }: Replacement, { mounts, transfers }: MountChange): boolean {
+export function isStillMounted({ service, old }: Replacement, { mounts, transfers }: MountChange): boolean {
   const moved = transfers.filter(({ from }) => from.path === old.source).map(({ to }) => to.path)
   const own = mounts.filter(one => one.service === service)
   return own.some(({ source }) => source === old.source || moved.some(path => isWithin(source, path)))
 }
 
-async function losesData(replacement: Replacement, change: MountChange): Promise<boolean> {
+export async function losesData(replacement: Replacement, change: MountChange): Promise<boolean> {
   const { old, next } = replacement
   if (isStillMounted(replacement, change)) return false
   // Written files follow their folder, even if its path is a symlink.
   if (next !== undefined && change.transfers.some(({ from }) => from.path === old.source)) return false
-  if (old.source === change.dataDir || SYSTEM_PATHS.some(path => path.test(old.source))) return false
+  if (old.source === change.dataDir || isSystemPath(old.source)) return false
   const place = await releasePathOf(change.dataDir, old.source)
   const written: string[] = []
   for (const name of place === undefined ? [] : await writtenNames(place))
@@ -209,7 +221,7 @@ async function losesData(replacement: Replacement, change: MountChange): Promise
 }
 
 /** Storage that konta cannot read, such as a network share, counts as having data. */
-async function hasData({ kind, source }: Mount, { volumes, declared }: MountChange): Promise<boolean> {
+export async function hasData({ kind, source }: Mount, { volumes, declared }: MountChange): Promise<boolean> {
   if (kind === 'bind') return holdsData(source)
   const existing = volumes.get(source)
   const volume = existing ?? declared.find(({ name }) => name === source)

@@ -36,6 +36,10 @@ export interface ComposeService {
   /** A program on the host provides the service, so it has no container. */
   readonly provider?: object
   readonly restart?: string
+  readonly environment?: Readonly<Record<string, string | null>>
+  readonly command?: readonly string[] | null
+  readonly entrypoint?: readonly string[] | null
+  readonly working_dir?: string
   readonly ports?: readonly object[]
   readonly healthcheck?: { readonly disable?: boolean; readonly test?: readonly string[] }
   readonly networks?: Readonly<Record<string, unknown>>

@@ -16,6 +16,7 @@ import {
 } from './compose-model.ts'
 import { withoutFiles } from './compose-call.ts'
 import { appFailedError } from '../lib/git/commit-files.ts'
+import { vanishedData, withInodes } from './emptied-storage.ts'
 import { isWithin, overlaps } from './folder-files.ts'
 import {
   listContainers,
@@ -131,7 +132,8 @@ export class Compose {
     }
     const request = { ...alone, app, folder, isRestore: true, warn: () => undefined }
     const { project, model, record } = await openRelease(this.#owner, request, false)
-    await writeStorage(this.#owner.dataDir, app, { ...record, services: programsOf(project, model) })
+    const mounts = await withInodes(this.#owner.dataDir, record.mounts)
+    await writeStorage(this.#owner.dataDir, app, { ...record, mounts, services: programsOf(project, model) })
     return traitsOf(model)
   }
 
@@ -174,7 +176,7 @@ export class Compose {
     if (imageFailure !== undefined) return imageFailure
     const storage = await planStorage({ ...opened, images: kept })
     const declined = request.allowEmpty === true ? storage.inherited.map(({ old }) => old.source) : []
-    const record = withDeclined(opened.record, declined)
+    const record = withDeclined({ ...opened.record, moves: storage.moves }, declined)
     if (declined.length > 0) await writeStorage(this.#owner.dataDir, app, record)
     const obstacle = obstacleOf(request, opened, storage)
     if (obstacle !== undefined) return obstacle
@@ -233,6 +235,9 @@ export class Compose {
   /** Restarts unhealthy containers and unpauses paused ones. Compose does neither. */
   async restartUnhealthy(app: string): Promise<void> {
     const own = (await listContainers(this.#owner)).filter(one => isOurService(one) && one.app === app)
+    const before = (await readStorage(this.#owner.dataDir, app).catch(() => undefined))?.mounts ?? []
+    // Docker would mount an empty folder. The repair names it.
+    if ((await vanishedData({ before, mounts: own.flatMap(one => one.mounts) })).length > 0) return
     for (const [action, health] of [['unpause', 'paused'] as const, ['restart', 'unhealthy'] as const]) {
       const ids = own.filter(one => one.health === health).map(({ id }) => id)
       if (ids.length > 0) await runCommand('docker', [action, ...ids])
@@ -358,7 +363,7 @@ async function recordStorage(
     ...mount,
     image: planned.find(({ service }) => service === mount.service)?.image ?? mount.image,
   }))
-  const settled = settledStorage(withReplaced(record, replaced), mounts)
+  const settled = settledStorage(withReplaced(record, replaced), await withInodes(dataDir, mounts))
   await writeStorage(dataDir, app, { ...settled, services: programsOf(project, model) })
   for (const owner of new Set(inherited.flatMap(one => one.owner?.app ?? []))) {
     // Another application may be the one that needs the data.

@@ -59,6 +59,8 @@ export interface OpenRequest extends Situation {
   readonly folder: string
   /** Whether the release has run before. */
   readonly isRestore?: boolean
+  /** Whether it returns automatically after another one failed. */
+  readonly isRollback?: boolean
 }
 
 /** A release whose Compose file is valid, with what exists of its project. */
@@ -138,6 +140,7 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
     neighbors: all.filter(one => isOurService(one) && one.app !== app && one.status === 'running'),
     warn,
     isPinned: request.isPinned === true,
+    isRollback: request.isRollback === true,
   }
   return { ...options, dataDir, app, folder, project, call, model, containers, record, rival }
 }

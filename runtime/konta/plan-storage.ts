@@ -7,12 +7,15 @@ import {
   abandonedData,
   hasOwnData,
   leftoverData,
+  refusalOf,
   replacements,
   type StorageChange,
   uncopiedData,
 } from './abandoned-data.ts'
 import { declaresDriver, driverDigest, outdatedVolumeProblem } from './attachments.ts'
+import { bypassedData } from './bypassed-data.ts'
 import { type ComposeModel, type ComposeVolume, replicaCountOf, servicesToRun } from './compose-model.ts'
+import { movedData, plannedMoves, replicaData, vanishedData } from './emptied-storage.ts'
 import { isWithin } from './folder-files.ts'
 import { imageOf } from './images.ts'
 import type { ObservedContainer } from './observed-containers.ts'
@@ -20,7 +23,7 @@ import { persistentMounts } from './persistent-mounts.ts'
 import { type Placement, placeMounts } from './place-mounts.ts'
 import { immovablePath } from './release-files.ts'
 import type { Release } from './state.ts'
-import { isSameSlot, type Mount, retiredOf, withoutTag } from './storage-record.ts'
+import { isSameSlot, type Mount, type Move, retiredOf, withoutTag, writeStorage } from './storage-record.ts'
 import {
   additionsOf,
   earlySuccessors,
@@ -44,6 +47,7 @@ export interface StorageRequest extends SuccessionRequest {
   readonly warn: (text: string) => void
   /** Whether the release has run before. A volume's options then do not prevent its start. */
   readonly isRestore: boolean
+  readonly isRollback: boolean
   readonly isDryRun: boolean
 }
 
@@ -56,6 +60,7 @@ export interface StoragePlan extends Placement {
   readonly replaced: readonly Mount[]
   /** Those of them that belong to other applications. */
   readonly inherited: readonly Succession[]
+  readonly moves: readonly Move[]
   /** Storage that the release takes over while its earlier service still writes to it. */
   readonly contested: { readonly holder: string; readonly mount: Mount } | undefined
   /** Containers that must be removed, because Compose would pass a dropped mount on to the image's `VOLUME`. */
@@ -72,7 +77,7 @@ export interface Handover {
 }
 
 export async function planStorage(request: StorageRequest): Promise<StoragePlan> {
-  const { dataDir, app, project, model, record, others } = request
+  const { dataDir, project, model, record, others } = request
   const services = servicesToRun(model)
   const placed = await placeMounts(dataDir, await wantedMounts(request), record)
   const isOutdated = (old: Mount) =>
@@ -82,7 +87,8 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
   const earlier = [record, ...others.apps.filter(one => one.isGone && one.project === project)].flatMap(
     one => [...one.mounts, ...(one.retired ?? [])],
   )
-  const local = await inspectVolumes(volumeNames([...placed.mounts, ...earlier]))
+  const moved = (record.moves ?? []).map(({ next }) => next)
+  const local = await inspectVolumes(volumeNames([...placed.mounts, ...earlier, ...moved]))
   const declared = Object.values(model.volumes ?? {})
   for (const volume of request.isRestore ? [] : declared) {
     const existing = local.get(volume.name)
@@ -130,9 +136,7 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
     retired: retiredOf(record),
     expected: request.isPinned ? [] : expectedMounts(request),
   }
-  const problem = request.allowEmpty ? undefined : await problemOf(request, change)
-  if (problem !== undefined)
-    throw appFailedError(`${problem}, or run \`konta run ${app} --allow-empty\` to start without it`)
+  const moves = await requireData(request, change)
   const copies = similar.filter(({ isKept, next }) => isKept && next !== undefined)
   for (const text of [...(await leftoverData(change)), ...(await uncopiedData(copies, change))])
     request.warn(text)
@@ -163,7 +167,7 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
       (one.isWritable && reclaimed.some(({ source }) => source === one.source))
     return held.filter(isContested).map(mount => ({ holder, mount }))
   })
-  return { mounts, transfers, overrides, reused, replaced, inherited, contested, outdated }
+  return { mounts, transfers, overrides, reused, replaced, inherited, moves, contested, outdated }
 }
 
 export async function handoversOf(request: StorageRequest): Promise<readonly Handover[]> {
@@ -184,15 +188,43 @@ export async function leftoversOf(dataDir: string, before: readonly Mount[]): Pr
   return leftoverData({ dataDir, before, volumes, mounts: [], transfers: [], declared: [] })
 }
 
+/** Throws if a service would start without its data. Returns the moves to record. */
+async function requireData(request: StorageRequest, change: StorageChange): Promise<readonly Move[]> {
+  const { dataDir, app, record, allowEmpty, isRestore, isRollback, isDryRun } = request
+  const known = allowEmpty && isRestore && !isRollback ? [] : (record.moves ?? [])
+  const moves = isRestore ? known : await plannedMoves(known, change)
+  const { losses = [], doubts = [] } = isRestore ? {} : await bypassedData(request, change)
+  const replicas = await replicaData(request, change)
+  const emptied = [
+    // A confirmation for the failed release does not cover its rollback.
+    ...(allowEmpty && !isRollback ? [] : await movedData(known, change)),
+    ...(allowEmpty ? [] : await vanishedData(change)),
+  ]
+  const problem =
+    allowEmpty || isRollback
+      ? refusalOf(new Set(emptied))
+      : await problemOf(request, change, [...emptied, ...losses, ...replicas])
+  if (problem !== undefined) {
+    if (!isDryRun) await writeStorage(dataDir, app, { ...record, moves })
+    throw appFailedError(`${problem}, or run \`konta run ${app} --allow-empty\` to start without it`)
+  }
+  for (const text of [...doubts, ...(isRollback ? replicas : [])]) request.warn(text)
+  return moves
+}
+
 /** An unreadable record may name data for any new service, and for any new mount that has none. */
-async function problemOf(request: StorageRequest, change: StorageChange): Promise<string | undefined> {
+async function problemOf(
+  request: StorageRequest,
+  change: StorageChange,
+  found: readonly string[],
+): Promise<string | undefined> {
   const { failure } = request.others
   const { added, arrived } = additionsOf(request, change.mounts)
   if (failure !== undefined)
     for (const { service, next } of [...arrived, ...added])
       if (next === undefined || !(await hasOwnData(next, change)))
         return `${service} may need data of another application: ${failure.message}`
-  return abandonedData(change)
+  return abandonedData(change, found)
 }
 
 /** Applications may share a folder of the host, but no other storage. */

@@ -34,8 +34,8 @@ export interface StepContext {
 /** Maximum attempts for a release that cannot start. Each attempt stops the running release. */
 const TRIES_MAX = 3
 
-/** An automatic rollback returns to the storage that was just in use, and nothing may refuse it. */
-const RESTORE = { isExact: true, isRestore: true, allowEmpty: true }
+/** An automatic rollback returns to the storage that was just in use. */
+const RESTORE = { isExact: true, isRestore: true, isRollback: true }
 
 type DeployStep = Step & { readonly do: 'deploy' }
 type HealStep = Step & { readonly do: 'heal' }
@@ -320,7 +320,7 @@ async function bringUp(
   tools: StepContext,
   app: string,
   release: Omit<Release, 'images'> & Partial<Pick<Release, 'images'>>,
-  how: Pick<UpRequest, 'isExact' | 'canRollBack' | 'isRestore' | 'allowEmpty'>,
+  how: Pick<UpRequest, 'isExact' | 'canRollBack' | 'isRestore' | 'isRollback'>,
 ): Promise<UpResult> {
   const { apps, releases, compose, settings, state } = tools
   const { content } = release

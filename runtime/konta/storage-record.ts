@@ -16,6 +16,16 @@ export interface Mount {
   readonly isWritable: boolean
   /** A healthy release has taken its place, with the data or with the user's consent. */
   readonly isReplaced?: boolean
+  /** Identifies the folder of the server that a healthy release mounted. */
+  readonly inode?: string
+}
+
+/** Storage, and its replacement in a release that has not become healthy. */
+export interface Move {
+  readonly old: Mount
+  readonly next: Mount
+  /** Whether there was data to move. */
+  readonly hadData: boolean
 }
 
 /** Where an application's data is. Like the data, the record outlives the containers and the application. */
@@ -27,6 +37,8 @@ export interface StorageRecord {
   readonly services?: Readonly<Record<string, string>>
   /** Mounts that unfinished deployments may have moved written files to. */
   readonly pending?: readonly Mount[]
+  /** Where the user may have moved data to, newest first. */
+  readonly moves?: readonly Move[]
   /** The anonymous volumes and writable mounts that no service has now, newest first. A service may return. */
   readonly retired?: readonly Mount[]
   /** Applications that left the repository when this one appeared. It may be one of them under a new name. */
@@ -83,6 +95,7 @@ export function settledStorage(before: StorageRecord, mounts: readonly Mount[]):
     mounts,
     declined,
     pending: [],
+    moves: (before.moves ?? []).filter(({ next }) => mounts.every(one => one.source !== next.source)),
     predecessors: [],
     retired: retired.slice(0, RETIRED_MAX),
   }

@@ -1,0 +1,88 @@
+// Finds data that a service still mounts, but no longer at the path where its program looks for it.
+
+import { hasData, isSystemPath, lossOf, nameOf, type StorageChange } from './abandoned-data.ts'
+import type { ComposeModel, ComposeService } from './compose-model.ts'
+import { isWithin, overlaps } from './folder-files.ts'
+import type { ObservedContainer } from './observed-containers.ts'
+import { releasePathOf } from './release-files.ts'
+import type { Release } from './state.ts'
+import type { Mount } from './storage-record.ts'
+import { imageVolumesOf } from './volumes.ts'
+
+interface BypassRequest {
+  readonly project: string
+  readonly model: ComposeModel
+  readonly images: Release['images']
+  readonly containers: readonly ObservedContainer[]
+}
+
+/**
+ * A loss: the image's `VOLUME` leaves the data for a new anonymous volume, and no setting of the service follows the
+ * data. A doubt: the data has another target, or a new anonymous volume surrounds it.
+ */
+export async function bypassedData(
+  request: BypassRequest,
+  change: StorageChange,
+): Promise<Readonly<Record<'losses' | 'doubts', readonly string[]>>> {
+  const [losses, doubts] = [new Set<string>(), new Set<string>()]
+  for (const old of change.before.filter(one => one.isWritable && !isSystemPath(one.source))) {
+    const { service, source, target } = old
+    const own = change.mounts.filter(one => one.service === service)
+    const same = own.filter(one => one.source === source)
+    const kept = same.find(one => one.target === target) ?? same[0]
+    const fresh = own.filter(one => one.kind === 'anonymous' && one.source === '')
+    if (kept === undefined || (kept.target === target && fresh.length === 0)) continue
+    if (!(await hasData(old, change))) continue
+    const next = await volumeInPlaceOf(old, fresh, request, change)
+    const outer = fresh.find(one => isWithin(one.target, target))
+    if (next !== undefined && !(await mayFollow(old, request.model.services?.[service] ?? {}, change)))
+      losses.add(lossOf({ service, old, next }, `mount it at ${next.target} instead of ${kept.target}`))
+    else if (kept.target !== target)
+      doubts.add(`the data that ${service} had at ${target} is now at ${kept.target}, in ${nameOf(old)}`)
+    else if ((next ?? outer) !== undefined)
+      doubts.add(
+        `${service} gets an empty volume at ${(next ?? outer)?.target}: its data is at ${target}, in ${nameOf(old)}`,
+      )
+  }
+  return { losses: [...losses], doubts: [...doubts] }
+}
+
+/** Returns the new anonymous volume of the image, if the data was at a `VOLUME` before and is at none now. */
+async function volumeInPlaceOf(
+  old: Mount,
+  fresh: readonly Mount[],
+  { project, model, images, containers }: BypassRequest,
+  { before, mounts }: StorageChange,
+): Promise<Mount | undefined> {
+  const { service, target } = old
+  const image = images[service] ?? model.services?.[service]?.image ?? `${project}-${service}`
+  const paths = await imageVolumesOf(image)
+  if (paths.some(path => leadsTo(old, path, mounts))) return undefined
+  const added = fresh.filter(one => paths.includes(one.target))
+  const near = added.find(one => overlaps(one.target, target))
+  const container = containers.find(one => one.service === service)
+  if (container === undefined) return near
+  const earlier = await imageVolumesOf(container.image)
+  return earlier.some(path => leadsTo(old, path, before)) ? (near ?? added[0]) : undefined
+}
+
+/** Whether a setting names a path in the data, or may do so in a config or a changed file from Git. */
+async function mayFollow(
+  old: Mount,
+  { environment, command, entrypoint, working_dir: folder, configs = [] }: ComposeService,
+  { dataDir, before, mounts }: StorageChange,
+): Promise<boolean> {
+  const paths = JSON.stringify([environment, command, entrypoint, folder]).match(/\/[\w./-]+/g) ?? []
+  if (configs.length > 0 || paths.some(path => leadsTo(old, path, mounts))) return true
+  for (const { service, source } of mounts.filter(one => one.kind === 'bind')) {
+    const isNew = service === old.service && before.every(one => one.source !== source)
+    if (isNew && (await releasePathOf(dataDir, source)) !== undefined) return true
+  }
+  return false
+}
+
+/** Whether the service finds the mount's storage at a path. */
+function leadsTo({ service, source }: Mount, path: string, mounts: readonly Mount[]): boolean {
+  const around = mounts.filter(one => one.service === service && isWithin(one.target, path))
+  return around.sort((a, b) => b.target.length - a.target.length)[0]?.source === source
+}
