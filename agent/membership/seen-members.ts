@@ -1,6 +1,7 @@
 // This node's view of the other members, and which of them may share a group with it.
 
 import { createHmac } from 'node:crypto'
+import { oncePerObject } from '../../runtime/lib/collections/once-per-object.ts'
 import type { MemberStatus } from '../../runtime/network/gossip/core/member-record.ts'
 import type { MemberAddress, MemberId } from '../../runtime/network/gossip/core/messages.ts'
 import type { BundleKey } from '../store/node-state.ts'
@@ -75,7 +76,7 @@ export function mayBelongTo(bundleKey: Uint8Array): (groupTags: string | undefin
 }
 
 /** Returns a group's bit positions: the first bytes of the HMAC, each modulo the filter size. */
-function bitsOf(bundleKey: Uint8Array): number[] {
+const bitsOf = oncePerObject((bundleKey: Uint8Array): readonly number[] => {
   const code = createHmac('sha256', bundleKey).update(LABEL).digest()
   return [...code.subarray(0, BITS_PER_GROUP)].map(byte => byte % TAG_BITS)
-}
+})

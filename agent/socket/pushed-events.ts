@@ -1,5 +1,5 @@
 import type { GroupEvent, Registration } from '../groups/group-service.ts'
-import { encodeEvent } from './served-states.ts'
+import { encodeEvent, type ServedGeneration } from './served-states.ts'
 import type { SessionContext } from './session-context.ts'
 import type { StateContents } from './state-contents.ts'
 
@@ -7,6 +7,7 @@ import type { StateContents } from './state-contents.ts'
 interface Shared {
   /** Undefined if the event is not staggered. */
   readonly staggerPositions: ReadonlyMap<string, number> | undefined
+  readonly generation: ServedGeneration | undefined
   readonly bodyByTurn: Map<number, Uint8Array>
 }
 
@@ -26,13 +27,14 @@ export function encodePushedEvent(
   if (shared === undefined) {
     states.remember(event.group, event.state)
     const staggerPositions = event.event === 'change' ? staggerPositionsIn(context, event.group) : undefined
-    shared = { staggerPositions, bodyByTurn: new Map() }
+    const generation = states.generation(event.group, event.state.activation)
+    shared = { staggerPositions, generation, bodyByTurn: new Map() }
     sharedByEvent.set(event, shared)
   }
   const turn = (registration && shared.staggerPositions?.get(holderKey(registration))) ?? 0
   const body = shared.bodyByTurn.get(turn) ?? encodeEvent(event, turn)
   shared.bodyByTurn.set(turn, body)
-  return contents.append(body, event.group, states.generation(event.group, event.state.activation))
+  return contents.append(body, event.group, shared.generation)
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path'
 import { createCipheriv, createDecipheriv, createHash } from 'node:crypto'
+import { oncePerObject } from '../../runtime/lib/collections/once-per-object.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Disk } from '../../runtime/lib/ports/disk.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
@@ -263,9 +264,9 @@ export function unseal(key: Uint8Array, about: string, sealed: Uint8Array): Uint
 }
 
 /** Distinguishes a wrong key from corruption without revealing the key. */
-function keyId(key: Uint8Array): Buffer {
-  return createHash('sha256').update('konor-seal-key-id').update(key).digest().subarray(0, KEY_ID_BYTES)
-}
+const keyId = oncePerObject((key: Uint8Array): Buffer =>
+  createHash('sha256').update('konor-seal-key-id').update(key).digest().subarray(0, KEY_ID_BYTES),
+)
 
 function associatedData(header: Uint8Array, about: string): Buffer {
   return Buffer.concat([header, Buffer.from(about)])

@@ -109,6 +109,7 @@ export const LAYERS: readonly Layer[] = [
     mayImport: [
       'actors/domain',
       'runtime/network/links/statistics-codec.ts',
+      'runtime/lib/collections',
       'runtime/lib/git',
       'runtime/lib/io',
       'runtime/lib/text',

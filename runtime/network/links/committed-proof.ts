@@ -1,4 +1,5 @@
 import { sign, verify } from 'node:crypto'
+import { oncePerObject } from '../../lib/collections/once-per-object.ts'
 import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import { privateKeyOf, publicKeyOf } from '../../../actors/domain/raw-keys.ts'
 import type { Generation } from '../../../actors/domain/revision.ts'
@@ -34,8 +35,10 @@ export function verifyCommitted(
   statement: CommittedStatement,
   signature: Uint8Array,
 ): boolean {
-  return verify(null, bytesOf(statement), publicKeyOf('Ed25519', publicKey), signature)
+  return verify(null, bytesOf(statement), verifyingKeyOf(publicKey), signature)
 }
+
+const verifyingKeyOf = oncePerObject((publicKey: Uint8Array) => publicKeyOf('Ed25519', publicKey))
 
 /**
  * Returns the canonical CBOR map that is signed. The same key signs gossip member records, which are lists, so the two
