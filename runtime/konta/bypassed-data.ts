@@ -36,7 +36,7 @@ export async function bypassedData(
     const next = await volumeInPlaceOf(old, fresh, request, change)
     const outer = fresh.find(one => isWithin(one.target, target))
     if (next !== undefined && !(await mayFollow(old, request.model.services?.[service] ?? {}, change)))
-      losses.add(lossOf({ service, old, next }, `mount it at ${next.target} instead of ${kept.target}`))
+      losses.add(lossOf({ service, old, next }, remedyOf(next.target, kept.target)))
     else if (kept.target !== target)
       doubts.add(`the data that ${service} had at ${target} is now at ${kept.target}, in ${nameOf(old)}`)
     else if ((next ?? outer) !== undefined)
@@ -45,6 +45,14 @@ export async function bypassedData(
       )
   }
   return { losses: [...losses], doubts: [...doubts] }
+}
+
+/** An image with a wider `VOLUME` may still read the earlier path, where a moved mount would hide the data. */
+function remedyOf(volume: string, target: string): string {
+  const move = `mount it at ${volume} instead of ${target}`
+  return isWithin(volume, target)
+    ? `check the image's layout. If it still reads ${target}, keep that mount and add a named volume at ${volume}. Otherwise ${move}`
+    : move
 }
 
 /** Returns the new anonymous volume of the image, if the data was at a `VOLUME` before and is at none now. */
