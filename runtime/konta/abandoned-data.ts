@@ -231,7 +231,7 @@ export async function hasData({ kind, source }: Mount, { volumes, declared }: Mo
   return existing !== undefined && (!existsSync(existing.mountpoint) || hasFiles(existing.mountpoint))
 }
 
-async function holdsData(path: string): Promise<boolean> {
+export async function holdsData(path: string): Promise<boolean> {
   const stats = await stat(path).catch(() => undefined)
   // A socket or a device has no size.
   return stats?.isDirectory() === false ? stats.size > 0 : hasFiles(path)

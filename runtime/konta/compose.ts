@@ -1,5 +1,6 @@
 import { mkdir, realpath, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import { PASS_MARK } from './leftovers.ts'
@@ -16,7 +17,6 @@ import {
 } from './compose-model.ts'
 import { withoutFiles } from './compose-call.ts'
 import { appFailedError } from '../lib/git/commit-files.ts'
-import { vanishedData, withInodes } from './emptied-storage.ts'
 import { isWithin, overlaps } from './folder-files.ts'
 import {
   listContainers,
@@ -66,6 +66,7 @@ import {
 import type { KontaSettings } from './settings.ts'
 import type { Release, Traits } from './state.ts'
 import { untilHealthy } from './until-healthy.ts'
+import { refreshed, vanishedData, vanishedSources, withInode } from './vanished-folders.ts'
 
 /** Limits the recorded mounts of an application that fails many times in a row. */
 const PENDING_MAX = 1_000
@@ -119,7 +120,38 @@ export class Compose {
     const own = (await listContainers(this.#owner)).filter(isOurService)
     const dataDir = await realpath(this.#owner.dataDir).catch(() => this.#owner.dataDir)
     const checked = await Promise.all(own.map(one => withReplacedFolder(dataDir, one)))
-    return withDefinitions(await withExitCauses(checked))
+    const vanished = new Map<string, readonly string[]>()
+    for (const app of new Set(own.map(one => one.app)))
+      vanished.set(app, await vanishedSources(await this.#recordedMounts(app), checked))
+    const marked = checked.map(one => {
+      const lost = one.mounts.find(({ source }) => vanished.get(one.app)?.includes(source))
+      return lost === undefined ? one : { ...one, vanishedFolder: lost.source }
+    })
+    return withDefinitions(await withExitCauses(marked))
+  }
+
+  /** Records which folders have an application's data. `allowEmpty` accepts those that healthy containers mount. */
+  async recordFolders(
+    app: string,
+    containers: readonly ObservedContainer[],
+    allowEmpty: boolean,
+  ): Promise<void> {
+    const { dataDir } = this.#owner
+    // The application's next deployment or repair reports an unreadable record.
+    const record = await readStorage(dataDir, app).catch(() => undefined)
+    if (record === undefined) return
+    const isAccepted = ({ service }: Mount) =>
+      allowEmpty && containers.some(one => one.app === app && one.service === service && one.isHealthy)
+    const mounts = await Promise.all(
+      record.mounts.map(one =>
+        isAccepted(one) ? withInode(dataDir, one) : refreshed(dataDir, one, containers),
+      ),
+    )
+    if (!isDeepStrictEqual(mounts, record.mounts)) await writeStorage(dataDir, app, { ...record, mounts })
+  }
+
+  async #recordedMounts(app: string): Promise<readonly Mount[]> {
+    return (await readStorage(this.#owner.dataDir, app).catch(() => undefined))?.mounts ?? []
   }
 
   /** Records the storage of a release that an older konta started, and returns its traits. */
@@ -132,7 +164,7 @@ export class Compose {
     }
     const request = { ...alone, app, folder, isRestore: true, warn: () => undefined }
     const { project, model, record } = await openRelease(this.#owner, request, false)
-    const mounts = await withInodes(this.#owner.dataDir, record.mounts)
+    const mounts = await Promise.all(record.mounts.map(one => refreshed(this.#owner.dataDir, one, [])))
     await writeStorage(this.#owner.dataDir, app, { ...record, mounts, services: programsOf(project, model) })
     return traitsOf(model)
   }
@@ -233,11 +265,19 @@ export class Compose {
   }
 
   /** Restarts unhealthy containers and unpauses paused ones. Compose does neither. */
-  async restartUnhealthy(app: string): Promise<void> {
+  async restartUnhealthy(app: string, allowEmpty: boolean): Promise<void> {
     const own = (await listContainers(this.#owner)).filter(one => isOurService(one) && one.app === app)
-    const before = (await readStorage(this.#owner.dataDir, app).catch(() => undefined))?.mounts ?? []
+    const before = allowEmpty ? [] : await this.#recordedMounts(app)
     // Docker would mount an empty folder. The repair names it.
-    if ((await vanishedData({ before, mounts: own.flatMap(one => one.mounts) })).length > 0) return
+    if (
+      (
+        await vanishedData(
+          before,
+          own.flatMap(one => one.mounts),
+        )
+      ).length > 0
+    )
+      return
     for (const [action, health] of [['unpause', 'paused'] as const, ['restart', 'unhealthy'] as const]) {
       const ids = own.filter(one => one.health === health).map(({ id }) => id)
       if (ids.length > 0) await runCommand('docker', [action, ...ids])
@@ -359,11 +399,12 @@ async function recordStorage(
   changing: Situation['changing'],
 ): Promise<void> {
   // The container of a pinned image has an ID in place of the image's name.
-  const mounts = observed.map(mount => ({
-    ...mount,
-    image: planned.find(({ service }) => service === mount.service)?.image ?? mount.image,
-  }))
-  const settled = settledStorage(withReplaced(record, replaced), await withInodes(dataDir, mounts))
+  const mounts = observed.map(mount => {
+    const image = planned.find(({ service }) => service === mount.service)?.image ?? mount.image
+    const standIn = record.mounts.find(({ source }) => source === mount.source)?.standIn
+    return withInode(dataDir, { ...mount, image, ...(standIn && { standIn }) })
+  })
+  const settled = settledStorage(withReplaced(record, replaced), await Promise.all(mounts))
   await writeStorage(dataDir, app, { ...settled, services: programsOf(project, model) })
   for (const owner of new Set(inherited.flatMap(one => one.owner?.app ?? []))) {
     // Another application may be the one that needs the data.

@@ -1,4 +1,4 @@
-import { mkdirSync, renameSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { check, CHECKED, FAILED, imageWith, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
 import { docker, testWithDocker } from './server.test.kit.ts'
@@ -33,7 +33,9 @@ testWithDocker('a repair waits for a folder that has vanished', async t => {
   const { name, deploy, inside, now, run, home, konta, field } = oneApp(t)
   const disk = join(home, 'disk')
   await deploy(release([`${disk}:/data`], { healthcheck: check('test ! -e /sick') }))
-  inside('db', 'echo orders > /data/table; echo > /sick')
+  inside('db', 'echo orders > /data/table')
+  await run()
+  inside('db', 'echo > /sick')
   const started = field('db', '.State.StartedAt')
   renameSync(disk, `${disk}.away`)
   while (!(await now()).reason.includes('unhealthy'));
@@ -46,6 +48,110 @@ testWithDocker('a repair waits for a folder that has vanished', async t => {
   t.is((await konta('run', name, '--allow-empty')).code, SUCCESS)
   docker('stop', `${name}-db-1`)
   await run()
+})
+
+testWithDocker('folders: empty, read-only and temporary ones may vanish', async t => {
+  const { name, deploy, run, home, now } = oneApp(t)
+  const temporary = mkdtempSync('/var/tmp/konta-')
+  t.teardown(() => rmSync(temporary, { recursive: true }))
+  const [empty, read, cache] = [join(home, 'empty'), join(home, 'read'), join(temporary, 'cache')]
+  for (const folder of [empty, read, cache]) mkdirSync(folder)
+  for (const folder of [read, cache]) writeFileSync(join(folder, 'file'), 'text')
+  await deploy(release([`${empty}:/empty`, `${read}:/read:ro`, `${cache}:/cache`]))
+  docker('rm', '-f', `${name}-db-1`)
+  for (const folder of [empty, read, cache]) renameSync(folder, `${folder}.away`)
+  await run()
+  t.like(await now(), { state: 'healthy' })
+})
+
+testWithDocker('folders: --allow-empty restarts a paused container', async t => {
+  const { name, deploy, run, home, konta, field } = oneApp(t)
+  const disk = join(home, 'disk')
+  mkdirSync(disk)
+  writeFileSync(join(disk, 'table'), 'orders')
+  await deploy(release([`${disk}:/data`]))
+  docker('pause', `${name}-db-1`)
+  renameSync(disk, `${disk}.away`)
+  await run(FAILED)
+  t.is((await konta('run', name, '--allow-empty')).code, SUCCESS)
+  t.is(field('db', '.State.Status'), 'running')
+})
+
+testWithDocker('folders: a deleted ./data waits for a confirmation', async t => {
+  const { name, deploy, inside, now, run, data, konta } = oneApp(t)
+  const folder = join(data, 'shared', name, 'data')
+  await deploy(release(['./data:/data']))
+  inside('db', 'echo orders > /data/table')
+  await run()
+  rmSync(folder, { recursive: true })
+  t.regex((await now()).reason, /data is missing .* restore the folder, or run .*--allow-empty/)
+  docker('rm', '-f', `${name}-db-1`)
+  await run(FAILED)
+  t.false(existsSync(folder))
+  t.is((await konta('run', name, '--allow-empty')).code, SUCCESS)
+  t.like(await now(), { state: 'healthy' })
+})
+
+testWithDocker('folders: reports a start without the disk, but not a migration', async t => {
+  const { name, deploy, now, run, home, konta } = oneApp(t)
+  const disk = join(home, 'disk')
+  const restartAfter = (change: () => void): void => {
+    docker('stop', `${name}-db-1`)
+    change()
+    docker('start', `${name}-db-1`)
+  }
+  const command = sh('test -e /data/table || echo new > /data/table; trap "exit 0" TERM; sleep 100000 & wait')
+  await deploy(release([`${disk}:/data`], { command, healthcheck: undefined }))
+  restartAfter(() => {
+    renameSync(disk, `${disk}.old`)
+    cpSync(`${disk}.old`, disk, { recursive: true })
+  })
+  await run()
+  t.like(await now(), { state: 'healthy' })
+  restartAfter(() => renameSync(disk, `${disk}.away`))
+  await run()
+  docker('restart', `${name}-db-1`)
+  t.regex((await now()).reason, /disk is missing or is a new folder without the data of db/)
+  renameSync(disk, `${disk}.bare`)
+  renameSync(`${disk}.away`, disk)
+  await run()
+  t.regex((await now()).reason, /disk was replaced, .* restart its container/)
+  restartAfter(() => renameSync(disk, `${disk}.away`))
+  await run()
+  t.like(await now(), { state: 'drifted' })
+  t.is((await konta('run', name, '--allow-empty')).code, SUCCESS)
+  t.like(await now(), { state: 'healthy' })
+})
+
+testWithDocker('folders: the newer release waits for data that was moved for a rollback', async t => {
+  const { name, deploy, inside, now, run, data, konta } = oneApp(t)
+  const table = (folder: string) => join(data, 'shared', name, folder, 'table')
+  const command = sh('test -e /data/table && exit 1; trap "exit 0" TERM; sleep 100000 & wait')
+  await deploy(release(['./one:/data'], { command }))
+  await deploy(release(['./two:/data']))
+  inside('db', 'echo orders > /data/table')
+  t.is((await konta('rollback', name)).code, FAILED)
+  docker('stop', `${name}-db-1`)
+  renameSync(table('two'), table('one'))
+  await run(FAILED)
+  await konta('unpin', name)
+  await run(FAILED)
+  t.regex((await now()).reason, /db would start without its data .* in .*one:/)
+  renameSync(table('one'), table('two'))
+  await run()
+  t.is(inside('db', 'cat /data/table'), 'orders')
+})
+
+testWithDocker('folders: a wider VOLUME names both remedies', async t => {
+  const { name, deploy, inside, now } = oneApp(t)
+  const image = imageWith(t, `${name}:17`, 'VOLUME /pg/data')
+  const wider = imageWith(t, `${name}:18`, 'VOLUME /pg')
+  await deploy(release(['data:/pg/data'], { image }))
+  inside('db', 'echo orders > /pg/data/table')
+  await deploy(release(['data:/pg/data'], { image: wider }), {}, FAILED)
+  t.regex((await now()).reason, /image's layout.* add a named volume at \/pg\. Otherwise mount it at \/pg /)
+  await deploy(release(['data:/pg/data', 'logs:/pg'], { image: wider }))
+  t.is(inside('db', 'cat /pg/data/table'), 'orders')
 })
 
 testWithDocker('a removed replica waits, and names its anonymous volume', async t => {

@@ -1,10 +1,8 @@
 // Finds a service whose mounts are unchanged, but whose data is no longer in them.
 
-import { stat } from 'node:fs/promises'
 import {
   hasData,
   isStillMounted,
-  isSystemPath,
   lossOf,
   losesData,
   remedyFor,
@@ -13,15 +11,11 @@ import {
   type StorageChange,
 } from './abandoned-data.ts'
 import { type ComposeModel, replicaCountOf, servicesToRun } from './compose-model.ts'
-import { isWithin } from './folder-files.ts'
 import type { ObservedContainer } from './observed-containers.ts'
-import { hasFiles } from './persistent-mounts.ts'
 import { releasePathOf } from './release-files.ts'
-import { isSameSlot, type Mount, type Move } from './storage-record.ts'
+import { isSameSlot, type Move } from './storage-record.ts'
 
 const MOVES_MAX = 100
-/** A reboot may remove such a folder. */
-const TEMPORARY = /^(\/var)?\/tmp\/[^/]+$/
 
 /** Adds the storage that the release replaces, because the user may move its data before the release is healthy. */
 export async function plannedMoves(known: readonly Move[], change: StorageChange): Promise<readonly Move[]> {
@@ -50,33 +44,6 @@ export async function movedData(moves: readonly Move[], change: StorageChange): 
   return found
 }
 
-/** Records which folder or file each of the server's paths refers to. */
-export function withInodes(dataDir: string, mounts: readonly Mount[]): Promise<readonly Mount[]> {
-  return Promise.all(
-    mounts.map(async one => {
-      const inode = isOfServer(dataDir, one) ? await inodeOf(one.source) : undefined
-      return inode === undefined ? one : { ...one, inode }
-    }),
-  )
-}
-
-/** Names the recorded folders that are missing, or that an empty one has replaced, as on a disk that is not mounted. */
-export async function vanishedData({
-  before,
-  mounts,
-}: Pick<StorageChange, 'before' | 'mounts'>): Promise<readonly string[]> {
-  const found: string[] = []
-  for (const { service, source, target } of mounts) {
-    const inode = before.find(one => one.source === source)?.inode
-    if (inode === undefined || inode === (await inodeOf(source))) continue
-    if (!(await hasFiles(source).catch(() => false)))
-      found.push(
-        `${service} would start without its data at ${target}, because ${source} is missing or is a new, empty folder: mount its disk or restore the folder`,
-      )
-  }
-  return found
-}
-
 /** Names the anonymous volumes of removed replicas. Compose cannot give a volume to only one replica. */
 export async function replicaData(
   { model, containers }: { readonly model: ComposeModel; readonly containers: readonly ObservedContainer[] },
@@ -94,13 +61,4 @@ export async function replicaData(
       found.push(lossOf({ service: `a replica of ${service}`, old, next }, 'save its data and remove it'))
   }
   return found
-}
-
-function isOfServer(dataDir: string, { kind, source }: Mount): boolean {
-  return kind === 'bind' && !isWithin(dataDir, source) && !isSystemPath(source) && !TEMPORARY.test(source)
-}
-
-async function inodeOf(path: string): Promise<string | undefined> {
-  const stats = await stat(path, { bigint: true }).catch(() => undefined)
-  return stats !== undefined && (stats.isDirectory() || stats.isFile()) ? String(stats.ino) : undefined
 }

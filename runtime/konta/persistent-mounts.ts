@@ -28,6 +28,8 @@ export interface AppFolders {
   readonly release: string
   /** The application's persistent folder on this server, shared by all its releases. */
   readonly shared: string
+  /** The persistent paths that the user must restore. An empty replacement would be in the way. */
+  readonly vanished?: readonly string[]
 }
 
 /**
@@ -36,7 +38,7 @@ export interface AppFolders {
  */
 export async function persistentMounts(
   volumes: readonly ComposeVolume[],
-  { data, release, shared }: AppFolders,
+  { data, release, shared, vanished = [] }: AppFolders,
   isDryRun = false,
 ): Promise<readonly ComposeVolume[]> {
   const own: ComposeVolume[] = []
@@ -93,7 +95,7 @@ export async function persistentMounts(
         `${source} has files that are not from Git, and ${kept} has none: move them there or remove them, then run konta retry`,
       )
     own.push({ ...volume, source: kept })
-    if (isDryRun) continue
+    if (isDryRun || vanished.includes(kept)) continue
     await createSource(kept, volume.target)
     if (!(await hasFiles(source)) && !(await hasFiles(kept))) await makeFoldersOf(source, kept)
   }

@@ -27,6 +27,8 @@ export interface Container {
   readonly attached?: Attachments
   /** A mount's source that is now another folder than the one that the container has. */
   readonly replacedFolder?: string
+  /** A mount's source that no longer has the data that konta saw in it. */
+  readonly vanishedFolder?: string
 }
 
 export type Step = { readonly app: string; readonly reason: string } & (
@@ -339,7 +341,11 @@ export function reportedDriftOf(
   { traits = {} }: Release,
   containers: readonly Container[],
 ): string | undefined {
-  for (const { service, attached, replacedFolder } of containers.filter(one => one.app === app)) {
+  for (const { service, attached, replacedFolder, vanishedFolder } of containers.filter(
+    one => one.app === app,
+  )) {
+    if (vanishedFolder !== undefined)
+      return `${vanishedFolder} is missing or is a new folder without the data of ${service}: mount its disk or restore the folder, or run \`konta run ${app} --allow-empty\` to continue without it`
     if (replacedFolder !== undefined)
       return `${replacedFolder} was replaced, and ${service} still has the earlier folder: restart its container`
     const wanted = traits[service]?.attached

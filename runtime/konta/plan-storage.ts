@@ -15,7 +15,7 @@ import {
 import { declaresDriver, driverDigest, outdatedVolumeProblem } from './attachments.ts'
 import { bypassedData } from './bypassed-data.ts'
 import { type ComposeModel, type ComposeVolume, replicaCountOf, servicesToRun } from './compose-model.ts'
-import { movedData, plannedMoves, replicaData, vanishedData } from './emptied-storage.ts'
+import { movedData, plannedMoves, replicaData } from './emptied-storage.ts'
 import { isWithin } from './folder-files.ts'
 import { imageOf } from './images.ts'
 import type { ObservedContainer } from './observed-containers.ts'
@@ -34,6 +34,7 @@ import {
   successions,
 } from './successions.ts'
 import { programOf } from './successors.ts'
+import { vanishedData, vanishedSources } from './vanished-folders.ts'
 import { anyTagOf, imageVolumesOf, inspectVolumes } from './volumes.ts'
 
 export interface StorageRequest extends SuccessionRequest {
@@ -192,13 +193,13 @@ export async function leftoversOf(dataDir: string, before: readonly Mount[]): Pr
 async function requireData(request: StorageRequest, change: StorageChange): Promise<readonly Move[]> {
   const { dataDir, app, record, allowEmpty, isRestore, isRollback, isDryRun } = request
   const known = allowEmpty && isRestore && !isRollback ? [] : (record.moves ?? [])
-  const moves = isRestore ? known : await plannedMoves(known, change)
+  const moves = isRestore && !request.isPinned ? known : await plannedMoves(known, change)
   const { losses = [], doubts = [] } = isRestore ? {} : await bypassedData(request, change)
   const replicas = await replicaData(request, change)
   const emptied = [
     // A confirmation for the failed release does not cover its rollback.
     ...(allowEmpty && !isRollback ? [] : await movedData(known, change)),
-    ...(allowEmpty ? [] : await vanishedData(change)),
+    ...(allowEmpty ? [] : await vanishedData(change.before, change.mounts)),
   ]
   const problem =
     allowEmpty || isRollback
@@ -267,7 +268,8 @@ async function guessedVolumes(
 /** Lists the mounts of the Compose file, and the anonymous volumes that the images add. */
 async function wantedMounts(request: StorageRequest): Promise<readonly Mount[]> {
   const { dataDir, app, project, folder, model, images, isDryRun } = request
-  const folders = { data: dataDir, release: folder, shared: join(dataDir, 'shared', app) }
+  const vanished = request.allowEmpty ? [] : await vanishedSources(request.record.mounts)
+  const folders = { data: dataDir, release: folder, shared: join(dataDir, 'shared', app), vanished }
   const mounts: Mount[] = []
   for (const [service, definition] of Object.entries(servicesToRun(model))) {
     const { volumes = [], tmpfs = [], volumes_from: donors, image = `${project}-${service}` } = definition

@@ -1,9 +1,10 @@
-// Finds a shared folder that was replaced under a running container, which keeps the earlier one until it restarts.
+// Finds a folder that was replaced under a running container, which keeps the earlier one until it restarts.
 
 import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isWithin } from './folder-files.ts'
 import type { ObservedContainer } from './observed-containers.ts'
+import { isLasting } from './vanished-folders.ts'
 
 /** Sets `replacedFolder`. It needs the container's process in `/proc`, and root to see a folder that was only moved. */
 export async function withReplacedFolder(
@@ -11,8 +12,10 @@ export async function withReplacedFolder(
   container: ObservedContainer,
 ): Promise<ObservedContainer> {
   const { id, pid, mounts } = container
+  const lasting = await Promise.all(mounts.map(one => isLasting(dataDir, one)))
   const binds = mounts.filter(
-    ({ kind, source }) => kind === 'bind' && isWithin(join(dataDir, 'shared'), source),
+    ({ kind, source }, at) =>
+      lasting[at] === true || (kind === 'bind' && isWithin(join(dataDir, 'shared'), source)),
   )
   if (binds.length === 0 || !pid) return container
   const table = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '')
@@ -25,8 +28,8 @@ export async function withReplacedFolder(
     const [now, held] = await Promise.all(
       [source, `/proc/${pid}/root${target}`].map(path => stat(path, { bigint: true }).catch(() => undefined)),
     )
-    if (root === undefined || now?.isDirectory() !== true) continue
-    const isOther = held !== undefined && (held.dev !== now.dev || held.ino !== now.ino)
+    if (root === undefined || now?.isDirectory() === false) continue
+    const isOther = held !== undefined && now !== undefined && (held.dev !== now.dev || held.ino !== now.ino)
     if (isOther || root.endsWith('//deleted')) return { ...container, replacedFolder: source }
   }
   return container

@@ -108,7 +108,7 @@ async function pass(request: PassRequest): Promise<PassReport> {
     read: fetched.repositories.map(({ name }) => name),
     unread,
     moved: movedRepositories(state.now, settings),
-    containers: await compose.containers(),
+    containers: await observeContainers(request, compose, Object.keys(state.now.apps)),
     renewed,
   }
   const nowMs = request.willRetry === true ? { nowMs: Date.now() } : {}
@@ -192,6 +192,18 @@ async function followTags(
     log,
     onImages: (app, obtained) => recordImages(state, app, obtained),
   })
+}
+
+/** Lists the containers, and records which folders have data before a step can start a service on another one. */
+async function observeContainers(
+  { dryRun = false, only, allowEmpty = false }: PassRequest,
+  compose: Compose,
+  apps: readonly string[],
+): ReturnType<Compose['containers']> {
+  const containers = await compose.containers()
+  if (dryRun) return containers
+  for (const app of apps) await compose.recordFolders(app, containers, allowEmpty && only.includes(app))
+  return allowEmpty ? compose.containers() : containers
 }
 
 function notify(

@@ -227,7 +227,7 @@ async function heal(tools: StepContext, before: AppState, step: HealStep): Promi
   // The files are written before the containers load them. After an interruption in between, only `applied: null`
   // shows that.
   await state.saveApp(app, { ...before, applied: null })
-  await compose.restartUnhealthy(app)
+  await compose.restartUnhealthy(app, tools.allowEmpty === true)
   const result = await bringUp(
     tools,
     app,

@@ -16,8 +16,10 @@ export interface Mount {
   readonly isWritable: boolean
   /** A healthy release has taken its place, with the data or with the user's consent. */
   readonly isReplaced?: boolean
-  /** Identifies the folder of the server that a healthy release mounted. */
+  /** Identifies the folder of the server in which konta last saw the data. */
   readonly inode?: string
+  /** Identifies the oldest entry of a folder that the service filled in place of that one. */
+  readonly standIn?: string
 }
 
 /** Storage, and its replacement in a release that has not become healthy. */
