@@ -99,7 +99,7 @@ export const ADDRESSES_REMEMBERED_MAX = 10_000
 export const REPORTS_WAITING_MAX = 32
 /** Inputs of reconnecting agents that are recorded without delay. After that, one record is written per interval. */
 export const RECONNECT_BURST_MAX = 16
-export const RECONNECT_RECORD_INTERVAL_MS = 1_000
+export const RECONNECT_RECORD_INTERVAL_MS = 250
 /** Maximum groups per report. All resulting messages must fit in the fold of one input. */
 export const REPORT_GROUPS_MAX = 64
 /** Maximum messages per link between two sweeps. Fetches and redemptions have separate limits. */
