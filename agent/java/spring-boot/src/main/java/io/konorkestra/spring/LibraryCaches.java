@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
 import org.springframework.asm.Handle;
@@ -30,6 +31,8 @@ final class LibraryCaches {
   private static final Pattern PLATFORM = Pattern.compile("(\\[|java/|jdk/|org/springframework/|com/fasterxml/|tools/jackson/).*");
   private static final Pattern FILLS = Pattern.compile("java/util/.*\\.(\\w+IfAbsent|compareAndSet)");
   private static final Pattern WRITES = Pattern.compile("java/util/.*\\.(set|put|compareAndSet|getAndSet)");
+  /** These return their last argument only if their first has no value. */
+  private static final Pattern DEFAULTS = Pattern.compile("requireNonNullElse(Get)?|orElse(Get)?|(default|get)IfNull|firstNonNull");
 
   /** The positions of the cached arguments, by the lifetime of the cache. The receiver is first. */
   record Cached(Set<Integer> inClass, Set<Integer> inReceiver, Set<Write> writes) {
@@ -40,6 +43,8 @@ final class LibraryCaches {
 
   /** A store in a lasting field. The guard may be in the caller. */
   private record Write(Set<Origin> field, boolean isStatic, Set<Integer> positions, boolean isZero) {}
+
+  private record Choice(int position, Set<Origin> guards) {}
 
   private final KeptValues program;
   private final ClassLoader loader;
@@ -108,6 +113,8 @@ final class LibraryCaches {
     private final Set<Origin> refreshed = new HashSet<>();
     /** What the method stores under each guard. */
     private final Map<Origin, Cached> stored = new HashMap<>();
+    /** The parameters as a branch has chosen them, with the guards of that branch. */
+    private final Map<Origin, Choice> choices = new HashMap<>();
     /** The last constant null, false or 0. */
     private Operand zero;
 
@@ -125,6 +132,7 @@ final class LibraryCaches {
 
     @Override
     public void visitJumpInsn(int opcode, Label target) {
+      if (opcode == GOTO) chooseTop();
       Operand tested = Operand.of(opcode == GOTO ? List.of() : pop(opcode >= IF_ICMPEQ && opcode <= IF_ACMPNE ? 2 : 1));
       if (!positionsIn(tested).isEmpty()) refreshed.addAll(tested.origins);
       else if (opcode != GOTO && (opcode <= IFNE || opcode >= IFNULL)) {
@@ -136,10 +144,17 @@ final class LibraryCaches {
 
     @Override
     public void visitLabel(Label label) {
+      if (isReachable) chooseTop();
       guards.remove(label);
       // After an early return, the guard holds for the rest of the method.
       if (!isReachable && laterGuards.containsKey(label)) guards.put(new Label(), laterGuards.get(label));
       super.visitLabel(label);
+    }
+
+    @Override
+    public void visitVarInsn(int opcode, int index) {
+      if (opcode == ASTORE) chooseTop();
+      super.visitVarInsn(opcode, index);
     }
 
     @Override
@@ -159,13 +174,19 @@ final class LibraryCaches {
       boolean canGuard = type.getSort() == Type.BOOLEAN || type.getSort() >= Type.ARRAY;
       if (isLasting(target)) slot.origins.add(new Origin(Kind.MEMBER, StartupCode.member(holder, field)));
       if (value == null) push(slot, type.getSize());
-      else if (isLasting(target) && slot.origins.stream().noneMatch(value.origins::contains))
-        write(new Write(canGuard ? slot.origins : Set.of(), slot.isShared, positionsIn(value), value == zero));
+      else if (isLasting(target)) {
+        Write write = new Write(canGuard ? slot.origins : Set.of(), slot.isShared, positionsIn(value), value == zero);
+        if (slot.origins.stream().noneMatch(value.origins::contains)) write(write, openGuards());
+        // A value that includes the field accumulates, unless only a guarded branch adds the argument.
+        else if (!guardsOf(value).isEmpty()) write(write, guardsOf(value));
+      }
     }
 
     @Override
     public void visitMethodInsn(int opcode, String holder, String method, String descriptor, boolean isInterface) {
       List<Operand> arguments = popArguments(descriptor, opcode != INVOKESTATIC);
+      if (arguments.size() == 2 && DEFAULTS.matcher(method).matches() && positionsIn(arguments.get(0)).isEmpty())
+        arguments.set(1, chosen(arguments.get(1), arguments.get(0).origins));
       Operand target = opcode == INVOKESTATIC ? new Operand() : arguments.get(0);
       Operand value = Operand.of(arguments);
       if (target == receiver && arguments.size() == 1) value.origins.add(new Origin(Kind.MEMBER, StartupCode.getter(holder, method)));
@@ -175,7 +196,8 @@ final class LibraryCaches {
         Set<Integer> unkeyed = positionsIn(last);
         unkeyed.removeAll(positionsIn(Operand.of(arguments.subList(1, arguments.size() - 1))));
         if (FILLS.matcher(holder + "." + method).matches()) cacheOf(target.isShared, cached).addAll(unkeyed);
-        if (WRITES.matcher(holder + "." + method).matches()) write(new Write(Set.copyOf(target.origins), target.isShared, unkeyed, last == zero));
+        if (WRITES.matcher(holder + "." + method).matches())
+          write(new Write(Set.copyOf(target.origins), target.isShared, unkeyed, last == zero), openGuards());
       }
       if (!positionsIn(value).isEmpty()) {
         Cached callee = of(holder, method + descriptor, depth + 1);
@@ -183,17 +205,53 @@ final class LibraryCaches {
         if (isLasting(target)) cacheOf(target.isShared, cached).addAll(positionsIn(arguments, callee.inReceiver()));
         for (Write one : callee.writes())
           if (one.isStatic() || target == receiver)
-            write(new Write(one.field(), one.isStatic(), positionsIn(arguments, one.positions()), one.isZero()));
+            write(new Write(one.field(), one.isStatic(), positionsIn(arguments, one.positions()), one.isZero()), openGuards());
       }
       // A constructor or a builder holds its arguments.
       if (!isLasting(target)) target.origins.addAll(value.origins);
       push(value, Type.getReturnType(descriptor).getSize());
     }
 
-    private void write(Write write) {
+    private Set<Origin> openGuards() {
+      return guards.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
+    }
+
+    /** A branch ends, and its result may be stored after the guard has closed. */
+    private void chooseTop() {
+      if (top() != null && !guards.isEmpty()) push(chosen(pop(1).get(0), openGuards()), 1);
+    }
+
+    private Operand chosen(Operand value, Set<Origin> open) {
+      if (open.isEmpty() || positionsIn(value).isEmpty()) return value;
+      Operand chosen = Operand.of(List.of(value));
+      for (Origin origin : value.origins) {
+        if (origin.kind() != Kind.PARAMETER) continue;
+        Choice choice = new Choice(choiceOf(origin).position(), new HashSet<>(open));
+        choice.guards().addAll(choiceOf(origin).guards());
+        program.reserve(100 + 40L * choice.guards().size());
+        Origin marked = new Origin(Kind.PARAMETER, "choice " + choices.size());
+        choices.put(marked, choice);
+        chosen.origins.remove(origin);
+        chosen.origins.add(marked);
+      }
+      return chosen;
+    }
+
+    private Choice choiceOf(Origin parameter) {
+      return choices.containsKey(parameter) ? choices.get(parameter) : new Choice(Integer.parseInt(parameter.name()), Set.of());
+    }
+
+    /** Returns the guards under which every parameter has entered the value. */
+    private Set<Origin> guardsOf(Operand value) {
+      List<Choice> all = value.origins.stream().filter(one -> one.kind() == Kind.PARAMETER).map(this::choiceOf).toList();
+      Set<Origin> common = new HashSet<>(all.isEmpty() ? Set.of() : all.get(0).guards());
+      for (Choice one : all) common.retainAll(one.guards());
+      return common;
+    }
+
+    private void write(Write write, Set<Origin> open) {
       program.reserve(200);
       cached.writes().add(write);
-      List<Origin> open = guards.values().stream().flatMap(Set::stream).toList();
       if (!write.positions().isEmpty() && write.field().stream().noneMatch(open::contains)) refreshed.addAll(write.field());
       for (Origin guard : open) cacheOf(write.isStatic(), stored.computeIfAbsent(guard, absent -> new Cached())).addAll(write.positions());
     }
@@ -219,13 +277,13 @@ final class LibraryCaches {
       return isStatic ? caches.inClass() : caches.inReceiver();
     }
 
-    private static Set<Integer> positionsIn(List<Operand> arguments, Set<Integer> indexes) {
+    private Set<Integer> positionsIn(List<Operand> arguments, Set<Integer> indexes) {
       return positionsIn(Operand.of(indexes.stream().map(arguments::get).toList()));
     }
 
-    private static Set<Integer> positionsIn(Operand value) {
+    private Set<Integer> positionsIn(Operand value) {
       Set<Integer> positions = new HashSet<>();
-      for (Origin origin : value.origins) if (origin.kind() == Kind.PARAMETER) positions.add(Integer.valueOf(origin.name()));
+      for (Origin origin : value.origins) if (origin.kind() == Kind.PARAMETER) positions.add(choiceOf(origin).position());
       return positions;
     }
 

@@ -22,7 +22,8 @@ class LibraryCachesTest {
   @ConfigurationProperties("app")
   record Values(String lazy, String flagged, String early, String atomic, String named, @DefaultValue("0") String mailer,
       @DefaultValue("0") String keyed, String refreshed, String buffered, String local, String json,
-      String instance, String helped, String started, String either, String locked) {}
+      String instance, String helped, String started, String either, String locked, String chosen, String inverted,
+      String copied, String defaulted, String optional, String once, String appended, String preferred, String compared) {}
 
   static class Service {
     final ObjectProvider<Values> values;
@@ -49,6 +50,15 @@ class LibraryCachesTest {
       used.put("app.started", library.started("" + now.started()));
       used.put("app.either", library.either("" + now.either()));
       used.put("app.locked", library.locked("" + now.locked()));
+      used.put("app.chosen", library.chosen("" + now.chosen()));
+      used.put("app.inverted", library.inverted("" + now.inverted()));
+      used.put("app.copied", library.copied("" + now.copied()));
+      used.put("app.defaulted", library.defaulted("" + now.defaulted()));
+      used.put("app.optional", library.optional("" + now.optional()));
+      used.put("app.once", library.once("" + now.once()));
+      used.put("app.appended", library.appended("" + now.appended()));
+      used.put("app.preferred", library.preferred("" + now.preferred()));
+      used.put("app.compared", library.compared("" + now.compared()));
       used.put("app.keyed", library.keyed(now.keyed()));
       used.put("app.refreshed", library.refreshed("" + now.refreshed()));
       used.put("app.buffered", library.buffered("" + now.buffered()));
@@ -70,7 +80,7 @@ class LibraryCachesTest {
       Service service = context.getBean(Service.class);
       List<String> named = TestApplication.namedOf(context, service.used().keySet().toArray(String[]::new));
       List<String> stale = service.used().entrySet().stream().filter(one -> !one.getValue().equals("7")).map(Map.Entry::getKey).toList();
-      assertEquals(9, stale.size());
+      assertEquals(15, stale.size());
       assertEquals(stale, named);
     }
   }

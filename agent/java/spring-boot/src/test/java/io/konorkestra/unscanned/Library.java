@@ -1,6 +1,8 @@
 package io.konorkestra.unscanned;
 
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -36,6 +38,16 @@ public class Library {
   private String first;
   private String both;
   private boolean isBusy;
+  private String chosen;
+  private String inverted;
+  private String copied;
+  private String defaulted;
+  private String optional;
+  private String once;
+  private boolean isChosen;
+  private String appended;
+  private String preferred;
+  private String compared;
 
   public String lazy(String url) {
     if (connection == null) connection = new StringBuilder(url);
@@ -102,6 +114,50 @@ public class Library {
     } finally {
       isBusy = false;
     }
+  }
+
+  public String chosen(String url) {
+    chosen = chosen == null ? url : chosen;
+    return chosen;
+  }
+
+  public String inverted(String url) {
+    String trimmed = url.trim();
+    return inverted = inverted != null ? inverted : trimmed;
+  }
+
+  public String copied(String url) {
+    String copy = copied;
+    if (copy == null) copy = url;
+    return copied = copy;
+  }
+
+  public String defaulted(String url) {
+    return defaulted = Objects.requireNonNullElse(defaulted, url);
+  }
+
+  public String optional(String url) {
+    return optional = Optional.ofNullable(optional).orElseGet(() -> url);
+  }
+
+  public String once(String url) {
+    once = isChosen ? once : url;
+    isChosen = true;
+    return once;
+  }
+
+  public String appended(String url) {
+    appended = appended == null ? url : appended + " " + url;
+    return appended.substring(appended.lastIndexOf(' ') + 1);
+  }
+
+  public String preferred(String url) {
+    preferred = url == null ? preferred : url;
+    return preferred = Objects.requireNonNullElse(url, preferred);
+  }
+
+  public String compared(String url) {
+    return compared = compared == null || !compared.equals(url) ? url : compared;
   }
 
   public String keyed(String url) {
