@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram'
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { createServer, type Server } from 'node:net'
 
 /**
  * Stay below the ephemeral port range. Otherwise a test with thousands of outgoing connections could take another
@@ -11,8 +11,11 @@ const FROM = 20_000
 const BELOW = 32_768
 const TRIES_MAX = 100
 
-/** A returned port stays free until its program binds it, so the probe alone could return it twice. */
-const issued = new Set<number>()
+/**
+ * A block has the returned port, the next one, which Vault also binds, and a lock. A returned port stays free until its
+ * program binds it, so this process listens on the lock until it exits. No test in any process then gets the same block.
+ */
+const BLOCK_SIZE = 3
 
 /**
  * Returns a port on 127.0.0.1 that was free a moment ago. Prefer binding port 0. Use this only for programs that must
@@ -20,21 +23,24 @@ const issued = new Set<number>()
  */
 export async function freePort(protocol: 'tcp' | 'udp' = 'tcp'): Promise<number> {
   for (let tries = 0; tries < TRIES_MAX; tries++) {
-    const port = randomInt(FROM, BELOW)
-    if (issued.has(port)) continue
-    issued.add(port)
+    const port = FROM + BLOCK_SIZE * randomInt(Math.floor((BELOW - FROM) / BLOCK_SIZE))
+    if ((await listenOn(port + BLOCK_SIZE - 1))?.unref() === undefined) continue
     if (await (protocol === 'tcp' ? isFreeTcpPort(port) : isFreeUdpPort(port))) return port
   }
   throw new Error(`${TRIES_MAX} ports between ${FROM} and ${BELOW} were taken.`)
 }
 
-async function isFreeTcpPort(port: number): Promise<boolean> {
+async function listenOn(port: number): Promise<Server | undefined> {
   const server = createServer()
-  try {
-    await once(server.listen(port, '127.0.0.1'), 'listening')
-  } catch {
-    return false
-  }
+  return once(server.listen(port, '127.0.0.1'), 'listening').then(
+    () => server,
+    () => undefined,
+  )
+}
+
+async function isFreeTcpPort(port: number): Promise<boolean> {
+  const server = await listenOn(port)
+  if (server === undefined) return false
   server.close()
   await once(server, 'close')
   return true
