@@ -33,5 +33,8 @@ const failures = failed === 0 && endedBadly ? 1 : failed
 // CI can install every required program, so a skipped test there is a failure.
 const skipForbidden = skipped > 0 && process.env.CI === 'true'
 if (skipForbidden) console.log('Tests were skipped although CI=true: install what the log names as missing.')
+// Many CI services show only the end of a log, and a failure of an early tier is thousands of lines above it.
+const failedTests = lines.filter(line => /^\s*✘ /.test(line))
+if (failedTests.length > 0) console.log(['Failures:', ...failedTests.slice(0, 50)].join('\n'))
 console.log(`${passed} passed, ${failures} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`)
 process.exitCode = failures > 0 || skipForbidden ? status || 1 : 0

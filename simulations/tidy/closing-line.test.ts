@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
@@ -31,6 +31,13 @@ test('sums failures of all kinds and counts the tests that passed', async t => {
   t.deepEqual(await close(t, log, 1), ['2 passed, 2 failed', 1])
   const abandoned = '  ✔ a\n  ✘ 3 tests remaining in build/a.test.js\n\n  1 test passed\n'
   t.deepEqual(await close(t, abandoned, 1), ['1 passed, 3 failed', 1])
+})
+
+test('repeats the failed tests above the summary', t => {
+  const file = join(tempDir(t), 'log')
+  writeFileSync(file, '  ✘ [fail]: early\n  1 test failed\n  ✔ late\n  1 test passed\n')
+  const { stdout } = spawnSync(process.execPath, [program, file, '1'], { encoding: 'utf8' })
+  t.is(stdout, 'Failures:\n  ✘ [fail]: early\n1 passed, 1 failed\n')
 })
 
 test('a run that exits before its tests or has none fails', async t => {
