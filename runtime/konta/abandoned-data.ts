@@ -1,15 +1,20 @@
 // Finds a service that would start on empty storage while its data exists elsewhere.
 
 import { existsSync } from 'node:fs'
-import { readdir, stat } from 'node:fs/promises'
+import { readdir } from 'node:fs/promises'
 import { join, relative } from 'node:path'
-import { declaresDriver, type VolumeDefinition } from './attachments.ts'
 import { isWithin, overlaps } from './folder-files.ts'
-import { hasFiles } from './persistent-mounts.ts'
 import type { Placement } from './place-mounts.ts'
-import { releasePathOf, writtenNames } from './release-files.ts'
-import { isSameSlot, type Mount } from './storage-record.ts'
-import type { Volumes } from './volumes.ts'
+import { releasePathOf } from './release-files.ts'
+import { isSameSlot, type Mount, volumeParts } from './storage-record.ts'
+import {
+  hasData,
+  hasWrittenData,
+  isUnreadableVolume,
+  type KnownStorage,
+  pathOf,
+  writtenData,
+} from './stored-data.ts'
 
 /** Paths that belong to the host. Others below `/etc`, `/usr` and `/var`, such as `/etc/letsencrypt`, may be data. */
 const SYSTEM_PATHS = [
@@ -30,12 +35,9 @@ export interface Replacement {
   readonly next: Mount | undefined
 }
 
-export interface MountChange extends Placement {
-  readonly dataDir: string
+export interface MountChange extends Placement, KnownStorage {
   /** The application's recorded mounts. */
   readonly before: readonly Mount[]
-  readonly volumes: Volumes
-  readonly declared: readonly VolumeDefinition[]
 }
 
 export interface StorageChange extends MountChange {
@@ -66,8 +68,9 @@ export async function abandonedData(
       return `a file from Git would replace ${join(from.path, name)}, which the application wrote: commit its content or move it away`
   const losses = new Set(found)
   for (const replacement of [...replacements(change), ...change.handedOver]) {
-    if (change.declined.includes(replacement.old.source) || !(await losesData(replacement, change))) continue
-    losses.add(lossOf(replacement, await remedyFor(replacement, change)))
+    if (change.declined.includes(replacement.old.source)) continue
+    if (isUncheckedMove(replacement, change) || (await losesData(replacement, change)))
+      losses.add(lossOf(replacement, await remedyFor(replacement, change)))
   }
   return refusalOf(losses)
 }
@@ -137,7 +140,11 @@ export function replacements(change: StorageChange): readonly Replacement[] {
 }
 
 export async function remedyFor({ old, next }: Replacement, { dataDir }: StorageChange): Promise<string> {
-  if (old.kind !== 'bind') return `mount a volume with \`name: ${old.source}\` there`
+  if (old.kind !== 'bind') {
+    const { name, subpath } = volumeParts(old.source)
+    const whole = volumeParts(next?.source ?? '').name === name ? ' and no `subpath`' : ''
+    return `mount a volume with \`name: ${name}\`${subpath === '' ? whole : ` and \`subpath: ${subpath}\``} there`
+  }
   if (next !== undefined && next.kind !== 'anonymous') return `move its contents into ${nameOf(next)}`
   return (await releasePathOf(dataDir, old.source)) === undefined
     ? 'mount that path there'
@@ -170,25 +177,25 @@ function replacedBy(mount: Mount, change: StorageChange): readonly Mount[] {
 }
 
 /** Returns what the service now has at the target of a dropped mount: a folder of an outer mount, or nothing. */
-export function storageAt({ service, target }: Mount, { mounts, volumes }: StorageChange): Mount | undefined {
-  const [outer] = mounts
+export function storageAt({ service, target }: Mount, change: StorageChange): Mount | undefined {
+  const [outer] = change.mounts
     .filter(one => one.service === service && isWithin(one.target, target))
     .sort((a, b) => b.target.length - a.target.length)
-  return outer === undefined || outer.target === target ? outer : folderOf(outer, target, volumes)
+  return outer === undefined || outer.target === target ? outer : folderOf(outer, target, change)
 }
 
 /** Returns the part of a mount that appears at a path in the container, as a bind mount. */
-function folderOf(mount: Mount, target: string, volumes: Volumes): Mount | undefined {
-  const root = mount.kind === 'bind' ? mount.source : volumes.get(mount.source)?.mountpoint
+function folderOf(mount: Mount, target: string, known: KnownStorage): Mount | undefined {
+  const root = pathOf(mount, known)
   if (root === undefined) return undefined
   return { ...mount, kind: 'bind', source: join(root, relative(mount.target, target)), target }
 }
 
 /** A new mount inside an earlier one hides a folder of it. Returns that folder as a bind mount. */
-function hiddenBy(mount: Mount, { before, volumes }: StorageChange): readonly Mount[] {
-  return before.flatMap(old => {
+function hiddenBy(mount: Mount, change: StorageChange): readonly Mount[] {
+  return change.before.flatMap(old => {
     if (old.service !== mount.service || !old.isWritable || !isWithin(old.target, mount.target)) return []
-    const folder = folderOf(old, mount.target, volumes)
+    const folder = folderOf(old, mount.target, change)
     return folder !== undefined && existsSync(folder.source) ? [folder] : []
   })
 }
@@ -206,33 +213,22 @@ export async function losesData(replacement: Replacement, change: MountChange): 
   // Written files follow their folder, even if its path is a symlink.
   if (next !== undefined && change.transfers.some(({ from }) => from.path === old.source)) return false
   if (old.source === change.dataDir || isSystemPath(old.source)) return false
-  const place = await releasePathOf(change.dataDir, old.source)
-  const written: string[] = []
-  for (const name of place === undefined ? [] : await writtenNames(place))
-    if (await holdsData(join(old.source, name))) written.push(name)
-  if (place === undefined ? !(await hasData(old, change)) : written.length === 0) return false
+  if (!(await hasWrittenData(old, change))) return false
   if (next === undefined) return true
-  if ((await releasePathOf(change.dataDir, next.source)) === undefined) return !(await hasData(next, change))
-  // A folder from Git is never empty, so compare the names in it.
-  if (old.target !== next.target) return false
-  const folder = change.volumes.get(old.source)?.mountpoint ?? old.source
-  const names = place === undefined ? await readdir(folder).catch(() => []) : written
-  return names.some(name => name !== '.git' && !existsSync(join(next.source, name)))
+  const isFromGit = (await releasePathOf(change.dataDir, next.source)) !== undefined
+  const [from, to] = [pathOf(old, change), pathOf(next, change)]
+  const isWidened = old.target === next.target && from !== undefined && to !== undefined && isWithin(to, from)
+  if (!isFromGit && !isWidened) return !(await hasData(next, change))
+  // A folder from Git, or one around the data, is never empty, so compare the names in it.
+  if (old.target !== next.target || from === undefined || to === undefined) return false
+  const place = await releasePathOf(change.dataDir, old.source)
+  const names = place === undefined ? await readdir(from).catch(() => undefined) : await writtenData(place)
+  return names?.some(name => name !== '.git' && !existsSync(join(to, name))) ?? isWidened
 }
 
-/** Storage that konta cannot read, such as a network share, counts as having data. */
-export async function hasData({ kind, source }: Mount, { volumes, declared }: MountChange): Promise<boolean> {
-  if (kind === 'bind') return holdsData(source)
-  const existing = volumes.get(source)
-  const volume = existing ?? declared.find(({ name }) => name === source)
-  const { type, device, o: flags = '' } = volume?.driver_opts ?? {}
-  if (device !== undefined && /\br?bind\b/.test(flags)) return holdsData(device)
-  if (volume !== undefined && declaresDriver(volume)) return type !== 'tmpfs'
-  return existing !== undefined && (!existsSync(existing.mountpoint) || hasFiles(existing.mountpoint))
-}
-
-export async function holdsData(path: string): Promise<boolean> {
-  const stats = await stat(path).catch(() => undefined)
-  // A socket or a device has no size.
-  return stats?.isDirectory() === false ? stats.size > 0 : hasFiles(path)
+/** A mount that changes its `subpath` in a volume that konta cannot read leaves no evidence of where the data is. */
+function isUncheckedMove(replacement: Replacement, change: MountChange): boolean {
+  const { old, next } = replacement
+  if (old.kind !== 'volume' || next?.kind !== 'volume' || isStillMounted(replacement, change)) return false
+  return volumeParts(old.source).name === volumeParts(next.source).name && isUnreadableVolume(old, change)
 }

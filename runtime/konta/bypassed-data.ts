@@ -1,12 +1,13 @@
 // Finds data that a service still mounts, but no longer at the path where its program looks for it.
 
-import { hasData, isSystemPath, lossOf, nameOf, type StorageChange } from './abandoned-data.ts'
+import { isSystemPath, lossOf, nameOf, type StorageChange } from './abandoned-data.ts'
 import type { ComposeModel, ComposeService } from './compose-model.ts'
 import { isWithin, overlaps } from './folder-files.ts'
 import type { ObservedContainer } from './observed-containers.ts'
 import { releasePathOf } from './release-files.ts'
 import type { Release } from './state.ts'
-import type { Mount } from './storage-record.ts'
+import { isSameSlot, type Mount } from './storage-record.ts'
+import { hasData } from './stored-data.ts'
 import { imageVolumesOf } from './volumes.ts'
 
 interface BypassRequest {
@@ -18,7 +19,8 @@ interface BypassRequest {
 
 /**
  * A loss: the image's `VOLUME` leaves the data for a new anonymous volume, and no setting of the service follows the
- * data. A doubt: the data has another target, or a new anonymous volume surrounds it.
+ * data. Or the data swaps targets with empty storage. A doubt: the data has another target, or a new anonymous volume
+ * surrounds it.
  */
 export async function bypassedData(
   request: BypassRequest,
@@ -37,6 +39,8 @@ export async function bypassedData(
     const outer = fresh.find(one => isWithin(one.target, target))
     if (next !== undefined && !(await mayFollow(old, request.model.services?.[service] ?? {}, change)))
       losses.add(lossOf({ service, old, next }, remedyOf(next.target, kept.target)))
+    else if (await isSwappedForEmpty(old, change))
+      losses.add(lossOf({ service, old, next: undefined }, `mount it at ${target} instead of ${kept.target}`))
     else if (kept.target !== target)
       doubts.add(`the data that ${service} had at ${target} is now at ${kept.target}, in ${nameOf(old)}`)
     else if ((next ?? outer) !== undefined)
@@ -45,6 +49,13 @@ export async function bypassedData(
       )
   }
   return { losses: [...losses], doubts: [...doubts] }
+}
+
+/** New storage at the target is a migration. Empty storage that the service had elsewhere is more likely a mistake. */
+async function isSwappedForEmpty(old: Mount, change: StorageChange): Promise<boolean> {
+  const next = change.mounts.find(one => isSameSlot(one, old) && one.source !== old.source)
+  const wasMounted = change.before.some(one => one.service === old.service && one.source === next?.source)
+  return next !== undefined && wasMounted && !(await hasData(next, change))
 }
 
 /** An image with a wider `VOLUME` may still read the earlier path, where a moved mount would hide the data. */

@@ -59,6 +59,7 @@ export interface ComposeVolume {
   readonly source?: string
   readonly target: string
   readonly read_only?: boolean
+  readonly volume?: { readonly subpath?: string }
 }
 
 /** Parses the output of `docker compose config`, which doubles each `$` so that it can be read again. */

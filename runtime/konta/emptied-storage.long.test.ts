@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { check, CHECKED, FAILED, imageWith, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
 import { docker, testWithDocker } from './server.test.kit.ts'
 
-const release = (volumes: string[], more = {}) => ({
+const release = (volumes: unknown[], more = {}) => ({
   services: { db: { ...CHECKED, volumes, ...more } },
   volumes: { data: {}, logs: {} },
 })
@@ -27,6 +27,63 @@ testWithDocker('an automatic rollback waits for data that the user has moved', a
   renameSync(folder('db/table'), folder('data/table'))
   await deploy(release(['./data:/data']))
   t.is(inside('db', 'cat /data/table'), 'orders')
+})
+
+testWithDocker(
+  'an automatic rollback waits for data that the user has moved out of a Git folder',
+  async t => {
+    const { name, deploy, inside, now, run, data, field } = oneApp(t)
+    const folder = join(data, 'shared', name, 'db')
+    await deploy(release(['./site:/data']))
+    const site = field('db', '(index .Mounts 0).Source')
+    inside('db', 'echo orders > /data/table')
+    await deploy(release(['./db:/data'], CRASH), {}, FAILED)
+    cpSync(join(site, 'table'), join(folder, 'table'))
+    await run(FAILED)
+    t.regex((await now()).reason, /rolled back to/)
+    rmSync(join(site, 'table'))
+    await deploy(release(['./db:/data'], CRASH), { README: '' }, FAILED)
+    t.regex((await now()).reason, new RegExp(`rollback to .* failed: db would start .* in ${folder}:`))
+    renameSync(join(folder, 'table'), join(site, 'table'))
+    await deploy(release(['./site:/data']))
+    t.is(inside('db', 'cat /data/table'), 'orders')
+  },
+)
+
+testWithDocker('a changed subpath is a change of storage, on an engine that mounts it', async t => {
+  const { name, deploy, inside, now, run, field } = oneApp(t)
+  const at = (subpath: string) =>
+    release([{ type: 'volume', source: 'data', target: '/data', volume: { subpath } }])
+  await deploy(release(['data:/data']))
+  inside('db', '/bin/busybox mkdir /data/a /data/b; echo orders > /data/a/table')
+  await deploy(at('./a/'))
+  if (Number.parseInt(docker('version', '-f', '{{.Server.Version}}')) < 26) {
+    await deploy(at('b'))
+    return t.is(inside('db', 'cat /data/a/table'), 'orders')
+  }
+  const id = field('db', '.Id')
+  await run()
+  t.like(await now(), { state: 'healthy' })
+  for (const model of [at('b'), release(['data:/data'])]) {
+    await deploy(model, {}, FAILED)
+    t.regex((await now()).reason, new RegExp(`\`name: ${name}_data\` and \`subpath: a\` there`))
+  }
+  t.is(field('db', '.Id'), id)
+  const root = docker('volume', 'inspect', '-f', '{{.Mountpoint}}', `${name}_data`)
+  renameSync(join(root, 'a/table'), join(root, 'b/table'))
+  await deploy(at('b'))
+  return t.is(inside('db', 'cat /data/table'), 'orders')
+})
+
+testWithDocker('data may swap targets with other data, but not with empty storage', async t => {
+  const { deploy, inside, now, run } = oneApp(t)
+  await deploy(release(['data:/data', 'logs:/logs']))
+  inside('db', 'echo orders > /data/table')
+  await deploy(release(['logs:/data', 'data:/logs']), {}, FAILED)
+  t.regex((await now()).reason, /without its data at \/data, .* mount it at \/data instead of \/logs/)
+  inside('db', 'echo orders > /logs/table')
+  await run()
+  t.like(await now(), { state: 'healthy' })
 })
 
 testWithDocker('a repair waits for a folder that has vanished', async t => {
@@ -191,7 +248,7 @@ testWithDocker('swapped volumes cause a warning, and need no data of another app
   const other = app('other')
   write(other, files(release(['data:/data'])))
   await deploy(release(['data:/data', 'logs:/logs']))
-  inside('db', 'echo orders > /data/table')
+  inside('db', 'echo orders > /data/table; echo started > /logs/log')
   docker('exec', `${other}-db-1`, ...sh('echo pages > /data/table'))
   write(other, files(release([])))
   write(name, files(release(['logs:/data', 'data:/logs'])))

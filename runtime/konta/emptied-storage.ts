@@ -1,7 +1,6 @@
 // Finds a service whose mounts are unchanged, but whose data is no longer in them.
 
 import {
-  hasData,
   isStillMounted,
   lossOf,
   losesData,
@@ -11,26 +10,33 @@ import {
   type StorageChange,
 } from './abandoned-data.ts'
 import { type ComposeModel, replicaCountOf, servicesToRun } from './compose-model.ts'
+import { isWithin } from './folder-files.ts'
 import type { ObservedContainer } from './observed-containers.ts'
-import { releasePathOf } from './release-files.ts'
 import { isSameSlot, type Move } from './storage-record.ts'
+import { hasData, hasWrittenData } from './stored-data.ts'
 
+/** Limits the moves of earlier releases. */
 const MOVES_MAX = 100
 
 /** Adds the storage that the release replaces, because the user may move its data before the release is healthy. */
 export async function plannedMoves(known: readonly Move[], change: StorageChange): Promise<readonly Move[]> {
-  let moves = known
+  const moves: Move[] = []
   for (const replacement of replacements(change)) {
     const { old, next } = replacement
     if (next === undefined || next.source === '' || isStillMounted(replacement, change)) continue
-    // konta itself moves the written files of a folder from Git.
-    if (await releasePathOf(change.dataDir, old.source)) continue
-    const seen = moves.find(one => one.old.source === old.source && one.next.source === next.source)
+    // konta itself moves the written files between folders from Git.
+    if (change.transfers.some(({ from }) => isWithin(from.path, old.source))) continue
+    const seen = known.find(one => isSameMove(one, { old, next }))
     // After the first attempt, the new storage may have only what a failed release wrote.
-    const hadData = (await hasData(old, change)) || (seen?.hadData ?? (await hasData(next, change)))
-    moves = [{ old, next, hadData }, ...moves.filter(one => one !== seen)]
+    const hadData =
+      (await hasWrittenData(old, change, next)) || (seen?.hadData ?? (await hasWrittenData(next, change)))
+    moves.push({ old, next, hadData })
   }
-  return moves.slice(0, MOVES_MAX)
+  return [...moves, ...known.filter(one => !moves.some(other => isSameMove(one, other))).slice(0, MOVES_MAX)]
+}
+
+function isSameMove(one: Move, other: Pick<Move, 'old' | 'next'>): boolean {
+  return one.old.source === other.old.source && one.next.source === other.next.source
 }
 
 /** Names the data that the user has moved out of the release's storage for another release. */
@@ -38,7 +44,8 @@ export async function movedData(moves: readonly Move[], change: StorageChange): 
   const found: string[] = []
   for (const { old, next, hadData } of moves) {
     const back = { service: old.service, old: next, next: old }
-    if (hadData && storageAt(old, change)?.source === old.source && (await losesData(back, change)))
+    if (!hadData || storageAt(old, change)?.source !== old.source) continue
+    if (!(await hasWrittenData(old, change, next)) && (await losesData(back, change)))
       found.push(lossOf(back, await remedyFor(back, change)))
   }
   return found

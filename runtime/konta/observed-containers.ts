@@ -1,11 +1,12 @@
 import { realpath } from 'node:fs/promises'
 import { uptime } from 'node:os'
+import { posix } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Container } from './plan-pass.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import { driverDigest } from './attachments.ts'
 import { inspectNetworks, settingsOf } from './networks.ts'
-import { type Mount, withoutTag } from './storage-record.ts'
+import { type Mount, volumeParts, volumeSource, withoutTag } from './storage-record.ts'
 import { inspectVolumes } from './volumes.ts'
 
 /** The label that lists the anonymous volumes that konta mounted by name. */
@@ -34,6 +35,9 @@ interface Inspected {
   }
   readonly HostConfig: {
     readonly NetworkMode?: string
+    readonly Mounts?:
+      | readonly { readonly Target: string; readonly VolumeOptions?: { readonly Subpath?: string } }[]
+      | null
     readonly RestartPolicy?: { readonly Name: string }
     readonly PortBindings?: Readonly<Record<string, unknown>> | null
   }
@@ -173,7 +177,9 @@ export async function withDefinitions(
 ): Promise<readonly ObservedContainer[]> {
   const named = containers.flatMap(one => one.mounts).filter(({ kind }) => kind === 'volume')
   // One failing volume plugin must not stop the repair of every application.
-  const found = await inspectVolumes(named.map(({ source }) => source)).catch(() => undefined)
+  const found = await inspectVolumes(named.map(({ source }) => volumeParts(source).name)).catch(
+    () => undefined,
+  )
   const networks = await inspectNetworks(containers.flatMap(one => one.networks))
   const settings = Object.fromEntries(networks.map(one => [one.name, settingsOf(one)]))
   return containers.map(one => {
@@ -252,7 +258,9 @@ function containerOf(seen: Inspected, maker: ObservedContainer['maker'], isCut: 
         BUILT_IN_NETWORKS.has(name) || Aliases?.includes(service) === true ? [name] : [],
       ),
       volumes: Object.fromEntries(
-        mounts.filter(one => one.kind !== 'bind').map(one => [one.target, { name: one.source }]),
+        mounts
+          .filter(one => one.kind !== 'bind')
+          .map(one => [one.target, { name: volumeParts(one.source).name }]),
       ),
     },
     kind: labels['com.docker.compose.hook'] === undefined ? (isRun ? 'run' : 'service') : 'hook',
@@ -270,12 +278,14 @@ function containerOf(seen: Inspected, maker: ObservedContainer['maker'], isCut: 
   }
 }
 
-function mountsOf({ Mounts, Config }: Inspected, service: string): readonly Mount[] {
+function mountsOf({ Mounts, Config, HostConfig }: Inspected, service: string): readonly Mount[] {
   return Mounts.flatMap(({ Type, Name = '', Source = '', Destination, RW }): Mount[] => {
     const common = { service, image: withoutTag(Config.Image ?? ''), target: Destination, isWritable: RW }
     if (Type === 'bind') return [{ ...common, kind: Type, source: Source }]
     const kind = /^[0-9a-f]{64}$/.test(Name) ? 'anonymous' : 'volume'
-    return Type === 'volume' ? [{ ...common, kind, source: Name }] : []
+    const asked = HostConfig.Mounts?.find(({ Target }) => posix.resolve('/', Target) === Destination)
+    const source = volumeSource(Name, asked?.VolumeOptions?.Subpath)
+    return Type === 'volume' ? [{ ...common, kind, source }] : []
   })
 }
 

@@ -2,7 +2,7 @@
 
 import { type ComposeModel, servicesToRun } from './compose-model.ts'
 import type { ObservedContainer } from './observed-containers.ts'
-import { type Mount, recordedApps, type StorageRecord } from './storage-record.ts'
+import { type Mount, recordedApps, type StorageRecord, volumeParts } from './storage-record.ts'
 import { programOf } from './successors.ts'
 
 /** Limits the search to the applications whose records were written last. */
@@ -78,7 +78,9 @@ function keeps(model: ComposeModel, project: string, old: Mount): boolean {
   return Object.entries(servicesToRun(model)).some(
     ([name, { image, volumes = [], volumes_from: donors }]) => {
       const isMounted = volumes.some(({ source = '', target }) =>
-        old.kind === 'volume' ? model.volumes?.[source]?.name === old.source : target === old.target,
+        old.kind === 'volume'
+          ? model.volumes?.[source]?.name === volumeParts(old.source).name
+          : target === old.target,
       )
       if (name === old.service) return isMounted || old.kind !== 'volume' || donors !== undefined
       return isMounted && programOf(project, name, image) === program

@@ -163,11 +163,14 @@ async function hasTrackedFiles(root: string, source: string): Promise<boolean> {
   )
 }
 
-export async function hasFiles(path: string): Promise<boolean> {
+export async function hasFiles(path: string, except?: string): Promise<boolean> {
   try {
     if (!(await stat(path)).isDirectory()) return true
-    for (const entry of await readdir(path, { withFileTypes: true }))
-      if (entry.isDirectory() ? await hasFiles(join(path, entry.name)) : isContent(entry)) return true
+    for (const entry of await readdir(path, { withFileTypes: true })) {
+      const child = join(path, entry.name)
+      if (child !== except && (entry.isDirectory() ? await hasFiles(child, except) : isContent(entry)))
+        return true
+    }
     return false
   } catch (thrown) {
     if ((thrown as NodeJS.ErrnoException).code === 'ENOENT') return false

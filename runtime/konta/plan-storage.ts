@@ -23,7 +23,16 @@ import { persistentMounts } from './persistent-mounts.ts'
 import { type Placement, placeMounts } from './place-mounts.ts'
 import { immovablePath } from './release-files.ts'
 import type { Release } from './state.ts'
-import { isSameSlot, type Mount, type Move, retiredOf, withoutTag, writeStorage } from './storage-record.ts'
+import {
+  isSameSlot,
+  type Mount,
+  type Move,
+  retiredOf,
+  volumeParts,
+  volumeSource,
+  withoutTag,
+  writeStorage,
+} from './storage-record.ts'
 import {
   additionsOf,
   earlySuccessors,
@@ -35,7 +44,7 @@ import {
 } from './successions.ts'
 import { programOf } from './successors.ts'
 import { vanishedData, vanishedSources } from './vanished-folders.ts'
-import { anyTagOf, imageVolumesOf, inspectVolumes } from './volumes.ts'
+import { anyTagOf, imageVolumesOf, inspectVolumes, mountsSubpaths } from './volumes.ts'
 
 export interface StorageRequest extends SuccessionRequest {
   /** The running service containers of other applications. */
@@ -234,7 +243,9 @@ function isTakeover(dataDir: string, { old, next }: Pick<Succession, 'old' | 'ne
 }
 
 function volumeNames(mounts: readonly Mount[]): readonly string[] {
-  return mounts.flatMap(({ kind, source }) => (kind === 'bind' || source === '' ? [] : [source]))
+  return mounts.flatMap(({ kind, source }) =>
+    kind === 'bind' || source === '' ? [] : [volumeParts(source).name],
+  )
 }
 
 export function programsOf(project: string, model: ComposeModel): Readonly<Record<string, string>> {
@@ -265,6 +276,17 @@ async function guessedVolumes(
   return sibling === undefined ? presumedVolumes(request, service) : imageVolumesOf(sibling)
 }
 
+/** Returns the folder of a volume that the engine will mount. */
+async function subpathOf(
+  { warn }: StorageRequest,
+  service: string,
+  { volume, target }: ComposeVolume,
+): Promise<string | undefined> {
+  if (volume?.subpath === undefined || (await mountsSubpaths())) return volume?.subpath
+  warn(`${service} gets the whole volume at ${target}, because Docker ignores \`subpath\` before version 26`)
+  return undefined
+}
+
 /** Lists the mounts of the Compose file, and the anonymous volumes that the images add. */
 async function wantedMounts(request: StorageRequest): Promise<readonly Mount[]> {
   const { dataDir, app, project, folder, model, images, isDryRun } = request
@@ -290,7 +312,10 @@ async function wantedMounts(request: StorageRequest): Promise<readonly Mount[]> 
         mounts.push({
           ...common,
           kind: source === '' ? 'anonymous' : type,
-          source: model.volumes?.[source]?.name ?? source,
+          source: volumeSource(
+            model.volumes?.[source]?.name ?? source,
+            await subpathOf(request, service, volume),
+          ),
         })
     }
   }

@@ -1,5 +1,5 @@
 import { mkdir, readdir, readFile, stat } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { basename, join, posix } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { writeAtomically } from './state-file.ts'
 
@@ -11,7 +11,7 @@ export interface Mount {
   readonly image: string
   readonly target: string
   readonly kind: 'bind' | 'volume' | 'anonymous'
-  /** A path or a volume's name. Empty for an anonymous volume that Docker has yet to create. */
+  /** A path, or the result of `volumeSource`. Empty for an anonymous volume that Docker has yet to create. */
   readonly source: string
   readonly isWritable: boolean
   /** A healthy release has taken its place, with the data or with the user's consent. */
@@ -125,6 +125,17 @@ export function retiredOf({ mounts, retired = [] }: StorageRecord): readonly Mou
 
 export function isSameSlot(one: Mount, other: Mount): boolean {
   return one.service === other.service && one.target === other.target
+}
+
+/** Identifies a volume, or one of its folders. A volume's name has no slash. */
+export function volumeSource(name: string, subpath = ''): string {
+  return name === '' ? '' : name + posix.resolve('/', subpath).replace(/^\/$/, '')
+}
+
+/** The inverse of `volumeSource`. */
+export function volumeParts(source: string): { readonly name: string; readonly subpath: string } {
+  const [name = '', ...folders] = source.split('/')
+  return { name, subpath: folders.join('/') }
 }
 
 export function withoutTag(image: string): string {

@@ -2,10 +2,11 @@
 
 import { readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { holdsData, isSystemPath } from './abandoned-data.ts'
+import { isSystemPath } from './abandoned-data.ts'
 import { isWithin } from './folder-files.ts'
 import type { ObservedContainer } from './observed-containers.ts'
 import type { Mount } from './storage-record.ts'
+import { holdsData } from './stored-data.ts'
 
 const TEMPORARY = ['/tmp', '/var/tmp']
 const TMPFS = 0x01021994

@@ -35,6 +35,14 @@ export async function inspectVolumes(names: readonly string[]): Promise<Volumes>
   return new Map(found.map(one => [one.name, one]))
 }
 
+/** Whether the engine mounts a volume's `subpath`. Before API 1.45 (Docker 26), it mounts the whole volume. */
+export async function mountsSubpaths(): Promise<boolean> {
+  const result = await runCommand('docker', ['version', '--format={{.Server.APIVersion}}'])
+  if (result.code !== 0)
+    throw new KonorError('KONOR_APPS_ENGINE', `docker is not responding: ${reasonOf(result)}`)
+  return result.stdout.trim().localeCompare('1.45', 'en', { numeric: true }) >= 0
+}
+
 export async function projectHasVolumes(project: string): Promise<boolean> {
   const filter = `--filter=label=com.docker.compose.project=${project}`
   return (await runCommand('docker', ['volume', 'ls', '--quiet', filter])).stdout.trim() !== ''
