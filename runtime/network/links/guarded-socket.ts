@@ -49,7 +49,6 @@ export class GuardedSocket implements RawStream {
   #timedFrame = 0
   #frameTimer: NodeJS.Timeout | undefined
   #framesWritten = 0
-  #isCorked = false
   #destroyed = false
   #refused = false
 
@@ -99,12 +98,6 @@ export class GuardedSocket implements RawStream {
 
   write(bytes: Uint8Array): boolean {
     this.#framesWritten++
-    // The frames of one turn share a system call, such as a welcome and the desired states that follow it.
-    if (!this.#isCorked) {
-      this.#isCorked = true
-      this.#socket.cork()
-      queueMicrotask(() => this.#uncork())
-    }
     this.#socket.write(bytes)
     if (this.#framesWritten > SETUP_FRAMES) this.#events.onFrameSent(bytes.length)
     return true
@@ -125,17 +118,10 @@ export class GuardedSocket implements RawStream {
   destroy(): void {
     if (this.#destroyed) return
     this.#destroyed = true
-    this.#uncork()
     if (this.#isInitiator || this.#framesWritten > 0 || this.#guard.frames !== 1)
       return void this.#socket.destroy()
     this.#socket.write(HANDSHAKE_REJECTED_FRAME)
     this.#socket.destroySoon()
-  }
-
-  #uncork(): void {
-    if (!this.#isCorked) return
-    this.#isCorked = false
-    this.#socket.uncork()
   }
 
   #take(bytes: Uint8Array): void {
