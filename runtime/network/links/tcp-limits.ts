@@ -6,10 +6,9 @@ const LINK_FRAME_TIMEOUT_MS = 30_000
 export const LINK_HANDSHAKES_MAX = 1_024
 /**
  * The kernel's accept backlog. A longer queue makes an overloaded server spend its time on connections that the dialer
- * has already abandoned. A shorter one leaves the server idle while the dialers of dropped connections wait to retry.
- * At 100 handshakes a second, this queue drains in about an agent's dial timeout.
+ * has already abandoned. With a short one, the kernel drops new connections at no cost, and the dialers retry.
  */
-export const LINK_BACKLOG = 1_024
+export const LINK_BACKLOG = 256
 
 /** TCP link limits that a caller may lower. The constants are the defaults. */
 export interface TcpLimits {
