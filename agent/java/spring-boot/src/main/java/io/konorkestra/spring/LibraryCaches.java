@@ -44,7 +44,10 @@ final class LibraryCaches {
   /** A store in a lasting field. The guard may be in the caller. */
   private record Write(Set<Origin> field, boolean isStatic, Set<Integer> positions, boolean isZero) {}
 
-  private record Choice(int position, Set<Origin> guards) {}
+  /** A flag guards both branches of its test, but each has its own label. */
+  private record Guard(Label branch, Origin field) {}
+
+  private record Choice(int position, Set<Guard> guards) {}
 
   private final KeptValues program;
   private final ClassLoader loader;
@@ -153,7 +156,7 @@ final class LibraryCaches {
 
     @Override
     public void visitVarInsn(int opcode, int index) {
-      if (opcode == ASTORE) chooseTop();
+      if (opcode >= ISTORE) chooseTop();
       super.visitVarInsn(opcode, index);
     }
 
@@ -186,7 +189,7 @@ final class LibraryCaches {
     public void visitMethodInsn(int opcode, String holder, String method, String descriptor, boolean isInterface) {
       List<Operand> arguments = popArguments(descriptor, opcode != INVOKESTATIC);
       if (arguments.size() == 2 && DEFAULTS.matcher(method).matches() && positionsIn(arguments.get(0)).isEmpty())
-        arguments.set(1, chosen(arguments.get(1), arguments.get(0).origins));
+        arguments.set(1, chosen(arguments.get(1), Map.of(new Label(), arguments.get(0).origins)));
       Operand target = opcode == INVOKESTATIC ? new Operand() : arguments.get(0);
       Operand value = Operand.of(arguments);
       if (target == receiver && arguments.size() == 1) value.origins.add(new Origin(Kind.MEMBER, StartupCode.getter(holder, method)));
@@ -197,7 +200,8 @@ final class LibraryCaches {
         unkeyed.removeAll(positionsIn(Operand.of(arguments.subList(1, arguments.size() - 1))));
         if (FILLS.matcher(holder + "." + method).matches()) cacheOf(target.isShared, cached).addAll(unkeyed);
         if (WRITES.matcher(holder + "." + method).matches())
-          write(new Write(Set.copyOf(target.origins), target.isShared, unkeyed, last == zero), openGuards());
+          write(new Write(Set.copyOf(target.origins), target.isShared, unkeyed, last == zero),
+              guardsOf(last).isEmpty() ? openGuards() : guardsOf(last));
       }
       if (!positionsIn(value).isEmpty()) {
         Cached callee = of(holder, method + descriptor, depth + 1);
@@ -218,11 +222,13 @@ final class LibraryCaches {
 
     /** A branch ends, and its result may be stored after the guard has closed. */
     private void chooseTop() {
-      if (top() != null && !guards.isEmpty()) push(chosen(pop(1).get(0), openGuards()), 1);
+      if (top() != null) replaceTop(chosen(top(), guards));
     }
 
-    private Operand chosen(Operand value, Set<Origin> open) {
-      if (open.isEmpty() || positionsIn(value).isEmpty()) return value;
+    private Operand chosen(Operand value, Map<Label, Set<Origin>> branches) {
+      if (branches.isEmpty() || positionsIn(value).isEmpty()) return value;
+      Set<Guard> open = new HashSet<>();
+      branches.forEach((branch, fields) -> fields.forEach(field -> open.add(new Guard(branch, field))));
       Operand chosen = Operand.of(List.of(value));
       for (Origin origin : value.origins) {
         if (origin.kind() != Kind.PARAMETER) continue;
@@ -244,9 +250,9 @@ final class LibraryCaches {
     /** Returns the guards under which every parameter has entered the value. */
     private Set<Origin> guardsOf(Operand value) {
       List<Choice> all = value.origins.stream().filter(one -> one.kind() == Kind.PARAMETER).map(this::choiceOf).toList();
-      Set<Origin> common = new HashSet<>(all.isEmpty() ? Set.of() : all.get(0).guards());
+      Set<Guard> common = new HashSet<>(all.isEmpty() ? Set.of() : all.get(0).guards());
       for (Choice one : all) common.retainAll(one.guards());
-      return common;
+      return common.stream().map(Guard::field).collect(Collectors.toSet());
     }
 
     private void write(Write write, Set<Origin> open) {

@@ -60,6 +60,12 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
     return stack.isEmpty() ? null : stack.get(stack.size() - 1);
   }
 
+  /** Replaces the top value in each of its slots. */
+  void replaceTop(Operand value) {
+    Operand old = top();
+    for (int slot = stack.size() - 1; slot >= 0 && stack.get(slot) == old; slot--) stack.set(slot, value);
+  }
+
   void jump(Label target, boolean isAlways) {
     join(target, new Frame(new ArrayList<>(stack), new HashMap<>(locals)));
     if (isAlways) isReachable = false;

@@ -23,7 +23,8 @@ class LibraryCachesTest {
   record Values(String lazy, String flagged, String early, String atomic, String named, @DefaultValue("0") String mailer,
       @DefaultValue("0") String keyed, String refreshed, String buffered, String local, String json,
       String instance, String helped, String started, String either, String locked, String chosen, String inverted,
-      String copied, String defaulted, String optional, String once, String appended, String preferred, String compared) {}
+      String copied, String defaulted, String optional, String once, String appended, String preferred, String compared,
+      String held, long wide, String joined) {}
 
   static class Service {
     final ObjectProvider<Values> values;
@@ -59,6 +60,9 @@ class LibraryCachesTest {
       used.put("app.appended", library.appended("" + now.appended()));
       used.put("app.preferred", library.preferred("" + now.preferred()));
       used.put("app.compared", library.compared("" + now.compared()));
+      used.put("app.held", library.held("" + now.held()));
+      used.put("app.wide", "" + library.wide(now.wide()));
+      used.put("app.joined", library.joined("" + now.joined()));
       used.put("app.keyed", library.keyed(now.keyed()));
       used.put("app.refreshed", library.refreshed("" + now.refreshed()));
       used.put("app.buffered", library.buffered("" + now.buffered()));
@@ -80,7 +84,7 @@ class LibraryCachesTest {
       Service service = context.getBean(Service.class);
       List<String> named = TestApplication.namedOf(context, service.used().keySet().toArray(String[]::new));
       List<String> stale = service.used().entrySet().stream().filter(one -> !one.getValue().equals("7")).map(Map.Entry::getKey).toList();
-      assertEquals(15, stale.size());
+      assertEquals(17, stale.size());
       assertEquals(stale, named);
     }
   }

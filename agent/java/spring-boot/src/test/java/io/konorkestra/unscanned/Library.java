@@ -48,6 +48,10 @@ public class Library {
   private String appended;
   private String preferred;
   private String compared;
+  private final AtomicReference<String> held = new AtomicReference<>();
+  private long wide;
+  private boolean hasWide;
+  private String joined = "";
 
   public String lazy(String url) {
     if (connection == null) connection = new StringBuilder(url);
@@ -158,6 +162,22 @@ public class Library {
 
   public String compared(String url) {
     return compared = compared == null || !compared.equals(url) ? url : compared;
+  }
+
+  public String held(String url) {
+    held.set(held.get() == null ? url : held.get());
+    return held.get();
+  }
+
+  public long wide(long millis) {
+    wide = hasWide ? wide : millis;
+    hasWide = true;
+    return wide;
+  }
+
+  public String joined(String url) {
+    joined = joined.isEmpty() ? url : joined + " " + url;
+    return joined.substring(joined.lastIndexOf(' ') + 1);
   }
 
   public String keyed(String url) {
