@@ -50,8 +50,21 @@ test('the folder around the data does not take its place', async t => {
   t.regex(await problem(volume('a'), volume()), /without its data at \/data/)
   t.regex(await problem(folder('a'), folder('')), /without its data at \/data/)
   t.is(await problem({ ...folder('a'), target: '/data/a' }, folder('')), '')
+  t.regex(
+    await problem({ ...folder('a'), target: '/data/db' }, folder('')),
+    /move its contents into \S+big\/db$/,
+  )
   move('a/table', 'table')
   t.is(await problem(volume('a'), volume()), '')
+})
+
+test('a volume may split into subpaths, if they keep every file at its path', async t => {
+  const { change, move } = server(t, { 'a/table': 'orders', 'a/log': 'started', 'b/.keep': '' })
+  const mounts = ['a', 'b'].map(name => ({ ...volume(name), target: `/data/${name}` }))
+  const split = { ...change(volume(), volume()), mounts }
+  t.is(await abandonedData(split), undefined)
+  move('a/table', 'table')
+  t.regex((await abandonedData(split)) ?? '', /which is in volume big:/)
 })
 
 test('a changed subpath in an unreadable volume needs a confirmation, and its rollback does not', async t => {

@@ -6,8 +6,9 @@ import { join, relative } from 'node:path'
 import { isWithin, overlaps } from './folder-files.ts'
 import type { Placement } from './place-mounts.ts'
 import { releasePathOf } from './release-files.ts'
-import { isSameSlot, type Mount, volumeParts } from './storage-record.ts'
+import { hasStorageOf, isSameSlot, type Mount, volumeParts } from './storage-record.ts'
 import {
+  contains,
   hasData,
   hasWrittenData,
   isUnreadableVolume,
@@ -94,9 +95,9 @@ export async function leftoverData(change: MountChange): Promise<readonly string
   const isNew = (one: Mount) => !before.some(old => isSameSlot(one, old))
   const found = new Set<string>()
   for (const old of before.filter(one => one.isWritable)) {
-    const { service, source, target } = old
+    const { service, target } = old
     const takesOver = (one: Mount) =>
-      one.source === source || isSameSlot(one, old) || (one.target === target && isNew(one))
+      hasStorageOf(one, old) || isSameSlot(one, old) || (one.target === target && isNew(one))
     if (!mounts.some(takesOver) && (await losesData({ service, old, next: undefined }, change)))
       found.add(`the data that ${service} had at ${target} stays in ${nameOf(old)}`)
   }
@@ -125,7 +126,7 @@ export async function hasOwnData(mount: Mount, change: MountChange): Promise<boo
 /** Lists the earlier writable mounts that the release replaces or drops. */
 export function replacements(change: StorageChange): readonly Replacement[] {
   const replaced = change.mounts.flatMap(next =>
-    replacedBy(next, change).map(old => ({ service: next.service, old, next })),
+    replacedBy(next, change).map(old => ({ service: next.service, old, next: partFor(old, next, change) })),
   )
   const dropped = change.expected
     .filter(({ service, old }) => !replaced.some(one => one.old === old && one.service === service))
@@ -191,6 +192,13 @@ function folderOf(mount: Mount, target: string, known: KnownStorage): Mount | un
   return { ...mount, kind: 'bind', source: join(root, relative(mount.target, target)), target }
 }
 
+/** A mount around both the source and the target of an earlier one replaces it with only one of its folders. */
+function partFor(old: Mount, next: Mount, known: KnownStorage): Mount {
+  const isAround =
+    old.target !== next.target && isWithin(next.target, old.target) && contains(next, old, known)
+  return (isAround ? folderOf(next, old.target, known) : undefined) ?? next
+}
+
 /** A new mount inside an earlier one hides a folder of it. Returns that folder as a bind mount. */
 function hiddenBy(mount: Mount, change: StorageChange): readonly Mount[] {
   return change.before.flatMap(old => {
@@ -213,11 +221,18 @@ export async function losesData(replacement: Replacement, change: MountChange): 
   // Written files follow their folder, even if its path is a symlink.
   if (next !== undefined && change.transfers.some(({ from }) => from.path === old.source)) return false
   if (old.source === change.dataDir || isSystemPath(old.source)) return false
-  if (!(await hasWrittenData(old, change))) return false
+  // The parts of a split mount keep their files at the same paths in the container.
+  const parts = change.mounts.filter(
+    one =>
+      one.service === replacement.service &&
+      isWithin(old.target, one.target) &&
+      folderOf(old, one.target, change)?.source === pathOf(one, change),
+  )
+  if (!(await hasWrittenData(old, change, parts))) return false
   if (next === undefined) return true
   const isFromGit = (await releasePathOf(change.dataDir, next.source)) !== undefined
   const [from, to] = [pathOf(old, change), pathOf(next, change)]
-  const isWidened = old.target === next.target && from !== undefined && to !== undefined && isWithin(to, from)
+  const isWidened = old.target === next.target && contains(next, old, change)
   if (!isFromGit && !isWidened) return !(await hasData(next, change))
   // A folder from Git, or one around the data, is never empty, so compare the names in it.
   if (old.target !== next.target || from === undefined || to === undefined) return false

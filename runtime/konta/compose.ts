@@ -66,7 +66,7 @@ import {
 import type { KontaSettings } from './settings.ts'
 import type { Release, Traits } from './state.ts'
 import { untilHealthy } from './until-healthy.ts'
-import { refreshed, vanishedData, vanishedSources, withInode } from './vanished-folders.ts'
+import { refreshed, serverPathOf, vanishedData, vanishedMounts, withInode } from './vanished-folders.ts'
 
 /** Limits the recorded mounts of an application that fails many times in a row. */
 const PENDING_MAX = 1_000
@@ -120,12 +120,12 @@ export class Compose {
     const own = (await listContainers(this.#owner)).filter(isOurService)
     const dataDir = await realpath(this.#owner.dataDir).catch(() => this.#owner.dataDir)
     const checked = await Promise.all(own.map(one => withReplacedFolder(dataDir, one)))
-    const vanished = new Map<string, readonly string[]>()
+    const vanished = new Map<string, readonly Mount[]>()
     for (const app of new Set(own.map(one => one.app)))
-      vanished.set(app, await vanishedSources(await this.#recordedMounts(app), checked))
+      vanished.set(app, await vanishedMounts(await this.#recordedMounts(app), checked))
     const marked = checked.map(one => {
-      const lost = one.mounts.find(({ source }) => vanished.get(one.app)?.includes(source))
-      return lost === undefined ? one : { ...one, vanishedFolder: lost.source }
+      const lost = vanished.get(one.app)?.find(old => one.mounts.some(({ source }) => source === old.source))
+      return lost === undefined ? one : { ...one, vanishedFolder: serverPathOf(lost) }
     })
     return withDefinitions(await withExitCauses(marked))
   }
@@ -402,7 +402,8 @@ async function recordStorage(
   const mounts = observed.map(mount => {
     const image = planned.find(({ service }) => service === mount.service)?.image ?? mount.image
     const standIn = record.mounts.find(({ source }) => source === mount.source)?.standIn
-    return withInode(dataDir, { ...mount, image, ...(standIn && { standIn }) })
+    const device = planned.find(({ source }) => source === mount.source)?.device
+    return withInode(dataDir, { ...mount, image, ...(device && { device }), ...(standIn && { standIn }) })
   })
   const settled = settledStorage(withReplaced(record, replaced), await Promise.all(mounts))
   await writeStorage(dataDir, app, { ...settled, services: programsOf(project, model) })

@@ -75,6 +75,19 @@ testWithDocker('a changed subpath is a change of storage, on an engine that moun
   return t.is(inside('db', 'cat /data/table'), 'orders')
 })
 
+testWithDocker('a service may borrow a subpath, and a failed change to one is rolled back', async t => {
+  const { deploy, inside, now } = oneApp(t)
+  const narrow = [{ type: 'volume', source: 'data', target: '/data', volume: { subpath: 'a' } }]
+  await deploy(release(['data:/data']))
+  inside('db', '/bin/busybox mkdir /data/a; echo orders > /data/a/table')
+  await deploy(release(narrow, { command: sh('exit 1') }), {}, FAILED)
+  t.regex((await now()).reason, /rolled back to/)
+  for (const environment of [{ A: '1' }, { A: '2' }]) {
+    const { services, volumes } = release(narrow, { environment })
+    await deploy({ volumes, services: { ...services, backup: { ...CHECKED, volumes_from: ['db'] } } })
+  }
+})
+
 testWithDocker('data may swap targets with other data, but not with empty storage', async t => {
   const { deploy, inside, now, run } = oneApp(t)
   await deploy(release(['data:/data', 'logs:/logs']))
@@ -105,6 +118,39 @@ testWithDocker('a repair waits for a folder that has vanished', async t => {
   t.is((await konta('run', name, '--allow-empty')).code, SUCCESS)
   docker('stop', `${name}-db-1`)
   await run()
+})
+
+testWithDocker('folders: reports a start without the disk, also after a restart', async t => {
+  const { name, deploy, inside, now, run, home } = oneApp(t)
+  const disk = join(home, 'disk')
+  await deploy(release([`${disk}:/data`], { healthcheck: undefined }))
+  inside('db', 'echo orders > /data/table')
+  await run()
+  docker('stop', `${name}-db-1`)
+  renameSync(disk, `${disk}.away`)
+  docker('start', `${name}-db-1`)
+  inside('db', 'echo new > /data/table')
+  docker('restart', `${name}-db-1`)
+  await run()
+  t.regex((await now()).reason, /disk is missing or is a new folder without the data of db/)
+})
+
+testWithDocker('folders: a repair waits for the folder that a volume binds', async t => {
+  const { name, deploy, inside, now, run, home } = oneApp(t)
+  const disk = join(home, 'disk')
+  mkdirSync(disk)
+  const volumes = { data: { driver_opts: { type: 'none', o: 'bind', device: disk } } }
+  await deploy({ ...release(['data:/data']), volumes })
+  inside('db', 'echo orders > /data/table')
+  await run()
+  docker('rm', '-f', `${name}-db-1`)
+  renameSync(disk, `${disk}.away`)
+  mkdirSync(disk)
+  await run(FAILED)
+  t.regex((await now()).reason, new RegExp(`${disk} is missing`))
+  renameSync(`${disk}.away`, disk)
+  await run()
+  t.is(inside('db', 'cat /data/table'), 'orders')
 })
 
 testWithDocker('folders: empty, read-only and temporary ones may vanish', async t => {

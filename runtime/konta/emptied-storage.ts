@@ -12,8 +12,9 @@ import {
 import { type ComposeModel, replicaCountOf, servicesToRun } from './compose-model.ts'
 import { isWithin } from './folder-files.ts'
 import type { ObservedContainer } from './observed-containers.ts'
-import { isSameSlot, type Move } from './storage-record.ts'
-import { hasData, hasWrittenData } from './stored-data.ts'
+import { releasePathOf } from './release-files.ts'
+import { isSameSlot, type Mount, type Move } from './storage-record.ts'
+import { contains, hasData, hasWrittenData } from './stored-data.ts'
 
 /** Limits the moves of earlier releases. */
 const MOVES_MAX = 100
@@ -29,10 +30,16 @@ export async function plannedMoves(known: readonly Move[], change: StorageChange
     const seen = known.find(one => isSameMove(one, { old, next }))
     // After the first attempt, the new storage may have only what a failed release wrote.
     const hadData =
-      (await hasWrittenData(old, change, next)) || (seen?.hadData ?? (await hasWrittenData(next, change)))
+      (await hasWrittenData(old, change, [next])) || (seen?.hadData ?? (await seemsMoved(old, next, change)))
     moves.push({ old, next, hadData })
   }
   return [...moves, ...known.filter(one => !moves.some(other => isSameMove(one, other))).slice(0, MOVES_MAX)]
+}
+
+/** Data in the new storage is no sign of a move if the old storage contains it, or had its files from Git. */
+async function seemsMoved(old: Mount, next: Mount, change: StorageChange): Promise<boolean> {
+  if (contains(old, next, change) || (await releasePathOf(change.dataDir, old.source))) return false
+  return hasWrittenData(next, change)
 }
 
 function isSameMove(one: Move, other: Pick<Move, 'old' | 'next'>): boolean {
@@ -45,7 +52,7 @@ export async function movedData(moves: readonly Move[], change: StorageChange): 
   for (const { old, next, hadData } of moves) {
     const back = { service: old.service, old: next, next: old }
     if (!hadData || storageAt(old, change)?.source !== old.source) continue
-    if (!(await hasWrittenData(old, change, next)) && (await losesData(back, change)))
+    if (!(await hasWrittenData(old, change, [next])) && (await losesData(back, change)))
       found.push(lossOf(back, await remedyFor(back, change)))
   }
   return found

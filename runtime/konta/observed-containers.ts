@@ -148,27 +148,38 @@ export async function withExitCauses(
 ): Promise<readonly ObservedContainer[]> {
   const open = containers.filter(one => hasExitedCleanly(one) && one.isStopped !== true)
   if (open.length === 0) return containers
-  const filters = [
-    'event=start',
-    'event=kill',
-    'event=stop',
-    'event=die',
-    ...open.map(({ id }) => `container=${id}`),
-  ]
-  const { stdout } = await runCommand('docker', [
-    'events',
-    '--since=1',
-    `--until=${new Date().toISOString()}`,
-    '--format={{.Actor.ID}} {{.Action}}',
-    ...filters.map(filter => `--filter=${filter}`),
-  ])
-  const events = stdout.split('\n')
+  const events = await eventsOf(open, ['start', 'kill', 'stop', 'die'], '{{.Actor.ID}} {{.Action}}')
   return containers.map(one => {
     if (!open.includes(one)) return one
     const since = events.slice(events.lastIndexOf(`${one.id} start`) + 1)
     const has = (action: string): boolean => since.includes(`${one.id} ${action}`)
     return { ...one, isStopped: has('kill') || has('stop'), isEndUnknown: !has('die') }
   })
+}
+
+/** Returns the starts of a container before its latest one, as far as Docker remembers them. */
+export async function earlierStartsOf(container: ObservedContainer): Promise<readonly number[]> {
+  const times = await eventsOf([container], ['start'], '{{.TimeNano}}')
+  return times.flatMap(text => (text === '' ? [] : [Number(text) / 1e6])).slice(0, -1)
+}
+
+async function eventsOf(
+  containers: readonly ObservedContainer[],
+  actions: readonly string[],
+  format: string,
+): Promise<readonly string[]> {
+  const filters = [
+    ...actions.map(action => `event=${action}`),
+    ...containers.map(({ id }) => `container=${id}`),
+  ]
+  const { stdout } = await runCommand('docker', [
+    'events',
+    '--since=1',
+    `--until=${new Date().toISOString()}`,
+    `--format=${format}`,
+    ...filters.map(filter => `--filter=${filter}`),
+  ])
+  return stdout.split('\n')
 }
 
 /** Adds the driver of each named volume, and the settings of each network. */

@@ -163,12 +163,12 @@ async function hasTrackedFiles(root: string, source: string): Promise<boolean> {
   )
 }
 
-export async function hasFiles(path: string, except?: string): Promise<boolean> {
+export async function hasFiles(path: string, except: readonly string[] = []): Promise<boolean> {
   try {
     if (!(await stat(path)).isDirectory()) return true
     for (const entry of await readdir(path, { withFileTypes: true })) {
       const child = join(path, entry.name)
-      if (child !== except && (entry.isDirectory() ? await hasFiles(child, except) : isContent(entry)))
+      if (!except.includes(child) && (entry.isDirectory() ? await hasFiles(child, except) : isContent(entry)))
         return true
     }
     return false

@@ -33,6 +33,7 @@ import {
   withoutTag,
   writeStorage,
 } from './storage-record.ts'
+import { withDevice } from './stored-data.ts'
 import {
   additionsOf,
   earlySuccessors,
@@ -43,7 +44,7 @@ import {
   successions,
 } from './successions.ts'
 import { programOf } from './successors.ts'
-import { vanishedData, vanishedSources } from './vanished-folders.ts'
+import { serverPathOf, vanishedData, vanishedMounts } from './vanished-folders.ts'
 import { anyTagOf, imageVolumesOf, inspectVolumes, mountsSubpaths } from './volumes.ts'
 
 export interface StorageRequest extends SuccessionRequest {
@@ -177,7 +178,8 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
       (one.isWritable && reclaimed.some(({ source }) => source === one.source))
     return held.filter(isContested).map(mount => ({ holder, mount }))
   })
-  return { mounts, transfers, overrides, reused, replaced, inherited, moves, contested, outdated }
+  const located = mounts.map(one => withDevice(one, change))
+  return { mounts: located, transfers, overrides, reused, replaced, inherited, moves, contested, outdated }
 }
 
 export async function handoversOf(request: StorageRequest): Promise<readonly Handover[]> {
@@ -290,7 +292,7 @@ async function subpathOf(
 /** Lists the mounts of the Compose file, and the anonymous volumes that the images add. */
 async function wantedMounts(request: StorageRequest): Promise<readonly Mount[]> {
   const { dataDir, app, project, folder, model, images, isDryRun } = request
-  const vanished = request.allowEmpty ? [] : await vanishedSources(request.record.mounts)
+  const vanished = request.allowEmpty ? [] : (await vanishedMounts(request.record.mounts)).map(serverPathOf)
   const folders = { data: dataDir, release: folder, shared: join(dataDir, 'shared', app), vanished }
   const mounts: Mount[] = []
   for (const [service, definition] of Object.entries(servicesToRun(model))) {

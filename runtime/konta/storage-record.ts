@@ -1,6 +1,7 @@
 import { mkdir, readdir, readFile, stat } from 'node:fs/promises'
 import { basename, join, posix } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { isWithin } from './folder-files.ts'
 import { writeAtomically } from './state-file.ts'
 
 const RETIRED_MAX = 100
@@ -16,6 +17,8 @@ export interface Mount {
   readonly isWritable: boolean
   /** A healthy release has taken its place, with the data or with the user's consent. */
   readonly isReplaced?: boolean
+  /** The folder of the server that a volume binds with its `driver_opts`. */
+  readonly device?: string
   /** Identifies the folder of the server in which konta last saw the data. */
   readonly inode?: string
   /** Identifies the oldest entry of a folder that the service filled in place of that one. */
@@ -136,6 +139,11 @@ export function volumeSource(name: string, subpath = ''): string {
 export function volumeParts(source: string): { readonly name: string; readonly subpath: string } {
   const [name = '', ...folders] = source.split('/')
   return { name, subpath: folders.join('/') }
+}
+
+/** Whether `one` has the storage of `old`. Docker reports no `subpath` for a volume that comes from `volumes_from`. */
+export function hasStorageOf(one: Mount, old: Mount): boolean {
+  return old.kind === 'volume' ? isWithin(old.source, one.source) : one.source === old.source
 }
 
 export function withoutTag(image: string): string {

@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { declaresDriver, type VolumeDefinition } from './attachments.ts'
+import { isWithin } from './folder-files.ts'
 import { hasFiles } from './persistent-mounts.ts'
 import { type ReleasePath, releasePathOf, writtenNames } from './release-files.ts'
 import { type Mount, volumeParts } from './storage-record.ts'
@@ -16,15 +17,29 @@ export interface KnownStorage {
 }
 
 /** Storage that konta cannot read, such as a network share, counts as having data. Files of `inner` do not count. */
-export async function hasData(mount: Mount, known: KnownStorage, inner?: Mount): Promise<boolean> {
+export async function hasData(
+  mount: Mount,
+  known: KnownStorage,
+  inner: readonly Mount[] = [],
+): Promise<boolean> {
   if (isUnreadableVolume(mount, known)) return true
   if (definitionOf(mount, known)?.driver_opts?.['type'] === 'tmpfs') return false
   const path = pathOf(mount, known)
-  return path !== undefined && holdsData(path, inner && pathOf(inner, known))
+  return (
+    path !== undefined &&
+    holdsData(
+      path,
+      inner.flatMap(one => pathOf(one, known) ?? []),
+    )
+  )
 }
 
 /** Like `hasData`, but the files from Git do not count. */
-export async function hasWrittenData(mount: Mount, known: KnownStorage, inner?: Mount): Promise<boolean> {
+export async function hasWrittenData(
+  mount: Mount,
+  known: KnownStorage,
+  inner: readonly Mount[] = [],
+): Promise<boolean> {
   const place = await releasePathOf(known.dataDir, mount.source)
   return place === undefined ? hasData(mount, known, inner) : (await writtenData(place)).length > 0
 }
@@ -36,7 +51,7 @@ export async function writtenData(place: ReleasePath): Promise<readonly string[]
   return found
 }
 
-export async function holdsData(path: string, except?: string): Promise<boolean> {
+export async function holdsData(path: string, except: readonly string[] = []): Promise<boolean> {
   const stats = await stat(path).catch(() => undefined)
   // A socket or a device has no size.
   return stats?.isDirectory() === false ? stats.size > 0 : hasFiles(path, except)
@@ -56,6 +71,19 @@ export function pathOf(mount: Mount, known: KnownStorage): string | undefined {
   const volume = definitionOf(mount, known)
   const root = volume && (boundFolderOf(volume) ?? known.volumes.get(volume.name)?.mountpoint)
   return root === undefined ? undefined : join(root, volumeParts(mount.source).subpath)
+}
+
+/** Whether the storage of one mount includes that of another. */
+export function contains(outer: Mount, inner: Mount, known: KnownStorage): boolean {
+  const [folder, path] = [pathOf(outer, known), pathOf(inner, known)]
+  return folder !== undefined && path !== undefined && isWithin(folder, path)
+}
+
+/** Adds the folder of the server that the mount's volume binds. */
+export function withDevice(mount: Mount, known: KnownStorage): Mount {
+  const volume = definitionOf(mount, known)
+  const device = volume && boundFolderOf(volume) !== undefined ? pathOf(mount, known) : undefined
+  return device === undefined ? mount : { ...mount, device }
 }
 
 function definitionOf({ kind, source }: Mount, known: KnownStorage): VolumeDefinition | undefined {

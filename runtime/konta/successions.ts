@@ -5,7 +5,7 @@ import { type ComposeModel, type ComposeService, servicesToRun } from './compose
 import { overlaps } from './folder-files.ts'
 import type { ObservedContainer } from './observed-containers.ts'
 import type { OtherApp, OtherApps } from './other-apps.ts'
-import { isSameSlot, type Mount, retiredOf, type StorageRecord } from './storage-record.ts'
+import { hasStorageOf, isSameSlot, type Mount, retiredOf, type StorageRecord } from './storage-record.ts'
 import { type Abandoned, type Candidate, programOf, successorsOf } from './successors.ts'
 
 export interface SuccessionRequest {
@@ -123,7 +123,7 @@ export function isBorrowed(
   all: readonly Mount[],
 ): boolean {
   if (donors.some(one => one.startsWith('container:'))) return true
-  const isShared = all.some(one => one.service !== old.service && one.source === old.source)
+  const isShared = all.some(one => one.service !== old.service && hasStorageOf(one, old))
   return donors.length > 0 && (old.kind === 'anonymous' || isShared)
 }
 

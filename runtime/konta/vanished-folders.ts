@@ -4,7 +4,7 @@ import { readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isSystemPath } from './abandoned-data.ts'
 import { isWithin } from './folder-files.ts'
-import type { ObservedContainer } from './observed-containers.ts'
+import { type ObservedContainer, earlierStartsOf } from './observed-containers.ts'
 import type { Mount } from './storage-record.ts'
 import { holdsData } from './stored-data.ts'
 
@@ -14,15 +14,25 @@ const TMPFS = 0x01021994
 const ENTRIES_MAX = 1_000
 /** File systems use a coarser clock than Docker. */
 const CLOCK_TICK_MS = 20
+/** Docker reports a start after the program has begun. */
+const EVENT_DELAY_MS = 100
+/** An earlier run may have used the recorded folder, so only a file that soon follows its start counts as its own. */
+const FIRST_WRITE_MS = 60_000
 
 interface Identity {
   readonly id: string
   readonly bornMs: number
 }
 
+/** Returns the path of a bind mount, or of a volume that binds one. Any other volume has only its name. */
+export function serverPathOf({ device, source }: Mount): string {
+  return device ?? source
+}
+
 /** Whether a mount is a writable path of the server that outlives releases and reboots. */
-export async function isLasting(dataDir: string, { kind, source, isWritable }: Mount): Promise<boolean> {
-  if (kind !== 'bind' || !isWritable) return false
+export async function isLasting(dataDir: string, mount: Mount): Promise<boolean> {
+  const source = serverPathOf(mount)
+  if (!source.startsWith('/') || !mount.isWritable) return false
   if (isWithin(dataDir, source)) return isWithin(join(dataDir, 'shared'), source)
   // A location that also has konta's own records lasts as long as they do.
   if (isSystemPath(source) || TEMPORARY.some(root => isWithin(root, source) && !isWithin(root, dataDir)))
@@ -34,8 +44,8 @@ export async function isLasting(dataDir: string, { kind, source, isWritable }: M
 /** Records which folder or file has the mount's data, and forgets one that has none. */
 export async function withInode(dataDir: string, mount: Mount): Promise<Mount> {
   const { inode: _, ...rest } = mount
-  const hasData = (await isLasting(dataDir, mount)) && (await isFilled(mount.source))
-  const identity = hasData ? await identityOf(mount.source) : undefined
+  const hasData = (await isLasting(dataDir, mount)) && (await isFilled(serverPathOf(mount)))
+  const identity = hasData ? await identityOf(serverPathOf(mount)) : undefined
   return identity === undefined ? rest : { ...rest, inode: identity.id }
 }
 
@@ -50,13 +60,13 @@ export async function refreshed(
   return (await hasVanished(mount, [])) ? mount : withInode(dataDir, mount)
 }
 
-/** Returns the recorded paths that are missing, or that a folder without their data has replaced. */
-export async function vanishedSources(
+/** Returns the recorded mounts whose path is missing, or has been replaced by a folder without their data. */
+export async function vanishedMounts(
   before: readonly Mount[],
   containers: readonly ObservedContainer[] = [],
-): Promise<readonly string[]> {
-  const found: string[] = []
-  for (const mount of before) if (await hasVanished(mount, containers)) found.push(mount.source)
+): Promise<readonly Mount[]> {
+  const found: Mount[] = []
+  for (const mount of before) if (await hasVanished(mount, containers)) found.push(mount)
   return found
 }
 
@@ -65,19 +75,18 @@ export async function vanishedData(
   before: readonly Mount[],
   mounts: readonly Mount[],
 ): Promise<readonly string[]> {
-  const sources = await vanishedSources(before)
-  return mounts
-    .filter(({ source }) => sources.includes(source))
-    .map(
-      ({ service, source, target }) =>
-        `${service} would start without its data at ${target}, because ${source} is missing or is a new folder without that data: mount its disk or restore the folder`,
-    )
+  const vanished = await vanishedMounts(before)
+  return mounts.flatMap(({ service, source, target }) => {
+    const lost = vanished.find(one => one.source === source)
+    if (lost === undefined) return []
+    return `${service} would start without its data at ${target}, because ${serverPathOf(lost)} is missing or is a new folder without that data: mount its disk or restore the folder`
+  })
 }
 
 async function hasVanished(mount: Mount, containers: readonly ObservedContainer[]): Promise<boolean> {
-  const { inode, source } = mount
-  if (inode === undefined || inode === (await identityOf(source))?.id) return false
-  return !(await isFilled(source)) || (await standInOf(mount, containers)) !== undefined
+  const path = serverPathOf(mount)
+  if (mount.inode === undefined || mount.inode === (await identityOf(path))?.id) return false
+  return !(await isFilled(path)) || (await standInOf(mount, containers)) !== undefined
 }
 
 /**
@@ -85,19 +94,24 @@ async function hasVanished(mount: Mount, containers: readonly ObservedContainer[
  * empty. The files of a migration or a restore exist before the container starts.
  */
 async function standInOf(
-  { inode, source, standIn }: Mount,
+  mount: Mount,
   containers: readonly ObservedContainer[],
 ): Promise<string | undefined> {
-  const folder = inode === undefined ? undefined : await identityOf(source)
-  const oldest = folder === undefined || folder.id === inode ? undefined : await oldestEntryOf(source)
+  const { inode, source, standIn } = mount
+  const path = serverPathOf(mount)
+  const folder = inode === undefined ? undefined : await identityOf(path)
+  const oldest = folder === undefined || folder.id === inode ? undefined : await oldestEntryOf(path)
   if (folder === undefined || oldest === undefined) return undefined
-  const hasStartedEmpty = containers.some(({ status, startedAt, replacedFolder, mounts }) => {
-    const startMs = Date.parse(startedAt)
-    const isOnIt =
-      status === 'running' && replacedFolder !== source && mounts.some(one => one.source === source)
-    return isOnIt && folder.bornMs <= startMs && startMs <= oldest.bornMs + CLOCK_TICK_MS
-  })
-  return hasStartedEmpty || oldest.id === standIn ? oldest.id : undefined
+  if (oldest.id === standIn) return standIn
+  const precedes = (startMs: number, toleranceMs: number) =>
+    folder.bornMs <= startMs && startMs <= oldest.bornMs + toleranceMs
+  for (const one of containers) {
+    if (one.replacedFolder === source || one.mounts.every(held => held.source !== source)) continue
+    if (one.status === 'running' && precedes(Date.parse(one.startedAt), CLOCK_TICK_MS)) return oldest.id
+    for (const startMs of await earlierStartsOf(one))
+      if (precedes(startMs, EVENT_DELAY_MS) && oldest.bornMs - startMs <= FIRST_WRITE_MS) return oldest.id
+  }
+  return undefined
 }
 
 async function oldestEntryOf(folder: string): Promise<Identity | undefined> {
