@@ -13,7 +13,7 @@ const TRIES_MAX = 100
 
 /**
  * A block has the returned port, the next one, which Vault also binds, and a lock. A returned port stays free until its
- * program binds it, so this process listens on the lock until it exits. No test in any process then gets the same block.
+ * program binds it, so this process listens on the lock until it exits. No other test then gets the same block.
  */
 const BLOCK_SIZE = 3
 
