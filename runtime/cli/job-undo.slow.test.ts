@@ -1,19 +1,22 @@
 import test, { type ExecutionContext } from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { konorWithServer, manifests } from '../../simulations/kit/central.test.kit.ts'
+import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 async function startShop(t: ExecutionContext) {
-  const { root, control, konor: run } = await konorWithServer(t)
+  const { root, control, url, rootKey, home, konor: run } = await konorWithServer(t)
   const declared = manifests(
     'ConfigSet /shop { entries: { pool: 10 } }',
     'Group shop { sets: [/shop], policy: eventual }',
   )
   await root('POST', 'apply', declared, { prefer: 'wait=20' })
   const konor = (line: string) => run(line.split(' '))
+  const env = { KONOR_URL: url, KONOR_API_KEY: rootKey }
+  const start = (line: string) => spawnKonor(t, line.split(' '), { cwd: home, env })
   const set = async (entries: object, prefer = 'wait=20'): Promise<string> =>
     (await root('PATCH', 'config/shop/', { set: entries }, { prefer })).body.id
   const values = async () => (await control.effective('shop')).entries
-  return { root, control, konor, set, values }
+  return { root, control, konor, start, set, values }
 }
 
 test('job undo previews, passes a freeze, keeps other keys, and exits with 4 on a conflict', async t => {
@@ -71,7 +74,7 @@ test('the waiter of a replaced job follows its successor, and gets its outcome a
 })
 
 test('--wait on a repeated write follows the job that still rolls the value out', async t => {
-  const { root, konor, set } = await startShop(t)
+  const { root, konor, start, set } = await startShop(t)
   const window = '{ freezes: [{ from: "2000-01-01", to: "2999-01-01" }] }'
   const closed = manifests(
     `Policy closed { uses: constrained, with: ${window} }`,
@@ -79,9 +82,11 @@ test('--wait on a repeated write follows the job that still rolls the value out'
   )
   await root('POST', 'apply', closed, { prefer: 'wait=20' })
   const rolling = await set({ pool: 20 }, 'wait=0')
-  const { code, err } = await konor('config set /shop pool=20 --wait --timeout 1s')
-  t.not(code, 0)
-  t.true(err.includes(`job ${rolling} is still running`), err)
+  const waiter = start('config set /shop pool=20 --wait')
+  await waiter.waitUntil('it follows the first job', () => waiter.stderr.includes(`job ${rolling} running`))
+  await konor(`job cancel ${rolling} --abort`)
+  t.like(await waiter.exited, { code: 8 })
+  t.regex(waiter.stderr, /KONOR_CLI_ROLLOUT_FAILED/)
 })
 
 test('a group that runs parts of two versions is reported so, and --from names what it reverts', async t => {
