@@ -100,8 +100,8 @@ export const REPORTS_WAITING_MAX = 32
 /** Inputs of reconnecting agents that are recorded without delay. After that, one record is written per interval. */
 export const RECONNECT_BURST_MAX = 16
 /**
- * A leader that has not appended for a lease records a whole batch, even if it changes nothing. At 1 s,
- * the reconnect of 10,000 agents therefore writes 2 MB instead of 0.6 MB.
+ * After `LEASE_MS` without an append, the leader records the next batch, even if the batch changes nothing. A short
+ * interval keeps that batch small. With an interval of 1 s, 10,000 reconnecting agents write 2 MB instead of 0.6 MB.
  */
 export const RECONNECT_RECORD_INTERVAL_MS = 250
 /** Maximum groups per report. All resulting messages must fit in the fold of one input. */
