@@ -21,6 +21,8 @@ export interface DesiredState {
   readonly processes?: readonly string[]
   /** The group's processes count their requests, also between rollouts, so that the agent has a baseline. */
   readonly watchRequests?: boolean
+  /** The node was broken before the offer of its newest revision. That fault must not reject the revision. */
+  readonly excused?: true
   /** Increases when an admin retries. The agent then clears any quarantine or verdict for these revisions. */
   readonly retry: number
   /** True if the node has left the group. The agent deletes the group's generations and notifies its processes. */

@@ -21,6 +21,10 @@ export interface GroupReport {
   readonly processes: number
   /** The status of each process that reads the group on this node, unhealthy ones first. Older agents omit it. */
   readonly programs?: readonly ProcessReport[]
+  /** The processes outside `spec.processes` that ended cleanly during the bake. `programs` omits them. */
+  readonly ended?: readonly string[]
+  /** The agent cannot write even a small file. */
+  readonly unwritable?: true
 }
 
 /**
@@ -46,6 +50,14 @@ export interface ProcessReport {
   readonly said?: string
   /** Set while the process has not yet run the candidate for a whole bake without interruption. */
   readonly baking?: boolean
+  /** With `baking`: the process finished a bake of the candidate before it restarted. */
+  readonly baked?: true
+  /** With `baking`: the process lacks only uptime, so other nodes can finish the bake for it. */
+  readonly young?: true
+  /** With `baking`, in a group that lists no processes: it stopped cleanly, and did not return soon. */
+  readonly stopped?: true
+  /** The group has `spec.processes`, which omits this process. */
+  readonly unlisted?: true
   /** How often the process restarted on the candidate. Absent means 0. */
   readonly restarts?: number
   /** How often the process crashed on the candidate. Absent means 0. */

@@ -155,6 +155,13 @@ export class MessageFields {
     return this.#get(name) !== undefined
   }
 
+  /** Returns those of the optional boolean fields that are true. */
+  flags<Name extends string>(...names: readonly Name[]): { readonly [name in Name]?: true } {
+    const flags: { [name in Name]?: true } = {}
+    for (const name of names) if (this.has(name) && this.boolean(name)) flags[name] = true
+    return flags
+  }
+
   #get(name: string): CborValue | undefined {
     return Object.hasOwn(this.#map, name) ? this.#map[name] : undefined
   }
@@ -188,6 +195,7 @@ export function decodeDesiredState(fields: MessageFields): DesiredState {
         }
       : {}),
     ...(fields.has('watchRequests') ? { watchRequests: fields.boolean('watchRequests') } : {}),
+    ...fields.flags('excused'),
     retry: fields.integer('retry'),
     removed: fields.boolean('removed'),
   }
@@ -241,6 +249,10 @@ export function decodeGroupReport(fields: MessageFields): GroupReport {
           programs: fields.maps('programs', LINK_PROGRAMS_MAX, decodeProgram),
         }
       : {}),
+    ...(fields.has('ended') && {
+      ended: fields.textList('ended', LINK_PROGRAMS_MAX, 'name', LINK_TEXT_LENGTH_MAX),
+    }),
+    ...fields.flags('unwritable'),
   }
 }
 
@@ -255,11 +267,7 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('baking') ? { baking: fields.boolean('baking') } : {}),
     ...(fields.has('restarts') ? { restarts: fields.integer('restarts') } : {}),
     ...(fields.has('crashes') ? { crashes: fields.integer('crashes') } : {}),
-    ...(fields.has('unhealthy') && fields.boolean('unhealthy') ? { unhealthy: true } : {}),
-    ...(fields.has('slow') && fields.boolean('slow') ? { slow: true } : {}),
-    ...(fields.has('restartsOnChange') && fields.boolean('restartsOnChange')
-      ? { restartsOnChange: true }
-      : {}),
+    ...fields.flags('unhealthy', 'slow', 'restartsOnChange', 'baked', 'young', 'stopped', 'unlisted'),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('restartRequired') && {
       restartRequired: fields.textList('restartRequired', RESTART_KEYS_MAX, 'key', RESTART_KEY_LENGTH_MAX),

@@ -82,6 +82,10 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       exits: _exits,
       slow: _slow,
       restartsOnChange: _restarts,
+      baked: _baked,
+      young: _young,
+      stopped: _stopped,
+      unlisted: _unlisted,
       ...one
     } = report
     return { ...one, ...causeField(processCause(report)), since: isoTime(sinceMs) }
