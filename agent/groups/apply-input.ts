@@ -34,6 +34,7 @@ import {
   type InputOf,
   toStage,
   instanceKey,
+  isUnlisted,
 } from './group-state.ts'
 import type { GroupInput } from './group-input.ts'
 import { obtainFailed, obtainLocally } from './reconcile.ts'
@@ -458,7 +459,12 @@ function onBye(draft: Draft, registration: Registration): void {
   withdraw(draft, registration, withInstanceExited)
   change(draft, { programs: withCleanExit(programs, registration, draft.now) })
   change(draft, { inherited: withCount(draft.state.inherited, registration.process, -1) })
-  if (connected !== undefined) leaveBake(draft, registration, withStop)
+  if (connected === undefined) return
+  const stop = {
+    isUnlisted: isUnlisted(draft.state, registration.process),
+    needsRestart: connected.restartRequired !== undefined,
+  }
+  leaveBake(draft, registration, bake => withStop(bake, registration, stop, draft.now))
 }
 
 /**
@@ -494,14 +500,14 @@ function onDisconnected(draft: Draft, registration: Registration): void {
     record.active !== null && isRunByAnother(programs, registration, record.active.activation)
   if (guard !== null && !hasOtherInstance)
     change(draft, { guard: withCrash(guard, process, instance, nowMs) })
-  leaveBake(draft, registration, withDisconnect)
+  leaveBake(draft, registration, bake => withDisconnect(bake, registration, draft.now))
 }
 
 /** An instance has just left. `withLastGone` applies if it had no sibling. */
-function leaveBake(draft: Draft, gone: Registration, withLastGone: typeof withStop): void {
+function leaveBake(draft: Draft, gone: Registration, withLastGone: (bake: Bake) => Bake): void {
   const { programs } = draft.state
   changeBake(draft, bake => {
-    if (!hasInstance(programs.connected, gone.process)) return withLastGone(bake, gone, draft.now)
+    if (!hasInstance(programs.connected, gone.process)) return withLastGone(bake)
     return isRunByAnother(programs, gone, bake.activation)
       ? bake
       : withHandover(bake, gone.process, draft.now)

@@ -1,7 +1,6 @@
 // Tracks how long each process has run a candidate without interruption, and how often it crashed.
 // A policy waits for this evidence, so a crash loop cannot pass a bake by being up at the right moment.
 
-import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { StoredBake } from '../store/group-record.ts'
 import type { Liveness, Now } from './group-input.ts'
 import { GONE_AFTER_MS } from './process-table.ts'
@@ -9,6 +8,10 @@ import { RECONNECT_MS, RESTART_MS } from './ack-round.ts'
 
 /** A process that starts during the bake and exits cleanly within this time is a one-off command. */
 export const ONE_OFF_MS = 5_000
+/** A service that stops cleanly may be restarting for this long. */
+export const STOP_GRACE_MS = 20_000
+/** A process that names keys which need a restart, and stops within this time, stops because of the change. */
+const REQUESTED_STOP_MS = 60_000
 /** A process may be unhealthy for this long, even if the bake is shorter. */
 export const UNHEALTHY_MIN_MS = 10_000
 /** A process that served requests fails its node after this many unanswered polls. There is one per second. */
@@ -23,21 +26,25 @@ export interface Bake {
   readonly processes: ReadonlyMap<string, TrackedProcess>
   /** A process that served requests, and no longer answers. */
   readonly hung?: string
+  /** The services outside `spec.processes` that have stopped cleanly at some time. */
+  readonly ended?: readonly string[]
 }
 
 /** A process by name. It is up while at least one of its instances is connected, so a pool may replace workers. */
-interface TrackedProcess {
+export interface TrackedProcess {
   /** The bake waits for a service to return. Any other process may be a one-off command. */
   readonly isService: boolean
   readonly restarts: number
   readonly crashes: number
+  /** The counters when the process last finished a bake. */
+  readonly bakedAt?: { readonly restarts: number; readonly crashes: number }
   readonly run: Run
 }
 
 type Run =
   /** Connected, and has not acknowledged the candidate yet. A replacement inherits the uptime of its pool. */
   | { readonly is: 'starting'; readonly dueMs: number; readonly poolUpSinceMs?: number }
-  | { readonly is: 'baking' | 'baked'; readonly upSinceMs: number }
+  | { readonly is: 'baking' | 'baked'; readonly upSinceMs: number; readonly isLagging?: boolean }
   /** An instance is unhealthy. The uptime stays at `upMs`, and the node fails at `dueMs`. */
   | { readonly is: 'unhealthy'; readonly upMs: number; readonly dueMs: number }
   /** The connection is lost. The same run continues if the instance reconnects before `dueMs`. */
@@ -50,8 +57,15 @@ type Run =
       /** False after an agent restart. `exposure.ts` then decides whether the process crashed. */
       readonly isCrash: boolean
     }
-  /** Not running. A process that is not a service is dropped at `dueMs`. */
-  | { readonly is: 'down'; readonly instance: string; readonly wallMs: number; readonly dueMs: number }
+  /** Not running. A process that is not a service is dropped at `dueMs`. For a service, the grace ends then. */
+  | {
+      readonly is: 'down'
+      readonly instance: string
+      readonly wallMs: number
+      readonly dueMs: number
+      /** `change`: it crashed, or stopped in response to the candidate. `unseen`: it ended while the agent was down. */
+      readonly cause: 'stop' | 'change' | 'unseen'
+    }
 
 interface Instance {
   readonly process: string
@@ -99,10 +113,12 @@ export function suspectedCrashes(bake: Bake | null): readonly string[] {
 export function withRules(bake: Bake, rules: Bake['rules']): Bake {
   const names = ['bakeMs', 'maxRestarts', 'applyTimeoutMs', 'watchRequests'] as const
   if (names.every(name => bake.rules[name] === rules[name])) return bake
-  const reopened = [...bake.processes].map(([process, known]): [string, TrackedProcess] => [
-    process,
-    known.run.is === 'baked' ? { ...known, run: { ...known.run, is: 'baking' } } : known,
-  ])
+  const reopened = [...bake.processes].map(
+    ([process, { bakedAt: _, ...known }]): [string, TrackedProcess] => [
+      process,
+      known.run.is === 'baked' ? { ...known, run: { ...known.run, is: 'baking' } } : known,
+    ],
+  )
   return { ...bake, rules, processes: new Map(reopened) }
 }
 
@@ -129,11 +145,11 @@ export function withConnect(
       run: upSinceMs === null ? startingRun(bake, now) : { is: 'baking', upSinceMs },
     })
   }
-  const { restarts, crashes } = run.is === 'disconnected' ? withRunEnded(known, run, now) : known
   return withProcess(bake, process, {
-    ...serviceProcess(startingRun(bake, now)),
-    restarts: restarts + 1,
-    crashes,
+    ...(run.is === 'disconnected' ? withRunEnded(known, run, now) : known),
+    isService: true,
+    restarts: known.restarts + 1,
+    run: startingRun(bake, now),
   })
 }
 
@@ -196,12 +212,13 @@ export function withLiveness(bake: Bake, polled: ReadonlyMap<string, Liveness>, 
   let next = bake
   for (const [process, known] of bake.processes) {
     const { run } = known
-    const { aliveMs = now.monotonicMs, isSilent = false, isHung = false } = polled.get(process) ?? {}
+    const { aliveMs = now.monotonicMs, isLagging = false, isSilent, isHung } = polled.get(process) ?? {}
     if (isHung) next = { ...next, hung: process }
     if (run.is !== 'baking' && run.is !== 'baked') continue
     const hasLasted = run.is === 'baked' || aliveMs >= run.upSinceMs + bake.rules.bakeMs
     const is = hasLasted && !isSilent ? 'baked' : 'baking'
-    if (is !== run.is) next = withProcess(next, process, { ...known, run: { ...run, is } })
+    if (is !== run.is || isLagging !== (run.isLagging ?? false))
+      next = withProcess(next, process, { ...known, run: { ...run, is, isLagging } })
   }
   return next
 }
@@ -210,15 +227,37 @@ function resumeRun(run: Run, now: Now): Run {
   return run.is === 'unhealthy' ? { is: 'baking', upSinceMs: now.monotonicMs - run.upMs } : run
 }
 
-/** The last instance of a process sent `bye`. */
-export function withStop(bake: Bake, { process, instance }: Instance, now: Now): Bake {
+/** Whether the process has crashed, or restarted twice, since it last finished a bake. */
+export function isUnstable({ restarts, crashes, bakedAt = UNKNOWN }: TrackedProcess): boolean {
+  return crashes > bakedAt.crashes || restarts - bakedAt.restarts >= 2
+}
+
+/**
+ * The last instance of a process sent `bye`.
+ * @param isUnlisted `spec.processes` omits the process, so it may be a cron job that met the activation.
+ * @param needsRestart the instance had named keys that need a restart.
+ */
+export function withStop(
+  bake: Bake,
+  { process, instance }: Instance,
+  { isUnlisted, needsRestart }: { readonly isUnlisted: boolean; readonly needsRestart: boolean },
+  now: Now,
+): Bake {
   const known = bake.processes.get(process)
   if (known === undefined) return bake
   const upMs = now.monotonicMs - (upSince(known.run) ?? now.monotonicMs)
-  if (!known.isService && upMs < ONE_OFF_MS) return withProcess(bake, process, undefined)
+  const isRequested = needsRestart && upMs < REQUESTED_STOP_MS
+  const hasEnded = known.isService && isUnlisted && !isRequested && !isUnstable(known)
+  const next = hasEnded
+    ? { ...bake, ended: [...new Set(bake.ended).add(process)].slice(0, TRACKED_MAX) }
+    : bake
+  const isService = known.isService && !hasEnded
+  if (!isService && upMs < ONE_OFF_MS) return withProcess(next, process, undefined)
   // A supervisor restarts a service within `RESTART_MS`, which distinguishes it from a long one-off command.
-  const dueMs = known.isService ? Infinity : now.monotonicMs + RESTART_MS
-  return withProcess(bake, process, { ...known, run: { is: 'down', instance, wallMs: now.wallMs, dueMs } })
+  const dueMs = now.monotonicMs + (isService ? STOP_GRACE_MS : RESTART_MS)
+  const cause = isRequested || known.run.is === 'starting' ? 'change' : 'stop'
+  const run = { is: 'down', instance, wallMs: now.wallMs, dueMs, cause } as const
+  return withProcess(next, process, { ...known, isService, run })
 }
 
 /** The last instance of a process lost its connection without `bye`. */
@@ -237,7 +276,12 @@ export function withBakeTime(bake: Bake, now: Now): Bake {
     const { run } = known
     if (dueMsOf(bake, run) > now.monotonicMs) continue
     if (run.is === 'baking') next = withProcess(next, process, { ...known, run: { ...run, is: 'baked' } })
-    if (run.is === 'down') next = withProcess(next, process, undefined)
+    if (run.is === 'down')
+      next = withProcess(
+        next,
+        process,
+        known.isService ? { ...known, run: { ...run, dueMs: Infinity } } : undefined,
+      )
     if (run.is === 'disconnected') {
       const isOneOff = !run.isCrash && !known.isService
       next = withProcess(next, process, isOneOff ? undefined : withRunEnded(known, run, now))
@@ -269,28 +313,6 @@ export function bakeFailure({ processes, rules, hung }: Bake, now: Now): BakeFai
     if (run.is === 'unhealthy' && run.dueMs <= now.monotonicMs) return { process, is: 'unhealthy' }
   }
   return undefined
-}
-
-/** Adds the bake to the process list of a report. A tracked process is listed even after a clean stop or a reboot. */
-export function withBakeStatus(
-  listed: readonly ProcessReport[],
-  bake: Bake | null,
-  missing: ReadonlySet<string> = new Set(),
-): readonly ProcessReport[] {
-  if (bake === null) return listed
-  const names = new Set(listed.map(({ process }) => process))
-  const stopped = [...bake.processes].flatMap(([process, { isService, run }]): ProcessReport[] => {
-    if (names.has(process) || (run.is !== 'down' && run.is !== 'disconnected')) return []
-    const state = isService && run.is === 'down' ? 'gone' : 'running'
-    return [{ process, instance: run.instance, revision: null, state, sinceMs: Math.trunc(run.wallMs) }]
-  })
-  return [...stopped, ...listed].map(one => {
-    const known = bake.processes.get(one.process)
-    if (known === undefined) return missing.has(one.process) ? { ...one, baking: true } : one
-    const { restarts, crashes, run } = known
-    const counters = { ...(restarts > 0 && { restarts }), ...(crashes > 0 && { crashes }) }
-    return { ...one, ...(run.is !== 'baked' && { baking: true }), ...counters }
-  })
 }
 
 /** Serializes the bake, so that an agent restart resets neither uptime nor crash counts. */
@@ -348,12 +370,19 @@ function unseenRun(upSinceMs: number | null, { monotonicMs, wallMs }: Now): Run 
 
 /** The disconnected instance did not reconnect, so its run is over. */
 function withRunEnded(
-  { restarts, crashes }: TrackedProcess,
+  known: TrackedProcess,
   { instance, isCrash }: Extract<Run, { readonly is: 'disconnected' }>,
   now: Now,
 ): TrackedProcess {
-  const run = { is: 'down', instance, wallMs: now.wallMs, dueMs: Infinity } as const
-  return { ...serviceProcess(run), restarts, crashes: crashes + Number(isCrash) }
+  const dueMs = isCrash ? Infinity : now.monotonicMs + STOP_GRACE_MS
+  const run = {
+    is: 'down',
+    instance,
+    wallMs: now.wallMs,
+    dueMs,
+    cause: isCrash ? 'change' : 'unseen',
+  } as const
+  return { ...known, isService: true, run, crashes: known.crashes + Number(isCrash) }
 }
 
 function upSince(run: Run): number | null {
@@ -368,6 +397,12 @@ function dueMsOf({ rules }: Bake, run: Run): number {
 function withProcess(bake: Bake, process: string, tracked: TrackedProcess | undefined): Bake {
   const processes = new Map(bake.processes)
   if (tracked === undefined) processes.delete(process)
-  else if (processes.has(process) || processes.size < TRACKED_MAX) processes.set(process, tracked)
+  else if (processes.has(process) || processes.size < TRACKED_MAX)
+    processes.set(process, withBakeRecorded(tracked))
   return { ...bake, processes }
+}
+
+function withBakeRecorded(tracked: TrackedProcess): TrackedProcess {
+  const { run, restarts, crashes } = tracked
+  return run.is === 'baked' ? { ...tracked, bakedAt: { restarts, crashes } } : tracked
 }

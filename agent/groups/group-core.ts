@@ -245,13 +245,17 @@ function latestExposure(state: GroupState): Exposure | null {
   return differs(exposure.rules, rules) ? { ...exposure, rules } : exposure
 }
 
-/** A round has no deadline while it waits only for blocked processes. Afterwards it gets a whole new one. */
+/**
+ * A round has no deadline while it waits only for blocked processes. Afterwards it gets a whole new one. On an excused
+ * node, an unhealthy process counts as blocked.
+ */
 function watchBlocked(draft: Draft): void {
-  const { applying, programs } = draft.state
+  const { applying, programs, desire } = draft.state
   if (applying === null || applying.isLate || applying.result !== null) return
   let isBlocked = applying.pending.size > 0
   for (const key of applying.pending.keys()) {
-    isBlocked = programs.connected.get(key)?.status?.blocked === true
+    const { blocked, unhealthy } = programs.connected.get(key)?.status ?? {}
+    isBlocked = blocked === true || (desire?.excused === true && unhealthy !== undefined)
     if (!isBlocked) break
   }
   if (isBlocked === (applying.deadlineMs === Infinity)) return
@@ -263,18 +267,19 @@ function watchBlocked(draft: Draft): void {
 function watchBake(draft: Draft, before: Bake | null): void {
   const { state, now } = draft
   const wanted = wantedBake(draft)
-  const bake =
-    wanted &&
-    withBakeTime(
-      withHealth(wanted, unhealthyProcesses(state.programs), blockedProcesses(state.programs), now),
-      now,
-    )
+  const bake = wanted && withBakeTime(withCurrentHealth(wanted, draft), now)
   if (bake !== state.bake) change(draft, { bake })
   const exposure = bake && state.exposure && withCrashesOf(state.exposure, bake)
   if (exposure !== null && exposure !== state.exposure) change(draft, { exposure })
   // While acknowledgements are pending, the record of their outcome stores the bake.
   if (bake === null || state.record.active?.outcome !== 'applied') return
   if (before === null || !isSameStoredBake(before, bake)) change(draft, { namesDueMs: now.monotonicMs })
+}
+
+function withCurrentHealth(bake: Bake, { state: { programs, desire }, now }: Draft): Bake {
+  const unhealthy = unhealthyProcesses(programs)
+  const excused = desire?.excused === true ? unhealthy.keys() : []
+  return withHealth(bake, unhealthy, new Set([...blockedProcesses(programs), ...excused]), now)
 }
 
 /** The bake runs while the active generation is a candidate with a bake and the node has not failed. */

@@ -14,7 +14,9 @@ export interface Now {
 export interface Liveness {
   /** The last monotonic time at which all its instances are known to have worked. */
   readonly aliveMs: number
-  /** It served requests, and has missed the last few polls. */
+  /** It has missed the last few polls. */
+  readonly isLagging: boolean
+  /** It is lagging, and it served requests. */
   readonly isSilent: boolean
   /** It served requests, and has missed `HUNG_AFTER_POLLS` polls. */
   readonly isHung: boolean

@@ -176,6 +176,12 @@ export function candidateOf(state: GroupState): HeldGeneration | null {
     : toHeldGeneration(state.desire.candidate, state.desire.timeline)
 }
 
+/** Whether the group lists its processes, and omits this one. */
+export function isUnlisted({ desire }: GroupState, process: string): boolean {
+  const listed = desire?.processes ?? []
+  return listed.length > 0 && !listed.includes(process)
+}
+
 /** Returns the candidate to fetch and prepare. Null if there is none, or it is rejected or already active. */
 export function toStage(state: GroupState): HeldGeneration | null {
   const candidate = candidateOf(state)

@@ -9,7 +9,7 @@ import {
 } from '../../actors/domain/report.ts'
 import { clipText } from '../../runtime/network/links/clip-text.ts'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
-import { type Bake, withBakeStatus } from './bake.ts'
+import { endedField, withBakeStatus } from './bake-status.ts'
 import { withExits } from './crash-counts.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
@@ -66,7 +66,7 @@ function toServedState(state: GroupState, generation: HeldGeneration, activation
 /** Returns the group's report to central. */
 export function reportOfGroup(state: GroupState): GroupReport {
   const programs = processesToReport(state)
-  return { ...revisionReportOf(state), processes: countProcesses(state), programs }
+  return { ...revisionReportOf(state), processes: countProcesses(state), programs, ...endedField(state) }
 }
 
 /**
@@ -134,7 +134,7 @@ const MESSAGES_LENGTH_MAX = 16_384
  * precedence over further healthy instances.
  */
 function processesToReport(state: GroupState): readonly ProcessReport[] {
-  const baking = withBakeStatus(listProcesses(state.programs), reportedBake(state), state.exposure?.missing)
+  const baking = withBakeStatus(listProcesses(state.programs), state)
   const listed = withExits(baking, state.crashes)
   const reported =
     listed.length <= LINK_PROGRAMS_MAX ? listed : distinctNamesFirst(listed).slice(0, LINK_PROGRAMS_MAX)
@@ -165,12 +165,6 @@ function withinKeyBudget(reported: readonly ProcessReport[]): readonly ProcessRe
     })
     return keys.length === 0 ? one : { ...one, restartRequired: keys }
   })
-}
-
-/** A failed bake stays in the report until its rejection is durable. Central would take its absence for a success. */
-function reportedBake({ bake, failedBake, record: { active } }: GroupState): Bake | null {
-  const isUnrecorded = failedBake?.activation === active?.activation && active?.outcome !== 'rejected'
-  return isUnrecorded ? failedBake : bake
 }
 
 function distinctNamesFirst(listed: readonly ProcessReport[]): readonly ProcessReport[] {

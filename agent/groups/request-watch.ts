@@ -219,10 +219,16 @@ export class RequestWatch {
       isExcused,
     } of this.#instances.values()) {
       if (isExcused) continue
-      const others = processes.get(process) ?? { aliveMs: Infinity, isSilent: false, isHung: false }
+      const others = processes.get(process) ?? {
+        aliveMs: Infinity,
+        isLagging: false,
+        isSilent: false,
+        isHung: false,
+      }
       const hasServed = this.#served.has(process)
       processes.set(process, {
         aliveMs: aliveMs < countedAtMs ? -Infinity : Math.min(others.aliveMs, aliveMs),
+        isLagging: others.isLagging || pollsWithoutCounts >= SILENT_AFTER_POLLS,
         isSilent: others.isSilent || (hasServed && pollsWithoutCounts >= SILENT_AFTER_POLLS),
         isHung: others.isHung || (hasServed && unansweredPolls >= HUNG_AFTER_POLLS),
       })

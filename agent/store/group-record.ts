@@ -51,6 +51,7 @@ export interface StoredBake {
     readonly isService: boolean
     readonly restarts: number
     readonly crashes: number
+    readonly bakedAt?: { readonly restarts: number; readonly crashes: number }
     /** Null while the process is not up. */
     readonly upSinceWallMs: number | null
   }[]
