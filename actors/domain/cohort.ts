@@ -1,5 +1,6 @@
 import { type Counts, denominatorOf } from './counts.ts'
 import { includesSorted } from './lower-bound.ts'
+import type { Excuse } from './node-condition.ts'
 import type { Place } from './places.ts'
 
 /** A number of nodes, or a percentage (`10%`). */
@@ -89,6 +90,45 @@ export interface WaveRequest {
   readonly of: number
 }
 
+/** How many of the nodes that run one process have finished a bake. */
+export interface BakeShare {
+  /** The nodes that ran the process at the offer. Nodes that join later add no place. */
+  readonly places: number
+  /** The nodes that run the process on the candidate now. */
+  readonly nodes: number
+  readonly baked: number
+}
+
+export interface ProcessBakes {
+  readonly process: string
+  /** Among the nodes that the wave added. */
+  readonly added: BakeShare
+  /** Among all members. */
+  readonly all: BakeShare
+  /** The members on which the process stopped cleanly as their last one. */
+  readonly vacated: number
+}
+
+/** The counts of some nodes, and of those among them on which processes read the group. */
+export interface NodeCounts {
+  readonly counts: Counts
+  readonly programs?: Counts
+}
+
+/** What a wave shows about its candidate, without the faults that predate it (`rollout/wave-evidence.ts`). */
+export interface WaveEvidence {
+  /** Absent while every node counts as it reported. */
+  readonly judged?: { readonly group: NodeCounts; readonly members: NodeCounts }
+  readonly bakes: readonly ProcessBakes[]
+  /** The number of nodes that must finish their own bake. */
+  readonly owing: number
+  /** The number of nodes that the wave added at its offer, and how many left since its bake last started. */
+  readonly added: number
+  readonly departures: number
+  /** Some nodes were broken before the offer, and are too many to be excused. */
+  readonly hasUnexcused: boolean
+}
+
 /** The nodes that may receive the candidate while the others keep their revision. No node that may have it leaves. */
 export interface Cohort extends WaveRequest {
   /** Sorted by name. Null means every node, including nodes that join later. */
@@ -98,12 +138,14 @@ export interface Cohort extends WaveRequest {
   readonly controls: readonly string[]
   /** Only with `list`. Until an offer's first selection, it is the plan of the previous offer. */
   readonly plan?: WavePlan
-  /** The number of nodes that the offer requests. */
+  /** The number of places in all waves so far. It is fixed at the offer. */
   readonly wanted: number
   /** The members' progress. Null until the nodes for this offer are selected. */
   readonly counts: Counts | null
   /** The same counts, only for members on which processes read the group. */
   readonly programs?: Counts
+  /** Absent until the nodes are selected, after the commit, and before fold version 26. */
+  readonly evidence?: WaveEvidence | undefined
   /** The record that requested the pending selection. Null once the result is known. */
   readonly askedSeq: number | null
 }
@@ -111,12 +153,15 @@ export interface Cohort extends WaveRequest {
 /** The result of a cohort selection. */
 export interface CohortSelection extends Pick<
   Cohort,
-  'members' | 'controls' | 'wanted' | 'counts' | 'programs' | 'plan'
+  'members' | 'controls' | 'wanted' | 'counts' | 'programs' | 'plan' | 'evidence'
 > {
+  readonly excused?: readonly Excuse[]
   /** The places that the selection changed. */
   readonly places?: readonly Place[]
-  /** The nodes that earlier rollouts lost, if the first wave must wait for one of them. */
+  /** The first wave must wait for one of these nodes. By default, earlier rollouts lost them. */
   readonly awaited?: readonly string[]
+  /** The awaited nodes are the only ones whose values the candidate changes. */
+  readonly awaitsAffected?: true
   /** The previous rollout lost its first wave. A group that now empties is then no scale-down. */
   readonly followsLoss?: boolean
   /** Set in a wave's first selection, if the policy skips empty waves. */

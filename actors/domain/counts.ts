@@ -1,5 +1,6 @@
 import type { CborValue } from './canonical/cbor-value.ts'
 import type { Digest } from './canonical/digest.ts'
+import { isRetired, type NodeCondition } from './node-condition.ts'
 import type { GroupReport, Progress, ProgressPhase } from './report.ts'
 import type { Revision } from './revision.ts'
 
@@ -25,7 +26,10 @@ export interface Counts {
   readonly missing?: number
   /** Nodes with a known process that reads the group. */
   readonly known?: number
-  /** Live nodes with a process that has not yet run the revision for a whole bake. */
+  /**
+   * Live nodes with a process that has not yet run the revision for a whole bake. A policy with waves receives 0 once
+   * enough nodes have finished one.
+   */
   readonly baking?: number
   /** Live nodes with a connected process that has not acknowledged the revision. */
   readonly unacknowledged?: number
@@ -61,6 +65,8 @@ export interface CountedNode {
   readonly runs?: Revision | undefined
   /** The last revision for which the agent reported a whole bake. A later restart does not clear it. */
   readonly baked?: Revision | undefined
+  /** Absent until the first report since fold version 26. */
+  readonly condition?: NodeCondition | undefined
 }
 
 /**
@@ -76,7 +82,9 @@ export function runningRevision({
   if (active === null || (progress?.revision === active && progress.phase !== 'applied')) return undefined
   // Older agents report only a process count.
   if (programs === undefined) return processes > 0 ? active : undefined
-  const isUp = programs.every(({ state, unhealthy }) => state === 'running' && unhealthy !== true)
+  const isUp = programs.every(
+    one => (one.state === 'running' && one.unhealthy !== true) || isRetired(one, active),
+  )
   return isUp && processes > 0 && programs.some(({ revision }) => revision === active) ? active : undefined
 }
 

@@ -25,6 +25,8 @@ export interface Place {
   readonly isBaked: boolean
   /** A process ran in this place. A node without one is then no evidence. */
   readonly needsProcess: boolean
+  /** The processes that vacated the place while their agent stayed. A successor must run them. */
+  readonly processes?: readonly string[]
   readonly refills: readonly RefillKind[]
   /** While a successor is `joining`: when it took the place, whether during a pause or freeze, and the place before. */
   readonly taken?: { readonly seq: number; readonly isHeld: boolean; readonly from: Place }
@@ -38,8 +40,9 @@ export const LOST_REFILLS_MAX = 2
  * - `refilling`: a node is restarting or taking a place.
  * - `lost`: the rollout needs a lost node, a new node or `rollout resume`.
  * - `held`: the two previous rollouts lost their first wave, so this one has not started.
+ * - `offline`: every node whose values the candidate changes is offline, so no wave can test it.
  */
-export type LossStatus = 'clear' | 'refilling' | 'lost' | 'held'
+export type LossStatus = 'clear' | 'refilling' | 'lost' | 'held' | 'offline'
 
 /** What a policy run knows about its rollout's places. */
 export interface Losses {
@@ -48,6 +51,8 @@ export interface Losses {
   readonly lost: number
   /** The number of nodes that left before the end of their bake, and may be restarting. */
   readonly left: number
+  /** Two thirds of the wave's nodes have stayed online, so its bake need not start again. */
+  readonly isMinor?: true
 }
 
 /** How a node went offline. */

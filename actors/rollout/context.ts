@@ -2,6 +2,7 @@ import type { CohortSelection, Cohort, WaveRequest } from '../domain/cohort.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
 import type { Counts, CountedNode } from '../domain/counts.ts'
 import type { ResolvedPolicy } from '../domain/group-plan.ts'
+import type { Excuse } from '../domain/node-condition.ts'
 import type { Departure, Losses, Place } from '../domain/places.ts'
 import type { Revision } from '../domain/revision.ts'
 
@@ -20,6 +21,7 @@ export interface Roster {
   readonly hasBaked: boolean
   /** As in `CohortSelection`. */
   readonly awaited?: readonly string[] | undefined
+  readonly awaitsAffected?: true | undefined
   readonly followsLoss?: true
   /** A user resumed the rollout, so the losses of earlier rollouts do not hold it. */
   readonly isResumed?: true
@@ -53,6 +55,10 @@ export interface RolloutContext {
   readonly cohort?: Cohort | undefined
   /** Absent after the commit, and in a rollout that began before fold version 20. */
   readonly roster?: Roster | undefined
+  /** The nodes that were broken before the offer, sorted by name. The list stays after the rollout has ended. */
+  readonly excused?: readonly Excuse[] | undefined
+  /** The first few processes outside `spec.processes` that a wave did not wait for, each with its first node. */
+  readonly skipped?: readonly { readonly process: string; readonly node: string }[]
   /** Absent in a rollout that began before fold version 23, which ignores the fields next to a wave's `where`. */
   readonly mayRepeatWaves?: true
   /**

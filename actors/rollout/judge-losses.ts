@@ -4,6 +4,7 @@ import { budgetOf, NO_COUNTS } from '../domain/counts.ts'
 import { isOpen, type LossStatus, nameOf, type Place, type PlaceState } from '../domain/places.ts'
 import type { RolloutContext } from './context.ts'
 import { isTracked, type TrackedRollout } from './track-places.ts'
+import { areDeparturesMinor, policyCounts } from './wave-evidence.ts'
 
 /** Returns the rollout with its `losses` up to date. A wait never ends while a selection is pending. */
 export function withLosses(context: TrackedRollout): TrackedRollout {
@@ -11,7 +12,12 @@ export function withLosses(context: TrackedRollout): TrackedRollout {
   const tally = tallyOf(roster.places)
   const found = statusOf(context, tally)
   const status = found === 'clear' && cohort.askedSeq !== null ? roster.losses.status : found
-  const losses = { status, lost: tally.lost, left: tally.left }
+  const losses = {
+    status,
+    lost: tally.lost,
+    left: tally.left,
+    ...(areDeparturesMinor(cohort.evidence) && { isMinor: true as const }),
+  }
   const isReleased = status === 'clear' && cohort.withheld !== undefined
   return {
     ...context,
@@ -34,12 +40,12 @@ function tallyOf(places: readonly Place[]): Tally {
 }
 
 function statusOf(context: TrackedRollout, { lost, left, joining, late, successors }: Tally): LossStatus {
-  const { roster, cohort, counts, policy, offeredAtMs } = context
+  const { roster, counts, policy, offeredAtMs } = context
   const { places } = roster
-  if (roster.awaited !== undefined) return 'held'
-  const offered = cohort.members === null ? counts : cohort.counts
+  if (roster.awaited !== undefined) return roster.awaitsAffected ? 'offline' : 'held'
+  const offered = policyCounts(context).members?.counts
   // A policy that has taken over has no wave until its own first offer.
-  if (places.length === 0 || offered === null || offeredAtMs === undefined) return 'clear'
+  if (places.length === 0 || offered === undefined || offeredAtMs === undefined) return 'clear'
   const budget = budgetOf(offered, policy?.options['failureBudget'] ?? 0)
   const tolerated = Math.max(0, budget - (offered.rejected - offered.rejectedOffline))
   const expected = joining + left
@@ -54,10 +60,11 @@ function statusOf(context: TrackedRollout, { lost, left, joining, late, successo
 }
 
 /** Counts the online members. If a node with a process is missing, only members with a process count. */
-function countWitnesses({ roster, cohort, counts, programs }: TrackedRollout): number {
-  const members = cohort.members === null ? { counts, programs } : cohort
+function countWitnesses(context: TrackedRollout): number {
+  const { roster, cohort } = context
+  const { members } = policyCounts(context)
   const needsProcess = roster.places.some(place => place.needsProcess && isOpen(place))
-  const { nodes, offline } = (needsProcess ? members.programs : members.counts) ?? NO_COUNTS
+  const { nodes, offline } = (needsProcess ? members?.programs : members?.counts) ?? NO_COUNTS
   return Math.max(0, nodes - offline - (cohort.withheld?.length ?? 0))
 }
 

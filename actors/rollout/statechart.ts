@@ -11,6 +11,8 @@ import type { RolloutContext, RolloutEvent } from './context.ts'
 import { awaitedNodes, exposedNodes, nodesText } from './judge-losses.ts'
 import { rosterUpdates } from './roster-updates.ts'
 import { isTracked, newRoster } from './track-places.ts'
+import { isExcused, skippedField } from './judged-status.ts'
+import { policyCounts, withEvidenceOfNode } from './wave-evidence.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
@@ -76,6 +78,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
             actions: [
               'forgetRemovedNamesake',
               'updateNodeCounts',
+              'updateEvidence',
               'updatePlaceOfNode',
               'requestCohortIfPending',
               'sendCountsToPolicy',
@@ -168,6 +171,10 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       ...countMember(context, event),
       ...recordRejection(context, event),
     }),
+    updateEvidence: (context, event: SubscriptionChanged) =>
+      context.cohort?.evidence === undefined
+        ? {}
+        : { cohort: withEvidenceOfNode(context, event), ...skippedField(context, event) },
     // Stages on all nodes, which includes any cohort of an earlier policy.
     allowStaging: (context, { at }: On<RolloutEvent, 'STAGE'>) => ({
       stage: true,
@@ -196,7 +203,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       cohort === undefined ? {} : { cohort: { ...cohort, askedSeq: at.seq } },
     setCohort: (
       { cohort },
-      { members, controls, wanted, counts, programs, plan }: On<RolloutEvent, 'CHOSEN'>,
+      { members, controls, wanted, counts, programs, plan, evidence, excused }: On<RolloutEvent, 'CHOSEN'>,
     ) =>
       cohort === undefined
         ? {}
@@ -209,11 +216,14 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
               ...(plan && { plan, to: plan.to, of: plan.of }),
               counts,
               ...(programs === undefined ? {} : { programs }),
+              evidence,
               askedSeq: null,
             },
+            excused,
           },
     // Nodes that run the candidate keep it. No other node activates it until the next policy allows that.
-    switchToNextPolicy: ({ policy, offeredAtMs }) => ({
+    switchToNextPolicy: ({ policy, offeredAtMs, cohort }) => ({
+      ...(cohort?.evidence && { cohort: { ...cohort, evidence: undefined } }),
       policy: policy?.then ?? null,
       activate: false,
       ran: true as const,
@@ -229,6 +239,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
             cohort: {
               ...cohort,
               members: null,
+              evidence: undefined,
               counts,
               ...(programs === undefined ? {} : { programs }),
               askedSeq: null,
@@ -343,11 +354,11 @@ function sendCountsToPolicy(
   context: RolloutContext,
   event: On<RolloutEvent, 'CHOSEN' | 'SUB_CHANGED'>,
 ): Instruction | [] {
-  const { group, revision, counts, programs, cohort } = context
+  const { group, revision, cohort } = context
   const losses = isTracked(context) ? context.roster.losses : undefined
   // A policy that must wait cannot advance, and has to learn that at once.
   if (cohort !== undefined && cohort.askedSeq !== null && (losses?.status ?? 'clear') === 'clear') return []
-  const all = { counts: { ...counts }, ...(programs === undefined ? {} : { programs: { ...programs } }) }
+  const { group: all, members } = policyCounts(context)
   const isRefilled =
     event.type === 'CHOSEN' && event.places?.some(({ state }) => state === 'replaced') === true
   const facts = {
@@ -357,13 +368,10 @@ function sendCountsToPolicy(
     ...(isRefilled && { isRefilled }),
     ...(event.type === 'CHOSEN' && event.reach && { reach: event.reach }),
   } as const
-  if (cohort === undefined || cohort.counts === null) return send(policyRunAddress(group, revision), facts)
-  const members = {
-    counts: { ...cohort.counts },
-    ...(cohort.programs === undefined ? {} : { programs: { ...cohort.programs } }),
-  }
+  if (cohort === undefined || cohort.counts === null || members === undefined)
+    return send(policyRunAddress(group, revision), facts)
   const plan = cohort.plan && { kind: cohort.plan.kind, next: cohort.plan.next }
-  const offered = { offer: cohort.offer, ...(plan && { plan }), ...(cohort.members === null ? all : members) }
+  const offered = { offer: cohort.offer, ...(plan && { plan }), ...members }
   return send(policyRunAddress(group, revision), { ...facts, offered })
 }
 
@@ -431,6 +439,7 @@ function recordRejection(
   const { refusals } = context
   if (after === null || phaseFor(after, context) !== 'rejected' || refusals.length >= REJECTIONS_KEPT_MAX)
     return {}
+  if (!context.committed && isExcused(context, node, after)) return {}
   const reason = after.progress?.reason ?? 'no reason given'
   const text = `${node}: ${shortened(reason, at.fold)}`
   return { refusals: refusals.includes(text) ? refusals : [...refusals, text] }

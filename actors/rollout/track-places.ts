@@ -6,6 +6,7 @@ import { includesSorted } from '../domain/lower-bound.ts'
 import { isFirstJoin, isOpen, type Place, retiredName } from '../domain/places.ts'
 import type { On } from '../domain/statechart.ts'
 import type { Roster, RolloutContext, RolloutEvent } from './context.ts'
+import { hasWavePassed, isExcused, judgedStatus } from './judged-status.ts'
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
 
@@ -32,7 +33,7 @@ export function withWavePassed({ roster, cohort, counts }: TrackedRollout): Rost
 /** Implements `rollout resume`: any node may take each open place. */
 export function withPlacesReleased({ roster }: TrackedRollout): Roster {
   const release = (place: Place): Place => {
-    if (place.state === 'joining') return { ...place, needsProcess: false }
+    if (place.state === 'joining') return withoutProcess(place)
     return isOpen(place) ? { ...place, state: 'vacant' } : place
   }
   return { ...roster, places: roster.places.map(release), isResumed: true }
@@ -66,7 +67,8 @@ export function withNodeChange(context: TrackedRollout, event: SubscriptionChang
   const places =
     next === place ? roster.places : roster.places.filter(one => one !== place).concat(next ?? [])
   const hasStarted = (before?.programs ?? 'none') === 'none' && (after?.programs ?? 'none') !== 'none'
-  const hasMoved = before?.offline !== after?.offline || hasStarted
+  const hasVacated = next?.processes !== undefined && next !== place
+  const hasMoved = before?.offline !== after?.offline || hasStarted || hasVacated
   const mustSelect = (hasMoved && places.some(isOpen)) || roster.awaited?.includes(node) === true
   // The last wave includes nodes that join later. Those would be replacements without a limit.
   const isWithheld =
@@ -98,19 +100,23 @@ function placeAfter(
   place: Place | undefined,
   event: SubscriptionChanged,
 ): Place | undefined {
-  const { before, after } = event
-  if (place?.state === 'replaced') return place
-  if (after === null || after.offline)
-    return before === null || before.offline ? place : placeAfterDeparture(context, place, before, event)
-  // A node returns with its status from before it went offline, so a later report can reopen the wait.
-  if (place === undefined || (place.state === 'filled' && hasWavePassed(context, place.node))) return place
+  const { node, before, after } = event
+  if (place?.state === 'replaced' || (after !== null && isExcused(context, node, after))) return place
   // `node forget` ends the wait for a process.
-  const isForgotten = before?.programs === 'missing' && after.programs === 'none'
-  return occupied(context, isForgotten ? { ...place, needsProcess: false } : place, after)
+  const isForgotten = before?.programs === 'missing' && after?.programs === 'none'
+  const isGone = (status: CountedNode): boolean =>
+    judgedStatus(context, node, status).offline ||
+    // An agent does not wait for a process that started during its bake.
+    (place?.processes !== undefined && status.programs === 'none' && !isForgotten)
+  if (after === null || isGone(after))
+    return before === null || isGone(before) ? place : placeAfterDeparture(context, place, before, event)
+  // A node returns with its status from before it went offline, so a later report can reopen the wait.
+  if (place === undefined || (place.state === 'filled' && hasWavePassed(context, node))) return place
+  return occupied(context, isForgotten ? withoutProcess(place) : place, judgedStatus(context, node, after))
 }
 
-function hasWavePassed({ roster: { passed } }: TrackedRollout, node: string): boolean {
-  return passed === null || includesSorted(passed, node)
+function withoutProcess({ processes: _, ...place }: Place): Place {
+  return { ...place, needsProcess: false }
 }
 
 /** Returns the place with its node online. */
@@ -130,7 +136,7 @@ function placeAfterDeparture(
   context: TrackedRollout,
   place: Place | undefined,
   status: CountedNode,
-  { node, departure = { isGraceful: true } }: SubscriptionChanged,
+  { node, after, departure = { isGraceful: true } }: SubscriptionChanged,
 ): Place | undefined {
   const { startedSeq, waveSeq } = context.roster
   const hasPassed = hasWavePassed(context, node)
@@ -142,9 +148,12 @@ function placeAfterDeparture(
   // The place keeps its refills, because this node never received the candidate.
   const from = wasUnreachable ? place?.taken?.from : undefined
   if (from !== undefined) return { ...from, node, state: from.state === 'lost' ? 'lost' : 'vacant' }
+  const hasAgent = after?.offline === false
+  const processes = hasAgent ? status.condition?.services : place?.processes
   // If the agent does not measure the bake, it ends with the wave.
   const isBaked =
-    status.baked === context.revision || (hasPassed && phase === 'applied' && status.owes !== 'uptime')
+    !hasAgent &&
+    (status.baked === context.revision || (hasPassed && phase === 'applied' && status.owes !== 'uptime'))
   const { refills = [], needsProcess = false } = place ?? {}
   const mayLeave = departure.isGraceful && !refills.includes(isBaked ? 'baked' : 'vacant')
   const hasProcess = status.programs === 'running' || status.programs === 'missing'
@@ -153,6 +162,7 @@ function placeAfterDeparture(
     state: mayLeave ? 'left' : 'lost',
     isBaked,
     needsProcess: needsProcess || hasProcess,
+    ...(processes && { processes }),
     refills,
   }
 }

@@ -1,14 +1,17 @@
 import { groupAddress, nodeAddress } from '../domain/addresses.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
+import { isSameData } from '../domain/canonical/same-data.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
 import { outstandingOf, processPresence, runningRevision, type CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { emit, type Stamp, send } from '../domain/instruction.ts'
+import type { Fault } from '../domain/node-condition.ts'
 import type { Departure } from '../domain/places.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
+import { conditionOf, faultsAfter } from './derive-condition.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 
-export interface SubscriptionContext extends CountedNode {
+export interface SubscriptionContext extends Omit<CountedNode, 'condition'> {
   readonly group: string
   readonly node: string
   /** Set while only the group's selector subscribes the node. Cleared once a token does. */
@@ -30,6 +33,12 @@ export interface SubscriptionContext extends CountedNode {
   readonly exits?: Readonly<Record<string, number>>
   /** What a soak counts as untested. Only reports since fold version 23 have such keys. */
   readonly pendingRestarts?: readonly PendingRestart[] | undefined
+  /** Absent until the first report since fold version 26. */
+  readonly faults?: readonly Fault[]
+  /** As in `GroupReport`. */
+  readonly ended?: readonly string[] | undefined
+  /** The last record in which a process started on the node while it had none. */
+  readonly occupiedSeq?: number
   /** The node is absent because it went silent, and did not leave gracefully. */
   readonly isSilent?: true | undefined
   /** Wall-clock time of the last change. */
@@ -192,24 +201,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
     isBackOnline: (_, { offline }: On<SubscriptionEvent, 'LIVENESS'>) => !offline,
   },
   updates: {
-    recordReport: (
-      { forgotten, rebakeMs, exits, active, pendingRestarts },
-      { report: received, at }: Report,
-    ) => ({
-      active: received.active,
-      digest: received.digest,
-      activation: received.activation,
-      progress: received.progress,
-      fallback: received.fallback,
-      processes: received.processes,
-      sinceMs: at.wallMs,
-      ...(at.fold < SINCE.processesDecide ? {} : processesOf(received, forgotten, at)),
-      ...rebakeRequirement(rebakeMs),
-      ...exitsAfter(exits, received),
-      ...((pendingRestarts !== undefined || received.programs?.some(one => one.restartRequired)) && {
-        pendingRestarts: pendingRestartsAfter({ active, pendingRestarts }, received),
-      }),
-    }),
+    recordReport,
     // An agent that never reported a running bake may not measure one.
     recordFinishedBake: ({ told: lastSent, owes, runs }, { at }: Report) =>
       at.fold >= SINCE.lostNodesKeepPlaces &&
@@ -223,7 +215,13 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       const named = known.filter(one => one.process === process && isAbsent(one))
       const added = named.map(({ instance }) => ({ process, instance }))
       const next = processesOf({ ...context, programs: known }, added, at)
-      return { ...next, ...rebakeRequirement(context.rebakeMs), forgotten: [...forgotten, ...added] }
+      const faults = context.faults?.filter(one => one.process !== process)
+      return {
+        ...next,
+        ...(faults && { faults }),
+        ...rebakeRequirement(context.rebakeMs),
+        forgotten: [...forgotten, ...added],
+      }
     },
     beginRebake: (_, { bakeMs }: Forget) => ({ rebakeMs: bakeMs, ...rebakeRequirement(bakeMs) }),
     endRebake: ({ progress, processes, known = [] }) => ({
@@ -234,7 +232,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
     markSilent: (_, { isSilent }: On<SubscriptionEvent, 'ABSENT'>) => (isSilent ? { isSilent } : {}),
     clearSilent: ({ isSilent }) => (isSilent ? { isSilent: undefined } : {}),
     markJoinedByToken: () => ({ via: undefined }),
-    recordSentStatus: context => ({ told: statusOf(context) }),
+    recordSentStatus: context => ({ told: currentStatus(context) }),
   },
   instructions: {
     // An absent node that returns enters this state like a new node, but has not joined again.
@@ -267,7 +265,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       }),
     reportStatusChange: (context, { departure }: { readonly departure?: Departure }) => {
       const { group, node, told: lastSent } = context
-      const after = statusOf(context)
+      const after = currentStatus(context)
       return isSame(lastSent, after)
         ? []
         : send(groupAddress(group), {
@@ -300,6 +298,34 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
 /** Returns whether a process cannot acknowledge a rollout, because it is not running or cannot receive changes. */
 export function isAbsent({ state }: ProcessReport): boolean {
   return state === 'gone' || state === 'stale'
+}
+
+function recordReport(
+  context: SubscriptionContext,
+  { report: received, at }: Report,
+): Partial<SubscriptionContext> {
+  const { forgotten, rebakeMs, exits, active, pendingRestarts } = context
+  const processes = at.fold < SINCE.processesDecide ? {} : processesOf(received, forgotten, at)
+  return {
+    active: received.active,
+    digest: received.digest,
+    activation: received.activation,
+    progress: received.progress,
+    fallback: received.fallback,
+    processes: received.processes,
+    sinceMs: at.wallMs,
+    ...processes,
+    ...rebakeRequirement(rebakeMs),
+    ...exitsAfter(exits, received),
+    ...((pendingRestarts !== undefined || received.programs?.some(one => one.restartRequired)) && {
+      pendingRestarts: pendingRestartsAfter({ active, pendingRestarts }, received),
+    }),
+    ...(at.fold >= SINCE.faultsHaveOnset && {
+      faults: faultsAfter(context, { ...received, programs: processes.known ?? [] }),
+      ended: received.ended,
+      ...(context.programs === 'none' && processes.programs === 'running' && { occupiedSeq: at.seq }),
+    }),
+  }
 }
 
 /** Derives the process status that rollouts count from a report, excluding forgotten processes. */
@@ -355,6 +381,11 @@ function report<Phase extends string>(phase: Phase) {
   } as const
 }
 
+function currentStatus(context: SubscriptionContext): CountedNode {
+  const status = statusOf(context)
+  return context.faults === undefined ? status : { ...status, condition: conditionOf(context) }
+}
+
 function statusOf({
   offline,
   active,
@@ -364,6 +395,7 @@ function statusOf({
   owes,
   runs,
   baked,
+  condition,
 }: CountedNode): CountedNode {
   return {
     offline,
@@ -374,6 +406,7 @@ function statusOf({
     ...(owes && { owes }),
     ...(runs && { runs }),
     ...(baked && { baked }),
+    ...(condition && { condition }),
   }
 }
 
@@ -386,7 +419,8 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
     a.owes === b.owes &&
     a.runs === b.runs &&
     a.progress?.revision === b.progress?.revision &&
-    a.progress?.phase === b.progress?.phase
+    a.progress?.phase === b.progress?.phase &&
+    isSameData(a.condition, b.condition)
   )
 }
 

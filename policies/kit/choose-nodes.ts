@@ -23,6 +23,8 @@ export interface EligibleNode {
   readonly isAffected?: boolean
   /** A suspect node ranks last. If it is dead, the wave would count it as lost. */
   readonly isSuspect?: boolean
+  /** The node was broken before the offer, so only a wave of all nodes includes it. */
+  readonly isExcused?: boolean
   labels(): Readonly<Record<string, string>>
 }
 
@@ -46,7 +48,7 @@ export function chooseNodes(
 ): Pick<Cohort, 'members' | 'controls' | 'wanted'> {
   if (before === null || to === '100%') return { members: null, controls: [], wanted: nodes.length }
   const rankedWith = (programs: ProcessPresence) =>
-    orderOf(salt)(nodes.filter(one => one.programs === programs))
+    orderOf(salt)(nodes.filter(one => one.programs === programs && one.isExcused !== true))
   const there = [rankedWith('running'), rankedWith('none')]
   // Nodes with a missing process cannot evaluate the candidate, so they wait for the last wave, which includes all
   // nodes.

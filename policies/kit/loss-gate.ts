@@ -24,14 +24,18 @@ const TIMED_OUT = 'progress-timeout'
 /** The `intercept` of every policy's statechart. */
 export function passLossGate(run: Run, event: ActorEvent): void {
   if (event.type === 'FACTS') return observeLosses(run, event as unknown as Facts)
-  if (event.type === GATE_TIMERS.rebake) return open(run)
+  if (event.type === GATE_TIMERS.rebake) return endRebake(run)
   if (event.type === GATE_TIMERS.timeout) return timeOut(run)
   deliver(run, event)
 }
 
 /** Returns whether only a lost node, a new node or a user can end the wait. */
 export function isStopped(losses: Losses | undefined): boolean {
-  return losses?.status === 'lost' || losses?.status === 'held'
+  return losses?.status === 'lost' || awaitsFirstWave(losses)
+}
+
+function awaitsFirstWave(losses: Losses | undefined): boolean {
+  return losses?.status === 'held' || losses?.status === 'offline'
 }
 
 function isClear(losses: Losses | undefined): boolean {
@@ -41,11 +45,16 @@ function isClear(losses: Losses | undefined): boolean {
 function observeLosses(run: Run, facts: Facts): void {
   const [before, losses] = [run.context.losses, facts.losses]
   const isUnmeasured = hasLostLastProcess(run.context, facts)
-  if (isClear(before) && (!isClear(losses) || isUnmeasured)) close(run)
+  const isMinor = losses?.isMinor === true && !isUnmeasured && !awaitsFirstWave(losses)
+  const hasGrown = !isClear(before) && before?.isMinor === true && !isMinor
+  if (hasGrown || (isClear(before) && (!isClear(losses) || isUnmeasured))) close(run, isMinor)
   if (before !== losses) run.update({ losses })
-  // A node that takes a place gets the whole timeout and the whole bake.
-  const isRestarted = before?.status === 'held' || (!isClear(before) && facts.isRefilled === true)
-  if (isRestarted) for (const { id, delayMs } of run.stateTimers()) run.setTimer(id, delayMs)
+  const hasStarted =
+    before?.status === 'held' || (before?.status === 'offline' && losses?.status !== 'offline')
+  const isRestarted = hasStarted || (!isClear(before) && facts.isRefilled === true)
+  // A node that takes a place gets the whole timeout and the whole bake, unless the other nodes can finish it.
+  if (hasStarted || (isRestarted && !isMinor))
+    for (const { id, delayMs } of run.stateTimers()) run.setTimer(id, delayMs)
   deliver(run, facts as unknown as ActorEvent)
   if ((isClear(before) && !isUnmeasured) || isStopped(losses)) return
   const hasImproved =
@@ -56,7 +65,14 @@ function observeLosses(run: Run, facts: Facts): void {
   const doAgentsMeasure = bakeRulesOf(options) !== undefined && (facts.offered?.programs?.known ?? 0) > 0
   // A policy with a deferred event has shown that it does not wait for the agents.
   if (!gate?.rebakeMs || (doAgentsMeasure && gate.deferred.length === 0)) open(run)
-  else run.setTimer(GATE_TIMERS.rebake, gate.rebakeMs)
+  else if (gate.isRebaking !== true) run.setTimer(GATE_TIMERS.rebake, gate.rebakeMs)
+}
+
+/** A minor loss may keep the gate closed for longer. */
+function endRebake(run: Run): void {
+  const { gate, losses } = run.context
+  if (gate?.isRebaking === true && !isClear(losses)) run.update({ gate: { ...gate, rebakeMs: 0 } })
+  else open(run)
 }
 
 /** A process that stops before the activation leaves its agent no bake to measure. The gate then times one. */
@@ -66,10 +82,11 @@ function hasLostLastProcess({ offered, offeredPrograms }: PolicyContext, facts: 
   return hadProcess && (facts.offered.programs?.known ?? 0) === 0
 }
 
-function close(run: Run): void {
-  run.setTimer(GATE_TIMERS.rebake, null)
+function close(run: Run, isMinor: boolean): void {
   const gate = run.context.gate ?? { rebakeMs: 0, deferred: [], isTimedOut: false }
-  run.update({ gate: { ...gate, rebakeMs: Math.max(gate.rebakeMs, bakeMsOf(run)) } })
+  if (isMinor) return run.update({ gate: gate.rebakeMs > 0 ? { ...gate, isRebaking: true } : gate })
+  run.setTimer(GATE_TIMERS.rebake, null)
+  run.update({ gate: { ...gate, isRebaking: undefined, rebakeMs: Math.max(gate.rebakeMs, bakeMsOf(run)) } })
 }
 
 /** Without the option `bake`, the bake is the longest running delay that neither pauses nor rolls back. */
@@ -129,9 +146,13 @@ function defer(run: Run, gate: ClosedGate, { expectsReply, ...event }: ActorEven
 /** A promotion skips a bake, but it is no decision about lost nodes. */
 function promote(run: Run, event: ActorEvent): void {
   const { group, losses } = run.context
-  const isRefused = losses?.status === 'held' || (losses?.status === 'lost' && losses.lost > 0)
+  const isRefused = awaitsFirstWave(losses) || (losses?.status === 'lost' && losses.lost > 0)
   if (!isRefused) return void run.deliver(event)
-  const message = `the rollout of group ${group} is waiting for lost nodes: if the change is not the cause, run konor rollout resume ${group}`
+  const cause =
+    losses?.status === 'offline'
+      ? 'offline nodes: to continue without a test'
+      : 'lost nodes: if the change is not the cause'
+  const message = `the rollout of group ${group} is waiting for ${cause}, run konor rollout resume ${group}`
   run.instruct({ do: 'refuse', refusal: { code: 'KONOR_ENGINE_NOT_POSSIBLE', message, details: { group } } })
 }
 
@@ -144,7 +165,7 @@ function startTimeout(run: Run): void {
 
 function timeOut(run: Run): void {
   const { group, revision, losses, pauseReason } = run.context
-  if (isClear(losses) || losses?.status === 'held' || pauseReason !== undefined) startTimeout(run)
+  if (isClear(losses) || awaitsFirstWave(losses) || pauseReason !== undefined) startTimeout(run)
   else run.instruct(send(rolloutAddress(group, revision), { type: 'UNDO', reason: TIMED_OUT }))
 }
 

@@ -86,7 +86,7 @@ function restOf(entry: number, offered: ReadonlySet<string>): ResolvedWave {
 }
 
 function* stepsOf({ where, step }: StepWave, { nodes, offered }: Progress) {
-  const pool = nodes.filter(matching(where)).filter(({ isLate }) => !isLate)
+  const pool = nodes.filter(matching(where)).filter(({ isLate, isExcused }) => !isLate && !isExcused)
   const to = { ...(where && { where }), step: countOf(pool, step) }
   const waiting = waitingAmong(pool, offered)
   if (mustWaitFor(pool, offered)) yield { to, some: [] }
@@ -101,7 +101,7 @@ function valuesOf({ each }: EachWave, { nodes, offered }: Progress, isAhead: (va
   const byValue = new Map<string, EligibleNode[]>()
   for (const node of nodes) {
     const value = labelOf(node, each)
-    if (value === undefined) continue
+    if (value === undefined || node.isExcused) continue
     if (!byValue.has(value)) byValue.set(value, [])
     byValue.get(value)?.push(node)
   }

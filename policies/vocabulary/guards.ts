@@ -38,7 +38,7 @@ export const policyGuards = {
   'offered-applied': (context: PolicyContext) =>
     (context.losses?.status ?? 'clear') === 'clear' &&
     (context.counts.nodes === 0 || isOfferApplied(context)),
-  /** Like `offered-applied`, and agents report that each process has been up for the whole `bake`. */
+  /** Like `offered-applied`, and agents report that enough processes have been up for the whole `bake`. */
   'offered-baked': (context: PolicyContext) =>
     context.gate === undefined &&
     (context.counts.nodes === 0 || (isOfferApplied(context) && isOfferBaked(context))),
@@ -81,12 +81,12 @@ export const policyGuards = {
   /** The rollout is paused for this reason. */
   'paused-for': ({ pauseReason }: PolicyContext, _: unknown, { reason }: { readonly reason: string }) =>
     pauseReason === reason,
-  /** Option `name` has the value `is`. */
+  /** Option `name` has the value `is`. While no node can test the candidate, `onTimeout` is `pause`. */
   'option-is': (
-    { options }: PolicyContext,
+    { options, losses }: PolicyContext,
     _: unknown,
     { name, is }: { readonly name: string; readonly is: CborValue },
-  ) => options[name] === is,
+  ) => (name === 'onTimeout' && losses?.status === 'offline' ? 'pause' : options[name]) === is,
   /** Option `name` is set and is not an empty list. */
   'option-given': ({ options }: PolicyContext, _: unknown, { name }: { readonly name: string }) =>
     Object.hasOwn(options, name) && [options[name] ?? []].flat().length > 0,

@@ -6,19 +6,23 @@ import {
   type Cohort,
   type CohortSelection,
   isOffered,
+  type NodeCounts,
   type ResolvedWave,
   type WaveSize,
 } from '../../../actors/domain/cohort.ts'
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../../../actors/domain/counts.ts'
 import { bundleFor } from '../../../actors/domain/layering.ts'
-import { isOpen } from '../../../actors/domain/places.ts'
-import { LOST_WAVES_MAX } from '../../../actors/group/lost-waves.ts'
+import { includesSorted } from '../../../actors/domain/lower-bound.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import { isTracked, type TrackedRollout } from '../../../actors/rollout/track-places.ts'
+import { isExcused, judgedStatus } from '../../../actors/rollout/judged-status.ts'
+import { isTracked } from '../../../actors/rollout/track-places.ts'
+import { gatherEvidence } from '../../../actors/rollout/wave-evidence.ts'
 import { chooseNodes, type EligibleNode } from '../../../policies/kit/choose-nodes.ts'
 import { contextAt, contextOf, isInState, liveAt, stateValueOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
-import { type Fleet, refillPlaces, type WaveNode } from './refill-places.ts'
+import { chooseWithPlaces } from './choose-with-places.ts'
+import { excuseNodes } from './excuse-nodes.ts'
+import type { Fleet, WaveNode } from './refill-places.ts'
 import { groupNamed, isFrozenFor } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
 import { nextWave, planWaves } from '../../../policies/kit/plan-waves.ts'
@@ -41,11 +45,10 @@ export const cohortStep: StepExecutor = {
 function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
   const { group } = rollout
   const { committed, candidate, lostWaves } = groupNamed(view, group) ?? {}
+  const subscriptions = view.listBelow(`sub/${group}/`)
   return {
-    nodes: view
-      .listBelow(`sub/${group}/`)
-      .filter(one => isInState(one, 'following'))
-      .map(one => contextOf(one)),
+    nodes: subscriptions.filter(one => isInState(one, 'following')).map(one => contextOf(one)),
+    absent: subscriptions.filter(one => isInState(one, 'absent')).map(one => contextOf(one).node),
     lostWaves,
     isFrozen: isFrozenFor(view, rollout),
     labelsOf: node => contextAt(view, nodeAddress(node))?.labels ?? {},
@@ -64,25 +67,11 @@ function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
 }
 
 /** Returns undefined if the rollout has no waves. */
-export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelection | undefined {
-  if (rollout.cohort === undefined) return undefined
-  // A node that has not reported yet may have processes, but a known process is the better canary.
-  const unreported = fleet.nodes.some(({ told }) => !told.offline && told.programs === 'running')
-    ? 'none'
-    : 'running'
-  const cutoffSeq = cutoffOf(rollout.cohort) ?? Infinity
-  const nodes = fleet.nodes.map(({ node, told: status, joinedSeq = 0 }): WaveNode => ({
-    name: node,
-    status,
-    isNew: joinedSeq > (rollout.roster?.startedSeq ?? Infinity),
-    isLate: joinedSeq > cutoffSeq,
-    offline: status.offline,
-    programs: status.programs ?? unreported,
-    counts: !status.offline || phaseFor(status, rollout) !== 'pending',
-    isAffected: fleet.isAffected?.(node) === true,
-    isSuspect: fleet.isSuspect?.(node) === true,
-    labels: () => fleet.labelsOf(node),
-  }))
+export function chooseCohort(recorded: RolloutContext, fleet: Fleet): CohortSelection | undefined {
+  if (recorded.cohort === undefined) return undefined
+  const { excused, hasUnexcused } = excuseNodes(recorded, fleet)
+  const rollout = { ...recorded, cohort: recorded.cohort, excused }
+  const nodes = waveNodesOf(rollout, fleet)
   const wave = resolveWave(rollout, rollout.cohort, nodes)
   const cohort = rollout.mayRepeatWaves
     ? { ...rollout.cohort, ...(wave && { to: wave.to }) }
@@ -97,14 +86,49 @@ export function chooseCohort(rollout: RolloutContext, fleet: Fleet): CohortSelec
     ...reachField(resolved, selection, nodes),
     ...(wave && planField({ ...cohort, members: selection.members }, wave, nodes)),
   }
-  const programsOf = (programs: Counts | undefined): Pick<CohortSelection, 'programs'> =>
-    programs === undefined || rollout.programs === undefined ? {} : { programs }
-  if (chosen.members === null) return { ...chosen, counts: rollout.counts, ...programsOf(rollout.programs) }
-  const members = new Set(chosen.members)
-  const offered = nodes.filter(({ name }) => members.has(name))
+  const counted = { ...chosen, ...countMembers(rollout, chosen.members, fleet) }
+  if (!isTracked(resolved)) return counted
+  const evidence = gatherEvidence({ ...resolved, cohort: { ...cohort, ...counted } }, fleet.nodes)
+  return { ...counted, evidence: { ...evidence, hasUnexcused }, ...(excused.length > 0 && { excused }) }
+}
+
+function waveNodesOf(
+  rollout: RolloutContext & { readonly cohort: Cohort },
+  fleet: Fleet,
+): readonly WaveNode[] {
+  // A node that has not reported yet may have processes, but a known process is the better canary.
+  const unreported = fleet.nodes.some(({ told }) => !told.offline && told.programs === 'running')
+    ? 'none'
+    : 'running'
+  const cutoffSeq = cutoffOf(rollout.cohort) ?? Infinity
+  const startedSeq = rollout.roster?.startedSeq ?? Infinity
+  return fleet.nodes.map(({ node, told: reported, joinedSeq = 0, occupiedSeq = 0 }): WaveNode => {
+    const status = judgedStatus(rollout, node, reported)
+    return {
+      name: node,
+      status,
+      reported,
+      isNew: joinedSeq > startedSeq,
+      isNewlyOccupied: occupiedSeq > startedSeq,
+      isLate: joinedSeq > cutoffSeq,
+      isExcused: isExcused(rollout, node, reported),
+      offline: status.offline,
+      programs: status.programs ?? unreported,
+      counts: !status.offline || phaseFor(reported, rollout) !== 'pending',
+      isAffected: fleet.isAffected?.(node) === true,
+      isSuspect: fleet.isSuspect?.(node) === true,
+      labels: () => fleet.labelsOf(node),
+    }
+  })
+}
+
+function countMembers(rollout: RolloutContext, members: Cohort['members'], { nodes }: Fleet): NodeCounts {
+  const { counts, programs } = rollout
+  if (members === null) return { counts, ...(programs && { programs }) }
+  const offered = nodes.filter(({ node }) => includesSorted(members, node))
   const add = (count: typeof recount): Counts =>
-    offered.reduce((sum, { status }) => count(sum, rollout, null, status), NO_COUNTS)
-  return { ...chosen, counts: add(recount), ...programsOf(add(recountProcesses)) }
+    offered.reduce((sum, { told }) => count(sum, rollout, null, told), NO_COUNTS)
+  return { counts: add(recount), ...(programs && { programs: add(recountProcesses) }) }
 }
 
 function withPlainSelectors(cohort: Cohort): Cohort {
@@ -179,73 +203,4 @@ function reachField(
   return {
     reach: addsNode || lacksCanary || online.length === 0 || awaited !== undefined ? 'wider' : 'empty',
   }
-}
-
-function chooseWithPlaces(
-  rollout: TrackedRollout,
-  nodes: readonly WaveNode[],
-  fleet: Fleet,
-  passed: readonly string[] | undefined,
-): Omit<CohortSelection, 'counts'> {
-  const { cohort, roster } = rollout
-  const changed = refillPlaces(rollout, nodes, fleet)
-  const places = new Map([...roster.places, ...changed].map(place => [place.node, place]))
-  // An offline member without a place or a report never received the candidate.
-  const skipped = new Set(nodes.flatMap(({ name, counts }) => (counts || places.has(name) ? [] : name)))
-  const successors = changed.flatMap(({ node, state }) =>
-    state === 'joining' || state === 'filled' ? node : [],
-  )
-  const members =
-    cohort.members &&
-    [...new Set([...cohort.members.filter(name => !skipped.has(name)), ...successors])].sort()
-  const isFirst = members?.length === 0 && places.size === 0
-  const lostWaves = isFirst ? confirmedLostWaves(nodes, fleet) : []
-  if (lostWaves.length >= LOST_WAVES_MAX && roster.isResumed !== true)
-    return { members, controls: [], wanted: 0, awaited: lostWaves.flat().sort() }
-  const open = [...places.values()].filter(isOpen)
-  // A percentage applies separately to nodes without a process, so it would select each pod that joins.
-  const hasShare =
-    typeof cohort.to === 'string' &&
-    cohort.counts !== null &&
-    nodes.some(({ name, offline, programs }) => !offline && programs === 'running' && isOffered(cohort, name))
-  // A repetition that omitted a planned node would repeat forever.
-  const startsRepetition = passed !== undefined && cohort.counts === null
-  // A new node that may still start a process must take an open place, and with it the limit on refills.
-  const isStarting = ({ name, isNew, status: { programs = 'none' } }: WaveNode): boolean =>
-    !startsRepetition &&
-    (hasShare || open.length > 0) &&
-    isNew &&
-    programs === 'none' &&
-    !places.has(name) &&
-    !isOffered(cohort, name)
-  // The selection skips nodes with a missing process. It would therefore replace a member whose process has stopped.
-  const hasStopped = ({ name, programs }: WaveNode): boolean =>
-    cohort.counts !== null && programs === 'missing' && isOffered(cohort, name)
-  const counted = nodes
-    .map((one): WaveNode => (hasStopped(one) ? { ...one, programs: 'running' } : one))
-    .filter(one => (one.offline ? places.get(one.name)?.state !== 'replaced' : !isStarting(one)))
-    .map(one => ({ ...one, counts: !one.offline || places.has(one.name) }))
-  // Replacements raise a percentage while dead nodes still count, so each loss would add places.
-  const isUnproven = roster.hasLost && !roster.hasBaked && roster.isResumed !== true
-  // Growing the wave would replace a node that is no longer in the group.
-  const isFull = cohort.counts !== null && (isUnproven || open.some(({ state }) => state !== 'vacant'))
-  const chosen = chooseNodes(counted, { ...cohort, members, ...(isFull && { to: 0 }) }, passed)
-  const size: Partial<Pick<Cohort, 'members' | 'wanted'>> = isFull ? { members, wanted: cohort.wanted } : {}
-  return {
-    ...chosen,
-    ...size,
-    ...(changed.length > 0 && { places: changed }),
-    ...(lostWaves.length > 0 && { followsLoss: true }),
-  }
-}
-
-/** Returns the nodes of each earlier first wave that has no live node. */
-function confirmedLostWaves(
-  nodes: readonly WaveNode[],
-  { lostWaves = [] }: Fleet,
-): readonly (readonly string[])[] {
-  const alive = new Set(
-    nodes.flatMap(({ name, offline, isSuspect }) => (offline || isSuspect === true ? [] : name)),
-  )
-  return lostWaves.map(wave => wave.nodes).filter(names => !names.some(name => alive.has(name)))
 }

@@ -27,10 +27,19 @@ export function explainLosses(
       nodes,
       text: `the last two rollouts lost their first wave (${named}), so this one has not started. It starts when a lost node returns. If this change is safe, run ${resume}`,
     }
+  if (roster.losses.status === 'offline')
+    return {
+      nodes,
+      text: `every node that this change affects is offline (${named}). The rollout continues when one returns. To commit the change without a test, run ${resume}`,
+    }
   const open = roster.places.filter(isOpen)
+  const stopped = new Set(open.flatMap(({ processes = [] }) => processes))
+  const what = open.every(({ processes }) => processes !== undefined)
+    ? `${[...stopped].slice(0, NAMED_MAX).join(', ')} stopped on ${named}`
+    : `${named} ${awaited.length === 1 ? 'was' : 'were'} lost`
   const lost = open.every(({ isBaked }) => isBaked)
     ? `${named} went offline after the bake, and most updated nodes are now offline`
-    : `${named} ${awaited.length === 1 ? 'was' : 'were'} lost after the change was offered, and the change may be the cause`
+    : `${what} after the change was offered, and the change may be the cause`
   const otherwise =
     counts.nodes > counts.offline && open.some(({ state }) => state !== 'vacant')
       ? `To try the change on other nodes, run ${resume}`
@@ -39,7 +48,7 @@ export function explainLosses(
   const earlier =
     replaced.length === 0
       ? ''
-      : `. Before that, ${nodesText(replaced.map(nameOf))} also went offline during the bake`
+      : `. Before that, ${nodesText(replaced.map(nameOf))} also left the wave during the bake`
   return { nodes, text: `${lost}${earlier}. To roll back, run ${stop}. ${otherwise}` }
 }
 

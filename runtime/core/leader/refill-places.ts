@@ -18,7 +18,9 @@ import { type EligibleNode, orderOf } from '../../../policies/kit/choose-nodes.t
 /** A group's nodes. The functions also answer for nodes that have left it. */
 export interface Fleet extends Pick<GroupContext, 'lostWaves'> {
   /** The nodes that the group counts, each with the status last sent to it. The rollout receives all later changes. */
-  readonly nodes: readonly Pick<SubscriptionContext, 'node' | 'told' | 'joinedSeq'>[]
+  readonly nodes: readonly Pick<SubscriptionContext, 'node' | 'told' | 'joinedSeq' | 'occupiedSeq'>[]
+  /** The nodes that the group no longer waits for, because they have been offline for too long. */
+  readonly absent?: readonly string[]
   readonly isFrozen?: boolean
   labelsOf(node: string): Readonly<Record<string, string>>
   /** In a group with overrides, whether the candidate changes the node's values. */
@@ -27,9 +29,14 @@ export interface Fleet extends Pick<GroupContext, 'lostWaves'> {
 }
 
 export interface WaveNode extends EligibleNode {
+  /** The status as the wave judges it. `offline` also follows it for a member. */
   readonly status: CountedNode
+  /** The status as the node reported it. */
+  readonly reported: CountedNode
   /** The node joined the group after the rollout began. */
   readonly isNew: boolean
+  /** Its first process started after the rollout began, as when a pod moves to another host. */
+  readonly isNewlyOccupied: boolean
 }
 
 /** Returns the places that change. A place that a node takes appears under both names. */
@@ -44,7 +51,8 @@ export function refillPlaces(
   const unmet = new Set<string>()
   const takeSpare = (needs: Needs): WaveNode | undefined => {
     const key = JSON.stringify(needs)
-    for (const node of unmet.has(key) ? [] : spare) if (fits(node, needs) && spare.delete(node)) return node
+    for (const node of unmet.has(key) ? [] : spare)
+      if (fits(node, needs, cohort) && spare.delete(node)) return node
     // Many places have the same needs, and a failed search reads every spare node.
     unmet.add(key)
     return undefined
@@ -52,13 +60,17 @@ export function refillPlaces(
   const mayStayVacant = !isWaveUntested(rollout, nodes)
   return roster.places.toSorted(byUrgency).flatMap(recorded => {
     const own = present.get(recorded.node)
-    if (!isOpen(recorded)) {
+    const found = own?.isExcused === true ? handedBack(recorded) : recorded
+    if (!isOpen(found)) {
       const next = recorded.state === 'joining' && own ? occupied(rollout, recorded, own.status) : recorded
       return next === recorded ? [] : next
     }
-    const place: Place = recorded.state === 'left' && !own ? { ...recorded, state: 'vacant' } : recorded
+    // Only an offline agent may be restarting. An online one has already waited for its process.
+    const isVacant = found.state === 'left' && own?.reported.offline !== true
+    const place: Place = isVacant ? { ...found, state: 'vacant' } : found
     const successor = mayRefill(rollout, place) ? takeSpare(needsOf(place, cohort, fleet)) : undefined
-    if (successor === undefined) return place !== recorded && (mayStayVacant || place.isBaked) ? place : []
+    if (successor === undefined)
+      return found !== recorded || (isVacant && (mayStayVacant || place.isBaked)) ? place : []
     const taken = {
       seq: cohort.askedSeq ?? 0,
       isHeld: rollout.paused || fleet.isFrozen === true,
@@ -75,10 +87,19 @@ export function refillPlaces(
   })
 }
 
+/** A successor that could not store the candidate uses up no refill. */
+function handedBack(place: Place): Place {
+  const from = place.state === 'joining' ? place.taken?.from : undefined
+  return from === undefined
+    ? place
+    : { ...from, node: place.node, state: from.state === 'lost' ? 'lost' : 'vacant' }
+}
+
 /** Returns whether every node that this wave added is gone, although a later wave has processes to harm. */
 function isWaveUntested({ cohort, roster: { passed } }: TrackedRollout, nodes: readonly WaveNode[]): boolean {
   const ahead = nodes.filter(
-    ({ name, offline }) => !offline && passed !== null && !includesSorted(passed, name),
+    ({ name, offline, isExcused }) =>
+      !offline && !isExcused && passed !== null && !includesSorted(passed, name),
   )
   return (
     ahead.some(({ programs }) => programs === 'running') && !ahead.some(({ name }) => isOffered(cohort, name))
@@ -97,12 +118,10 @@ function byUrgency(one: Place, other: Place): number {
  */
 function spareNodes({ cohort, roster }: TrackedRollout, nodes: readonly WaveNode[]): readonly WaveNode[] {
   const placed = new Set(roster.places.map(({ node }) => node))
-  const rankOf = ({ status, isNew }: WaveNode): number =>
-    (status.programs === 'running' ? 0 : 2) + (isNew ? 0 : 1)
+  const rankOf = ({ status, isNew, isNewlyOccupied }: WaveNode): number =>
+    (status.programs === 'running' ? 0 : 3) + (isNew ? 0 : isNewlyOccupied ? 1 : 2)
   return orderOf(cohort.salt)(
-    nodes.filter(
-      ({ name, offline, isNew }) => !offline && !placed.has(name) && (isNew || !isOffered(cohort, name)),
-    ),
+    nodes.filter(({ name, offline, isExcused }) => !offline && !isExcused && !placed.has(name)),
   ).sort((one, other) => rankOf(one) - rankOf(other))
 }
 
@@ -116,6 +135,7 @@ function mayRefill({ cohort, roster }: TrackedRollout, { state, isBaked, refills
 interface Needs {
   readonly isNew: boolean
   readonly hasProcess: boolean
+  readonly processes: readonly string[] | undefined
   readonly isAffected: boolean
   /** The predecessor's values of the labels that the wave names. */
   readonly labels: readonly (readonly [string, string | undefined])[]
@@ -135,15 +155,22 @@ function needsOf(place: Place, { to, plan }: Cohort, fleet: Fleet): Needs {
     // An old node that took the place of an earlier repetition would change together with the current one.
     isNew: place.state !== 'vacant' || (place.isBaked && plan?.kind === 'repeated'),
     hasProcess: place.needsProcess,
+    processes: place.processes,
     isAffected: fleet.isAffected?.(node) === true,
     labels: named.map(label => [label, fleet.labelsOf(node)[label]]),
   }
 }
 
 /** The missing process of a new node is still starting, or needs the candidate to start. */
-function fits(node: WaveNode, { isNew, hasProcess, isAffected, labels }: Needs): boolean {
-  const { programs = 'none' } = node.status
-  if (!node.isNew && (isNew || programs === 'missing')) return false
+function fits(
+  node: WaveNode,
+  { isNew, hasProcess, processes, isAffected, labels }: Needs,
+  cohort: Cohort,
+): boolean {
+  const { programs = 'none', condition } = node.status
+  const isOld = !node.isNew && !(processes !== undefined && node.isNewlyOccupied)
+  if (isOld && (isNew || programs === 'missing' || isOffered(cohort, node.name))) return false
+  if (processes?.some(process => !condition?.services.includes(process))) return false
   if ((hasProcess && programs === 'none') || (isAffected && node.isAffected !== true)) return false
   return labels.every(([label, value]) => node.labels()[label] === value)
 }

@@ -1,6 +1,7 @@
 // After a restart of central, every agent repeats its `hello` and its report. Most of them change nothing.
 
 import { kindOf } from '../../../actors/domain/address.ts'
+import { isSameData } from '../../../actors/domain/canonical/same-data.ts'
 import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 import type { ActorRecord } from '../kernel/actor-record.ts'
 import type { Input, Reply } from '../kernel/input.ts'
@@ -35,14 +36,4 @@ function isSameActor(before: ActorRecord | undefined, after: ActorRecord | undef
     isSameData(before.snapshot.value, after.snapshot.value) &&
     isSameData(before.snapshot.context, after.snapshot.context, RECEIPT_FIELDS[kindOf(before.address)])
   )
-}
-
-/** Compares as the canonical form does, in which the order of keys and undefined fields do not count. */
-function isSameData(one: unknown, other: unknown, ignored?: string): boolean {
-  if (one === other) return true
-  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false
-  if (Array.isArray(one) !== Array.isArray(other)) return false
-  const [a, b] = [one, other] as [Record<string, unknown>, Record<string, unknown>]
-  const isSameAt = (key: string): boolean => key === ignored || isSameData(a[key], b[key])
-  return Object.keys(a).every(isSameAt) && Object.keys(b).every(key => Object.hasOwn(a, key) || isSameAt(key))
 }

@@ -3,6 +3,7 @@ import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Outstanding } from '../../../actors/domain/counts.ts'
 import type { ActorEvent } from '../../../actors/domain/instruction.ts'
 import { waitsForNodes } from '../../../actors/rollout/judge-losses.ts'
+import { policyCounts } from '../../../actors/rollout/wave-evidence.ts'
 import type { ChecksVerdict } from '../../../policies/vocabulary/context.ts'
 import type { StateSketch } from '../contract/verdict-views.ts'
 import type { TestNode } from './test-groups.ts'
@@ -287,7 +288,8 @@ export interface KeyOptions {
  * regardless of name and, once chosen, regardless of labels.
  */
 export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): string {
-  const { cohort, roster, counts, stage, activate, paused, committed } = rolloutOf(play)
+  const { cohort, roster, stage, activate, paused, committed } = rolloutOf(play)
+  const { counts } = policyCounts(rolloutOf(play)).group
   const { wave = 0, offered, verdict, calendar, heard, pauseReason, gate, counts: known } = policyOf(play)
   const { reach, emptyFirstWaves = 0 } = policyOf(play)
   const isForAll = cohort?.members === null

@@ -7,6 +7,8 @@ import {
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
+import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import { isEvidence } from '../../../actors/rollout/judged-status.ts'
 import type { RequestResult } from '../../../policies/vocabulary/request-record.ts'
 import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import type { HealthStore } from '../health/health-store.ts'
@@ -149,11 +151,21 @@ function canaryComparisonOf(view: StateView, group: string, revision: Revision):
     group,
     revision,
     committed: record && contextOf(record).committed?.revision,
-    members: context?.cohort?.members ?? null,
+    members: context === undefined ? null : judgedMembers(view, context),
     controls: context?.cohort?.controls ?? [],
     // Exclude time that the rollout spent waiting for a calendar or deploying to other nodes.
     fromMs: context?.offeredAtMs ?? context?.startedAtMs ?? Infinity,
   }
+}
+
+/** Returns the members without the nodes that are no evidence. */
+function judgedMembers(view: StateView, rollout: RolloutContext): readonly string[] | null {
+  const members = rollout.cohort?.members ?? null
+  const nodes = liveContexts(view.listBelow(`sub/${rollout.group}/`))
+  const omitted = new Set(nodes.flatMap(({ node, told }) => (isEvidence(rollout, node, told) ? [] : node)))
+  return omitted.size === 0
+    ? members
+    : (members ?? nodes.map(({ node }) => node)).filter(node => !omitted.has(node))
 }
 
 async function evidenceFor(

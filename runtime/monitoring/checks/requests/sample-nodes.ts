@@ -4,6 +4,7 @@ import { rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import { phaseFor } from '../../../../actors/domain/counts.ts'
 import { includesSorted } from '../../../../actors/domain/lower-bound.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
+import { isEvidence } from '../../../../actors/rollout/judged-status.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -24,7 +25,10 @@ export function sampleNodes(view: StateView, group: string, revision: Revision):
     .listBelow(`sub/${group}/`)
     .filter(one => isInState(one, 'following'))
     .map(one => contextOf(one))
-    .filter(({ offline, known = [] }) => !offline && known.length > 0)
+    .filter(
+      ({ node, told, offline, known = [] }) =>
+        !offline && known.length > 0 && isEvidence(rollout, node, told),
+    )
   const changed = nodes.filter(one => one.active === revision && phaseFor(one, rollout) !== 'rejected')
   const passed = rollout.roster?.passed ?? []
   const added = changed.filter(({ node }) => !includesSorted(passed, node))

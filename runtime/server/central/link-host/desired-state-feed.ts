@@ -311,7 +311,7 @@ export class DesiredStateFeed {
     const isVariant = share.committed !== null && groupState.varying.has(share.committed.revision)
     // An older agent cannot verify the signature of a variant.
     const isUnsigned = isVariant && accepts.variants !== true
-    const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${share.applyTimeoutMs}`
+    const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${share.applyTimeoutMs}${share.excused ? ' excused' : ''}`
     const watched = groupState.watchRequests === true ? ' watched' : ''
     const key = `${timeline} ${share.removed} ${content}${watched}${isUnsigned ? ' unsigned' : ''}`
     const known = offers.get(key)
@@ -421,5 +421,6 @@ function desiredStateKey({
 function groupStateKey(view: StateView, groupState: GroupDesiredState): string {
   const { group, isGone, isHeld } = groupState
   const peerKey = peerKeyFingerprint(view, group)
-  return `${isGone} ${isHeld} ${peerKey} ${cohortFingerprint(groupState)} ${desiredStateKey(groupState)}`
+  const excused = groupState.excuses?.candidate?.excused?.map(({ node }) => node).join()
+  return `${isGone} ${isHeld} ${peerKey} ${cohortFingerprint(groupState)} ${excused} ${desiredStateKey(groupState)}`
 }

@@ -1,6 +1,7 @@
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import type { DeclaredPolicyContext } from '../../../../actors/policy/statechart.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
+import { type Excuses, isExcused } from '../../../../actors/rollout/judged-status.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import {
   groupAddress,
@@ -22,7 +23,13 @@ import { POLICY_CHAIN_MAX } from '../../../../policies/resolve-policy.ts'
 import { durationMs, parseDuration } from '../../../../actors/domain/duration.ts'
 import { candidateFor, type SentCandidate } from '../../../core/leader/candidate-for.ts'
 import { isFrozenFor } from '../../../core/leader/state-queries.ts'
-import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isDone,
+  isInState,
+} from '../../../core/kernel/actor-record.ts'
 import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
 import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
@@ -49,6 +56,8 @@ export interface GroupDesiredState {
   readonly watchRequests?: boolean
   /** The nodes that may receive the candidate. Undefined means all. */
   readonly cohort?: Cohort | undefined
+  /** The nodes that the rollouts of the candidate and of the committed revision have excused. */
+  readonly excuses?: { readonly candidate: Excuses | undefined; readonly committed: Excuses | undefined }
   /** True if paused or frozen. A node that has not staged the candidate then does not start. */
   readonly isHeld: boolean
   /** The listed revisions with overrides, by number. `shareOf` replaces their digest by that of the node's bundle. */
@@ -66,6 +75,7 @@ export interface NodeGroupState {
   readonly removed: boolean
   /** Replaces the group's timeout for the committed revision. */
   readonly applyTimeoutMs?: number
+  readonly excused?: true
 }
 
 const NOTHING: NodeGroupState = { committed: null, candidate: null, removed: false }
@@ -146,6 +156,7 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
     processes: context.processes,
     watchRequests: [...chain, rollout?.policy?.options].some(options => options?.['watchRequests'] === true),
     cohort: rollout?.cohort,
+    excuses: { candidate: rollout, committed: contextAt(view, rolloutAddress(group, context.tracked ?? 0)) },
     isHeld: rollout !== undefined && (rollout.paused || isFrozenFor(view, rollout)),
     varying: new Map(
       [context.committed, ...context.revisions].flatMap(one =>
@@ -181,9 +192,14 @@ function revisionsFor(
   if (groupState.isGone || record === undefined || isGone(record)) return REMOVED
   const subscription = contextOf(record)
   const { committed, slowTimeouts } = groupState
-  const share = isInState(record, 'draining')
+  const wanted = isInState(record, 'draining')
     ? drainingNodeState(groupState, subscription)
     : { committed, candidate: candidateFor(groupState, subscription, sent), removed: false }
+  const excuses = groupState.excuses?.[wanted.candidate === null ? 'committed' : 'candidate']
+  const share: NodeGroupState =
+    excuses && isExcused(excuses, subscription.node, subscription.told)
+      ? { ...wanted, excused: true }
+      : wanted
   if (slowTimeouts === undefined || !hasSlowProcess(subscription.known)) return share
   const candidate = share.candidate && { ...share.candidate, applyTimeoutMs: slowTimeouts.candidateMs }
   return { ...share, candidate, applyTimeoutMs: slowTimeouts.committedMs }

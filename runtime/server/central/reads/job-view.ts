@@ -39,6 +39,7 @@ import { undoOf } from '../../../core/leader/prepare/prepare-undo.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause, parseRejections } from '../../../core/leader/parse-cause.ts'
 import { alertedFailure, alreadyFailingText } from '../../../core/leader/suspected-change.ts'
+import { excuseNotes } from './excuse-notes.ts'
 import { uptimeNote } from './request-evidence.ts'
 import { revisionCause } from './rollout-view.ts'
 import { requestField } from './published-request.ts'
@@ -434,6 +435,7 @@ function jobNote(view: StateView, job: JobContext): string | undefined {
     replacedNote(view, job),
     alreadyFailingNote(view, job),
     uptimeNote(view, job),
+    ...excuseNotes(view, job),
     ...(isUndo ? [candidateNote(view, job), laggingNote(view, job)] : []),
   ]
   return notes.filter(note => note !== undefined).join('. ') || undefined

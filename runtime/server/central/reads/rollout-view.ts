@@ -4,6 +4,7 @@ import { policyAddress, policyRunAddress, rolloutAddress } from '../../../../act
 import type { Cohort } from '../../../../actors/domain/cohort.ts'
 import { appliedOf, type Counts, NO_COUNTS } from '../../../../actors/domain/counts.ts'
 import { customStatechartName } from '../../../../policies/kit/policy-statechart.ts'
+import { policyCounts } from '../../../../actors/rollout/wave-evidence.ts'
 import { decidingCounts, unavailableOf } from '../../../../policies/vocabulary/guards.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
@@ -115,7 +116,10 @@ function waveView(view: StateView, rollout: RolloutContext, cohort: Cohort): Wav
     nodes: offered.nodes,
     has: countServingNodes(offered),
     applied: appliedOf(deciding ?? offered),
-    failed: unavailableOf({ losses: rollout.roster?.losses }, offered),
+    failed: unavailableOf(
+      { losses: rollout.roster?.losses },
+      policyCounts(rollout).members?.counts ?? offered,
+    ),
   }
 }
 

@@ -1,0 +1,42 @@
+// Only what got worse after the offer counts against a change. These types record what is wrong on a node, and since when.
+
+import type { ProcessReport } from './report.ts'
+import type { Revision } from './revision.ts'
+
+/**
+ * - `missing`: a process is gone, or cannot receive changes.
+ * - `failing`: a process cannot start.
+ * - `unhealthy`: a process reports that it is unhealthy.
+ * - `unwritable`: the agent cannot write even a small file.
+ */
+export type FaultCause = 'missing' | 'failing' | 'unhealthy' | 'unwritable'
+
+export type Fault = {
+  readonly cause: FaultCause
+  readonly process?: string
+  /** The newest revision that the node had received when the fault began. No later one can be the cause. */
+  readonly since: Revision
+}
+
+/** What a wave needs to know about the processes of one node. Empty lists are omitted, except `services`. */
+export type NodeCondition = {
+  /** The names of the node's processes, sorted. */
+  readonly services: readonly string[]
+  /** Those that have not finished a bake of the candidate. */
+  readonly unbaked?: readonly string[]
+  readonly faults?: readonly Fault[]
+  /** The processes outside `spec.processes` that are gone. Each has the last revision that it may have run. */
+  readonly gone?: readonly { readonly process: string; readonly since: Revision }[]
+  /** Every process that is baking lacks only uptime. */
+  readonly isYoung?: true
+  /** The node's last process stopped cleanly during a bake, and has not returned. */
+  readonly isVacated?: true
+}
+
+/** A node that a rollout does not wait for, with its first fault. */
+export type Excuse = { readonly node: string } & Omit<Fault, 'since'>
+
+/** Whether a process outside `spec.processes` was gone before its node activated a revision. */
+export function isRetired({ unlisted, state, baking, revision }: ProcessReport, active: Revision): boolean {
+  return unlisted === true && state === 'gone' && baking !== true && revision !== active
+}

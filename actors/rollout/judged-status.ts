@@ -1,0 +1,86 @@
+/*
+ * Compares a node with its state before the offer. A wave counts the result in place of the reported status:
+ *
+ *     the node                                          counts as
+ *     is excused, because it was already broken         offline since before the offer
+ *     lost its last process to a clean stop             one that left gracefully
+ *     misses only a script, or a restarting service     one whose processes run
+ */
+import { type CountedNode, phaseFor, type RevisionRef } from '../domain/counts.ts'
+import { includesSorted } from '../domain/lower-bound.ts'
+import type { Fault } from '../domain/node-condition.ts'
+import type { On } from '../domain/statechart.ts'
+import type { RolloutContext, RolloutEvent } from './context.ts'
+
+/** Maximum number of processes that a rollout names because it did not wait for them. */
+const SKIPPED_MAX = 10
+
+export type Excuses = RevisionRef & Pick<RolloutContext, 'excused'>
+
+/** Whether a node is broken, and the candidate has made nothing worse. */
+export function wasBroken(candidate: RevisionRef, status: CountedNode): boolean {
+  const faults = status.condition?.faults
+  if (faults === undefined || faults.some(({ since }) => since >= candidate.revision)) return false
+  const reason = status.progress?.reason ?? ''
+  return phaseFor(status, candidate) !== 'rejected' || faults.some(fault => isSymptom(reason, fault))
+}
+
+/** Whether a rejection only repeats a fault. The fold depends on these texts of the agent, so they must not change. */
+function isSymptom(reason: string, { cause, process }: Fault): boolean {
+  if (cause === 'unhealthy') return reason.startsWith(`${process} did not become healthy in time: `)
+  const subject = reason.replace(/^crash-loop: /, '')
+  return cause === 'failing' && (subject.startsWith(`${process}: `) || subject.startsWith(`${process} `))
+}
+
+/** An excuse ends at once when the node recovers or gets worse. The next selection updates the list. */
+export function isExcused(rollout: Excuses, node: string, status: CountedNode): boolean {
+  const { excused = [] } = rollout
+  return wasBroken(rollout, status) && excused.some(one => one.node === node)
+}
+
+export function isVacated(rollout: RolloutContext, status: CountedNode): boolean {
+  return (
+    status.condition?.isVacated === true &&
+    rollout.roster !== undefined &&
+    phaseFor(status, rollout) === 'activated'
+  )
+}
+
+/** Whether checks may use the node's measurements and requests. */
+export function isEvidence(rollout: RolloutContext, node: string, status: CountedNode): boolean {
+  return !isExcused(rollout, node, status) && !isVacated(rollout, status)
+}
+
+/** Returns the same object if the reported status counts as it is. */
+export function judgedStatus(rollout: RolloutContext, node: string, status: CountedNode): CountedNode {
+  const { condition, programs } = status
+  if (condition === undefined) return status
+  if (isExcused(rollout, node, status) && isMember(rollout, node))
+    return { ...status, offline: true, progress: null }
+  if (isVacated(rollout, status)) return { ...status, offline: true }
+  const { faults = [], gone = [] } = condition
+  const isMissing =
+    faults.some(({ process }) => process !== undefined) || gone.some(({ since }) => since >= rollout.revision)
+  return programs === 'missing' && !isMissing ? { ...status, programs: 'running' } : status
+}
+
+/** Unlike `isOffered`, this includes the nodes from which the last wave withholds the candidate. */
+export function isMember({ cohort }: RolloutContext, node: string): boolean {
+  return cohort !== undefined && (cohort.members === null || includesSorted(cohort.members, node))
+}
+
+export function hasWavePassed({ roster }: RolloutContext, node: string): boolean {
+  return roster !== undefined && (roster.passed === null || includesSorted(roster.passed, node))
+}
+
+/** Returns the `skipped` field after a node's change. */
+export function skippedField(
+  { revision, skipped = [] }: RolloutContext,
+  { node, after }: On<RolloutEvent, 'SUB_CHANGED'>,
+): Pick<RolloutContext, 'skipped'> {
+  const gone = after?.active === revision ? (after.condition?.gone ?? []) : []
+  const added = gone
+    .filter(({ process, since }) => since < revision && skipped.every(one => one.process !== process))
+    .map(({ process }) => ({ process, node }))
+  return added.length === 0 ? {} : { skipped: [...skipped, ...added].slice(0, SKIPPED_MAX) }
+}

@@ -1,0 +1,68 @@
+// Derives a node's condition from its reports. A report has the faults together with the node's newest revision, so
+// the first report of a fault shows whether a candidate can be its cause. That needs no clock.
+
+import type { Fault, FaultCause, NodeCondition } from '../domain/node-condition.ts'
+import type { GroupReport, ProcessReport } from '../domain/report.ts'
+
+/** The fields of a subscription that determine its condition. */
+interface Reported extends Pick<GroupReport, 'active' | 'progress'> {
+  readonly known?: readonly ProcessReport[] | undefined
+  readonly faults?: readonly Fault[]
+  readonly ended?: readonly string[] | undefined
+  readonly rebakeMs?: number | undefined
+}
+
+/** Returns the faults after a report. A fault lasts until its process is healthy and has accepted a revision. */
+export function faultsAfter(before: Reported, report: GroupReport): readonly Fault[] {
+  const { active, progress, fallback, programs = [], unwritable } = report
+  const earlier = new Map(before.faults?.map(fault => [fault.process, fault]))
+  const activated = Math.max(active ?? 0, before.active ?? 0, fallback?.from ?? 0)
+  const received = Math.max(activated, progress?.revision ?? 0, before.progress?.revision ?? 0)
+  const suspects = programs.filter(one => !isGoneScript(one) && (causeOf(one) ?? earlier.has(one.process)))
+  const faults = namesOf(suspects).flatMap((process): Fault | [] => {
+    const instances = suspects.filter(one => one.process === process)
+    const [cause, known] = [instances.map(causeOf).find(Boolean), earlier.get(process)]
+    if (cause === undefined) return known && instances.every(({ revision }) => revision === null) ? known : []
+    if (known === undefined) return { cause, process, since: received }
+    // Only a process that could not start before may reject the candidate for that reason.
+    if (cause === 'failing' && known.cause !== cause) return { cause, process, since: received }
+    return known.cause === 'failing' ? known : { ...known, cause }
+  })
+  // An agent notices a full disk when it stores a candidate. A candidate that never ran did not fill it.
+  return unwritable
+    ? [...faults, earlier.get(undefined) ?? { cause: 'unwritable', since: activated }]
+    : faults
+}
+
+function causeOf({ state, revision, unhealthy, young }: ProcessReport): FaultCause | undefined {
+  if (state === 'stale' || (state === 'gone' && young !== true)) return 'missing'
+  if (state === 'refused' && revision === null) return 'failing'
+  return unhealthy ? 'unhealthy' : undefined
+}
+
+function isGoneScript({ unlisted, state, baking }: ProcessReport): boolean {
+  return unlisted === true && state === 'gone' && baking !== true
+}
+
+export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: Reported): NodeCondition {
+  const services = known.filter(one => !isGoneScript(one))
+  const baking = services.filter(one => one.baking === true)
+  const unbaked = namesOf(baking.filter(({ baked }) => baked !== true))
+  const gone = [
+    ...known.filter(isGoneScript).map(({ process, revision }) => ({ process, since: revision ?? 0 })),
+    ...ended.map(process => ({ process, since: 0 })),
+  ]
+  const isYoung = rebakeMs === undefined && baking.length > 0 && baking.every(({ young }) => young)
+  return {
+    services: namesOf(services),
+    ...(unbaked.length > 0 && { unbaked }),
+    ...(faults.length > 0 && { faults }),
+    ...(gone.length > 0 && { gone }),
+    ...(isYoung && { isYoung }),
+    ...(services.length > 0 && services.every(({ stopped }) => stopped) && { isVacated: true }),
+  }
+}
+
+function namesOf(processes: readonly ProcessReport[]): readonly string[] {
+  return [...new Set(processes.map(({ process }) => process))].sort()
+}
