@@ -12,16 +12,15 @@ const GUIDE = readFileSync(new URL('../../../docs/guides/develop/node.md', impor
 const [service = '', checker = '', unitTest = ''] = [...GUIDE.matchAll(/^```js\n(.*?)^```/gms)].map(
   ([, code]) => code,
 )
+const README = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8')
+const readmeService = /^```js\n(.*?)^```/ms.exec(README)?.[1] ?? ''
 const GROUP = 'payments-prod'
-
-/** Keeps Node alive, as a real service's listener would. */
-const SERVER = ";(await import('node:http')).createServer().listen(0, '127.0.0.1')"
 
 test("the guide's service reads values, follows a change and exits cleanly", async t => {
   const { path, groups } = await serveGroups(t)
   groups.join(GROUP).activate(GROUP, { 'rate-limit': 7 })
-  const program = programOf(t, `${service}${SERVER}`, path)
-  await program.waitForOutput(/rate limit 7/)
+  const program = programOf(t, service, path)
+  await program.waitForOutput(/rate limit 7\s+listening/)
   await groups.until(() => groups.acknowledgements(GROUP).length === 1)
   groups.activate(GROUP, { 'rate-limit': 8 })
   await program.waitForOutput(/revision 2 rate-limit changed/)
@@ -30,6 +29,21 @@ test("the guide's service reads values, follows a change and exits cleanly", asy
   t.is((await program.exited).code, 0)
   t.is(groups.count('bye'), 1)
 })
+
+// The README's handler left the server running, and the guide's turned Ctrl-C into a crash.
+for (const [page, code] of Object.entries({ README: readmeService, guide: service }))
+  for (const signal of ['SIGINT', 'SIGTERM'] as const)
+    test(`the ${page}'s web service stops cleanly on ${signal}`, async t => {
+      const { path, groups } = await serveGroups(t)
+      groups.join(GROUP).activate(GROUP, { provider: 'acme', 'rate-limit': 7 })
+      const program = programOf(t, code, path)
+      const [, port] = await program.waitForOutput(/listening on port (\d+)/)
+      t.is(await (await fetch(`http://127.0.0.1:${port}`)).text(), '7\n')
+      program.signal(signal)
+      await pollUntil('the service ended', () => !program.running)
+      t.is((await program.exited).code, 0)
+      await groups.until(() => groups.count('bye') === 1)
+    })
 
 test("the guide's validator rejects a candidate", async t => {
   const { path, groups } = await serveGroups(t)
@@ -50,5 +64,5 @@ test("the guide's unit test passes", async t => {
 
 function programOf(t: TeardownContext, code: string, socket: string): ChildProgram {
   const args = ['--input-type=module', '-e', code]
-  return new ChildProgram(t, process.execPath, args, { cwd: ROOT, env: { KONOR_SOCKET: socket } })
+  return new ChildProgram(t, process.execPath, args, { cwd: ROOT, env: { KONOR_SOCKET: socket, PORT: '0' } })
 }

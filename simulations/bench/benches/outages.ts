@@ -17,7 +17,7 @@ interface Result {
 
 export const outagesBench: Bench = {
   name: 'outages',
-  about: `the mechanisms of 24 public outages on ${NODES} real nodes, under guarded and gradual, without health checks`,
+  about: `failure mechanisms of bad changes on ${NODES} real nodes, under guarded and gradual, without health checks`,
   isOnlyByName: true,
   async run(context) {
     const all = Object.keys(MECHANISMS) as Mechanism[]
@@ -32,14 +32,7 @@ export const outagesBench: Bench = {
         )
     }
     await Promise.all(Array.from({ length: LANES }, lane))
-    return [
-      ...results.map(rowOf),
-      {
-        ...totalOf(results, 'outages that reach at most one node', ({ reached }) => reached <= 1),
-        goals: [{ of: 'value', atLeast: 20 }],
-      },
-      totalOf(results, 'outages that need no person', ({ needsPerson }) => !needsPerson),
-    ]
+    return results.map(rowOf)
   },
 }
 
@@ -57,24 +50,12 @@ async function compare(context: BenchContext, mechanism: Mechanism): Promise<Res
 }
 
 function rowOf({ mechanism, guarded, gradual }: Result): Figure {
-  const { about, outages } = MECHANISMS[mechanism]
   const person = ({ needsPerson }: Outcome): string => (needsPerson ? 'needs a person' : 'recovers')
   return {
-    name: `nodes reached: ${about} (${outages})`,
+    name: `nodes reached: ${MECHANISMS[mechanism]}`,
     unit: '',
     ours: { value: guarded.reached },
     beside: { name: 'gradual', value: gradual.reached },
     note: `guarded ${person(guarded)}, and gradual ${person(gradual)}`,
-  }
-}
-
-function totalOf(results: readonly Result[], name: string, counts: (outcome: Outcome) => boolean): Figure {
-  const sum = (policy: 'guarded' | 'gradual'): number =>
-    results.reduce((total, one) => total + (counts(one[policy]) ? MECHANISMS[one.mechanism].outages : 0), 0)
-  return {
-    name,
-    unit: '',
-    ours: { value: sum('guarded') },
-    beside: { name: 'gradual', value: sum('gradual') },
   }
 }
