@@ -140,7 +140,7 @@ async function runChecks(
   const known = read.filter(check => check !== undefined)
   const trial = canaryComparisonOf(view, group, revision)
   const fromMs = Math.max(trial.fromMs, clock.wallMs() - lastMs)
-  return evaluateChecks(known, await evidenceFor(options, known, { ...trial, fromMs }))
+  return evaluateChecks(known, await evidenceFor(options, known, { ...trial, fromMs }, trial.fromMs))
 }
 
 function canaryComparisonOf(view: StateView, group: string, revision: Revision): CanaryComparison {
@@ -172,6 +172,7 @@ async function evidenceFor(
   options: CheckStepOptions,
   checks: readonly Check[],
   trial: CanaryComparison,
+  offeredAtMs: number,
 ): Promise<CheckEvidence> {
   const sources = checks.map(({ source }) => source)
   const metrics = sources.flatMap(source => ('metric' in source ? [source.metric] : []))
@@ -180,6 +181,7 @@ async function evidenceFor(
   const { view } = options
   const group = queries.size === 0 ? [] : nodesOf(view, trial.group)
   const nodes = {
+    offeredAtMs,
     fromMs: trial.fromMs,
     candidates: new Set((trial.members ?? group).filter(name => isOnline(view, name))),
     group: new Set(group),

@@ -25,6 +25,7 @@ async function judge(values: ByInstance, ages: ByInstance = () => ({ 'n1:9100': 
     { askPrometheus, clock, closing: new AbortController().signal },
     QUERY,
     {
+      offeredAtMs: 0,
       fromMs: 0,
       candidates: new Set(['n1']),
       group: new Set(['n1', 'peer']),

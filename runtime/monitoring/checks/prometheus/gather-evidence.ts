@@ -5,7 +5,9 @@ import { clipText } from '../../../network/links/clip-text.ts'
 import type { QueryPrometheus, Series } from './prometheus.ts'
 import {
   extremeAgeQueries,
+  historyOf,
   nodeAgeQueries,
+  SCRAPE_AGE,
   type SelectorAges,
   selectorAgesOf,
   withoutInstances,
@@ -38,6 +40,8 @@ export interface PrometheusBackend {
 }
 
 export interface CheckedNodes {
+  /** The wall time at which the first node was offered the candidate. */
+  readonly offeredAtMs: number
   /** The wall time since which these nodes have the candidate. */
   readonly fromMs: number
   readonly candidates: ReadonlySet<string>
@@ -51,8 +55,14 @@ type Coverage =
   | { readonly is: 'complete' }
   /** The series name no node of the group. */
   | { readonly is: 'anonymous'; readonly down: readonly string[] }
-  /** These nodes have no series. Prometheus scrapes those that are `unmatched`. */
-  | { readonly is: 'unmatched' | 'missing'; readonly nodes: readonly string[] }
+  /** Prometheus scrapes these nodes, and they rightly have no series. */
+  | { readonly is: 'unmatched'; readonly nodes: readonly string[] }
+  /** These nodes have no series, and the change may be the cause. */
+  | {
+      readonly is: 'missing'
+      readonly nodes: readonly string[]
+      readonly why: 'unscraped' | 'ended' | 'divisor'
+    }
   | { readonly is: 'stale'; readonly nodes: readonly string[]; readonly down: readonly string[] }
   | { readonly is: 'unreadable'; readonly failure: string }
 
@@ -76,7 +86,7 @@ export async function gatherEvidence(
   const gap =
     answer.warning ??
     undefinedSeries(query, answer.series, nodes) ??
-    (isAnonymous ? omittedNodes(query, named, nodes) : coverages.map(gapOf).find(Boolean))
+    (isAnonymous ? omittedNodes(query, named, nodes) : coverages.map(one => gapOf(query, one)).find(Boolean))
   return { values, gap, basis: basisOf(coverages, isAnonymous && named.size === 0) }
 }
 
@@ -103,7 +113,7 @@ async function awaitNewSamples(
   for (const selector of selectorAgesOf(query))
     for (let pauseMs = 500; ; pauseMs = Math.min(2 * pauseMs, POLL_MS_MAX)) {
       const isLast = clock.wallMs() - startMs >= SCRAPE_WAIT_MS_MAX
-      const coverage = await readCoverage(readAges, selector, nodes, isLast)
+      const coverage = await readCoverage(readAges, selector, nodes, clock.wallMs(), isLast)
       if (failures[0] !== undefined) return [...coverages, { is: 'unreadable', failure: failures[0] }]
       if (isLast || closing.aborted || (coverage.is !== 'stale' && coverage.is !== 'missing')) {
         coverages.push(coverage)
@@ -119,10 +129,12 @@ type ReadAges = (queries: readonly string[]) => Promise<readonly Age[]>
 
 async function readCoverage(
   readAges: ReadAges,
-  { samples, absences, outages }: SelectorAges,
-  { candidates, group }: CheckedNodes,
+  selector: SelectorAges,
+  { candidates, group, offeredAtMs }: CheckedNodes,
+  nowMs: number,
   isLast: boolean,
 ): Promise<Coverage> {
+  const { samples, absences, outages } = selector
   const own = await readAges(nodeAgeQueries(samples, candidates))
   const absent = notNamedIn(own, candidates)
   const waiting = notNamedIn(
@@ -148,7 +160,36 @@ async function readCoverage(
     scrapes.filter(one => !one.isOld),
     absent,
   )
-  return missing.length > 0 ? { is: 'missing', nodes: missing } : { is: 'unmatched', nodes: absent }
+  const gap = await findMissing(readAges, selector, missing, nowMs - offeredAtMs)
+  return gap ?? { is: 'unmatched', nodes: absent }
+}
+
+/**
+ * Only some nodes have the metrics of a database or a leader. A node needs no series if Prometheus scrapes it, and it
+ * had none before the change either. Returns undefined if that holds for all these nodes.
+ */
+async function findMissing(
+  readAges: ReadAges,
+  selector: SelectorAges,
+  nodes: readonly string[],
+  sinceOfferMs: number,
+): Promise<Coverage | undefined> {
+  const read = async (
+    ages: string,
+    counts: (age: Age) => boolean = () => true,
+  ): Promise<ReadonlySet<string>> =>
+    new Set((await readAges(nodeAgeQueries(ages, nodes))).filter(counts).flatMap(namesIn))
+  const { matches, failures, jobScrapes } = historyOf(selector, sinceOfferMs)
+  const scraped = await read(SCRAPE_AGE, one => !one.isOld)
+  const failed = await read(failures)
+  // A fresh scrape of the host's exporter does not replace one of the service that would have the series.
+  const overdue = await read(jobScrapes, one => one.isOld)
+  const unscraped = nodes.filter(name => !scraped.has(name) || failed.has(name) || overdue.has(name))
+  if (unscraped.length > 0) return { is: 'missing', nodes: unscraped, why: 'unscraped' }
+  const matched = await read(matches)
+  const ended = nodes.filter(name => matched.has(name))
+  if (ended.length > 0) return { is: 'missing', nodes: ended, why: 'ended' }
+  return selector.isRequired && nodes.length > 0 ? { is: 'missing', nodes, why: 'divisor' } : undefined
 }
 
 async function namesAny(readAges: ReadAges, ages: string, nodes: readonly string[]): Promise<boolean> {
@@ -168,10 +209,15 @@ function staleText(query: string, { nodes, down }: Extract<Coverage, { is: 'stal
   return `Prometheus has only samples from before the change${nodes.length > 0 ? ` for ${listOf(nodes)}` : ''}, also after ${SCRAPE_WAIT_MS_MAX / 1_000} s: check that its targets are up, or set a bake above the scrape interval`
 }
 
-function gapOf(coverage: Coverage): string | undefined {
+function gapOf(query: string, coverage: Coverage): string | undefined {
   if (coverage.is === 'unreadable') return `cannot read the age of its samples: ${coverage.failure}`
   if (coverage.is !== 'missing') return undefined
-  return `the answer is partial: Prometheus has series of other nodes, but none of ${listOf(coverage.nodes)}. Scrape every node with the candidate, or query a recording rule without node labels`
+  const nodes = listOf(coverage.nodes)
+  if (coverage.why === 'ended')
+    return `the answer is partial: the series of ${nodes} ended, and the change may be the cause. If the metric moves between nodes, query a recording rule without node labels`
+  if (coverage.why === 'divisor')
+    return `the answer is partial: the divisor has series of other nodes, but none of ${nodes}. To ignore such nodes, use the query (${clipText(query, QUERY_SHOWN_MAX)}) >= -Inf`
+  return `the answer is partial: Prometheus has series of other nodes, but none of ${nodes}. Scrape every node with the candidate and check that its targets are up, or query a recording rule without node labels`
 }
 
 function omittedNodes(

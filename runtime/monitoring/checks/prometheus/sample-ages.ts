@@ -8,15 +8,21 @@ const SELECTORS_MAX = 8
 /** The labels that usually name a series' node. */
 const NODE_LABELS = ['instance', 'node', 'host', 'hostname', 'pod']
 const SAME_TARGET = 'and on (job, instance)'
-const SCRAPE_AGE = '(time() - timestamp(up) and up == 1)'
+/** The age of the last scrape of each target that is up. */
+export const SCRAPE_AGE = '(time() - timestamp(up) and up == 1)'
 /** How long a target that is down still counts after its last sample. */
 const DOWN_RANGE = '15m'
+/** A series or target existed before a change if it has a sample this close to the offer. */
+const BEFORE_OFFER_MS = 300_000
 /** Maximum characters of node names in one query. This bounds both the query and its answer. */
 const NAMES_LENGTH_MAX = 12_000
 const DOWN_TARGETS_MAX = 5
 
 /** Expressions for ages in seconds. Their results grow with the fleet, so they are aggregated before use. */
 export interface SelectorAges {
+  readonly selector: string
+  /** Whether each node needs the metric, even if it never had it. This applies to divisors. */
+  readonly isRequired: boolean
   /** The age of each series. It is infinite if the target is down, or if a gauge has ended within the range. */
   readonly samples: string
   /** The age of the scrapes that show that a target rightly has no such series. */
@@ -43,12 +49,37 @@ export function selectorAgesOf(query: string): readonly SelectorAges[] {
     // The selector's labels may exclude a target that has the metric.
     const excluded = metricAge(one)
     // A counter of errors may have no series yet. A node without the divisor has served no request.
-    const isOptional = isCounter && (ignoresIdle || !isDivisor)
-    const scrapes = isOptional ? `${excluded} or ${reports}` : excluded
+    const isRequired = isDivisor && !ignoresIdle
+    const scrapes = isCounter && !isRequired ? `${excluded} or ${reports}` : excluded
     const absences = `(${scrapes}) and on (job) (${samples}) unless on (job, instance) up == 0`
-    found.set(absences, { samples, absences, outages: `up == 0 and on (job) ${selector}` })
+    const outages = `up == 0 and on (job) ${selector}`
+    if (found.get(absences)?.isRequired !== true)
+      found.set(absences, { selector, isRequired, samples, absences, outages })
   }
   return [...found.values()].slice(0, SELECTORS_MAX)
+}
+
+/** Expressions for the time from shortly before a change until now. */
+interface SelectorHistory {
+  /** The series that matched the selector at any time. */
+  readonly matches: string
+  /** The targets that went down, and all that are down in the selector's jobs. */
+  readonly failures: string
+  /** The scrape age of each target in the selector's jobs. It is infinite if the target is down or was removed. */
+  readonly jobScrapes: string
+}
+
+export function historyOf(
+  { selector, samples, outages }: SelectorAges,
+  sinceOfferMs: number,
+): SelectorHistory {
+  const range = `[${Math.ceil((Math.max(0, sinceOfferMs) + BEFORE_OFFER_MS) / 1_000)}s]`
+  return {
+    // This function keeps the metric name, so it accepts a selector of several metrics.
+    matches: `last_over_time(${selector}${range})`,
+    failures: `(up == 0 and max_over_time(up${range}) == 1) or (${outages})`,
+    jobScrapes: `(${SCRAPE_AGE} or count_over_time(up${range}) * Inf) and on (job) (${samples})`,
+  }
 }
 
 /** Returns queries for the lowest age of each of these nodes. All other series collapse into one without labels. */
