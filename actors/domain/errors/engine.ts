@@ -41,7 +41,7 @@ export const engineErrors = errorTable({
     exit: 4,
     retryable: false,
     title: 'The undo conflicts with a job',
-    help: 'A later job changed the same keys, or a job changed this ConfigSet together with another. Undo that job with `konor job undo ID`, or set the values that you want with `konor config set --urgent`. The error details name the job.',
+    help: 'The undo would remove only part of a job, or overwrite the keys of another job. Undo that whole job with `konor job undo ID`, or set the values that you want with `konor config set --urgent`. The error details name the job.',
   },
   KONOR_ENGINE_PLAN_MOVED: {
     status: 409,

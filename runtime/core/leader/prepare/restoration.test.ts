@@ -1,4 +1,5 @@
 import test from 'ava'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { ringSecret } from '../../../lib/sealing/key-ring.ts'
 import { ADMIN } from '../core.test.kit.ts'
@@ -78,11 +79,15 @@ test('config undo refuses to leave a group with the other ConfigSet of a job', a
     ),
   )
   await pipeline.accept('dev')
-  for (const version of [{}, { from: 1 }])
-    await t.throwsAsync(pipeline.set('/base', {}, { ...UNDO, ...version }), {
+  for (const version of [{}, { from: 1 }]) {
+    const error = await t.throwsAsync(pipeline.set('/base', {}, { ...UNDO, ...version }), {
+      instanceOf: KonorError,
       code: 'KONOR_ENGINE_UNDO_CONFLICT',
       message: new RegExp(`konor job undo ${job}`),
     })
+    // The CLI prints the error table's help, which mentioned a later job that does not exist.
+    t.notRegex(error.spec.help, /later job/)
+  }
 })
 
 test("a correction does not restart the same job's rollout in another Namespace", async t => {
