@@ -1,11 +1,12 @@
 import { Option } from 'commander'
-import type { NodeView } from '../../core/contract/views.ts'
+import { hasLostNodes } from '../../core/contract/cause.ts'
+import type { GroupView, NodeView } from '../../core/contract/views.ts'
 import type { HealthRange, NodeHealthView } from '../../core/contract/analytics-views.ts'
 import { nodeColumns } from '../output/columns.ts'
 import { renderNodeHealth } from '../output/health-text.ts'
 import { printableItem } from '../output/print.ts'
 import type { CliCommand } from '../cli-command.ts'
-import { nodeRoute } from '../client/routes.ts'
+import { groupRoute, nodeRoute } from '../client/routes.ts'
 
 export function declareNode(program: CliCommand): void {
   const node = program
@@ -48,10 +49,22 @@ export function declareNode(program: CliCommand): void {
     .example('konor node remove n7', 'Remove a node. It needs a new token to rejoin')
     .next('konor get nodes.')
     .run(async (session, name: string) => {
+      // These reads only add a hint, so their failure must not fail the removal.
+      const read = <View>(path: string) =>
+        session
+          .client()
+          .get<View>(path)
+          .catch(() => undefined)
+      const before = await read<NodeView>(nodeRoute(name))
       await session.client().write('DELETE', nodeRoute(name))
       const data = { node: name, removed: true }
       await session.print({ data, names: [`node/${name}`], text: () => `node/${name} removed\n` })
       session.io.note('central rotates the gossip key, so the node can no longer read gossip')
+      for (const { group } of before?.groups ?? []) {
+        const rollout = (await read<GroupView>(groupRoute(group)))?.rollout
+        if (rollout?.waitsFor !== undefined && hasLostNodes(rollout.waitCause))
+          session.io.note(`the rollout of group ${group} is still waiting: ${rollout.waitsFor}`)
+      }
     })
 }
 
