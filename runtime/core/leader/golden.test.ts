@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { recordLivingFleet } from './living-fleet.test.kit.ts'
 import { recordLostNodes } from './lost-nodes.test.kit.ts'
 import test from 'ava'
 import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
@@ -372,6 +373,7 @@ async function generateJournal(): Promise<string> {
   await recordEnvironments(core)
   await recordStops(core)
   await recordLostNodes(core)
+  await recordLivingFleet(core)
   // By now, only the `leads` team may change that group.
   const labelled = { kind: 'Group', metadata: { name: 'closed', labels: { tier: 'one' } } }
   const spec = { sets: ['/closed'], policy: 'eventual' }
