@@ -210,7 +210,7 @@ export class CentralSession implements LinkHandler {
     }
     this.#heartbeat.stop()
     this.#heartbeat = this.#watch(heartbeatMs)
-    const orphaned = await this.#options.history.welcomed(welcome)
+    const orphaned = await this.#options.history.welcomed(welcome, groups.order)
     await this.#runFenced(() => groups.welcomed({ timeline, epoch, groups: welcome.groups, orphaned }))
     if (orphaned.length > 0)
       this.#options.logger.warn(
@@ -248,11 +248,17 @@ export class CentralSession implements LinkHandler {
 
   /** Central sends this after every welcome, and it is usually unchanged. */
   async #onCentrals({ addresses }: CentralsMessage): Promise<void> {
-    const { store, address } = this.#options
+    const { store, address, logger } = this.#options
     const known = withCentrals(store.state, addresses, address).cluster?.centrals
     if (store.state.cluster?.centrals?.join() === known?.join()) return
-    await store.update(state => withCentrals(state, addresses, address))
-    this.#options.logger.info({ addresses }, 'stored the addresses of central')
+    try {
+      await store.update(state => withCentrals(state, addresses, address))
+      logger.info({ addresses }, 'stored the addresses of central')
+    } catch (error) {
+      // The link must stay open to report the disk. The next welcome repeats the addresses.
+      if (!store.probe.isUnwritable) throw error
+      logger.warn({ err: error, addresses }, 'cannot store the addresses of central')
+    }
   }
 
   async #onDesiredState(message: DesiredStateMessage): Promise<void> {
@@ -351,7 +357,8 @@ export class CentralSession implements LinkHandler {
 
   #sendHelloWhenTokensSettle(): void {
     const { store, platform, version, chosenName } = this.#options
-    const { cluster, name, timeline, epoch, tokens, labels } = store.state
+    const { cluster, name, tokens, labels } = store.state
+    const { timeline, epoch } = this.#options.groups.order
     if (this.#pendingTokens.size > 0 || cluster === null || name === null) return
     if (!tokens.some(token => token.state === 'redeemed')) return
     const protocol = [LINK_PROTOCOL.min, LINK_PROTOCOL.max] as const

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { compareOrder } from '../../actors/domain/command-order.ts'
+import { type CommandOrder, compareOrder } from '../../actors/domain/command-order.ts'
 import type { HistoryMark } from '../../actors/domain/history.ts'
 import { LINK_RUNS_MAX } from '../../runtime/network/links/message-bounds.ts'
 import type {
@@ -56,10 +56,10 @@ export class JournalPositionTracker {
    * Must process a welcome before anything else does. Resolves to the groups that the node retains although central
    * lacks them.
    */
-  async welcomed(welcome: Welcome): Promise<readonly string[]> {
+  async welcomed(welcome: Welcome, accepted: CommandOrder): Promise<readonly string[]> {
     const { state } = this.#store
     // Fencing rejects this central next, so store nothing from it.
-    if (compareOrder(welcome, state) < 0) return state.orphaned
+    if (compareOrder(welcome, accepted) < 0) return state.orphaned
     const { history = null, keeps = [], groups, boundLabels = {} } = welcome
     const orphaned = [...new Set([...state.orphaned, ...keeps])].filter(group => !groups.includes(group))
     if (orphaned.join() !== state.orphaned.join()) await this.#store.update(now => ({ ...now, orphaned }))

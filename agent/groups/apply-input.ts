@@ -101,6 +101,8 @@ export function applyInput(draft: Draft, input: GroupInput): void {
       return onObtained(draft, input)
     case 'OBTAIN_FAILED':
       return obtainFailed(draft, input.digest, input.failure)
+    case 'DISK_RECOVERED':
+      return change(draft, { bundles: withWaitingFetchesDue(draft) })
     case 'PERSISTED':
       return onPersisted(draft)
     case 'POLLED':
@@ -219,7 +221,7 @@ function onObtained(draft: Draft, input: InputOf<'OBTAINED'>): void {
   change(draft, { bundles: new Map(draft.state.bundles).set(input.digest, ready) })
 }
 
-/** Makes fetches that were waiting for a new desired state or link due immediately. */
+/** Makes fetches that were waiting for a new desired state, a link or the disk due immediately. */
 function withWaitingFetchesDue(draft: Draft): GroupState['bundles'] {
   const retryAtMs = draft.now.monotonicMs
   return new Map(

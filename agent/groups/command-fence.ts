@@ -17,6 +17,11 @@ export class CommandFence {
     this.#order = { timeline, epoch }
   }
 
+  /** The highest accepted timeline and epoch. */
+  get order(): CommandOrder {
+    return this.#order
+  }
+
   /** Persists a higher timeline or epoch before the command runs. Rejects with `KONOR_AGENT_FENCED` for a lower one. */
   run(order: CommandOrder, command: () => void): Promise<void> {
     const { timeline, epoch } = order
@@ -28,10 +33,8 @@ export class CommandFence {
           `rejected a stale command from timeline ${timeline}, epoch ${epoch}: already accepted timeline ${this.#order.timeline}, epoch ${this.#order.epoch}`,
         )
       if (against > 0) {
-        const change = this.#writes.untilWritten(() =>
-          this.#store.update(state => ({ ...state, timeline, epoch })),
-        )
-        if (!(await change)) return
+        this.#store.withNextWrite({ timeline, epoch })
+        if (!(await this.#writes.untilWritten(() => this.#persist()))) return
         this.#order = { timeline, epoch }
       }
       if (!this.#stopped) command()
@@ -47,5 +50,19 @@ export class CommandFence {
 
   stop(): void {
     this.#stopped = true
+  }
+
+  /**
+   * An unwritable disk does not block commands, because central must learn of it. That is safe: a command changes
+   * what the node serves only through a state write, and every later write includes the new order.
+   */
+  async #persist(): Promise<void> {
+    const write = (): Promise<void> => this.#store.update(state => state)
+    try {
+      await write()
+    } catch (error) {
+      if (!this.#store.probe.isUnwritable) throw error
+      if (!this.#writes.isBlocked) void this.#writes.untilWritten(write)
+    }
   }
 }

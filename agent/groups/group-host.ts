@@ -58,7 +58,7 @@ export interface WelcomeMessage extends CommandOrder {
 
 /**
  * Runs the cores of all groups on a node, performs their actions and fences stale commands. Implements `GroupService`
- * for local processes. Central's commands run serially, each after its timeline and epoch are durable.
+ * for local processes. Central's commands run serially, behind the `CommandFence`.
  */
 export class GroupHost implements GroupService {
   readonly #options: GroupHostOptions
@@ -83,7 +83,8 @@ export class GroupHost implements GroupService {
 
   /** Loads the stored groups. Resolves when every group serves what it can without central. */
   async start(): Promise<void> {
-    const { store, logger } = this.#options
+    const { store, clock, logger } = this.#options
+    store.probe.start(clock, () => this.#onDiskChanged())
     for (const record of store.state.groups) {
       this.#runtimes.open(record)
       const { group, active, fallback } = record
@@ -107,6 +108,10 @@ export class GroupHost implements GroupService {
   get labels(): Readonly<Record<string, string>> {
     const { labels, boundLabels } = this.#options.store.state
     return { ...labels, ...boundLabels }
+  }
+
+  get order(): CommandOrder {
+    return this.#fence.order
   }
 
   get node(): string {
@@ -196,7 +201,9 @@ export class GroupHost implements GroupService {
 
   report(group: string): GroupReport | undefined {
     const runtime = this.#runtimes.get(group)
-    return runtime?.state.record.member === true ? reportOfGroup(runtime.state) : undefined
+    if (runtime?.state.record.member !== true) return undefined
+    const report = reportOfGroup(runtime.state)
+    return this.#options.store.probe.isUnwritable ? { ...report, unwritable: true } : report
   }
 
   /** Returns all processes of a group. A report holds only a limited number. */
@@ -339,8 +346,20 @@ export class GroupHost implements GroupService {
     this.#writes.stop()
     for (const runtime of this.#runtimes.values()) runtime.stop()
     this.#onProgress()
+    await this.#options.store.probe.stop()
     await this.#options.store.settled()
     await this.#options.bundles.stop(digest => this.#runtimes.needsBundle(digest))
+  }
+
+  #onDiskChanged(): void {
+    const { store, logger, onReport } = this.#options
+    const { isUnwritable } = store.probe
+    if (isUnwritable) logger.error({}, 'cannot write to the data directory: check disk space and permissions')
+    else logger.info({}, 'the data directory is writable again')
+    for (const runtime of this.#runtimes.members()) {
+      if (!isUnwritable) runtime.dispatch({ type: 'DISK_RECOVERED' })
+      onReport(runtime.group, 'turn')
+    }
   }
 
   #member(group: string): GroupRuntime {
@@ -402,7 +421,12 @@ export class GroupHost implements GroupService {
         digest,
         isInlined: this.#options.store.generations.isInlined(digest),
       })
-    } else runtime.dispatch({ type: 'OBTAIN_FAILED', digest, failure: bytes })
+    } else {
+      // An excused node waits for its disk as it would for a link, so the attempt does not count.
+      const isExcused = runtime.state.desire?.excused === true && this.#options.store.probe.isUnwritable
+      const kind = isExcused && bytes.kind === 'passing' ? 'offline' : bytes.kind
+      runtime.dispatch({ type: 'OBTAIN_FAILED', digest, failure: { ...bytes, kind } })
+    }
     this.#onProgress()
   }
 

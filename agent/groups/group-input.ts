@@ -66,6 +66,7 @@ export type GroupInput =
   | { readonly type: 'DISCONNECTED'; readonly registration: Registration }
   /** Arrives every second during a bake with `watchRequests`. It omits the processes that are not polled. */
   | { readonly type: 'POLLED'; readonly processes: ReadonlyMap<string, Liveness> }
+  | { readonly type: 'DISK_RECOVERED' }
   /** The timer for `wakeAtMs` fired. It only makes the core check its deadlines, so it may be early or late. */
   | { readonly type: 'WOKEN' }
 

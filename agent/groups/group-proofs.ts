@@ -72,7 +72,7 @@ export function desiredStateFromPeer(state: GroupState, proof: CommittedProof): 
   if (hasNewerRefusal(state, proof)) return undefined
   if (desire !== null && sameGeneration(desire.committed, proof) && desire.timeline === timeline)
     return undefined
-  const { applyTimeoutMs, processes } = desire ?? {}
+  const { applyTimeoutMs, processes, excused } = desire ?? {}
   return {
     group: record.group,
     timeline,
@@ -81,6 +81,7 @@ export function desiredStateFromPeer(state: GroupState, proof: CommittedProof): 
     candidate: null,
     ...(applyTimeoutMs === undefined ? {} : { applyTimeoutMs }),
     ...(processes === undefined ? {} : { processes }),
+    ...(excused && { excused }),
     // Only central grants a retry, so a rejected revision stays rejected.
     retry: record.retry,
     removed: false,

@@ -9,6 +9,7 @@ import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import { createGenerationFiles, createStateFile, type StateFile } from './sealed-files.ts'
 import { loadIdentity, loadSealKey } from './node-keys.ts'
 import type { VersionedState, NodeState } from './node-state.ts'
+import { DiskProbe } from './disk-probe.ts'
 import { Generations } from './generations.ts'
 
 /** Counters jump by this much after the newest write is lost, so that no number from that write is reused. */
@@ -31,6 +32,7 @@ export interface AgentStore {
   /** Resolves when no write is in progress. */
   settled(): Promise<void>
   readonly generations: Generations
+  readonly probe: DiskProbe
   /**
    * Removes every stored generation for which `isNeeded` is false just before its removal, unless a needed one is
    * built from it. Returns the removed digests.
@@ -63,10 +65,12 @@ export async function openAgentStore(options: AgentStoreOptions): Promise<AgentS
   const stateFile = createStateFile(disk, directory, sealKey, random)
   const found = await withDiskError('read', directory, () => stateFile.read())
   const files = createGenerationFiles(disk, generationsDirectory, sealKey, random)
-  const generations = new Generations(files, found, () => stateFile.hasSpace())
+  const probe = new DiskProbe(disk, join(directory, 'probe'))
+  const put: typeof files.put = (digest, bytes) => probe.observe(files.put(digest, bytes))
+  const generations = new Generations({ ...files, put }, found, () => stateFile.hasSpace())
   // A replay must know which of its bases have a file.
   if (found.deltas !== undefined) await withDiskError('read', directory, () => generations.list())
-  return new DiskAgentStore(identity, generations, stateFile, found)
+  return new DiskAgentStore(identity, generations, probe, stateFile, found)
 }
 
 /**
@@ -76,6 +80,7 @@ export async function openAgentStore(options: AgentStoreOptions): Promise<AgentS
 class DiskAgentStore implements AgentStore {
   readonly identity: KeyPair
   readonly generations: Generations
+  readonly probe: DiskProbe
   readonly recovered: boolean
   readonly #file: StateFile
   #state: NodeState
@@ -87,11 +92,13 @@ class DiskAgentStore implements AgentStore {
   constructor(
     identity: KeyPair,
     generations: Generations,
+    probe: DiskProbe,
     file: StateFile,
     found: VersionedState & { readonly recovered: boolean },
   ) {
     this.identity = identity
     this.generations = generations
+    this.probe = probe
     this.recovered = found.recovered
     this.#file = file
     // A lost copy had the next higher counter, and the next write must be newer than that.
@@ -133,7 +140,8 @@ class DiskAgentStore implements AgentStore {
       const { next, taken } = applyBatch({ ...this.#state, ...this.#piggybacked }, batch)
       const { inlined } = this.generations
       try {
-        if (taken.length > 0) await this.#file.write({ counter: this.#counter + 1, state: next, ...inlined })
+        if (taken.length > 0)
+          await this.probe.observe(this.#file.write({ counter: this.#counter + 1, state: next, ...inlined }))
         this.#counter += taken.length > 0 ? 1 : 0
         this.#state = next
         for (const { settle } of taken) settle()
