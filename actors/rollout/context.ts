@@ -48,6 +48,8 @@ export interface RolloutContext {
   readonly reason: string | null
   /** The first few nodes that rejected the revision, with their reasons. */
   readonly refusals: readonly string[]
+  /** What the rollout still waited for at the timeout that rolled it back. */
+  readonly blockers?: string
   readonly startedAtMs: number
   /** When the current policy first released the revision to nodes. Absent until then, and before fold version 5. */
   readonly offeredAtMs?: number | undefined
@@ -96,6 +98,8 @@ export type RolloutEvent =
   | { readonly type: 'STAGE' }
   | { readonly type: 'ACTIVATE' }
   | { readonly type: 'COMMIT' }
+  /** Precedes the rollback that a timeout causes. */
+  | { readonly type: 'TIMED_OUT'; readonly blockers: string }
   | { readonly type: 'ROLL_BACK'; readonly reason: string }
   /** The policy pauses the rollout, until `CONTINUE`. */
   | { readonly type: 'HOLD'; readonly reason: string }

@@ -108,6 +108,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
           HOLD: { actions: ['markPaused', 'reportPaused'] },
           START: { actions: ['markStarted', 'markResumed', 'reportResumed', 'spawnPolicyRun'] },
           CONTINUE: { actions: ['markResumed', 'reportResumed'] },
+          TIMED_OUT: { actions: 'setBlockers' },
           ROLL_BACK: { target: 'undone', actions: 'setRollbackReason' },
           UNDO: { target: 'undone', actions: ['setRollbackReason', 'stopPolicyRun'] },
           WITHDRAW: { target: 'undone', actions: ['setRollbackReason', 'stopPolicyRun'] },
@@ -119,6 +120,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         on: {
           SUB_CHANGED: { actions: ['updateNodeCounts', 'sendCountsToPolicy'] },
           ACTIVATE: { actions: 'allowActivation' },
+          TIMED_OUT: { actions: 'setBlockers' },
           ROLL_BACK: { target: 'undone', actions: 'setRollbackReason' },
           UNDO: { target: 'undone', actions: ['setRollbackReason', 'stopPolicyRun'] },
           WITHDRAW: { target: 'tracked', actions: 'stopPolicyRun' },
@@ -251,15 +253,16 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       roster: newRoster(at.seq),
     }),
     markResumed: () => ({ paused: false, reason: null }),
+    setBlockers: (_, { blockers }: On<RolloutEvent, 'TIMED_OUT'>) => ({ blockers }),
     setRollbackReason(context, { reason }: { readonly reason: string }) {
       const lost = context.roster?.losses.status === 'lost' ? awaitedNodes(context) : []
       const causes = [...context.refusals, ...(lost.length === 0 ? [] : [`the wave lost ${nodesText(lost)}`])]
-      return {
-        reason:
-          causes.length === 0 || !REASONS_WITH_REJECTIONS.has(reason)
-            ? reason
-            : `${reason}: ${causes.join('; ')}`,
-      }
+      const text =
+        causes.length === 0 || !REASONS_WITH_REJECTIONS.has(reason)
+          ? reason
+          : `${reason}: ${causes.join('; ')}`
+      if (context.blockers === undefined) return { reason: text }
+      return { reason: `${text}${text.includes(': ') ? ';' : ':'} still blocked: ${context.blockers}` }
     },
   },
   instructions: {

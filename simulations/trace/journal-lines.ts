@@ -201,7 +201,7 @@ class JournalTracer {
 
   /** Lists the nodes that blocked a rollout, if its reason names none. */
   #laggingNodes({ group, revision, reason }: Data): string {
-    if (text(reason).startsWith('rejected')) return ''
+    if (text(reason).startsWith('rejected') || text(reason).includes('still blocked: ')) return ''
     const phases = this.#phasesOf(text(group), revision)
     const missing = [...this.#membersOf(text(group))].filter(node => !phases.has(node)).toSorted()
     return missing.length === 0 ? '' : ` (no report from ${missing.join(', ')})`

@@ -71,6 +71,12 @@ export function rejectingNodes(found: Cause | undefined): readonly NodeCause[] {
   return found !== undefined && 'nodes' in found ? (found.nodes ?? []) : []
 }
 
+/** Whether a rollout ran out of time, and no node rejected the change. */
+export function isTimeout(found: Cause | undefined): boolean {
+  const codes = ['progress-timeout', 'stage-timeout', 'unacknowledged']
+  return codes.includes(found?.code ?? '') && rejectingNodes(found).length === 0
+}
+
 /** Whether a user caused a rollback, directly or with a later job. */
 export function isUserRollback(found: Cause | undefined): boolean {
   return found?.code === 'rolled-back' || found?.code === 'superseded' || found?.code === 'interrupted'

@@ -8,6 +8,7 @@ import type { Seals } from '../../lib/sealing/seals.ts'
 import type { AppendRequest, Journal } from '../../journal/journal.ts'
 import { NeededBlobs } from './blobs.ts'
 import { firstVerdictsWaitMs } from './first-verdicts.ts'
+import { deadlineInput } from './deadline-input.ts'
 import { DeadlineTimer, type DueDeadline, JournalClock } from './deadline-timer.ts'
 import { FACTS_PER_RECORD_MAX, FoldAhead, type PendingRecord, type WaitingInput } from './fold-ahead.ts'
 import { systemInput } from './input-of.ts'
@@ -317,7 +318,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     for (const one of due) {
       const { address, timer } = one
       if (this.view.get(address)?.deadlines[timer] === undefined) continue
-      this.submitFact(systemInput('timer', { address, timer })).catch((cause: unknown) => {
+      this.#enqueue(true, given => ({ input: deadlineInput(given, one) })).catch((cause: unknown) => {
         this.#options.logger.error({ err: cause, address, timer }, 'cannot record a deadline')
         // The deadline is still due in the state. A full disk or queue must not lose it.
         this.#deadlines.retryLater(one)

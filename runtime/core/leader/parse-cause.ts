@@ -23,7 +23,10 @@ const SENTENCES: readonly (readonly [RegExp, Cause])[] = [
   ],
   [/^\S+ on \S+ crashed (?:once|\d+ times) during the soak in upstream group /, { code: 'upstream-failed' }],
   [/^the cluster is frozen$/, { code: 'frozen' }],
-  [/^progress-timeout: a connected process did not acknowledge the change$/, { code: 'unacknowledged' }],
+  [
+    /^progress-timeout: a connected process did not acknowledge the change(?:$|; still blocked: )/,
+    { code: 'unacknowledged' },
+  ],
   [/^\d+ nodes? rejected (?:the committed revision|what is committed)$/, { code: 'committed-rejected' }],
 ]
 

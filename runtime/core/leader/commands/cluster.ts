@@ -142,14 +142,21 @@ export const thawCommand: CommandHandler<object> = (view, input, at, position) =
   return { ...result, instructions: [postpone, ...result.instructions] }
 }
 
+export interface TimerBody extends TimerDueBody {
+  /** What a rollout still waits for, if this deadline of its policy rolls it back. */
+  readonly blockers?: string
+}
+
 /** Delegates to the kernel's timer command, but ignores the timers of frozen rollouts. The thaw reschedules those. */
-export const timerCommand: CommandHandler<TimerDueBody> = (view, input, at, position) => {
-  const { address, timer } = input.body
+export const timerCommand: CommandHandler<TimerBody> = (view, input, at, position) => {
+  const { address, timer, blockers } = input.body
   const isPausedByFreeze = kindOf(address) === POLICY_RUN && !timer.startsWith(CHECK_TIMER_PREFIX)
-  const passes = contextAt(view, addressOf('rollout', pathAfterKind(address)))?.passesFreeze === true
-  return isPausedByFreeze && !passes && freezeOf(view)?.sinceMs !== undefined
-    ? { instructions: [] }
-    : timerDueCommand(view, input, at, position)
+  const rollout = addressOf('rollout', pathAfterKind(address))
+  const passes = contextAt(view, rollout)?.passesFreeze === true
+  if (isPausedByFreeze && !passes && freezeOf(view)?.sinceMs !== undefined) return { instructions: [] }
+  const result = timerDueCommand(view, input, at, position)
+  if (blockers === undefined || 'refuse' in result || result.instructions.length === 0) return result
+  return { instructions: [send(rollout, { type: 'TIMED_OUT', blockers }), ...result.instructions] }
 }
 
 function clusterEventCommand(action: string, type: 'FREEZE' | 'THAW'): CommandHandler<object> {

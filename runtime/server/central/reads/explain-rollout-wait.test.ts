@@ -36,7 +36,7 @@ test('a canary that is cut off during its bake is not reported as a late start',
   const groups = [{ group: 'web', progress: { revision: 2, phase: 'applied' }, ...status }]
   await core.submit(NODE, 'report', { node, seq: 1_000, groups })
   await scenario.wait(61_000)
-  t.regex(waitsFor(), /shop on . has not reported a full bake$/)
+  t.regex(waitsFor(), /shop on . has not reported a full bake \(.*konor describe node/)
   await core.submit(SYSTEM, 'link-faults', { changes: NODES.map(one => ({ node: one, fault: 'stalling' })) })
   t.deepEqual(
     waitsFor()

@@ -1,7 +1,7 @@
-import { type NodeRequirement, requirementOf } from '../../../../policies/vocabulary/guards.ts'
+import type { NodeRequirement } from '../../../../policies/vocabulary/guards.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
 import type { StateConfig } from '../../../../actors/domain/statechart.ts'
-import { activeStates, awaitsPromotion, guardsOf } from '../../../core/leader/awaits-user.ts'
+import { activeStates, awaitsPromotion } from '../../../core/leader/awaits-user.ts'
 import { explainLosses, explainRefill } from '../../../core/leader/explain-losses.ts'
 import { unclearRequestsAdvice } from '../../../core/leader/explain-unclear-requests.ts'
 import { REQUESTS_UNCLEAR } from '../../../../policies/vocabulary/intents.ts'
@@ -9,12 +9,11 @@ import { type ActorRecord, contextAt, contextOf } from '../../../core/kernel/act
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { CLUSTER, groupAddress, jobAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
-import { offeredOffline } from '../../../../actors/domain/counts.ts'
 import { freezeOf, isFrozenFor } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { stopCommand } from '../../../core/leader/stop-command.ts'
-import { type Explanation, rolloutBlockers } from './rollout-blockers.ts'
+import { type Explanation, rolloutBlockers, waitOf } from '../../../core/leader/rollout-blockers.ts'
 
 /**
  * Describes in one sentence what a rollout waits for, or returns undefined. Uses the guards of the policy's current
@@ -33,7 +32,8 @@ export function explainRolloutWait(
     return { text: losses.text, cause: { code: 'blocked', processes: [], lost: losses.nodes } }
   const own = explainState(view, run, absent)
   if (gate === undefined || own?.cause !== undefined || awaitsPromotion(run)) return own
-  return { text: explainRefill(rollout) ?? 'the wave is baking again, because a node left it' }
+  const text = explainRefill(rollout) ?? 'the wave is baking again, because a node left it'
+  return { text: [text, rolloutBlockers(view, run)?.text].filter(Boolean).join(': ') }
 }
 
 function explainState(
@@ -44,20 +44,19 @@ function explainState(
   const context = contextOf(run)
   if (context.pauseReason === REQUESTS_UNCLEAR) return { text: unclearRequestsAdvice(context.group) }
   const states = activeStates(run)
-  const guards = states.flatMap(guardsOf)
-  const need = guards.map(guard => requirementOf(guard, context)).find(one => one !== undefined)
-  const isBakeOver = guards.includes('offered-baked') || context.pauseReason === 'progress-timeout'
-  const blockers = blockersOf(view, context, isBakeOver)
+  const { need, isBakeOver } = waitOf(run)
+  const blockers = rolloutBlockers(view, run)
   if (need === undefined || (need.done >= need.nodes && isBakeOver)) {
     const parts = [described(view, states, context), blockers?.text].filter(part => part !== undefined)
     return parts.length === 0 ? undefined : { text: parts.join(': '), cause: blockers?.cause }
   }
   if (need.done >= need.nodes) return undefined
   if (context.offered?.nodes === 0) return { text: emptyWaveText(view, context) }
-  if (blockers !== undefined) return { ...blockers, text: `${progressText(need)}: ${blockers.text}` }
-  return {
-    text: need.able < need.nodes ? unreachableQuorumText(view, need, context, absent) : progressText(need),
+  if (need.able < need.nodes && blockers?.cause === undefined) {
+    const named = blockers === undefined ? '' : `. Still blocked: ${blockers.text}`
+    return { text: unreachableQuorumText(view, need, context, absent) + named }
   }
+  return { ...blockers, text: [progressText(need), blockers?.text].filter(Boolean).join(': ') }
 }
 
 function emptyWaveText(view: StateView, { group, revision, counts }: PolicyContext): string {
@@ -70,16 +69,6 @@ function emptyWaveText(view: StateView, { group, revision, counts }: PolicyConte
       ? 'no node matched the labels of this wave when it started'
       : `no node is available for this wave: ${counts.offline} of ${counts.nodes} ${areOrIs(counts.offline)} offline`
   return `${why} (to roll back, run ${stopCommand(view, group, rollout)})`
-}
-
-function blockersOf(
-  view: StateView,
-  { group, revision, counts }: PolicyContext,
-  isBakeOver: boolean,
-): Explanation | undefined {
-  const hasReportedProblems = offeredOffline(counts) + (counts.missing ?? 0) + (counts.baking ?? 0) > 0
-  const rollout = contextAt(view, rolloutAddress(group, revision))
-  return rollout && rolloutBlockers(view, rollout, isBakeOver, hasReportedProblems)
 }
 
 function described(
