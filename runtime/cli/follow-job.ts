@@ -12,6 +12,7 @@ import { hungProcessHelp } from './output/hung-process-help.ts'
 import { printableItem } from './output/print.ts'
 import { printProcessWarnings } from './output/process-warnings.ts'
 import { RolloutProgress } from './output/rollout-progress.ts'
+import { jobTimeoutHelp } from './output/timeout-help.ts'
 import { hintOf, isFrozen } from './output/waiting-text.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
 import type { Session } from './session.ts'
@@ -111,7 +112,15 @@ function failureOf(job: JobView, lead = ''): KonorError {
       : ` Run \`konor rollout retry ${path}\` to plan again. Deploying the same values again does not fix drift or a conflict.`
   const help = `For details, run \`konor describe deployment ${path}\` and \`konor job log ${job.id}\`.${retry}`
   const message = `${lead}job ${job.id} ${job.state === 'cancelled' ? 'was cancelled' : job.state}${reason}`
-  const ofGroups = { ...recoveryHelp(job), ...hungProcessHelp(failed.map(({ cause }) => cause)) }
+  const afterTimeout = jobTimeoutHelp(job)
+  const hung = failed.find(({ cause }) => 'help' in hungProcessHelp([cause]))?.group
+  const ofGroups = {
+    ...(afterTimeout === undefined ? recoveryHelp(job) : { help: afterTimeout }),
+    ...hungProcessHelp(
+      failed.map(({ cause }) => cause),
+      hung,
+    ),
+  }
   return new KonorError('KONOR_CLI_JOB_FAILED', message, {
     errors,
     ...(path === undefined ? ofGroups : { help }),

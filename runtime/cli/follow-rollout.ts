@@ -13,10 +13,11 @@ import { sleep } from './sleep.ts'
 import { type CliIo, type Style, withInterruptHint } from './cli-io.ts'
 import { queuedJob } from './condition.ts'
 import { progressText, RolloutProgress } from './output/rollout-progress.ts'
+import { timeoutHelp } from './output/timeout-help.ts'
 import { timeOfDay } from './output/waiting-text.ts'
 import type { GroupStatus } from '../core/contract/group-views.ts'
 import { groupRoute } from './client/routes.ts'
-import { causeField } from '../core/contract/cause.ts'
+import { causeField, isTimeout } from '../core/contract/cause.ts'
 import { commandOf, REVERSALS, statusOf } from '../core/contract/group-status.ts'
 
 const POLL_MS = 200
@@ -50,7 +51,8 @@ export async function followRollout(
   for (const line of waitLines(group)) io.note(line)
   if (hintOf(group) !== '') io.note(hintOf(group))
   const remedies = [commandOf(name, statusOf(group, 'held'), 'retry'), discardCommand(group)].filter(Boolean)
-  if (remedies.length > 0) io.note(`set a new value, or run one of: ${remedies.join(', ')}`)
+  const fix = isTimeout(group.wentBack?.cause) ? '' : 'set a new value, or '
+  if (remedies.length > 0) io.note(`${fix}run one of: ${remedies.join(', ')}`)
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
   const { wentBack, failure } = group
@@ -76,7 +78,10 @@ function failed(
   { reason, cause }: Pick<RevisionView, 'reason' | 'cause'>,
 ): KonorError {
   const why = reason === undefined ? '' : `: ${reason}`
-  return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, hungProcessHelp([cause]))
+  return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, {
+    ...(isTimeout(cause) && { help: timeoutHelp([name]) }),
+    ...hungProcessHelp([cause], name),
+  })
 }
 
 /** Returns the followed revision if it was not committed. A newer revision may have been committed after it. */

@@ -34,7 +34,7 @@ export const engineErrors = errorTable({
     exit: 4,
     retryable: false,
     title: 'Groups run different versions of the path',
-    help: 'A change reached only some groups. Remove it with `konor job undo ID`, or deliver it to the others with `konor rollout retry GROUP`. Or specify the base version for the change with `konor config set … --from VERSION`, `konor request create … --from VERSION` or `?from=VERSION`. A promotion takes `--base VERSION`. To view a version, run `konor config get PATH --at VERSION`.',
+    help: 'A change reached only some groups. After a timeout, deliver it to the others with `konor rollout retry GROUP`. Remove an unwanted change with `konor job undo ID`. Or specify the base version for the change with `konor config set … --from VERSION`, `konor request create … --from VERSION` or `?from=VERSION`. A promotion takes `--base VERSION`. To view a version, run `konor config get PATH --at VERSION`.',
   },
   KONOR_ENGINE_UNDO_CONFLICT: {
     status: 409,

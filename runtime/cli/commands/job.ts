@@ -5,6 +5,7 @@ import { finishWrite, refuseIfSucceeded, isStatusPrinted, printJobStatus, submit
 import { watchRetry } from '../node-responses.ts'
 import { jobColumns } from '../output/columns.ts'
 import { printableItem } from '../output/print.ts'
+import { jobTimeoutHelp } from '../output/timeout-help.ts'
 import { previewUndo } from '../preview-undo.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { jobRoute } from '../client/routes.ts'
@@ -63,6 +64,8 @@ function declareShow(job: CliCommand): void {
       if (view.undoes !== undefined) session.io.note(`undoes job ${view.undoes}`)
       if (view.undoneBy !== undefined) session.io.note(`undone by job ${view.undoneBy}`)
       printJobStatus(session.io, view)
+      const help = jobTimeoutHelp(view)
+      if (help !== undefined) session.io.note(help)
     })
 }
 

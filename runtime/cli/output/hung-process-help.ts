@@ -8,8 +8,11 @@ const SECRET_HELP =
   'A process was waiting for its secret store. Restore the store, for example by unsealing Vault, then run `konor rollout retry NAME`. Do not restart the process: it cannot start until the store is back.'
 
 /** Error details that replace the advice to correct the value when one of the causes is a hung process. */
-export function hungProcessHelp(causes: readonly (Cause | undefined)[]): { readonly help?: string } {
+export function hungProcessHelp(
+  causes: readonly (Cause | undefined)[],
+  group = 'NAME',
+): { readonly help?: string } {
   const codes = new Set(causes.flatMap(cause => [cause, ...rejectingNodes(cause)]).map(one => one?.code))
-  if (codes.has('secret-unavailable')) return { help: SECRET_HELP }
-  return codes.has('unacknowledged') ? { help: HELP } : {}
+  if (codes.has('secret-unavailable')) return { help: SECRET_HELP.replaceAll('NAME', group) }
+  return codes.has('unacknowledged') ? { help: HELP.replaceAll('NAME', group) } : {}
 }

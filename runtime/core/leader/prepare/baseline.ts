@@ -10,6 +10,8 @@ import type { Entries } from '../../manifest/manifest-document.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { overwrittenValues } from './busy-keys.ts'
+import { isTimeout } from '../../contract/cause.ts'
+import { parseCause } from '../parse-cause.ts'
 import { writerOf } from './patches.ts'
 import { pinnedEntries, plusField } from '../committed-values.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
@@ -278,13 +280,26 @@ function versionsDiffer(
     what.length > 1
       ? `groups run different versions of ${path} (${what.join(' and ')})`
       : `groups run or will receive different values of ${path}`
+  const timedOut = contextAt(view, jobAddress(job ?? ''))?.outcomes.find(
+    ({ group, outcome, reason }) =>
+      outcome === 'rolled-back' && isTimeout(parseCause(reason)) && isHeldIn(view, group, path),
+  )?.group
+  const stopped =
+    timedOut === undefined
+      ? 'was stopped in some of them'
+      : `timed out in ${timedOut}. To deliver it there, run konor rollout retry ${timedOut}`
   const message =
     job === undefined
       ? `${subject}: choose the base version with --from`
-      : `${subject}, because job ${job} was stopped in some of them. To remove its change from all groups, run konor job undo ${job}. Or choose the base version with --from`
+      : `${subject}, because job ${job} ${stopped}. To remove its change from all groups, run konor job undo ${job}. Or choose the base version with --from`
   return new KonorError('KONOR_ENGINE_VERSIONS_DIFFER', message, {
     details: { path, running: versions, ...(job !== undefined && { job }) },
   })
+}
+
+function isHeldIn(view: StateView, name: string, path: string): boolean {
+  const group = groupNamed(view, name)
+  return group !== undefined && heldPaths(view, group).some(one => one.path === path)
 }
 
 export interface HeldPath {

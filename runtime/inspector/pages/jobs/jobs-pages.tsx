@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import type { DeploymentOutcome, DeploymentView } from '../../../core/contract/deployment-views.ts'
 import type { Page, PlanView } from '../../../core/contract/views.ts'
 import type { GroupOutcome, GroupView, JobView, StepView } from '../../../core/contract/views.ts'
+import { isTimeout } from '../../../core/contract/cause.ts'
 import { undoCommand } from '../../../core/contract/stop-command.ts'
 import type { Plan } from '../../../core/planner/plan.ts'
 import { useAll } from '../../app/list.ts'
@@ -293,22 +294,24 @@ function Rollout({ job, name }: { readonly job: string; readonly name: string })
 }
 
 /** Shown while this job is the reason that the group holds a path. */
-function KeepPathAction({
+function HeldPathAction({
+  verb,
   job,
   name,
   isNamed,
 }: {
+  readonly verb: 'keep' | 'retry'
   readonly job: string
   readonly name: string
   readonly isNamed: boolean
 }) {
   const { data } = useResource<GroupView>(groupHref(name))
   const held = data && statusOf(data, 'held')
-  if (held?.job !== job || !held.actions.includes('keep')) return null
+  if (held?.job !== job || !held.actions.includes(verb)) return null
   return (
     <span>
       {isNamed && `${name}: `}
-      <ControlButton verb="keep" of={name} />
+      <ControlButton verb={verb} of={name} />
     </span>
   )
 }
@@ -327,12 +330,13 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
   const isReadOnly = useBlocker(undefined) !== undefined
   const canUndo =
     undoCommand({ kind, job: id }) !== undefined && job.undoneBy === undefined && !denied.includes('undo')
+  const timedOut = stopped.filter(({ cause }) => isTimeout(cause)).slice(0, ROLLOUTS_MAX)
   const canRetry =
     state === 'failed' && job.undoneBy === undefined && (groups.length === 1 || deployments !== undefined)
   const otherReversals = (
     <>
       {stopped.slice(0, ROLLOUTS_MAX).map(({ group }) => (
-        <KeepPathAction key={group} job={id} name={group} isNamed={groups.length > 1} />
+        <HeldPathAction key={group} verb="keep" job={id} name={group} isNamed={groups.length > 1} />
       ))}
       {stopped.length > ROLLOUTS_MAX && (
         <span class="quiet">
@@ -351,25 +355,33 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
       />
     </>
   )
+  const retry = (
+    <Action
+      verb="retry"
+      object="this job"
+      isHidden={!canRetry || denied.includes('retry')}
+      command={`konor job retry ${id}`}
+      effect={`Central tries the change again for ${namesText(targetsOf(job))}.`}
+      act={async () => {
+        // This job stays failed, so show the new job.
+        const retried = await send<JobView>('POST', `${path}/retry`)
+        navigate(`/jobs/${retried.id}`)
+      }}
+    />
+  )
   if (isReadOnly) return null
   // An undo leaves deployments as they are.
   const isUndoEnough = canUndo && deployments === undefined
   return (
     <div class="actions">
+      {!canRetry &&
+        timedOut.map(({ group }) => (
+          <HeldPathAction key={group} verb="retry" job={id} name={group} isNamed />
+        ))}
+      {timedOut.length > 0 && retry}
       {canUndo && <UndoJob id={id} fallback={isUndoEnough && otherReversals} />}
       {!isUndoEnough && otherReversals}
-      <Action
-        verb="retry"
-        object="this job"
-        isHidden={!canRetry || denied.includes('retry')}
-        command={`konor job retry ${id}`}
-        effect={`Central tries the change again for ${namesText(targetsOf(job))}.`}
-        act={async () => {
-          // This job stays failed, so show the new job.
-          const retried = await send<JobView>('POST', `${path}/retry`)
-          navigate(`/jobs/${retried.id}`)
-        }}
-      />
+      {timedOut.length === 0 && retry}
     </div>
   )
 }

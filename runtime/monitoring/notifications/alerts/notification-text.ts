@@ -1,5 +1,7 @@
 import type { AlertNotification } from '../../../../actors/receiver/statechart.ts'
 import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
+import { isTimeout } from '../../../core/contract/cause.ts'
+import { parseCause } from '../../../core/leader/parse-cause.ts'
 import { truncateText, oneLine } from '../chat-body.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 
@@ -135,6 +137,9 @@ const KINDS: Readonly<Record<string, KindText>> = {
   'waiting-rollout': { title: 'rollout needs manual action' },
 }
 
+const TIMEOUT_ADVICE =
+  'When the nodes and processes are ready, run konor rollout retry NAME. To discard the change, run konor job undo JOB.'
+
 const STATUS_LABELS = {
   over: 'Resolved',
   passed: 'Raised and resolved',
@@ -178,15 +183,23 @@ function eventLines({ count, summaries, changes }: AlertNotification): readonly 
 }
 
 function closingLines(
-  { event, kind, reason, raisedAtMs, changes }: AlertNotification,
+  { event, kind, reason, raisedAtMs, changes, summaries }: AlertNotification,
   names: readonly string[],
 ): readonly string[] {
   const since = `Raised at ${new Date(raisedAtMs).toISOString().slice(0, 19).replace('T', ' ')} UTC.`
   if (event !== 'raised') return [`${since} Resolved${reason === null ? '' : `: ${reason}`}.`]
   const only = names.length === 1 ? names[0] : undefined
   const job = changes.length === 1 ? changes[0]?.job : undefined
-  const advice = KINDS[kind]?.advice?.replace('JOB', job ?? 'ID').replaceAll('NAME', () => only ?? 'NAME')
+  const isTimedOut = kind === 'failed-rollout' && summaries.length > 0 && summaries.every(describesTimeout)
+  const advice = (isTimedOut ? TIMEOUT_ADVICE : KINDS[kind]?.advice)
+    ?.replace('JOB', job ?? 'ID')
+    .replaceAll('NAME', () => only ?? 'NAME')
   return [...(advice === undefined ? [] : [`What to do: ${advice}`]), since]
+}
+
+/** The summary of a failed rollout has its reason after the first colon. */
+function describesTimeout(summary: string): boolean {
+  return isTimeout(parseCause(summary.slice(summary.indexOf(': ') + 2)))
 }
 
 /** Returns the page of a single subject, or the overview for several. */
