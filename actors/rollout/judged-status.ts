@@ -20,7 +20,9 @@ export type Excuses = RevisionRef & Pick<RolloutContext, 'excused'>
 /** Whether a node is broken, and the candidate has made nothing worse. */
 export function wasBroken(candidate: RevisionRef, status: CountedNode): boolean {
   const faults = status.condition?.faults
-  if (faults === undefined || faults.some(({ since }) => since >= candidate.revision)) return false
+  const isOld = ({ since }: Fault): boolean => since < candidate.revision
+  // A full disk may have stopped the service long before the agent notices it.
+  if (!faults?.some(isOld) || faults.some(one => !isOld(one) && one.cause !== 'unwritable')) return false
   const reason = status.progress?.reason ?? ''
   return phaseFor(status, candidate) !== 'rejected' || faults.some(fault => isSymptom(reason, fault))
 }

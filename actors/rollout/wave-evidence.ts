@@ -57,7 +57,7 @@ export function isProcessBaked({ added, all, vacated }: ProcessBakes): boolean {
 }
 
 /** Whether other nodes cannot finish the bake for this one. */
-export function owesOwnBake({ bakes }: Tally, { owes, condition }: CountedNode): boolean {
+function owesOwnBake({ bakes }: Tally, { owes, condition }: CountedNode): boolean {
   const isTallied = (name: string): boolean => bakes.some(({ process }) => process === name)
   return owes === 'uptime' && (condition?.isYoung !== true || !(condition.unbaked ?? []).every(isTallied))
 }

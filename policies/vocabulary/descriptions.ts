@@ -26,7 +26,7 @@ export const GUARD_DESCRIPTIONS: Readonly<Record<keyof typeof policyGuards, Desc
   },
   'offered-baked': {
     means:
-      'as `offered-applied`, and every process on the candidate has been up for the whole of option `bake`. With this guard, a node fails when a process crashes more than `maxRestarts` times',
+      'as `offered-applied`, and each process has been up for the whole of option `bake` on two thirds of the wave. The others are healthy. With this guard, a node fails when a process crashes more than `maxRestarts` times',
   },
   'too-many-failed': {
     means: 'more nodes than option `failureBudget` allows have rejected the candidate or failed their bake',

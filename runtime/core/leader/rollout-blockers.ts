@@ -1,4 +1,7 @@
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import { isExcused, isVacated, wasBroken } from '../../../actors/rollout/judged-status.ts'
+import { isProcessBaked } from '../../../actors/rollout/wave-evidence.ts'
+import { isRetired } from '../../../actors/domain/node-condition.ts'
 import { isTracked } from '../../../actors/rollout/track-places.ts'
 import { isAbsent, type SubscriptionContext } from '../../../actors/subscription/statechart.ts'
 import { isOffered } from '../../../actors/domain/cohort.ts'
@@ -101,14 +104,19 @@ function listBlockers(
     .filter(record => isInState(record, 'following'))
     .flatMap(record => {
       const sub = contextOf(record)
+      if (isTracked(rollout) && isExcused(rollout, sub.node, sub.told)) return []
       const link = linkBlocker(view, sub, rollout)
       if (link !== undefined) return link
       const found = hasProblems ? blockersOn(view, sub, rollout, isBakeOver) : []
       const isAwaited = awaitsNodes && (!sub.offline || needsOfflineNodes)
-      return found.length === 0 && isAwaited ? lagOf(sub, rollout) : found
+      const own = found.length === 0 && isAwaited ? lagOf(sub, rollout) : found
+      const isUnexcused = rollout.cohort?.evidence?.hasUnexcused === true && wasBroken(rollout, sub.told)
+      return isUnexcused ? own.map(one => ({ ...one, remedy: `${UNEXCUSED}; ${one.remedy}` })) : own
     })
     .toSorted((one, other) => RANKS.indexOf(one.rank) - RANKS.indexOf(other.rank))
 }
+
+const UNEXCUSED = 'the fault predates the change, but more than a third of the nodes are broken'
 
 const LAG_TEXTS = {
   pending: 'has not responded to the change',
@@ -126,6 +134,13 @@ function lagOf(sub: SubscriptionContext, rollout: RolloutContext): readonly Bloc
   if (phase === 'applied' || phase === 'rejected' || (phase === 'staged' && !activate)) return []
   const rank = 'lagging'
   if (offline) return [{ ...offlineBlocker(node), rank }]
+  if (sub.faults?.some(({ cause }) => cause === 'unwritable'))
+    return [
+      {
+        text: `node ${node} cannot write to its disk`,
+        remedy: `free some space. To continue without it, run konor node drain ${node}`,
+      },
+    ]
   const text = `node ${node} ${LAG_TEXTS[phase]}`
   if (phase !== 'activated')
     return [
@@ -179,7 +194,9 @@ function blockersOn(
   if (offline) return [offlineBlocker(node)]
   // The agent lists instances with a problem first.
   const processes = known.filter(
-    (one, index) => known.findIndex(({ process }) => process === one.process) === index,
+    (one, index) =>
+      known.findIndex(({ process }) => process === one.process) === index &&
+      isAwaitedProcess(one, sub, rollout),
   )
   const slow = {
     rank: 'baking' as const,
@@ -212,7 +229,7 @@ function blockersOn(
     if (one.state === 'gone' && restarts > 1)
       return [{ text: `${restarted} and has been down since ${timeOf(one)}`, ...suspect }]
     const advice =
-      listsProcesses || one.state !== 'gone'
+      listsProcesses || one.state !== 'gone' || isVacated(rollout, sub.told)
         ? ''
         : "if it is a script or cron job, list only the services in the group's spec.processes; "
     if (isAbsent(one))
@@ -239,6 +256,21 @@ function blockersOn(
   )
   if (rebakeMs === undefined) return blockers
   return [...blockers, { text: `node ${node} is baking again because a process was forgotten`, ...slow }]
+}
+
+/** A wave does not wait for a script that was already gone, or for a process whose bake other nodes have finished. */
+function isAwaitedProcess(
+  one: ProcessReport,
+  { node, told }: SubscriptionContext,
+  rollout: RolloutContext,
+): boolean {
+  const { cohort, roster, revision } = rollout
+  if (cohort?.evidence === undefined) return true
+  const bakes = cohort.evidence.bakes.find(({ process }) => process === one.process)
+  const isProven = bakes !== undefined && isProcessBaked(bakes)
+  if (!isVacated(rollout, told)) return !isRetired(one, revision) && !(one.young && (one.baked ?? isProven))
+  const state = roster?.places.find(place => place.node === node)?.state
+  return state !== 'replaced' && !(state === 'vacant' && isProven)
 }
 
 function hasCrashed({ state, revision, baking, crashes = 0 }: ProcessReport, candidate: Revision): boolean {
