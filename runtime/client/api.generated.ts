@@ -685,6 +685,8 @@ export interface GroupNode {
   readonly draining?: boolean
   /** false until the rollout reaches the node */
   readonly offered?: boolean
+  /** the node was broken before the offer, so the rollout does not wait for it */
+  readonly excused?: boolean
   /** true for a control node, which stays on its current revision for comparison with the canary nodes */
   readonly control?: boolean
   readonly progress?: {

@@ -11,6 +11,8 @@ import { type AwaitedNodes, awaitedNodes, timeOfDay } from './waiting-text.ts'
 const READ_MS_PER_100_NODES = 100
 /** Failure rates change every five seconds. Within one phase, a log gets them only this often. */
 const RATES_EVERY_MS = 60_000
+/** A longer wait for the same nodes also prints its cause and a command. */
+const ROUTINE_WAIT_MS = 30_000
 
 /** Shows the progress of rollouts, one line per wave. A terminal updates the line, and a log gets each change. */
 export class RolloutProgress {
@@ -18,7 +20,7 @@ export class RolloutProgress {
   readonly #client: Pick<Client, 'get' | 'list'>
   readonly #hasGroupNames: boolean
   readonly #rollouts = new Map<string, RolloutView | undefined>()
-  readonly #awaited = new Map<string, AwaitedNodes>()
+  readonly #awaited = new Map<string, AwaitedNodes & { readonly sinceMs: number }>()
   readonly #loggedRates = new Map<string, { readonly phase: string; readonly atMs: number }>()
   #readAtMs = nodeClock.monotonicMs()
   #printed: ReadonlySet<string> = new Set()
@@ -104,9 +106,15 @@ export class RolloutProgress {
     const nodes = groups.reduce((sum, { counts }) => sum + counts.nodes + 1, 0)
     if (nodeClock.monotonicMs() - this.#readAtMs < Math.floor(nodes / 100) * READ_MS_PER_100_NODES) return
     await Promise.all(
-      groups.map(async group => this.#awaited.set(group.name, await awaitedNodes(this.#client, group))),
+      groups.map(async group => this.#setAwaited(group.name, await awaitedNodes(this.#client, group))),
     )
     this.#readAtMs = nodeClock.monotonicMs()
+  }
+
+  #setAwaited(group: string, { names, isRoutine }: AwaitedNodes): void {
+    const [last, nowMs] = [this.#awaited.get(group), nodeClock.monotonicMs()]
+    const sinceMs = last?.names === names ? last.sinceMs : nowMs
+    this.#awaited.set(group, { names, sinceMs, isRoutine: isRoutine && nowMs - sinceMs < ROUTINE_WAIT_MS })
   }
 
   #labeled(name: string, line: string): string {

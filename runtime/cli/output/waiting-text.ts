@@ -1,4 +1,4 @@
-import type { GroupNodeView, GroupView, JobView, NodeView } from '../../core/contract/views.ts'
+import type { GroupNodeView, GroupView, JobView, RolloutView, NodeView } from '../../core/contract/views.ts'
 import { undoCommand } from '../../core/contract/stop-command.ts'
 import { describeUnhealthyProcess } from '../../core/kinds/group/revision-progress.ts'
 import type { Client } from '../client/client.ts'
@@ -54,7 +54,8 @@ export async function awaitedNodes(client: ReadClient, { name, rollout }: GroupV
       node.absent !== true &&
       node.draining !== true &&
       node.offered !== false &&
-      !hasFinished(node, rollout.revision, rollout.phase),
+      node.excused !== true &&
+      !hasFinished(node, rollout),
   )
   // Prefer live nodes. Only policies that require every node wait for offline ones.
   const live = open.filter(({ liveness }) => liveness === 'alive' || liveness === 'suspect')
@@ -64,13 +65,21 @@ export async function awaitedNodes(client: ReadClient, { name, rollout }: GroupV
   )
   const more = awaited.length > named.length ? [`${awaited.length - named.length} more`] : []
   const isRoutine =
-    live.length > 0 && live.every(({ processes }) => describeUnhealthyProcess(processes) === undefined)
+    live.length > 0 &&
+    rollout.waitCause?.code !== 'blocked' &&
+    live.every(({ processes }) => describeUnhealthyProcess(processes) === undefined)
   return { names: [...named, ...more].join(', '), isRoutine }
 }
 
-function hasFinished({ progress, processes }: GroupNodeView, revision: number, phase: string): boolean {
+function hasFinished(
+  { progress, processes }: GroupNodeView,
+  { revision, phase, wave, waitCause }: RolloutView,
+): boolean {
   if (progress?.revision !== revision) return false
-  if (progress.phase === 'applied' && describeUnhealthyProcess(processes) !== undefined) return false
+  // A wave does not wait for every missing process, and central names those that block it.
+  const mayBlock = wave === undefined || waitCause?.code === 'blocked'
+  if (progress.phase === 'applied' && mayBlock && describeUnhealthyProcess(processes) !== undefined)
+    return false
   if (progress.phase === 'applied' || progress.phase === 'rejected') return true
   return phase.startsWith('staging') && progress.phase !== 'staging'
 }

@@ -276,6 +276,10 @@ export const groupNodeSchema = object(
       description: 'true if the node is drained. It stays on its current revision, and rollouts skip it',
     },
     offered: { ...boolean, description: 'false until the rollout reaches the node' },
+    excused: {
+      ...boolean,
+      description: 'the node was broken before the offer, so the rollout does not wait for it',
+    },
     control: {
       ...boolean,
       description:

@@ -55,6 +55,6 @@ function poolsOf({ to, list }: Cohort, online: Nodes, fleet: Fleet): readonly No
   })
   return [affected.length > 0 ? affected : online, ...matched].flatMap(pool => [
     pool,
-    pool.filter(({ told }) => told.programs !== 'none'),
+    pool.filter(({ told }) => told.condition?.services.length !== 0),
   ])
 }

@@ -4699,6 +4699,9 @@ type GroupNode struct {
 
 	// Draining true if the node is drained. It stays on its current revision, and rollouts skip it
 	Draining *bool `json:"draining,omitempty"`
+
+	// Excused the node was broken before the offer, so the rollout does not wait for it
+	Excused  *bool `json:"excused,omitempty"`
 	Fallback *struct {
 		From   int64  `json:"from"`
 		Reason string `json:"reason"`

@@ -94,7 +94,9 @@ function WaitingFor({ group, revision }: { readonly group: string; readonly revi
   const path = `${groupHref(group)}/nodes?awaited=true`
   const { items = [], next = null } =
     useList<GroupNodeView>(path, { changesContinuously: () => true }, AWAITED_MAX).data ?? {}
-  const names = items.filter(one => IN_PROGRESS.has(nodeStatusOf(one, revision))).map(({ node }) => node)
+  const names = items
+    .filter(one => one.excused !== true && IN_PROGRESS.has(nodeStatusOf(one, revision)))
+    .map(({ node }) => node)
   if (names.length === 0) return null
   const text =
     next === null ? namesText(names, NAMED_MAX) : `${names.slice(0, NAMED_MAX).join(', ')} and others`

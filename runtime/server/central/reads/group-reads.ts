@@ -1,10 +1,18 @@
 import type { GroupContext } from '../../../../actors/group/context.ts'
+import { isExcused } from '../../../../actors/rollout/judged-status.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { groupAddress, nodeAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import { type Cohort, isOffered } from '../../../../actors/domain/cohort.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { GroupNodeView } from '../../../core/contract/views.ts'
-import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isDone,
+  isInState,
+} from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isAwaited, type NodeStatusFacts } from '../../../core/contract/node-status.ts'
 import { groupView, revisionView } from './group-view.ts'
@@ -99,6 +107,9 @@ function groupNodeView(
 ): GroupNodeView {
   const sub = contextOf(record)
   const { fallback, progress } = sub
+  const rollout =
+    cohort &&
+    contextAt(view, rolloutAddress(sub.group, groupNamed(view, sub.group)?.candidate?.revision ?? 0))
   return {
     node: sub.node,
     via: sub.via ?? 'token',
@@ -111,6 +122,7 @@ function groupNodeView(
     activation: sub.activation,
     stale: isStale(view, sub),
     ...(cohort?.controls.includes(sub.node) === true ? { control: true } : {}),
+    ...(rollout && isExcused(rollout, sub.node, sub.told) && { excused: true }),
     ...(fallback === null ? {} : { fallback: { ...fallback } }),
     processes: processViews(sub),
     since: isoTime(sub.sinceMs),
