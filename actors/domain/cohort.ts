@@ -90,23 +90,14 @@ export interface WaveRequest {
   readonly of: number
 }
 
-/** How many of the nodes that run one process have finished a bake. */
-export interface BakeShare {
+/** How many of the nodes that a wave added have finished a bake of one process. */
+export interface ProcessBakes {
+  readonly process: string
   /** The nodes that ran the process at the offer. Nodes that join later add no place. */
   readonly places: number
   /** The nodes that run the process on the candidate now. */
   readonly nodes: number
   readonly baked: number
-}
-
-export interface ProcessBakes {
-  readonly process: string
-  /** Among the nodes that the wave added. */
-  readonly added: BakeShare
-  /** Among all members. */
-  readonly all: BakeShare
-  /** The members on which the process stopped cleanly as their last one. */
-  readonly vacated: number
 }
 
 /** The counts of some nodes, and of those among them on which processes read the group. */
@@ -156,6 +147,10 @@ export interface CohortSelection extends Pick<
   'members' | 'controls' | 'wanted' | 'counts' | 'programs' | 'plan' | 'evidence'
 > {
   readonly excused?: readonly Excuse[]
+  /** The unfinished candidates whose other changes this one may have taken over. */
+  readonly replaced?: readonly number[]
+  /** A process has vacated more than a third of its places, and no other nodes have taken them. */
+  readonly isDepleted?: true
   /** The places that the selection changed. */
   readonly places?: readonly Place[]
   /** The first wave must wait for one of these nodes. By default, earlier rollouts lost them. */

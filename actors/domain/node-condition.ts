@@ -1,4 +1,4 @@
-// Only what got worse after the offer counts against a change. These types record what is wrong on a node, and since when.
+// Only what got worse after the offer counts against a change. These types record a node's faults, and their onset.
 
 import type { ProcessReport } from './report.ts'
 import type { Revision } from './revision.ts'
@@ -6,10 +6,11 @@ import type { Revision } from './revision.ts'
 /**
  * - `missing`: a process is gone, or cannot receive changes.
  * - `failing`: a process cannot start.
+ * - `crashing`: a process starts, and keeps crashing.
  * - `unhealthy`: a process reports that it is unhealthy.
  * - `unwritable`: the agent cannot write even a small file.
  */
-export type FaultCause = 'missing' | 'failing' | 'unhealthy' | 'unwritable'
+export type FaultCause = 'missing' | 'failing' | 'crashing' | 'unhealthy' | 'unwritable'
 
 export type Fault = {
   readonly cause: FaultCause
@@ -29,12 +30,18 @@ export type NodeCondition = {
   readonly gone?: readonly { readonly process: string; readonly since: Revision }[]
   /** Every process that is baking lacks only uptime. */
   readonly isYoung?: true
+  /** A process without a fault has crashed or keeps restarting during the bake. */
+  readonly isUnstable?: true
   /** The node's last process stopped cleanly during a bake, and has not returned. */
   readonly isVacated?: true
 }
 
 /** A node that a rollout does not wait for, with its first fault. */
-export type Excuse = { readonly node: string } & Omit<Fault, 'since'>
+export type Excuse = Omit<Fault, 'since'> & {
+  readonly node: string
+  /** The node rejects the revision, but only because of that fault. */
+  readonly isRejecting?: true
+}
 
 /** Whether a process outside `spec.processes` was gone before its node activated a revision. */
 export function isRetired({ unlisted, state, baking, revision }: ProcessReport, active: Revision): boolean {

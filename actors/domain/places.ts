@@ -27,6 +27,8 @@ export interface Place {
   readonly needsProcess: boolean
   /** The processes that vacated the place while their agent stayed. A successor must run them. */
   readonly processes?: readonly string[]
+  /** While the place is open: whether they stopped before or after their bake. `rollout resume` clears it. */
+  readonly exit?: 'early' | 'late'
   readonly refills: readonly RefillKind[]
   /** While a successor is `joining`: when it took the place, whether during a pause or freeze, and the place before. */
   readonly taken?: { readonly seq: number; readonly isHeld: boolean; readonly from: Place }
@@ -53,6 +55,8 @@ export interface Losses {
   readonly left: number
   /** Two thirds of the wave's nodes have stayed online, so its bake need not start again. */
   readonly isMinor?: true
+  /** Increases when the processes of most earlier waves have stopped. The current wave must then outlive them. */
+  readonly lateExits?: number
 }
 
 /** How a node went offline. */

@@ -69,6 +69,8 @@ export interface ProcessReport {
    * name has the same count. Absent means 0.
    */
   readonly exits?: number
+  /** The process crashed three times in close succession, and has not stayed up since. */
+  readonly looping?: true
   /** The process needs minutes to apply a revision, so its node gets a longer apply timeout. */
   readonly slow?: true
   /** The process applies a revision by restarting. */

@@ -22,6 +22,7 @@ export interface Roster {
   /** As in `CohortSelection`. */
   readonly awaited?: readonly string[] | undefined
   readonly awaitsAffected?: true | undefined
+  readonly isDepleted?: true | undefined
   readonly followsLoss?: true
   /** A user resumed the rollout, so the losses of earlier rollouts do not hold it. */
   readonly isResumed?: true
@@ -59,6 +60,8 @@ export interface RolloutContext {
   readonly roster?: Roster | undefined
   /** The nodes that were broken before the offer, sorted by name. The list stays after the rollout has ended. */
   readonly excused?: readonly Excuse[] | undefined
+  /** As in `CohortSelection`. */
+  readonly replaced?: readonly Revision[] | undefined
   /** The first few processes outside `spec.processes` that a wave did not wait for, each with its first node. */
   readonly skipped?: readonly { readonly process: string; readonly node: string }[]
   /** Absent in a rollout that began before fold version 23, which ignores the fields next to a wave's `where`. */

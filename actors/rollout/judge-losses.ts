@@ -16,6 +16,7 @@ export function withLosses(context: TrackedRollout): TrackedRollout {
     status,
     lost: tally.lost,
     left: tally.left,
+    ...(roster.losses.lateExits && { lateExits: roster.losses.lateExits }),
     ...(areDeparturesMinor(cohort.evidence) && { isMinor: true as const }),
   }
   const isReleased = status === 'clear' && cohort.withheld !== undefined
@@ -50,7 +51,7 @@ function statusOf(context: TrackedRollout, { lost, left, joining, late, successo
   const tolerated = Math.max(0, budget - (offered.rejected - offered.rejectedOffline))
   const expected = joining + left
   const online = countWitnesses(context)
-  if (lost > tolerated) return 'lost'
+  if (lost > tolerated || roster.isDepleted) return 'lost'
   if (expected > 0 && (lost + expected > tolerated || online <= joining)) return 'refilling'
   if (successors > 0 && !roster.hasBaked) return 'refilling'
   const needsBake = (roster.hasLost || roster.followsLoss === true) && !roster.hasBaked

@@ -23,6 +23,7 @@ export function wasBroken(candidate: RevisionRef, status: CountedNode): boolean 
   const isOld = ({ since }: Fault): boolean => since < candidate.revision
   // A full disk may have stopped the service long before the agent notices it.
   if (!faults?.some(isOld) || faults.some(one => !isOld(one) && one.cause !== 'unwritable')) return false
+  if (status.condition?.isUnstable && status.active === candidate.revision) return false
   const reason = status.progress?.reason ?? ''
   return phaseFor(status, candidate) !== 'rejected' || faults.some(fault => isSymptom(reason, fault))
 }
@@ -31,7 +32,11 @@ export function wasBroken(candidate: RevisionRef, status: CountedNode): boolean 
 function isSymptom(reason: string, { cause, process }: Fault): boolean {
   if (cause === 'unhealthy') return reason.startsWith(`${process} did not become healthy in time: `)
   const subject = reason.replace(/^crash-loop: /, '')
-  return cause === 'failing' && (subject.startsWith(`${process}: `) || subject.startsWith(`${process} `))
+  const isCrash = subject !== reason || reason.startsWith(`${process} disconnected `)
+  return (
+    (cause === 'failing' || (cause === 'crashing' && isCrash)) &&
+    (subject.startsWith(`${process}: `) || subject.startsWith(`${process} `))
+  )
 }
 
 /** An excuse ends at once when the node recovers or gets worse. The next selection updates the list. */
@@ -62,8 +67,13 @@ export function judgedStatus(rollout: RolloutContext, node: string, status: Coun
   if (isVacated(rollout, status)) return { ...status, offline: true }
   const { faults = [], gone = [] } = condition
   const isMissing =
-    faults.some(({ process }) => process !== undefined) || gone.some(({ since }) => since >= rollout.revision)
+    faults.some(({ process }) => process !== undefined) ||
+    gone.some(({ since }) => mayHaveCaused(rollout, since))
   return programs === 'missing' && !isMissing ? { ...status, programs: 'running' } : status
+}
+
+function mayHaveCaused({ revision, replaced = [] }: RolloutContext, since: number): boolean {
+  return since >= revision || replaced.includes(since)
 }
 
 /** Unlike `isOffered`, this includes the nodes from which the last wave withholds the candidate. */
@@ -77,12 +87,38 @@ export function hasWavePassed({ roster }: RolloutContext, node: string): boolean
 
 /** Returns the `skipped` field after a node's change. */
 export function skippedField(
-  { revision, skipped = [] }: RolloutContext,
+  rollout: RolloutContext,
   { node, after }: On<RolloutEvent, 'SUB_CHANGED'>,
 ): Pick<RolloutContext, 'skipped'> {
+  const { revision, skipped = [] } = rollout
   const gone = after?.active === revision ? (after.condition?.gone ?? []) : []
   const added = gone
-    .filter(({ process, since }) => since < revision && skipped.every(one => one.process !== process))
+    .filter(
+      ({ process, since }) => !mayHaveCaused(rollout, since) && skipped.every(one => one.process !== process),
+    )
     .map(({ process }) => ({ process, node }))
   return added.length === 0 ? {} : { skipped: [...skipped, ...added].slice(0, SKIPPED_MAX) }
+}
+
+/** Returns the `excused` field after a node's change. */
+export function excusedField(
+  rollout: RolloutContext,
+  { node, after }: On<RolloutEvent, 'SUB_CHANGED'>,
+): Pick<RolloutContext, 'excused'> {
+  const { excused = [] } = rollout
+  const index = excused.findIndex(one => one.node === node)
+  const known = excused[index]
+  if (known === undefined) return {}
+  const { isRejecting: _, ...excuse } = known
+  const isRejecting = after !== null && phaseFor(after, rollout) === 'rejected' && wasBroken(rollout, after)
+  return { excused: excused.with(index, isRejecting ? { ...excuse, isRejecting } : excuse) }
+}
+
+/** Counts the rejections that make a group degraded. That would stop the change in every later group. */
+export function countRejections({ counts, excused = [] }: RolloutContext): number {
+  return counts.rejected - excused.filter(({ isRejecting }) => isRejecting).length
+}
+
+export function hasRejected(rollout: RolloutContext, node: string, status: CountedNode | null): boolean {
+  return status !== null && phaseFor(status, rollout) === 'rejected' && !isExcused(rollout, node, status)
 }

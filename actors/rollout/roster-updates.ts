@@ -24,7 +24,7 @@ export const rosterUpdates = {
   },
   setPlaces(
     context: RolloutContext,
-    { places: changed = [], awaited, awaitsAffected, followsLoss }: On<RolloutEvent, 'CHOSEN'>,
+    { places: changed = [], awaited, awaitsAffected, isDepleted, followsLoss }: On<RolloutEvent, 'CHOSEN'>,
   ): Fields {
     if (!isTracked(context)) return {}
     const { roster, cohort } = context
@@ -34,7 +34,14 @@ export const rosterUpdates = {
     return withLosses({
       ...context,
       cohort: { ...cohort, withheld },
-      roster: { ...roster, places, awaited, awaitsAffected, ...(followsLoss === true && { followsLoss }) },
+      roster: {
+        ...roster,
+        places,
+        awaited,
+        awaitsAffected,
+        isDepleted,
+        ...(followsLoss === true && { followsLoss }),
+      },
     })
   },
   releaseOpenPlaces(context: RolloutContext, { at }: Stamped): Fields {

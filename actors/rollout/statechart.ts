@@ -1,7 +1,7 @@
 import { groupAddress, policyRunAddress, rolloutAddress, subscriptionAddress } from '../domain/addresses.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
 import { type Cohort, isOffered, isRepeating, needsMoreMembers, type WaveList } from '../domain/cohort.ts'
-import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../domain/counts.ts'
+import { type Counts, NO_COUNTS, recount, recountProcesses } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { PAUSED_BY_USER } from '../domain/start-group.ts'
 import { nameOf } from '../domain/places.ts'
@@ -11,7 +11,7 @@ import type { RolloutContext, RolloutEvent } from './context.ts'
 import { awaitedNodes, exposedNodes, nodesText } from './judge-losses.ts'
 import { rosterUpdates } from './roster-updates.ts'
 import { isTracked, newRoster } from './track-places.ts'
-import { isExcused, skippedField } from './judged-status.ts'
+import { countRejections, excusedField, hasRejected, skippedField } from './judged-status.ts'
 import { policyCounts, withEvidenceOfNode } from './wave-evidence.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
 
@@ -159,9 +159,8 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       cohort.askedSeq === null &&
       cohort.members !== null &&
       (typeof cohort.to === 'object' || cohort.list !== undefined),
-    changesRejectionCount: (wanted, { before, after }: SubscriptionChanged) =>
-      (before !== null && phaseFor(before, wanted) === 'rejected') !==
-      (after !== null && phaseFor(after, wanted) === 'rejected'),
+    changesRejectionCount: (context, { node, before, after }: SubscriptionChanged) =>
+      hasRejected(context, node, before) !== hasRejected(context, node, after),
   },
   updates: {
     ...rosterUpdates,
@@ -172,6 +171,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         : { programs: recountProcesses(context.programs, context, event.before, event.after) }),
       ...countMember(context, event),
       ...recordRejection(context, event),
+      ...excusedField(context, event),
     }),
     updateEvidence: (context, event: SubscriptionChanged) =>
       context.cohort?.evidence === undefined
@@ -205,7 +205,17 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       cohort === undefined ? {} : { cohort: { ...cohort, askedSeq: at.seq } },
     setCohort: (
       { cohort },
-      { members, controls, wanted, counts, programs, plan, evidence, excused }: On<RolloutEvent, 'CHOSEN'>,
+      {
+        members,
+        controls,
+        wanted,
+        counts,
+        programs,
+        plan,
+        evidence,
+        excused,
+        replaced,
+      }: On<RolloutEvent, 'CHOSEN'>,
     ) =>
       cohort === undefined
         ? {}
@@ -222,6 +232,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
               askedSeq: null,
             },
             excused,
+            replaced,
           },
     // Nodes that run the candidate keep it. No other node activates it until the next policy allows that.
     switchToNextPolicy: ({ policy, offeredAtMs, cohort }) => ({
@@ -315,15 +326,19 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     stopPolicyRun: ({ group, revision }) => ({ do: 'stop', address: policyRunAddress(group, revision) }),
     reportCommitted: ({ group, revision }) =>
       send(groupAddress(group), { type: 'ROLLOUT_COMMITTED', revision }),
-    reportSettled: ({ group, revision, counts }) =>
-      send(groupAddress(group), {
+    reportSettled: context =>
+      send(groupAddress(context.group), {
         type: 'ROLLOUT_SETTLED',
-        revision,
-        rejected: counts.rejected,
-        unanswered: countAwaitedNodes(counts),
+        revision: context.revision,
+        rejected: countRejections(context),
+        unanswered: countAwaitedNodes(context.counts),
       }),
-    reportRejectionCount: ({ group, revision, counts }) =>
-      send(groupAddress(group), { type: 'ROLLOUT_TRACKED', revision, rejected: counts.rejected }),
+    reportRejectionCount: context =>
+      send(groupAddress(context.group), {
+        type: 'ROLLOUT_TRACKED',
+        revision: context.revision,
+        rejected: countRejections(context),
+      }),
     reportPaused: ({ group, reason }) =>
       send(groupAddress(group), { type: 'ROLLOUT_PAUSED', reason: reason ?? '' }),
     reportResumed: ({ group }) => send(groupAddress(group), { type: 'ROLLOUT_RESUMED' }),
@@ -440,10 +455,8 @@ function recordRejection(
   { node, after, at }: SubscriptionChanged,
 ): Partial<RolloutContext> {
   const { refusals } = context
-  if (after === null || phaseFor(after, context) !== 'rejected' || refusals.length >= REJECTIONS_KEPT_MAX)
-    return {}
-  if (!context.committed && isExcused(context, node, after)) return {}
-  const reason = after.progress?.reason ?? 'no reason given'
+  if (!hasRejected(context, node, after) || refusals.length >= REJECTIONS_KEPT_MAX) return {}
+  const reason = after?.progress?.reason ?? 'no reason given'
   const text = `${node}: ${shortened(reason, at.fold)}`
   return { refusals: refusals.includes(text) ? refusals : [...refusals, text] }
 }

@@ -32,7 +32,7 @@ export function withWavePassed({ roster, cohort, counts }: TrackedRollout): Rost
 
 /** Implements `rollout resume`: any node may take each open place. */
 export function withPlacesReleased({ roster }: TrackedRollout): Roster {
-  const release = (place: Place): Place => {
+  const release = ({ exit: _, ...place }: Place): Place => {
     if (place.state === 'joining') return withoutProcess(place)
     return isOpen(place) ? { ...place, state: 'vacant' } : place
   }
@@ -67,7 +67,7 @@ export function withNodeChange(context: TrackedRollout, event: SubscriptionChang
   const places =
     next === place ? roster.places : roster.places.filter(one => one !== place).concat(next ?? [])
   const hasStarted = (before?.programs ?? 'none') === 'none' && (after?.programs ?? 'none') !== 'none'
-  const hasVacated = next?.processes !== undefined && next !== place
+  const hasVacated = (next?.processes ?? place?.processes) !== undefined && next !== place
   const hasMoved = before?.offline !== after?.offline || hasStarted || hasVacated
   const mustSelect = (hasMoved && places.some(isOpen)) || roster.awaited?.includes(node) === true
   // The last wave includes nodes that join later. Those would be replacements without a limit.
@@ -89,10 +89,19 @@ export function withNodeChange(context: TrackedRollout, event: SubscriptionChang
     roster: {
       ...roster,
       places,
+      ...(next !== place && next?.exit === 'late' && lateExitField(context, places, node)),
       hasLost: roster.hasLost || (next?.state === 'lost' && !next.isBaked),
       hasBaked: roster.hasBaked || after?.baked === context.revision,
     },
   }
+}
+
+/** A value may stop its process later than one bake. The earlier waves show that first. */
+function lateExitField(context: TrackedRollout, places: readonly Place[], node: string): Partial<Roster> {
+  const { losses, passed } = context.roster
+  const exits = places.filter(one => one.exit === 'late' && hasWavePassed(context, one.node)).length
+  const isMost = hasWavePassed(context, node) && 2 * exits >= (passed?.length ?? Infinity)
+  return isMost ? { losses: { ...losses, lateExits: (losses.lateExits ?? 0) + 1 } } : {}
 }
 
 function placeAfter(
@@ -104,10 +113,12 @@ function placeAfter(
   if (place?.state === 'replaced' || (after !== null && isExcused(context, node, after))) return place
   // `node forget` ends the wait for a process.
   const isForgotten = before?.programs === 'missing' && after?.programs === 'none'
+  // An agent does not wait for a process that started during its bake, so the node then reports none.
+  const hasEmptied =
+    place?.needsProcess === true && before?.programs === 'running' && after?.condition?.services.length === 0
   const isGone = (status: CountedNode): boolean =>
     judgedStatus(context, node, status).offline ||
-    // An agent does not wait for a process that started during its bake.
-    (place?.processes !== undefined && status.programs === 'none' && !isForgotten)
+    ((hasEmptied || place?.processes !== undefined) && status.programs === 'none' && !isForgotten)
   if (after === null || isGone(after))
     return before === null || isGone(before) ? place : placeAfterDeparture(context, place, before, event)
   // A node returns with its status from before it went offline, so a later report can reopen the wait.
@@ -120,7 +131,8 @@ function withoutProcess({ processes: _, ...place }: Place): Place {
 }
 
 /** Returns the place with its node online. */
-export function occupied(rollout: RolloutContext, place: Place, status: CountedNode): Place {
+export function occupied(rollout: RolloutContext, before: Place, status: CountedNode): Place {
+  const { exit: _exit, ...place } = before
   const phase = phaseFor(status, rollout)
   const hasResponded =
     phase === 'rejected' ||
@@ -128,7 +140,7 @@ export function occupied(rollout: RolloutContext, place: Place, status: CountedN
     (phase === 'applied' && (!place.needsProcess || status.programs === 'running'))
   const state = hasResponded || place.isBaked || status.baked === rollout.revision ? 'filled' : 'joining'
   const { taken: _, ...settled } = place
-  return state === place.state ? place : { ...(state === 'filled' ? settled : place), state }
+  return state === place.state ? before : { ...(state === 'filled' ? settled : place), state }
 }
 
 /** A node that a user drains or removes while it is online has no `departure`, and leaves gracefully. */
@@ -163,6 +175,7 @@ function placeAfterDeparture(
     isBaked,
     needsProcess: needsProcess || hasProcess,
     ...(processes && { processes }),
+    ...(hasAgent && { exit: status.baked === context.revision ? 'late' : 'early' }),
     refills,
   }
 }

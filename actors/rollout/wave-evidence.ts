@@ -5,7 +5,7 @@
  * A wave adds six nodes with `web`, and one of them also runs `mailer`. Its bake ends when `web` has finished one on
  * four nodes, and `mailer` on its only node. The other two may be young. One that crashed must finish its own bake.
  */
-import type { BakeShare, Cohort, NodeCounts, ProcessBakes, WaveEvidence } from '../domain/cohort.ts'
+import type { Cohort, NodeCounts, ProcessBakes, WaveEvidence } from '../domain/cohort.ts'
 import {
   type CountedNode,
   type Counts,
@@ -16,7 +16,7 @@ import {
 } from '../domain/counts.ts'
 import type { On } from '../domain/statechart.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
-import { hasWavePassed, isExcused, isMember, isVacated, judgedStatus, wasBroken } from './judged-status.ts'
+import { hasWavePassed, isExcused, isMember, judgedStatus, wasBroken } from './judged-status.ts'
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
 type Tally = Pick<WaveEvidence, 'bakes' | 'owing'>
@@ -49,11 +49,8 @@ function reportedCounts({ counts, programs, cohort }: RolloutContext): PolicyCou
   return { group, members: cohort.counts === null ? undefined : pair(cohort.counts, cohort.programs) }
 }
 
-/** A scale-down may vacate the whole wave. A value that stops processes looks the same, so most members must remain. */
-export function isProcessBaked({ added, all, vacated }: ProcessBakes): boolean {
-  const isEnough = ({ places, nodes, baked }: BakeShare, gone: number): boolean =>
-    3 * baked >= 2 * Math.min(places, nodes + gone)
-  return isEnough(added, 0) && (vacated === 0 || isEnough(all, vacated))
+export function isProcessBaked({ places, nodes, baked }: ProcessBakes): boolean {
+  return 3 * baked >= 2 * Math.min(places, nodes)
 }
 
 /** Whether other nodes cannot finish the bake for this one. */
@@ -88,27 +85,19 @@ export function gatherEvidence(
 
 /** Counts the places of each process. A count that an earlier selection of this wave fixed stays. */
 function placesOf(rollout: RolloutContext, members: readonly ReportedNode[]): readonly ProcessBakes[] {
-  const fixed = new Map(rollout.cohort?.evidence?.bakes.map(one => [one.process, one]))
-  const found = new Map([...fixed.keys()].map(process => [process, { added: 0, all: 0, isProven: true }]))
+  const fixed = new Map(rollout.cohort?.evidence?.bakes.map(({ process, places }) => [process, places]))
+  const found = new Map([...fixed.keys()].map(process => [process, 0]))
   for (const { node, told } of members) {
     const isAdded = !hasWavePassed(rollout, node)
-    for (const process of told.condition?.services ?? []) {
-      const { added = 0, all = 0, isProven = false } = found.get(process) ?? {}
-      const isBaked = told.condition?.unbaked?.includes(process) !== true
-      found.set(process, { added: added + Number(isAdded), all: all + 1, isProven: isProven || isBaked })
-    }
+    const { services = [], unbaked = [] } = told.condition ?? {}
+    // After a promotion, a process of an earlier wave may have finished no bake. It then owes its own.
+    for (const process of services)
+      if (isAdded || !unbaked.includes(process))
+        found.set(process, (found.get(process) ?? 0) + Number(isAdded))
   }
-  const share = (places: number): BakeShare => ({ places, nodes: 0, baked: 0 })
-  // After a promotion, a process of an earlier wave may have finished no bake. It then owes its own.
   return [...found]
-    .filter(([, { added, isProven }]) => added > 0 || isProven)
     .slice(0, TALLIED_PROCESSES_MAX)
-    .map(([process, { added, all }]) => ({
-      process,
-      added: share(fixed.get(process)?.added.places || added),
-      all: share(fixed.get(process)?.all.places || all),
-      vacated: 0,
-    }))
+    .map(([process, places]) => ({ process, places: fixed.get(process) || places, nodes: 0, baked: 0 }))
 }
 
 /** Applies the change of one node to the cohort's evidence, and requests a selection if the excuses may change. */
@@ -145,12 +134,16 @@ function departuresWith(
   return (hasRestarted ? 0 : evidence.departures) + Number(!isProven)
 }
 
-/** A node outside the wave that breaks can wait for the next offer. A deploy would otherwise cause a selection per node. */
+/** A new fault outside the wave waits for the next offer. A deploy would otherwise cause a selection per node. */
 function mayChangeExcuses(rollout: RolloutContext, { node, before, after }: SubscriptionChanged): boolean {
   const [was, is] = [before, after].map(one => one !== null && !one.offline && wasBroken(rollout, one))
   if (rollout.cohort?.evidence?.hasUnexcused === true)
-    return was !== is || before?.offline !== after?.offline || before?.programs !== after?.programs
+    return was !== is || (hasProcess(after) && !hasProcess(before))
   return was !== is && (isMember(rollout, node) || (before !== null && isExcused(rollout, node, before)))
+}
+
+function hasProcess(status: CountedNode | null): boolean {
+  return status?.offline === false && (status.programs ?? 'none') !== 'none'
 }
 
 function recounted(
@@ -178,18 +171,13 @@ function withNodeTallied(
   if (reported === null || reported.offline) return tally
   const status = judgedStatus(rollout, node, reported)
   const phase = phaseFor(status, rollout)
-  if (phase === 'pending') return tally
+  if (phase === 'pending' || status.offline) return tally
   const { services = [], unbaked = [] } = status.condition ?? {}
-  const bakes = tally.bakes.map(one => {
-    if (!services.includes(one.process)) return one
-    if (isVacated(rollout, status)) return { ...one, vacated: one.vacated + by }
-    if (phase !== 'applied') return one
-    const add = ({ places, nodes, baked }: BakeShare): BakeShare => ({
-      places,
-      nodes: nodes + by,
-      baked: unbaked.includes(one.process) ? baked : baked + by,
-    })
-    return { ...one, added: hasWavePassed(rollout, node) ? one.added : add(one.added), all: add(one.all) }
-  })
-  return { bakes, owing: !status.offline && owesOwnBake(tally, status) ? tally.owing + by : tally.owing }
+  const isCounted = phase === 'applied' && !hasWavePassed(rollout, node)
+  const bakes = tally.bakes.map(one =>
+    isCounted && services.includes(one.process)
+      ? { ...one, nodes: one.nodes + by, baked: unbaked.includes(one.process) ? one.baked : one.baked + by }
+      : one,
+  )
+  return { bakes, owing: owesOwnBake(tally, status) ? tally.owing + by : tally.owing }
 }

@@ -24,9 +24,9 @@ export function faultsAfter(before: Reported, report: GroupReport): readonly Fau
     const [cause, known] = [instances.map(causeOf).find(Boolean), earlier.get(process)]
     if (cause === undefined) return known && instances.every(({ revision }) => revision === null) ? known : []
     if (known === undefined) return { cause, process, since: received }
-    // Only a process that could not start before may reject the candidate for that reason.
-    if (cause === 'failing' && known.cause !== cause) return { cause, process, since: received }
-    return known.cause === 'failing' ? known : { ...known, cause }
+    if (isCrashLoop(known.cause)) return cause === 'failing' ? { ...known, cause } : known
+    // A crash loop is worse than the earlier fault, because it rejects the candidate.
+    return { cause, process, since: isCrashLoop(cause) ? received : known.since }
   })
   // An agent notices a full disk when it stores a candidate. A candidate that never ran did not fill it.
   return unwritable
@@ -34,9 +34,14 @@ export function faultsAfter(before: Reported, report: GroupReport): readonly Fau
     : faults
 }
 
-function causeOf({ state, revision, unhealthy, young }: ProcessReport): FaultCause | undefined {
-  if (state === 'stale' || (state === 'gone' && young !== true)) return 'missing'
+export function isCrashLoop(cause: FaultCause): boolean {
+  return cause === 'failing' || cause === 'crashing'
+}
+
+function causeOf({ state, revision, unhealthy, young, looping }: ProcessReport): FaultCause | undefined {
   if (state === 'refused' && revision === null) return 'failing'
+  if (looping) return 'crashing'
+  if (state === 'stale' || (state === 'gone' && young !== true)) return 'missing'
   return unhealthy ? 'unhealthy' : undefined
 }
 
@@ -52,6 +57,10 @@ export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: R
     ...known.filter(isGoneScript).map(({ process, revision }) => ({ process, since: revision ?? 0 })),
     ...ended.map(process => ({ process, since: 0 })),
   ]
+  const isUnstable = baking.some(
+    ({ process, young, crashes = 0, restarts = 0 }) =>
+      !young && (crashes > 0 || restarts > 1) && faults.every(one => one.process !== process),
+  )
   const isYoung = rebakeMs === undefined && baking.length > 0 && baking.every(({ young }) => young)
   return {
     services: namesOf(services),
@@ -59,6 +68,7 @@ export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: R
     ...(faults.length > 0 && { faults }),
     ...(gone.length > 0 && { gone }),
     ...(isYoung && { isYoung }),
+    ...(isUnstable && { isUnstable }),
     ...(services.length > 0 && services.every(({ stopped }) => stopped) && { isVacated: true }),
   }
 }

@@ -8,7 +8,7 @@ import { emit, type Stamp, send } from '../domain/instruction.ts'
 import type { Fault } from '../domain/node-condition.ts'
 import type { Departure } from '../domain/places.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
-import { conditionOf, faultsAfter } from './derive-condition.ts'
+import { conditionOf, faultsAfter, isCrashLoop } from './derive-condition.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 
 export interface SubscriptionContext extends Omit<CountedNode, 'condition'> {
@@ -276,11 +276,17 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
             ...(departure && { departure }),
           })
     },
-    // The agent's counter starts again when the agent restarts.
-    reportCrashes: ({ group, node, exits = {} }, { report: received }: Report) =>
+    // The agent's counter starts again when the agent restarts. A crash loop that predates the revision is no evidence.
+    reportCrashes: ({ group, node, exits = {}, faults = [] }, { report: received }: Report) =>
       [...exitsIn(received)].flatMap(([process, count]) => {
         const times = count - (Object.hasOwn(exits, process) ? (exits[process] ?? 0) : 0)
-        return times > 0 ? send(groupAddress(group), { type: 'CRASHED', node, process, times }) : []
+        const isOld = faults.some(
+          one =>
+            one.process === process &&
+            isCrashLoop(one.cause) &&
+            one.since < (received.progress?.revision ?? 0),
+        )
+        return times > 0 && !isOld ? send(groupAddress(group), { type: 'CRASHED', node, process, times }) : []
       }),
     reportChangedRestarts(context, { report: received }: Report) {
       const [before, after] = [context.pendingRestarts, pendingRestartsAfter(context, received)]
@@ -420,7 +426,9 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
     a.runs === b.runs &&
     a.progress?.revision === b.progress?.revision &&
     a.progress?.phase === b.progress?.phase &&
-    isSameData(a.condition, b.condition)
+    isSameData(a.condition, b.condition) &&
+    // The reason decides whether a rejection only repeats a fault.
+    (a.condition?.faults === undefined || a.progress?.reason === b.progress?.reason)
   )
 }
 

@@ -465,6 +465,7 @@ function onBye(draft: Draft, registration: Registration): void {
   const stop = {
     isUnlisted: isUnlisted(draft.state, registration.process),
     needsRestart: connected.restartRequired !== undefined,
+    connectedAtMs: connected.connectedAtMs,
   }
   leaveBake(draft, registration, bake => withStop(bake, registration, stop, draft.now))
 }

@@ -232,15 +232,19 @@ export function isUnstable({ restarts, crashes, bakedAt = UNKNOWN }: TrackedProc
   return crashes > bakedAt.crashes || restarts - bakedAt.restarts >= 2
 }
 
-/**
- * The last instance of a process sent `bye`.
- * @param isUnlisted `spec.processes` omits the process, so it may be a cron job that met the activation.
- * @param needsRestart the instance had named keys that need a restart.
- */
+interface Stop {
+  /** `spec.processes` omits the process, so it may be a cron job that met the activation. */
+  readonly isUnlisted: boolean
+  /** The instance had named keys that need a restart. */
+  readonly needsRestart: boolean
+  readonly connectedAtMs: number
+}
+
+/** The last instance of a process sent `bye`. */
 export function withStop(
   bake: Bake,
   { process, instance }: Instance,
-  { isUnlisted, needsRestart }: { readonly isUnlisted: boolean; readonly needsRestart: boolean },
+  { isUnlisted, needsRestart, connectedAtMs }: Stop,
   now: Now,
 ): Bake {
   const known = bake.processes.get(process)
@@ -252,7 +256,8 @@ export function withStop(
     ? { ...bake, ended: [...new Set(bake.ended).add(process)].slice(0, TRACKED_MAX) }
     : bake
   const isService = known.isService && !hasEnded
-  if (!isService && upMs < ONE_OFF_MS) return withProcess(next, process, undefined)
+  const lifeMs = hasEnded ? Math.max(upMs, now.monotonicMs - connectedAtMs) : upMs
+  if (!isService && lifeMs < ONE_OFF_MS && known.restarts === 0) return withProcess(next, process, undefined)
   // A supervisor restarts a service within `RESTART_MS`, which distinguishes it from a long one-off command.
   const dueMs = now.monotonicMs + (isService ? STOP_GRACE_MS : RESTART_MS)
   const cause = isRequested || known.run.is === 'starting' ? 'change' : 'stop'

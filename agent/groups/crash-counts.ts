@@ -9,12 +9,20 @@ import { GONE_AFTER_MS } from './process-table.ts'
 /** Maximum number of process names. The names that disconnected most recently are retained. */
 const NAMES_MAX = 64
 
+/** Three crashes are a loop if each follows the last within this time. That covers the backoff of a kubelet. */
+const LOOP_GAP_MAX_MS = 600_000
+/** A loop ends after 2.5 times its longest recent gap without a crash, and at the earliest after this time. */
+const LOOP_END_MIN_MS = 45_000
+
 export type CrashCounts = ReadonlyMap<string, CrashCount>
 
 interface CrashCount {
   readonly count: number
+  /** The monotonic times of the last two crashes. */
+  readonly recentMs?: readonly number[]
+  readonly loopsUntilMs?: number | undefined
   /** A lost connection. It is a crash unless the instance reconnects before `dueMs` (monotonic). */
-  readonly lost?: { readonly instance: string; readonly dueMs: number }
+  readonly lost?: { readonly instance: string; readonly dueMs: number } | undefined
 }
 
 /** The last instance of a process lost its connection without `bye`. */
@@ -25,7 +33,7 @@ export function withLostConnection(
 ): CrashCounts {
   const lost = { instance, dueMs: now.monotonicMs + GONE_AFTER_MS }
   const others = [...counts].filter(([name]) => name !== process).slice(1 - NAMES_MAX)
-  return new Map(others).set(process, { count: counts.get(process)?.count ?? 0, lost })
+  return new Map(others).set(process, { count: 0, ...counts.get(process), lost })
 }
 
 /** An instance connected. A newly started one shows that its predecessor crashed. */
@@ -37,26 +45,45 @@ export function withNewConnection(
   const known = counts.get(process)
   if (known?.lost === undefined) return counts
   const isCrash = !isReconnect && known.lost.instance !== instance
-  return new Map(counts).set(process, { count: known.count + Number(isCrash) })
+  return new Map(counts).set(
+    process,
+    isCrash ? withCrash(known, known.lost.dueMs) : { ...known, lost: undefined },
+  )
 }
 
-/** Counts the lost connections that are due. Returns the same object if there are none. */
+function withCrash(
+  { count, recentMs: [first = -Infinity, last = -Infinity] = [] }: CrashCount,
+  atMs: number,
+): CrashCount {
+  const gapMs = count < 2 ? Infinity : Math.max(last - first, atMs - last)
+  const loopsUntilMs = gapMs <= LOOP_GAP_MAX_MS ? atMs + Math.max(LOOP_END_MIN_MS, 2.5 * gapMs) : undefined
+  return { count: count + 1, recentMs: [last, atMs], loopsUntilMs }
+}
+
+/** Counts the lost connections that are due, and ends loops. Returns the same object if there are none. */
 export function withCrashTime(counts: CrashCounts, now: Now): CrashCounts {
   let next = counts
-  for (const [process, { count, lost }] of counts)
+  for (const [process, known] of counts) {
+    const { lost, loopsUntilMs = Infinity } = known
     if (lost !== undefined && lost.dueMs <= now.monotonicMs)
-      next = new Map(next).set(process, { count: count + 1 })
+      next = new Map(next).set(process, withCrash(known, lost.dueMs))
+    else if (loopsUntilMs <= now.monotonicMs)
+      next = new Map(next).set(process, { ...known, loopsUntilMs: undefined })
+  }
   return next
 }
 
 export function crashesDueAtMs(counts: CrashCounts): number {
-  return Math.min(Infinity, ...[...counts.values()].map(({ lost }) => lost?.dueMs ?? Infinity))
+  return Math.min(
+    Infinity,
+    ...[...counts.values()].map(({ lost, loopsUntilMs }) => lost?.dueMs ?? loopsUntilMs ?? Infinity),
+  )
 }
 
 /** Adds the counts to the process list of a report. */
 export function withExits(listed: readonly ProcessReport[], counts: CrashCounts): readonly ProcessReport[] {
   return listed.map(one => {
-    const exits = counts.get(one.process)?.count ?? 0
-    return exits === 0 ? one : { ...one, exits }
+    const { count: exits = 0, loopsUntilMs } = counts.get(one.process) ?? {}
+    return exits === 0 ? one : { ...one, exits, ...(loopsUntilMs !== undefined && { looping: true }) }
   })
 }

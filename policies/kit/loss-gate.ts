@@ -19,6 +19,8 @@ export const GATE_TIMERS = { rebake: 'gate.after.bake', timeout: 'gate.after.pro
 
 const ADVANCES: readonly string[] = ['OFFER', 'STAGE', 'ACTIVATE', 'COMMIT', 'PROCEED']
 const STOPS: readonly string[] = ['ROLL_BACK', 'HOLD']
+/** Allows for the time between two waves. */
+const OUTLIVE_MARGIN_MS = 10_000
 const TIMED_OUT = 'progress-timeout'
 
 /** The `intercept` of every policy's statechart. */
@@ -44,10 +46,12 @@ function isClear(losses: Losses | undefined): boolean {
 
 function observeLosses(run: Run, facts: Facts): void {
   const [before, losses] = [run.context.losses, facts.losses]
-  const isUnmeasured = hasLostLastProcess(run.context, facts)
+  const isOutliving = before !== undefined && (losses?.lateExits ?? 0) > (before.lateExits ?? 0)
+  const isUnmeasured = isOutliving || hasLostLastProcess(run.context, facts)
   const isMinor = losses?.isMinor === true && !isUnmeasured && !awaitsFirstWave(losses)
   const hasGrown = !isClear(before) && before?.isMinor === true && !isMinor
   if (hasGrown || (isClear(before) && (!isClear(losses) || isUnmeasured))) close(run, isMinor)
+  if (isOutliving) extendBake(run)
   if (before !== losses) run.update({ losses })
   const hasStarted =
     before?.status === 'held' || (before?.status === 'offline' && losses?.status !== 'offline')
@@ -64,7 +68,7 @@ function observeLosses(run: Run, facts: Facts): void {
   const { options, gate } = run.context
   const doAgentsMeasure = bakeRulesOf(options) !== undefined && (facts.offered?.programs?.known ?? 0) > 0
   // A policy with a deferred event has shown that it does not wait for the agents.
-  if (!gate?.rebakeMs || (doAgentsMeasure && gate.deferred.length === 0)) open(run)
+  if (!gate?.rebakeMs || (doAgentsMeasure && gate.deferred.length === 0 && !gate.isOutliving)) open(run)
   else if (gate.isRebaking !== true) run.setTimer(GATE_TIMERS.rebake, gate.rebakeMs)
 }
 
@@ -80,6 +84,13 @@ function hasLostLastProcess({ offered, offeredPrograms }: PolicyContext, facts: 
   if (facts.losses === undefined || facts.offered === undefined || !offered) return false
   const hadProcess = (offeredPrograms?.known ?? 0) > 0 && offered.activated + offered.applied === 0
   return hadProcess && (facts.offered.programs?.known ?? 0) === 0
+}
+
+/** This wave began one bake after the last. After one more, its processes are older than those that stopped. */
+function extendBake(run: Run): void {
+  close(run, false)
+  const { gate } = run.context
+  if (gate) run.update({ gate: { ...gate, isOutliving: true, rebakeMs: bakeMsOf(run) + OUTLIVE_MARGIN_MS } })
 }
 
 function close(run: Run, isMinor: boolean): void {

@@ -58,6 +58,8 @@ export interface PolicyContext {
 export interface ClosedGate {
   /** How long the gate stays closed after the wave is whole again, unless agents measure the bake. */
   readonly rebakeMs: number
+  /** That time applies even if agents measure the bake. See `lateExits` in `Losses`. */
+  readonly isOutliving?: true
   /** That time is running, and a minor loss does not restart it. */
   readonly isRebaking?: true | undefined
   /** The events on which the policy would have advanced, with at most one of each type. */

@@ -205,10 +205,15 @@ function isRejected(state: KernelState, group: ActorRecord<'group'>): boolean | 
   const rollout = tracked === null ? undefined : state.get(rolloutAddress(name, tracked))
   if (rollout === undefined || !isInState(rollout, 'tracked')) return undefined
   const wanted = contextOf(rollout)
-  return countedSubscriptionsOf(state, name).some(one => phaseIn(one, wanted) === 'rejected')
+  const isExcused = ({ node, faults = [] }: SubscriptionContext): boolean =>
+    faults.some(({ since }) => since < wanted.revision) &&
+    wanted.excused?.some(one => one.node === node && one.isRejecting) === true
+  return countedSubscriptionsOf(state, name).some(
+    one => phaseIn(one, wanted) === 'rejected' && !isExcused(one),
+  )
 }
 
-/** A group is degraded if and only if a counted node rejects the committed revision. */
+/** A group is degraded if and only if a counted node rejects the committed revision, unless it was excused. */
 function checkVerdicts(state: KernelState, legacySteady: InvariantHistory['legacySteady']): void {
   for (const record of state.list('group')) {
     const { name, tracked, revisions } = contextOf(record)

@@ -13,6 +13,7 @@ import {
 import { type Counts, NO_COUNTS, phaseFor, recount, recountProcesses } from '../../../actors/domain/counts.ts'
 import { bundleFor } from '../../../actors/domain/layering.ts'
 import { includesSorted } from '../../../actors/domain/lower-bound.ts'
+import type { GroupRevision } from '../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { isExcused, judgedStatus } from '../../../actors/rollout/judged-status.ts'
 import { isTracked } from '../../../actors/rollout/track-places.ts'
@@ -21,6 +22,8 @@ import { chooseNodes, type EligibleNode } from '../../../policies/kit/choose-nod
 import { contextAt, contextOf, isInState, liveAt, stateValueOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { chooseWithPlaces } from './choose-with-places.ts'
+import { isUserRollback } from '../contract/cause.ts'
+import { parseCause } from './parse-cause.ts'
 import { excuseNodes } from './excuse-nodes.ts'
 import type { Fleet, WaveNode } from './refill-places.ts'
 import { groupNamed, isFrozenFor } from './state-queries.ts'
@@ -44,12 +47,13 @@ export const cohortStep: StepExecutor = {
 
 function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
   const { group } = rollout
-  const { committed, candidate, lostWaves } = groupNamed(view, group) ?? {}
+  const { committed, candidate, lostWaves, revisions = [] } = groupNamed(view, group) ?? {}
   const subscriptions = view.listBelow(`sub/${group}/`)
   return {
     nodes: subscriptions.filter(one => isInState(one, 'following')).map(one => contextOf(one)),
     absent: subscriptions.filter(one => isInState(one, 'absent')).map(one => contextOf(one).node),
     lostWaves,
+    undone: undoneCandidates(view, group, revisions),
     isFrozen: isFrozenFor(view, rollout),
     labelsOf: node => contextAt(view, nodeAddress(node))?.labels ?? {},
     isSuspect(node) {
@@ -66,11 +70,29 @@ function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
   }
 }
 
+function undoneCandidates(
+  view: StateView,
+  group: string,
+  revisions: readonly GroupRevision[],
+): NonNullable<Fleet['undone']> {
+  const last = revisions.find(({ outcome, restores }) => outcome === 'committed' && restores === undefined)
+  return revisions
+    .filter(
+      ({ revision, outcome }) =>
+        revision > (last?.revision ?? 0) && outcome !== 'committed' && outcome !== 'pending',
+    )
+    .map(({ revision }) => ({
+      revision,
+      isReplaced: isUserRollback(parseCause(contextAt(view, rolloutAddress(group, revision))?.reason)),
+    }))
+}
+
 /** Returns undefined if the rollout has no waves. */
 export function chooseCohort(recorded: RolloutContext, fleet: Fleet): CohortSelection | undefined {
   if (recorded.cohort === undefined) return undefined
   const { excused, hasUnexcused } = excuseNodes(recorded, fleet)
-  const rollout = { ...recorded, cohort: recorded.cohort, excused }
+  const replaced = fleet.undone?.flatMap(({ revision, isReplaced }) => (isReplaced ? revision : [])) ?? []
+  const rollout = { ...recorded, cohort: recorded.cohort, excused, replaced }
   const nodes = waveNodesOf(rollout, fleet)
   const wave = resolveWave(rollout, rollout.cohort, nodes)
   const cohort = rollout.mayRepeatWaves
@@ -89,7 +111,12 @@ export function chooseCohort(recorded: RolloutContext, fleet: Fleet): CohortSele
   const counted = { ...chosen, ...countMembers(rollout, chosen.members, fleet) }
   if (!isTracked(resolved)) return counted
   const evidence = gatherEvidence({ ...resolved, cohort: { ...cohort, ...counted } }, fleet.nodes)
-  return { ...counted, evidence: { ...evidence, hasUnexcused }, ...(excused.length > 0 && { excused }) }
+  return {
+    ...counted,
+    evidence: { ...evidence, hasUnexcused },
+    ...(excused.length > 0 && { excused }),
+    ...(replaced.length > 0 && { replaced }),
+  }
 }
 
 function waveNodesOf(

@@ -2,11 +2,12 @@
 // that join, die or restart never widen a wave.
 
 import type { CohortSelection } from '../../../actors/domain/cohort.ts'
-import type { Place } from '../../../actors/domain/places.ts'
+import { isOpen, nameOf, type Place } from '../../../actors/domain/places.ts'
 import { LOST_WAVES_MAX } from '../../../actors/group/lost-waves.ts'
-import { hasWavePassed } from '../../../actors/rollout/judged-status.ts'
+import { hasWavePassed, isMember } from '../../../actors/rollout/judged-status.ts'
 import type { TrackedRollout } from '../../../actors/rollout/track-places.ts'
 import { chooseNodes, inSelectionOrder } from '../../../policies/kit/choose-nodes.ts'
+import { poolsOf } from './excuse-nodes.ts'
 import { type Fleet, refillPlaces, type WaveNode } from './refill-places.ts'
 
 type Selection = Omit<CohortSelection, 'counts'>
@@ -41,8 +42,10 @@ export function chooseWithPlaces(
     const awaited = roster.passed?.length === 0 && places.size === 0 ? offlineAffectedNodes(nodes, fleet) : []
     if (awaited.length > 0) return { ...waiting, awaited, awaitsAffected: true }
   }
+  const refilled = { ...rollout, cohort: { ...cohort, members } }
   return {
-    ...fillWave({ ...rollout, cohort: { ...cohort, members } }, nodes, places, passed),
+    ...fillWave(refilled, nodes, places, passed),
+    ...(isDepleted(refilled, nodes, places, fleet) && { isDepleted: true }),
     ...(changed.length > 0 && { places: changed }),
     ...(lostWaves.length > 0 && { followsLoss: true }),
   }
@@ -85,6 +88,29 @@ function isSizeFixed(rollout: TrackedRollout, places: Places): boolean {
   return (
     typeof to !== 'object' ||
     [...(members ?? []), ...places.keys()].some(node => !hasWavePassed(rollout, node))
+  )
+}
+
+/** A scale-down vacates places. A value that stops a process looks the same, so two thirds of each pool must remain. */
+function isDepleted(
+  rollout: TrackedRollout,
+  nodes: readonly WaveNode[],
+  places: Places,
+  fleet: Fleet,
+): boolean {
+  const vacated = [...places.values()].filter(place => isOpen(place) && place.exit !== undefined)
+  if (vacated.length === 0) return false
+  const running = nodes.filter(({ name, offline }) => !offline && isMember(rollout, name))
+  const { to, list } = rollout.cohort
+  const pools = poolsOf([to, ...(list?.waves ?? [])], fleet)
+  return [...new Set(vacated.flatMap(({ processes = [] }) => processes))].some(process =>
+    pools.some(({ has }) => {
+      const gone = vacated.filter(place => has(nameOf(place)) && place.processes?.includes(process))
+      const left = running.filter(
+        ({ name, status }) => has(name) && status.condition?.services.includes(process),
+      )
+      return left.length < 2 * gone.length
+    }),
   )
 }
 

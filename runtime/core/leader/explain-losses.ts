@@ -2,6 +2,7 @@ import { isOpen, nameOf } from '../../../actors/domain/places.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { awaitedNodes, NAMED_MAX, nodesText } from '../../../actors/rollout/judge-losses.ts'
 import { isTracked } from '../../../actors/rollout/track-places.ts'
+import { policyCounts } from '../../../actors/rollout/wave-evidence.ts'
 import { isStopped } from '../../../policies/kit/loss-gate.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { stopCommand } from './stop-command.ts'
@@ -43,7 +44,9 @@ export function explainLosses(
   const otherwise =
     counts.nodes > counts.offline && open.some(({ state }) => state !== 'vacant')
       ? `To try the change on other nodes, run ${resume}`
-      : 'No other node fits this wave, so the rollout continues when one joins or returns'
+      : roster.isDepleted && (policyCounts(rollout).group.programs?.applied ?? 0) > 0
+        ? `If that was intended, as in a scale-down, run ${resume}`
+        : 'No other node fits this wave, so the rollout continues when one joins or returns'
   const replaced = roster.places.filter(({ state, isBaked }) => state === 'replaced' && !isBaked)
   const earlier =
     replaced.length === 0

@@ -218,7 +218,7 @@ export class LivingFleet {
     if (cohort?.evidence === undefined) return
     const nodes = this.core.leader.view.listBelow(`sub/${GROUP}/`).filter(one => isInState(one, 'following'))
     const { judged: _, ...kept } = cohort.evidence
-    const { judged } = gatherEvidence(
+    const { judged, bakes, owing } = gatherEvidence(
       this.rollout,
       nodes.map(one => contextOf(one)),
     )
@@ -230,6 +230,8 @@ export class LivingFleet {
       JSON.parse(JSON.stringify(policyCounts(one), (__, value) => value || undefined)),
     )
     assert.deepEqual(found, expected)
+    assert.deepEqual(kept.bakes, bakes.slice(0, kept.bakes.length))
+    if (bakes.length === kept.bakes.length) assert.equal(kept.owing, owing)
   }
 }
 

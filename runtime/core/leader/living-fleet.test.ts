@@ -61,6 +61,7 @@ test('a service that could not start before does not reject the change', async t
   crashAtStart()
   await fleet.write()
   t.is(await fleet.finish(2 * MINUTE_MS, crashAtStart), 'committed')
+  t.is(fleet.view.state, 'steady')
 })
 
 test('two broken nodes of five are waited for until one recovers', async t => {
@@ -234,3 +235,59 @@ for (const isAbsent of [false, true])
       t.deepEqual(fleet.updated, [release === 'a resume' ? fleet.hosts[0] : hosts[0]])
       t.is(await fleet.finish(LONG_MS), 'committed')
     })
+
+test('a node with an earlier crash loop stays excused when it rejects the change and goes offline', async t => {
+  const { fleet, host } = await start(t, 6, LISTED, waves('100%'))
+  const crash = () => {
+    host.restart('web', 'DISCONNECTED')
+    return fleet.run(20_000)
+  }
+  for (const _ of [1, 2, 3]) await crash()
+  await fleet.write()
+  for (const _ of [1, 2]) await crash()
+  t.is(host.agent.report.progress?.phase, 'rejected')
+  await fleet.setOnline(host, false)
+  t.is(await fleet.finish(MINUTE_MS), 'committed')
+  t.regex(fleet.note, /host-1 \(web kept crashing\)/)
+})
+
+for (const [name, spec] of Object.entries({ listed: LISTED, unlisted: {} }))
+  test(`a takeover does not excuse the only mailer, which its predecessor crashed (services ${name})`, async t => {
+    const { fleet, host } = await start(t, 4, spec, waves('100%'))
+    host.start('mailer')
+    await fleet.write()
+    host.stop('mailer', 'DISCONNECTED')
+    await fleet.write()
+    t.is(await fleet.finish(LONG_MS), 'rolled-back')
+  })
+
+test('a value that ends its process just after the bake stops in the second wave', async t => {
+  const { fleet } = await start(t, 12, {}, waves(1, '25%', '50%', '100%'))
+  await fleet.write()
+  const ages = new Map<Host, number>()
+  const age = () => {
+    for (const host of fleet.updated)
+      if (ages.set(host, (ages.get(host) ?? 0) + 1).get(host) === 8) host.stop()
+  }
+  t.is(await fleet.finish(LONG_MS, age), 'rolled-back')
+  t.is(ages.size, 4)
+})
+
+test('an override that ends the processes of all its nodes does not commit', async t => {
+  const overrides = [{ where: { region: 'eu' }, set: '/living-eu' }]
+  const { fleet } = await start(t, 6, { overrides }, waves('100%'))
+  const host = await fleet.join({ region: 'eu' })
+  await fleet.write('/living-eu')
+  host.stop()
+  t.is(await fleet.finish(LONG_MS), 'rolled-back')
+})
+
+test('a scale-down of half the pods waits, and its hint continues the rollout', async t => {
+  const { fleet } = await start(t, 4, {}, waves('100%'))
+  await fleet.write()
+  for (const host of fleet.hosts.slice(2)) host.stop()
+  t.is(await fleet.finish(2 * MINUTE_MS), 'pending')
+  t.regex(fleet.view.rollout?.waitsFor ?? '', /web stopped on nodes host-3, host-4.*rollout resume living/)
+  await fleet.core.submit(ROOT, 'control', { group: 'living', action: 'resume' })
+  t.is(await fleet.finish(MINUTE_MS), 'committed')
+})

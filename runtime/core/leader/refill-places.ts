@@ -21,6 +21,8 @@ export interface Fleet extends Pick<GroupContext, 'lostWaves'> {
   readonly nodes: readonly Pick<SubscriptionContext, 'node' | 'told' | 'joinedSeq' | 'occupiedSeq'>[]
   /** The nodes that the group no longer waits for, because they have been offline for too long. */
   readonly absent?: readonly string[]
+  /** The candidates that ended without a commit since the last committed change. */
+  readonly undone?: readonly { readonly revision: number; readonly isReplaced: boolean }[]
   readonly isFrozen?: boolean
   labelsOf(node: string): Readonly<Record<string, string>>
   /** In a group with overrides, whether the candidate changes the node's values. */
@@ -58,6 +60,10 @@ export function refillPlaces(
     return undefined
   }
   const mayStayVacant = !isWaveUntested(rollout, nodes)
+  // A value that stops its process after the bake would otherwise double the wave.
+  let lateRefills =
+    Math.max(1, Math.floor(cohort.wanted / 3)) -
+    roster.places.filter(one => one.state === 'replaced' && one.exit === 'late').length
   return roster.places.toSorted(byUrgency).flatMap(recorded => {
     const own = present.get(recorded.node)
     const found = own?.isExcused === true ? handedBack(recorded) : recorded
@@ -68,9 +74,15 @@ export function refillPlaces(
     // Only an offline agent may be restarting. An online one has already waited for its process.
     const isVacant = found.state === 'left' && own?.reported.offline !== true
     const place: Place = isVacant ? { ...found, state: 'vacant' } : found
-    const successor = mayRefill(rollout, place) ? takeSpare(needsOf(place, cohort, fleet)) : undefined
+    const successor = mayRefill(rollout, place)
+      ? takeSpare({
+          ...needsOf(place, cohort, fleet),
+          ...(place.exit === 'late' && lateRefills <= 0 && { isNew: true }),
+        })
+      : undefined
     if (successor === undefined)
       return found !== recorded || (isVacant && (mayStayVacant || place.isBaked)) ? place : []
+    if (place.exit === 'late') lateRefills--
     const taken = {
       seq: cohort.askedSeq ?? 0,
       isHeld: rollout.paused || fleet.isFrozen === true,

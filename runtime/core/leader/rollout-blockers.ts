@@ -1,5 +1,5 @@
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import { isExcused, isVacated, wasBroken } from '../../../actors/rollout/judged-status.ts'
+import { isExcused, isVacated, judgedStatus, wasBroken } from '../../../actors/rollout/judged-status.ts'
 import { isProcessBaked } from '../../../actors/rollout/wave-evidence.ts'
 import { isRetired } from '../../../actors/domain/node-condition.ts'
 import { isTracked } from '../../../actors/rollout/track-places.ts'
@@ -268,9 +268,13 @@ function isAwaitedProcess(
   if (cohort?.evidence === undefined) return true
   const bakes = cohort.evidence.bakes.find(({ process }) => process === one.process)
   const isProven = bakes !== undefined && isProcessBaked(bakes)
-  if (!isVacated(rollout, told)) return !isRetired(one, revision) && !(one.young && (one.baked ?? isProven))
+  if (!isVacated(rollout, told))
+    return (
+      (!isRetired(one, revision) || judgedStatus(rollout, node, told).programs === 'missing') &&
+      !(one.young && (one.baked ?? isProven))
+    )
   const state = roster?.places.find(place => place.node === node)?.state
-  return state !== 'replaced' && !(state === 'vacant' && isProven)
+  return state !== 'replaced' && !(state === 'vacant' && roster?.isDepleted !== true)
 }
 
 function hasCrashed({ state, revision, baking, crashes = 0 }: ProcessReport, candidate: Revision): boolean {

@@ -267,7 +267,16 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('baking') ? { baking: fields.boolean('baking') } : {}),
     ...(fields.has('restarts') ? { restarts: fields.integer('restarts') } : {}),
     ...(fields.has('crashes') ? { crashes: fields.integer('crashes') } : {}),
-    ...fields.flags('unhealthy', 'slow', 'restartsOnChange', 'baked', 'young', 'stopped', 'unlisted'),
+    ...fields.flags(
+      'unhealthy',
+      'slow',
+      'restartsOnChange',
+      'baked',
+      'young',
+      'stopped',
+      'unlisted',
+      'looping',
+    ),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('restartRequired') && {
       restartRequired: fields.textList('restartRequired', RESTART_KEYS_MAX, 'key', RESTART_KEY_LENGTH_MAX),

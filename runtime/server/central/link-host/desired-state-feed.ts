@@ -311,7 +311,8 @@ export class DesiredStateFeed {
     const isVariant = share.committed !== null && groupState.varying.has(share.committed.revision)
     // An older agent cannot verify the signature of a variant.
     const isUnsigned = isVariant && accepts.variants !== true
-    const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${share.applyTimeoutMs}${share.excused ? ' excused' : ''}`
+    const own = `${share.applyTimeoutMs}${share.excused ? ' excused' : ''}`
+    const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${own}`
     const watched = groupState.watchRequests === true ? ' watched' : ''
     const key = `${timeline} ${share.removed} ${content}${watched}${isUnsigned ? ' unsigned' : ''}`
     const known = offers.get(key)
@@ -422,5 +423,7 @@ function groupStateKey(view: StateView, groupState: GroupDesiredState): string {
   const { group, isGone, isHeld } = groupState
   const peerKey = peerKeyFingerprint(view, group)
   const excused = groupState.excuses?.candidate?.excused?.map(({ node }) => node).join()
-  return `${isGone} ${isHeld} ${peerKey} ${cohortFingerprint(groupState)} ${excused} ${desiredStateKey(groupState)}`
+  return [isGone, isHeld, peerKey, cohortFingerprint(groupState), excused, desiredStateKey(groupState)].join(
+    ' ',
+  )
 }

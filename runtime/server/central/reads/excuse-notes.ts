@@ -27,6 +27,7 @@ function excuseText({ node, cause, process }: Excuse): string {
   const faults = {
     missing: `${process} was missing`,
     failing: `${process} could not start`,
+    crashing: `${process} kept crashing`,
     unhealthy: `${process} was unhealthy`,
     unwritable: 'its agent could not write to its disk',
   }

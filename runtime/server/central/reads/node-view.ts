@@ -86,6 +86,7 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       young: _young,
       stopped: _stopped,
       unlisted: _unlisted,
+      looping: _looping,
       ...one
     } = report
     return { ...one, ...causeField(processCause(report)), since: isoTime(sinceMs) }
