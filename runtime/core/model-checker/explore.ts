@@ -203,6 +203,16 @@ function nodeMoves(stage: RolloutHarness, play: ModelState, one: ModelNode): rea
   })
   if (counted.offline) return [fault('comes online', now => stage.liveness(now, node, false))]
   const offer = offerTo(play, one)
+  if (one.role !== undefined) {
+    const apply = (now: ModelState): ModelState => stage.report(now, node, 'applied')
+    if (counted.owes === 'uptime') return [move('completes the bake', apply)]
+    if (offer === 'nothing' || phase === 'applied') return []
+    if (offer === 'stage')
+      return phase === 'staged' ? [] : [move('stages it', now => stage.report(now, node, 'staged'))]
+    if (one.role === 'young')
+      return [fault('applies it with a new process', now => stage.applyYoung(now, node))]
+    return [one.role === 'broken' ? fault('recovers and applies it', apply) : move('applies it', apply)]
+  }
   const faults =
     one.isUnstable === true
       ? processMoves(stage, one, offer === 'run')
@@ -288,13 +298,13 @@ export interface KeyOptions {
  * regardless of name and, once chosen, regardless of labels.
  */
 export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): string {
-  const { cohort, roster, stage, activate, paused, committed } = rolloutOf(play)
+  const { cohort, roster, stage, activate, paused, committed, excused } = rolloutOf(play)
   const { counts } = policyCounts(rolloutOf(play)).group
   const { wave = 0, offered, verdict, calendar, heard, pauseReason, gate, counts: known } = policyOf(play)
   const { reach, emptyFirstWaves = 0 } = policyOf(play)
   const isForAll = cohort?.members === null
   const nodes = play.nodes
-    .map(({ node, labels, counted, ran, mayRestart, isUnstable }) => {
+    .map(({ node, labels, counted, ran, mayRestart, isUnstable, role }) => {
       const isChosen = isForAll || cohort?.members?.includes(node) === true
       const kind = isForAll || (isChosen && !keepsLabels) ? '' : JSON.stringify(labels)
       return [
@@ -304,8 +314,11 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
         counted.owes,
         mayRestart,
         isUnstable,
+        // The role and the progress determine the node's condition.
+        role,
+        excused?.some(one => one.node === node) === true,
         isChosen,
-        isStepWave(cohort?.to) && roster?.passed?.includes(node),
+        (isStepWave(cohort?.to) || counted.condition?.isYoung) && roster?.passed?.includes(node),
         ran,
         kind,
       ].join()
@@ -334,8 +347,13 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
       .sort(([a], [b]) => (String(a) < String(b) ? -1 : 1)),
     play.pendingRequests.toSorted(),
     roster?.losses.lost,
+    // Whether the next departure leaves the bake running.
+    cohort?.evidence !== undefined && 3 * (cohort.evidence.departures + 1) <= cohort.evidence.added,
     gate && [
       roster?.losses.status,
+      roster?.losses.status !== 'clear' && roster?.losses.isMinor,
+      gate.rebakeMs > 0,
+      gate.isRebaking,
       gate.isTimedOut,
       gate.deferred.map(({ type, verdict }) => [type, verdict]),
     ],

@@ -51,6 +51,16 @@ const SCENARIOS: readonly (Scenario & { readonly with?: object })[] = [
     steps: [canary, { when: BAKE, then: 'it commits' }],
   },
   {
+    name: 'a node that was unhealthy before its offer is not waited for',
+    with: { waves: [{ where: { ring: 'canary' } }, '100%'] },
+    given: [{ ring: 'canary' }, {}, {}],
+    steps: [
+      { when: 'n2 becomes unhealthy' },
+      canary,
+      { when: [...BAKE, '1 node applies it', ...BAKE], then: 'it commits' },
+    ],
+  },
+  {
     name: 'a wave that adds no node is skipped',
     given: 2,
     steps: [canary, { when: BAKE, then: '2 nodes are offered it' }],

@@ -2,19 +2,14 @@ import { appliedOf, budgetOf, type Counts, countHavingRevision } from '../../../
 import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import { bakeRulesOf } from '../../../policies/kit/bake-options.ts'
 import { machineNamed } from '../../../policies/kit/policy-statechart.ts'
-import {
-  decidingCounts,
-  haveAllResponded,
-  requiredNodeCount,
-  unavailableOf,
-} from '../../../policies/vocabulary/guards.ts'
+import { haveAllResponded, requiredNodeCount, unavailableOf } from '../../../policies/vocabulary/guards.ts'
 import { policyMachines } from '../leader/statecharts.ts'
 import type { PolicyWarning, GuaranteeVerdict, Verification } from '../contract/verdict-views.ts'
 import { testGroupsFor, openingOf } from './test-groups.ts'
 import { Coverage, type CoverageGaps } from './coverage.ts'
 import { findPostponedDeadline, findStuckPause, findNonTermination } from './liveness.ts'
 import { Exploration, describeThrown, type SearchNode, type CounterexampleTrace, traceOf } from './explore.ts'
-import { type ModelState, policyOf, rolloutOf, RolloutHarness } from './rollout-harness.ts'
+import { type CommitCounts, type ModelState, policyOf, rolloutOf, RolloutHarness } from './rollout-harness.ts'
 
 export interface ModelCheckOptions {
   /** Number of nodes, from 3 to 5. A policy that uses more labels gets one node for each. */
@@ -30,7 +25,7 @@ export const POLICY_GUARANTEES = {
   'abort-works': 'can be aborted in every state',
   'deadlines-hold': 'lets no node postpone a deadline forever',
   'bakes-hold':
-    'starts no wave and does not commit before every process completes its bake, unless a user promotes',
+    'starts no wave and does not commit before the current wave completes its bake, unless a user promotes',
   'losses-hold':
     'starts no wave and does not commit while a wave has lost more nodes than `failureBudget` allows',
   'can-succeed': 'can activate the candidate and then commit it or proceed to the next policy',
@@ -40,7 +35,7 @@ export type GuaranteeName = keyof typeof POLICY_GUARANTEES
 
 const NODES = 4
 const NODES_MIN = 3
-const MODEL_STATES_MAX = 50_000
+const MODEL_STATES_MAX = 70_000
 const NO_GAPS: CoverageGaps = { orphans: [], unenteredStates: [], neverTrueGuards: [], warnings: [] }
 
 /**
@@ -109,8 +104,11 @@ class GuaranteeChecker {
     this.#seen.handedOver ||= model.ending === 'handed-over'
     if (model.committedOn === null) return
     // A policy that omits a wave can still commit in a one-node group, so require more nodes.
-    this.#seen.committed ||= step.isFaultFree && model.nodes.length >= NODES_MIN
-    const counts = decidingCounts(rollout)
+    this.#seen.committed ||=
+      step.isFaultFree &&
+      model.nodes.length >= NODES_MIN &&
+      model.nodes.every(({ role }) => role !== 'broken')
+    const counts = model.committedOn.deciding
     const missing = missingProof(step, model.committedOn)
     if (missing !== undefined) return this.#refute('commits-on-proof', step, commitsWith(counts), missing)
     if (2 * (countHavingRevision(counts) - counts.rejected) >= counts.nodes - counts.offline) return
@@ -202,12 +200,11 @@ class GuaranteeChecker {
   }
 }
 
-/**
- * Explains why a commit is premature, or returns undefined if it is justified.
- * @param offered the counts of the nodes that were offered the candidate.
- */
-function missingProof({ model, from }: SearchNode, offered: Counts): string | undefined {
-  const counts = decidingCounts(rolloutOf(model))
+/** Explains why a commit is premature, or returns undefined if it is justified. */
+function missingProof(
+  { model, from }: SearchNode,
+  { deciding: counts, offered }: CommitCounts,
+): string | undefined {
   const { options, offers } = policyOf(model)
   const needed = Math.max(
     1,

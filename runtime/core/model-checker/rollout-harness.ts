@@ -1,5 +1,7 @@
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { waitsForNodes } from '../../../actors/rollout/judge-losses.ts'
+import { hasWavePassed } from '../../../actors/rollout/judged-status.ts'
+import { policyCounts } from '../../../actors/rollout/wave-evidence.ts'
 import { isTracked } from '../../../actors/rollout/track-places.ts'
 import type { Address } from '../../../actors/domain/address.ts'
 import { policyRunAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
@@ -10,6 +12,8 @@ import { budgetOf, type Counts, type CountedNode, type Outstanding } from '../..
 import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../../actors/domain/instruction.ts'
+import type { NodeCondition } from '../../../actors/domain/node-condition.ts'
+import { decidingCounts } from '../../../policies/vocabulary/guards.ts'
 import type { ProgressPhase } from '../../../actors/domain/report.ts'
 import type { PolicyContext } from '../../../policies/vocabulary/context.ts'
 import { candidateFor } from '../leader/candidate-for.ts'
@@ -36,6 +40,12 @@ export type PendingRequest = 'check' | 'calendar'
 /** The outcome for the candidate. */
 export type CandidateOutcome = 'committed' | 'undone' | 'handed-over'
 
+/** The counts at a commit, as a wave judges them. */
+export interface CommitCounts {
+  readonly deciding: Counts
+  readonly offered: Counts
+}
+
 /** An immutable state of a modeled rollout. */
 export interface ModelState {
   readonly rollout: Snapshot
@@ -47,8 +57,8 @@ export interface ModelState {
   readonly nowMs: number
   readonly pendingRequests: readonly PendingRequest[]
   readonly ending: CandidateOutcome | null
-  /** The counts of the offered nodes, if the policy committed in the last step. */
-  readonly committedOn: Counts | null
+  /** Set if the policy committed in the last step. */
+  readonly committedOn: CommitCounts | null
   /** Whether a user has promoted the current wave, which deliberately ends its bake. */
   readonly isPromoted: boolean
   /** A node that was still baking when the last step started a wave, committed or proceeded to the next policy. */
@@ -104,6 +114,9 @@ const MESSAGES_MAX = 1_000
 /** Intents that extend the candidate to more nodes. */
 const ADVANCES: ReadonlySet<string> = new Set(['OFFER', 'STAGE', 'COMMIT', 'PROCEED'])
 const RUNNING_BEFORE: CountedNode = { offline: false, active: 1, digest: null, progress: null }
+const HEALTHY: NodeCondition = { services: ['app'] }
+const YOUNG: NodeCondition = { ...HEALTHY, unbaked: ['app'], isYoung: true }
+const BROKEN: NodeCondition = { ...HEALTHY, faults: [{ cause: 'unhealthy', process: 'app', since: 1 }] }
 
 /**
  * Runs a rollout with a few nodes and one policy, without a journal or network. It uses central's real statecharts and
@@ -136,7 +149,11 @@ export class RolloutHarness {
     )
     const initialNodes = nodes.map(one => ({
       ...one,
-      counted: { ...RUNNING_BEFORE, programs: one.programs ?? 'running' },
+      counted: {
+        ...RUNNING_BEFORE,
+        programs: one.programs ?? 'running',
+        ...(one.role && { condition: one.role === 'broken' ? BROKEN : HEALTHY }),
+      },
       ran: false,
     }))
     const draft = new Draft(this.#rollout, this.#run, started.snapshot, initialNodes)
@@ -151,6 +168,23 @@ export class RolloutHarness {
       progress: { revision: REVISION, phase },
       active: phase === 'applied' ? REVISION : counted.active,
       owes: undefined,
+      ...(counted.condition && phase === 'applied' && { condition: HEALTHY }),
+    }))
+  }
+
+  /** A node becomes unhealthy before it receives the candidate. It recovers when it applies it. */
+  setBroken(play: ModelState, node: string): ModelState {
+    return this.#change(play, node, counted => ({ ...counted, condition: BROKEN }))
+  }
+
+  /** A node applies the candidate with a process that lacks only uptime. Its next `applied` report ends that bake. */
+  applyYoung(play: ModelState, node: string): ModelState {
+    return this.#change(play, node, counted => ({
+      ...counted,
+      progress: { revision: REVISION, phase: 'applied' },
+      active: REVISION,
+      owes: 'uptime',
+      condition: YOUNG,
     }))
   }
 
@@ -189,7 +223,8 @@ export class RolloutHarness {
     if (event.type === 'CHECKED' || event.type === 'CALENDAR')
       draft.pendingRequests.delete(event.type === 'CHECKED' ? 'check' : 'calendar')
     // A promoted wave only differs from a normal one if a node can restart.
-    draft.isPromoted ||= event.type === 'PROMOTE' && play.nodes.some(({ isUnstable }) => isUnstable === true)
+    draft.isPromoted ||=
+      event.type === 'PROMOTE' && play.nodes.some(one => one.isUnstable === true || one.role === 'young')
     if (isRefill(play, event.type)) {
       draft.nodes = play.nodes.map(one => (one.counted.offline ? { ...one, isDismissed: true } : one))
       // As in central, the policy resumes before the selection arrives.
@@ -305,7 +340,7 @@ class Draft {
   readonly deadlines: Map<string, ModelDeadline>
   nowMs: number
   readonly pendingRequests: Set<PendingRequest>
-  #committedOn: Counts | null = null
+  #committedOn: CommitCounts | null = null
   readonly #begun: string[] = []
   readonly #ended = new Set<string>()
   firedDeadline: string | undefined
@@ -448,14 +483,14 @@ class Draft {
     // The nodes that no wave names need no bake.
     const isRest = (this.#rollout.context as RolloutContext).cohort?.plan?.kind === 'rest'
     if (ADVANCES.has(type) && !this.isPromoted && !isRest)
-      this.#cutShort ??= this.nodes.find(({ counted }) => counted.owes === 'uptime' && !counted.offline)?.node
+      this.#cutShort ??= unbakedNode(this.#rollout.context as RolloutContext, this.nodes)
     if (ADVANCES.has(type)) this.#recordIgnoredLosses()
     this.#hasOffered ||= type === 'OFFER'
     if (type === 'COMMIT') {
       this.#ending ??= 'committed'
-      const { counts, cohort } = this.#rollout.context as RolloutContext
+      const { group, members = group } = policyCounts(this.#rollout.context as RolloutContext)
       // An offer from this same step has no counts yet, and it may cover all nodes.
-      this.#committedOn = cohort === undefined || cohort.members === null ? counts : (cohort.counts ?? counts)
+      this.#committedOn = { deciding: decidingCounts(group), offered: members.counts }
     }
     if (type === 'PROCEED') this.#ending = 'handed-over'
     if (type === 'ROLL_BACK' || type === 'UNDO') this.#ending = 'undone'
@@ -469,6 +504,15 @@ class Draft {
     if (lost.length > budgetOf(cohort?.counts ?? counts, policy?.options['failureBudget'] ?? 0))
       this.#ignoredLosses = lost
   }
+}
+
+/** Returns a node whose bake the wave must wait for. Up to a third of the nodes that it added may be young. */
+function unbakedNode(rollout: RolloutContext, nodes: readonly ModelNode[]): string | undefined {
+  const baking = nodes.filter(({ counted }) => counted.owes === 'uptime' && !counted.offline)
+  const owing = baking.find(({ counted }) => counted.condition?.isYoung !== true)
+  const added = nodes.filter(({ node, ran }) => ran && !hasWavePassed(rollout, node))
+  const young = added.filter(one => baking.includes(one))
+  return (owing ?? (3 * young.length > added.length ? young[0] : undefined))?.node
 }
 
 function runaway(): KonorError {

@@ -112,6 +112,13 @@ const WHENS: readonly (readonly [string, When])[] = [
       ),
   ],
   [
+    '(n[0-9]+) becomes? unhealthy',
+    (harness, play, [who = '']) =>
+      play.nodes.some(({ node, counted }) => node === who && counted.progress === null)
+        ? [harness.setBroken(play, who)]
+        : bake(harness, play, who, 'uptime'),
+  ],
+  [
     `${WHO} (?:restarts? (?:its|their) process|becomes? unhealthy)`,
     (harness, play, [who = '']) => bake(harness, play, who, 'uptime'),
   ],
@@ -268,7 +275,7 @@ function report(
   return each(
     play,
     who,
-    () => true,
+    ({ counted }) => counted.condition?.faults === undefined,
     isReady,
     (now, node) => harness.report(now, node, phase),
   )

@@ -12,6 +12,11 @@ export interface TestNode {
   readonly mayRestart?: boolean
   /** Its process may hang, restart or crash in a loop. Such a node never goes offline, which keeps the search small. */
   readonly isUnstable?: boolean
+  /**
+   * A `broken` node is unhealthy before the offer, and may recover. A `young` node's process may lack uptime when it
+   * applies the candidate. These and `steady` nodes have no other fault, which keeps the search small.
+   */
+  readonly role?: 'steady' | 'broken' | 'young'
 }
 
 /** The test groups that a policy is checked with. */
@@ -31,6 +36,7 @@ const SELECTORS_MAX = 8
  * Builds test groups in which each condition that a policy can test is true for some nodes and false for others. Each
  * `where` selector gets groups with zero, one and two matching nodes, and a `perLabel` or `each` gets two values.
  * Also adds small groups: empty, one node, no processes, some processes, and processes that exit, hang or restart.
+ * The last two have a node that is already broken, and young processes.
  * @param definition the statechart and its options.
  */
 export function testGroupsFor(definition: unknown, size: number): TestGroups {
@@ -65,6 +71,14 @@ export function testGroupsFor(definition: unknown, size: number): TestGroups {
     pair.map((one, place) => (place === 0 ? one : { ...one, programs: 'none' as const })),
     pair.map(one => ({ ...one, mayRestart: true })),
     pair.map(one => ({ ...one, isUnstable: true })),
+    filled(selectors).map((one, place, { length }): TestNode => ({
+      ...one,
+      role: place === length - 1 ? 'broken' : 'steady',
+    })),
+    filled(selectors).map((one, place, { length }): TestNode => ({
+      ...one,
+      role: place >= length - 2 ? 'young' : 'steady',
+    })),
   ]
   const amounts = ['count', 'step'].flatMap(name => fieldsIn(definition, name))
   const isPlain = selectors.length + spread.length + amounts.length === 0
@@ -83,9 +97,10 @@ export function openingOf(group: readonly TestNode[], size: number): string {
   return `a rollout starts in a group ${group.length === 0 ? 'without nodes' : `of ${names.join(', ')}`}`
 }
 
-export function describeTestNode({ node, labels, programs }: TestNode): string {
+export function describeTestNode({ node, labels, programs, role }: TestNode): string {
   const marks = Object.entries(labels).map(([label, value]) => `${label}=${value}`)
   if (programs === 'none') marks.push('no process')
+  if (role === 'broken') marks.push('already unhealthy')
   return marks.length === 0 ? node : `${node} (${marks.join(', ')})`
 }
 
