@@ -3,6 +3,7 @@
 import { nodeAddress } from '../../../actors/domain/addresses.ts'
 import type { Cohort } from '../../../actors/domain/cohort.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import { isExcused, judgedStatus } from '../../../actors/rollout/judged-status.ts'
 import type { EligibleNode } from '../../../policies/kit/choose-nodes.ts'
 import { describeResolvedWave } from '../../../policies/kit/describe-wave.ts'
 import { laterWaves } from '../../../policies/kit/expected-waves.ts'
@@ -17,9 +18,11 @@ interface WaveOutlook {
   readonly later?: readonly string[]
 }
 
-export function waveOutlook(view: StateView, { group, policy }: RolloutContext, cohort: Cohort): WaveOutlook {
+export function waveOutlook(view: StateView, rollout: RolloutContext, cohort: Cohort): WaveOutlook {
+  const { group, policy } = rollout
   const { wave, of, to, list, plan } = cohort
-  const forecast = policy === null ? undefined : laterWaves(policy, cohort, () => countedNodesOf(view, group))
+  const forecast =
+    policy === null ? undefined : laterWaves(policy, cohort, () => countedNodesOf(view, group, rollout))
   const { followsPlan = true, waves: further = [] } = forecast ?? {}
   const later = [...(followsPlan ? (plan?.later ?? []) : []), ...further].slice(0, LATER_WAVES_MAX)
   return {
@@ -31,17 +34,26 @@ export function waveOutlook(view: StateView, { group, policy }: RolloutContext, 
   }
 }
 
-/** Returns the nodes that a wave can select, which excludes draining and absent nodes. */
-export function countedNodesOf(view: StateView, group: string): readonly EligibleNode[] {
+/** Returns the subscriptions that a wave can select, which excludes draining and absent nodes. */
+export function followersOf(view: StateView, group: string) {
   return view
     .listBelow(`sub/${group}/`)
     .filter(one => isInState(one, 'following'))
     .map(one => contextOf(one))
-    .map(({ node, told: { offline, programs = 'none' } }) => ({
-      name: node,
-      offline,
-      programs,
-      counts: !offline,
-      labels: () => contextAt(view, nodeAddress(node))?.labels ?? {},
-    }))
+}
+
+/** Returns the nodes that a wave can select. With a rollout, they have the status that its selection would see. */
+export function countedNodesOf(
+  view: StateView,
+  group: string,
+  rollout?: RolloutContext,
+): readonly EligibleNode[] {
+  return followersOf(view, group).map(({ node, told }) => ({
+    name: node,
+    offline: told.offline,
+    programs: (rollout ? judgedStatus(rollout, node, told) : told).programs ?? 'none',
+    counts: !told.offline,
+    isExcused: rollout !== undefined && isExcused(rollout, node, told),
+    labels: () => contextAt(view, nodeAddress(node))?.labels ?? {},
+  }))
 }

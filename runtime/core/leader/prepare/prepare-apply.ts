@@ -57,7 +57,7 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import { recordEarlierSpecs } from './earlier-specs.ts'
 import { weakerPolicyWarnings } from './weaker-policies.ts'
 import { groupsLayering, declaredDocument } from '../state-queries.ts'
-import { refuseTooManyWaves, unmatchedWaveWarnings } from './preview-waves.ts'
+import { refuseTooManyWaves, unmatchedWaveWarnings, untestedOverrideWarnings } from './preview-waves.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -473,5 +473,6 @@ function checkPolicies(
   return [
     ...weakerPolicyWarnings(...change),
     ...unmatchedWaveWarnings(view, principal, immediate ? [] : groupPlans),
+    ...untestedOverrideWarnings(view, principal, immediate ? [] : groupPlans),
   ]
 }

@@ -15,7 +15,7 @@ async function rollOut(t: ExecutionContext, policy: object, left: readonly strin
   for (const zone of ['a', 'b']) await fleet.join(zone, {}, { role: 'replica', zone })
   for (const node of left) await fleet.leave(node)
   await fleet.write()
-  const plans = [{ group: 'fleet', policy: fleet.rollout.policy ?? t.fail() }]
+  const plans = [{ ...fleet.rollout, sizeBytes: 0, policy: fleet.rollout.policy ?? t.fail() }]
   return {
     fleet,
     plan: previewWaves(core.leader.view, ADMIN.principal, plans)[0]?.waves,
@@ -53,3 +53,21 @@ test('the warning explains why the primary goes first after all replicas left', 
   t.deepEqual(fleet.offered, ['primary'])
   t.regex(warnings, /Nodes that left or are absent do not count/)
 })
+
+for (const [broken, count] of [
+  [1, 3],
+  [2, 4],
+] as const)
+  test(`the plan and the rollout have ${count} steps if ${broken} of 4 nodes are already unhealthy`, async t => {
+    const fleet = await TestFleet.start(loopingPolicy({ to: { step: 1 } }), 4 - broken)
+    const { core } = fleet
+    t.teardown(() => core.stop())
+    for (let index = 0; index < broken; index++) await fleet.join(`broken-${index}`, { unhealthy: true })
+    await fleet.write()
+    const plans = [{ ...fleet.rollout, sizeBytes: 0, policy: fleet.rollout.policy ?? t.fail() }]
+    t.is(fleet.rollout.cohort?.plan?.of, count)
+    t.regex(
+      String(previewWaves(core.leader.view, ADMIN.principal, plans)[0]?.waves),
+      new RegExp(`^waves 1 to ${count},`),
+    )
+  })
