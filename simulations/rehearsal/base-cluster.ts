@@ -2,6 +2,8 @@ import { derivedRing } from '../../runtime/lib/sealing/key-ring.ts'
 import { Seals } from '../../runtime/lib/sealing/seals.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
+import { bundleFor } from '../../actors/domain/layering.ts'
+import type { GroupRevision } from '../../actors/group/context.ts'
 import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { Generation } from '../../actors/domain/revision.ts'
 import { createLeader } from '../../runtime/core/leader/create-leader.ts'
@@ -18,7 +20,9 @@ import { silentLogger } from '../../runtime/lib/ports/logger.ts'
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
 import {
+  type GroupShape,
   type NodeShape,
+  type ProcessShape,
   REHEARSAL_PROCESSES_MAX,
   type RehearsalChange,
   type RehearsalTopology,
@@ -42,7 +46,7 @@ export interface BaseCluster {
   /** The journal's folded state. It must not be modified. */
   readonly state: KernelState
   /** Each group's committed revision, which all of its nodes run. */
-  readonly committed: ReadonlyMap<string, Generation>
+  readonly committed: ReadonlyMap<string, GroupRevision>
 }
 
 /**
@@ -103,50 +107,74 @@ async function declare(
   await leader.submit(preparation => prepareApply(preparation, request, documents))
 }
 
-function committedOf(leader: RunningLeader, { groups }: RehearsalTopology): Map<string, Generation> {
+function committedOf(leader: RunningLeader, { groups }: RehearsalTopology): Map<string, GroupRevision> {
   return new Map(
     groups.flatMap(({ name }) => {
       const committed = groupNamed(leader.view, name)?.committed ?? null
       if (committed === null) return []
-      const { revision, digest, sizeBytes } = committed
-      return [[name, { revision, digest, sizeBytes }] as const]
+      return [[name, committed] as const]
     }),
   )
 }
 
+/** Returns the node's variant of a revision. */
+export function generationOf(
+  { tokenLabels = {} }: NodeShape,
+  committed: GroupRevision | undefined,
+): Generation | undefined {
+  return committed && { revision: committed.revision, ...bundleFor(committed, { labels: tokenLabels }) }
+}
+
 async function joinAll(
   leader: RunningLeader,
-  { nodes, groups }: RehearsalTopology,
-  committed: ReadonlyMap<string, Generation>,
+  { nodes: counted, absent = [], groups }: RehearsalTopology,
+  committed: ReadonlyMap<string, GroupRevision>,
 ): Promise<void> {
+  const nodes = [...counted, ...absent]
   for (const { name } of groups) {
-    const members = nodes.filter(node => node.groups[name] !== undefined)
-    for (let from = 0; from < members.length; from += TOKEN_USES)
-      await joinSome(leader, name, members.slice(from, from + TOKEN_USES), from)
+    const byLabels = new Map<string, NodeShape[]>()
+    for (const node of nodes.filter(one => one.groups[name] !== undefined)) {
+      const key = JSON.stringify(node.tokenLabels ?? {})
+      if (!byLabels.has(key)) byLabels.set(key, [])
+      byLabels.get(key)?.push(node)
+    }
+    let tokens = 0
+    for (const members of byLabels.values())
+      for (let from = 0; from < members.length; from += TOKEN_USES)
+        await joinSome(leader, name, members.slice(from, from + TOKEN_USES), tokens++)
   }
   await submitAll(leader, nodes.map(helloOf))
   await submitAll(
     leader,
-    nodes.map(node => firstReport(node, committed)),
+    nodes.map(node => firstReport(node, groups, committed)),
   )
   const notAlive = nodes.filter(({ liveness }) => liveness !== 'alive')
   await submitAll(
     leader,
     notAlive.map(({ name, liveness }) => livenessInput([{ node: name, to: liveness }])),
   )
+  for (const { name: node, groups: own } of absent) {
+    const body = { absent: Object.keys(own).map(group => ({ group, node })) }
+    await submit(leader, { route: 'absence', by: 'system', scopes: ['system'], body })
+  }
 }
 
 async function joinSome(
   leader: RunningLeader,
   group: string,
   members: readonly NodeShape[],
-  from: number,
+  index: number,
 ): Promise<void> {
-  const id = `t-${group}-${from}`
+  const id = `t-${group}-${index}`
+  const labels = members[0]?.tokenLabels
   const secretDigest = digestOfBytes(Buffer.from(id))
   const token = { id, group, uses: members.length, expiresAtMs: Number.MAX_SAFE_INTEGER, secretDigest }
   const scopes = { by: ADMIN.principal, scopes: ADMIN.scopes }
-  await submit(leader, { route: 'create-token', ...scopes, body: { ...token, idempotency: null } })
+  await submit(leader, {
+    route: 'create-token',
+    ...scopes,
+    body: { ...token, ...(labels && { binds: { labels } }), idempotency: null },
+  })
   const redeemed = members.map(({ name }) => {
     const body = { token: id, secretDigest, key: keyOf(name), name }
     return { route: 'redeem', by: `node/${name}`, scopes: ['node'], body }
@@ -164,33 +192,48 @@ function keyOf(node: string): string {
   return digestOfBytes(Buffer.from(node))
 }
 
-/**
- * Returns a node's processes in a group at the start of a rehearsal: the running ones, plus one `gone` entry if any is
- * missing.
- */
+/** Returns a node's process instances in a group at the start of a rehearsal. The cap omits no process name. */
 export function initialProcesses(
-  { groups, missingIn = [] }: NodeShape,
+  { groups, processes }: NodeShape,
   group: string,
   revision: number | null,
   sinceMs: number,
 ): readonly ProcessReport[] {
-  const program = (process: string, state: ProcessReport['state']): ProcessReport => {
-    return { process, instance: `${process}-1`, revision, state, sinceMs }
-  }
   const length = Math.min(groups[group] ?? 0, REHEARSAL_PROCESSES_MAX)
-  const running = Array.from({ length }, (_, index) => program(`process-${index + 1}`, 'running'))
-  return missingIn.includes(group) ? [program('gone', 'gone'), ...running] : running
+  const all =
+    processes?.[group] ??
+    Array.from({ length }, (_, index): ProcessShape => ({ process: `process-${index + 1}` }))
+  return all
+    .filter(
+      ({ process }, at) =>
+        at < REHEARSAL_PROCESSES_MAX || all.findIndex(one => one.process === process) === at,
+    )
+    .map(({ process, fault }, at) => ({
+      process,
+      instance: `${process}-${at + 1}`,
+      revision: fault === 'failing' ? null : revision,
+      state: fault === 'missing' ? 'gone' : fault === 'failing' ? 'refused' : 'running',
+      sinceMs,
+      ...(fault === 'unhealthy' && { unhealthy: true }),
+    }))
 }
 
 /** Returns the initial report, in which the node runs each group's committed revision. */
-function firstReport(node: NodeShape, committed: ReadonlyMap<string, Generation>): Input {
+function firstReport(
+  node: NodeShape,
+  shapes: readonly GroupShape[],
+  committed: ReadonlyMap<string, GroupRevision>,
+): Input {
   const { name, groups } = node
   const reports = Object.entries(groups).flatMap(([group, processes]) => {
-    const generation = committed.get(group)
+    const generation = generationOf(node, committed.get(group))
     if (generation === undefined) return []
     const { revision, digest } = generation
     const progress = { revision, phase: 'applied' as const }
-    const programs = initialProcesses(node, group, revision, 0)
+    const listed = shapes.find(one => one.name === group)?.processes ?? []
+    const programs = initialProcesses(node, group, revision, 0).map(one =>
+      listed.length === 0 || listed.includes(one.process) ? one : { ...one, unlisted: true as const },
+    )
     return [{ group, active: revision, digest, activation: 1, progress, fallback: null, processes, programs }]
   })
   return reportInput({ t: 'report', seq: FIRST_REPORT_SEQ, groups: reports }, name)

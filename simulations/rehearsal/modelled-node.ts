@@ -1,6 +1,6 @@
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
 import type { GroupReport } from '../../actors/domain/report.ts'
-import type { Generation } from '../../actors/domain/revision.ts'
+import type { GroupRevision } from '../../actors/group/context.ts'
 import { CENTRAL_BACKOFF } from '../../agent/central-link/central-link.ts'
 import { REPORT_DETAILS_MS, REPORT_TRANSIENT_MS } from '../../agent/central-link/reporter.ts'
 import { GroupRuntime } from '../../agent/groups/group-runtime.ts'
@@ -13,7 +13,7 @@ import type { CancelTimer } from '../../runtime/lib/ports/clock.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { World } from '../world/world.ts'
 import { ModelledProcess, nextAttemptMs, type ProcessModel } from './modelled-process.ts'
-import { initialProcesses } from './base-cluster.ts'
+import { generationOf, initialProcesses } from './base-cluster.ts'
 
 /** Mean time to fetch a generation, and mean time to persist a record. */
 const FETCH_MEAN_MS = 4
@@ -22,7 +22,7 @@ const WRITE_MEAN_MS = 2
 export interface NodeOptions {
   readonly world: World
   readonly shape: NodeShape
-  readonly committed: ReadonlyMap<string, Generation>
+  readonly committed: ReadonlyMap<string, GroupRevision>
   readonly model: ProcessModel
   /** Called when the agent sends a report. */
   readonly onReport: (node: ModelledNode) => void
@@ -51,12 +51,12 @@ export class ModelledNode {
     this.#options = options
     this.name = options.shape.name
     this.#random = options.world.random(`node ${this.name}`)
-    const { world, shape, committed, model } = options
+    const { world, shape, model } = options
     for (const group of Object.keys(shape.groups)) {
       const record = this.#settled(group)
       this.#records.set(group, record)
       const cell = (): GroupRuntime | undefined => this.#cells.get(group)
-      const known = committed.get(group)?.digest
+      const known = record.committed?.digest
       const shared = {
         world,
         random: this.#random,
@@ -67,8 +67,11 @@ export class ModelledNode {
         known,
         slowness: () => this.slowness,
       }
-      for (const { process: name, state } of record.programs)
-        if (state === 'running') this.#processes.push(new ModelledProcess({ ...shared, name }))
+      for (const { process: name, instance, state, unhealthy } of record.programs)
+        if (state === 'running')
+          this.#processes.push(
+            new ModelledProcess({ ...shared, name, instance, isUnhealthy: unhealthy === true }),
+          )
     }
   }
 
@@ -210,7 +213,7 @@ export class ModelledNode {
   /** Returns a record in which all processes have applied the group's committed revision. */
   #settled(group: string): GroupRecord {
     const { world, shape, committed } = this.#options
-    const generation = committed.get(group)
+    const generation = generationOf(shape, committed.get(group))
     const programs = initialProcesses(shape, group, generation?.revision ?? null, world.clock.wallMs())
     const record = { ...emptyRecord(group, 1), programs }
     if (generation === undefined) return record

@@ -34,6 +34,10 @@ export interface ProcessOptions {
   /** Returns the process's group in the agent, or undefined while the agent is down. */
   readonly cell: () => GroupRuntime | undefined
   readonly name: string
+  /** The ID of its first instance. */
+  readonly instance: string
+  /** The process is unhealthy on every revision. */
+  readonly isUnhealthy: boolean
   readonly model: ProcessModel
   /** Content that the process has run before and always accepts. */
   readonly known: Digest | undefined
@@ -67,11 +71,11 @@ export class ModelledProcess {
 
   start(): void {
     if (this.#lifetime !== undefined) return
-    const { world, group, name } = this.#options
+    const { world, group, name, instance } = this.#options
     const registration = {
       group,
       process: name,
-      instance: `${name}-${++this.#instances}`,
+      instance: ++this.#instances === 1 ? instance : `${instance}.${this.#instances}`,
       pid: 1,
       prepare: false,
     }
@@ -160,7 +164,8 @@ export class ModelledProcess {
   }
 
   #sendHealth({ cell, registration, healthFaults }: Lifetime): void {
-    const unhealthy = healthFaults.size > 0 ? UNHEALTHY_REASON : undefined
+    const earlier = this.#options.isUnhealthy ? 'unhealthy before the change' : undefined
+    const unhealthy = healthFaults.size > 0 ? UNHEALTHY_REASON : earlier
     cell?.dispatch({ type: 'STATUS', registration, status: { state: 'running', said: undefined, unhealthy } })
   }
 
@@ -191,7 +196,7 @@ export class ModelledProcess {
       registration,
       heldActivation: isNew ? undefined : core.snapshot.activation,
     })
-    if (lifetime.healthFaults.size > 0) this.#sendHealth(lifetime)
+    if (lifetime.healthFaults.size > 0 || this.#options.isUnhealthy) this.#sendHealth(lifetime)
     const { active } = cell.state.record
     if (active === null) return
     // The first instance acknowledged its revision long before the rehearsal.

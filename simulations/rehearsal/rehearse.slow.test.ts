@@ -177,7 +177,9 @@ test('an injected fault occurs in every run, and the rollout waits until it ends
 test('a missing process pauses a rollout that needs it, and the outcome names its node', async t => {
   const whole = topologyOf({ uses: 'eventual', options: { quorum: '100%' } })
   const nodes = whole.nodes.map(node =>
-    node.name === 'n3' ? { ...node, groups: { web: 0 }, missingIn: ['web'] } : node,
+    node.name === 'n3'
+      ? { ...node, groups: { web: 0 }, processes: { web: [{ process: 'app', fault: 'missing' as const }] } }
+      : node,
   )
   const [outcome] = await play({ uses: 'eventual' }, { topology: { ...whole, nodes } })
   t.like(outcome, { end: 'paused', because: 'a process is missing on n3' })

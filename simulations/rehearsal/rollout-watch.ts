@@ -1,8 +1,10 @@
 import { rolloutAddress } from '../../actors/domain/addresses.ts'
 import { awaitedNodes } from '../../actors/rollout/judge-losses.ts'
+import { isExcused, isMember, judgedStatus } from '../../actors/rollout/judged-status.ts'
 import type { FoldedRecord } from '../../runtime/core/leader/leader.ts'
 import { groupNamed } from '../../runtime/core/leader/state-queries.ts'
-import { contextAt, contextOf, liveContexts } from '../../runtime/core/kernel/actor-record.ts'
+import { followersOf } from '../../runtime/core/leader/wave-outlook.ts'
+import { contextAt, liveContexts } from '../../runtime/core/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
 import type { RehearsalEnd, Rejection } from '../../runtime/core/rehearsals/rehearsal-outcome.ts'
 import { namesOf } from './rehearsal-faults.ts'
@@ -183,24 +185,39 @@ export class RolloutWatch {
 }
 
 /**
- * Describes the nodes that a rollout waits for. In order of priority: offline nodes, nodes whose process restarted or
- * is missing, and slow nodes.
+ * Describes the nodes that a rollout waits for. In order of priority: offline nodes, nodes that were already broken,
+ * nodes whose process restarted or is missing, and slow nodes.
  */
 function describeLaggingNodes(view: StateView, group: string, revision: number | undefined): string | null {
-  const subscriptions = view.listBelow(`sub/${group}/`).map(record => contextOf(record))
-  const wanted = revision ?? Math.max(0, ...subscriptions.map(({ progress }) => progress?.revision ?? 0))
+  const all = followersOf(view, group)
+  const wanted = revision ?? Math.max(0, ...all.map(({ progress }) => progress?.revision ?? 0))
   const rolling = revision ?? groupNamed(view, group)?.candidate?.revision ?? 0
-  const cohort = contextAt(view, rolloutAddress(group, rolling))?.cohort
-  if (cohort?.members?.length === 0 && subscriptions.some(({ offline }) => !offline))
+  const rollout = contextAt(view, rolloutAddress(group, rolling))
+  const { cohort, roster } = rollout ?? {}
+  if (roster?.losses.status === 'offline')
+    return `every node that the change affects is offline: ${namesOf(roster.awaited ?? [])}`
+  if (cohort?.members?.length === 0 && all.some(({ offline }) => !offline))
     return `no node is available for wave ${cohort.wave}`
-  const behind = subscriptions.filter(
-    ({ progress }) => progress?.revision !== wanted || !DONE.has(progress.phase),
+  // A wave with online members waits for no offline or excused node.
+  const members = all.flatMap(({ node, told }) =>
+    rollout && isMember(rollout, node) && !told.offline && !isExcused(rollout, node, told)
+      ? { ...judgedStatus(rollout, node, told), node }
+      : [],
   )
+  const nodes = members.length > 0 ? members : all.map(({ node, told }) => ({ ...told, node }))
+  const behind = nodes.filter(({ progress }) => progress?.revision !== wanted || !DONE.has(progress.phase))
   const offline = behind.filter(one => one.offline).map(({ node }) => node)
   if (offline.length > 0) return `${namesOf(offline)} ${offline.length === 1 ? 'is' : 'are'} offline`
-  const restarted = subscriptions.filter(({ owes }) => owes === 'uptime').map(({ node }) => node)
+  for (const fault of ['unhealthy', 'missing', 'failing']) {
+    const broken = members.filter(({ condition }) =>
+      condition?.faults?.some(({ cause, since }) => cause === fault && since < rolling),
+    )
+    if (broken.length > 0)
+      return `a process was already ${fault} on ${namesOf(broken.map(({ node }) => node))}`
+  }
+  const restarted = nodes.filter(({ owes }) => owes === 'uptime').map(({ node }) => node)
   if (restarted.length > 0) return `a process did not stay up for the bake on ${namesOf(restarted)}`
-  const missing = subscriptions.filter(({ programs }) => programs === 'missing').map(({ node }) => node)
+  const missing = nodes.filter(({ programs }) => programs === 'missing').map(({ node }) => node)
   if (missing.length > 0) return `a process is missing on ${namesOf(missing)}`
   const slow = behind.map(({ node }) => node)
   return slow.length === 0 ? null : `${namesOf(slow)} did not finish in time`

@@ -66,7 +66,7 @@ const GROUPS_NAMED_MAX = 10
 type ProcessBehaviorSpec = Pick<RehearsalSpec, 'topology' | 'rejectShare' | 'slowP99Ms'>
 
 /**
- * Returns notes about groups and nodes that report no process, and about nodes with a missing process. Without a
+ * Returns notes about groups and nodes that report no process, and about nodes with a broken process. Without a
  * process, a change counts as applied on activation, so `--reject` and `--slow` have no effect. An unavailable node
  * counts as having no process.
  */
@@ -77,13 +77,19 @@ export function processNotes(spec: ProcessBehaviorSpec): readonly string[] {
   const partly = partial.map(
     ({ group, nodes, withProcesses }) => `${nodes - withProcesses} of ${nodes} nodes of ${group}`,
   )
-  const missing = spec.topology.nodes.flatMap(({ name, liveness, missingIn }) =>
-    liveness === 'alive' && missingIn !== undefined ? [name] : [],
-  )
-  return [
-    ...(missing.length === 0
+  const alive = spec.topology.nodes.filter(({ liveness }) => liveness === 'alive')
+  const broken = ['missing', 'failing', 'unhealthy'].flatMap(fault => {
+    const names = alive
+      .filter(({ processes = {} }) =>
+        Object.values(processes).some(all => all.some(one => one.fault === fault)),
+      )
+      .map(({ name }) => name)
+    return names.length === 0
       ? []
-      : [`a process is missing on ${listOf(missing)} and stays missing in every run`]),
+      : `a process is ${fault} on ${listOf(names)} and stays ${fault} in every run`
+  })
+  return [
+    ...broken,
     ...(empty.length === 0
       ? []
       : [`no process reports in ${listOf(empty.map(({ group }) => group))}: ${NO_EFFECT_NOTE}`]),

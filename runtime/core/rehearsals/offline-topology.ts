@@ -51,10 +51,11 @@ export function offlineTopology(
     throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests contain no ConfigSet or Group')
   const byName = new Map(groups.map(group => [group.name, group]))
   const before = (name: string): readonly string[] => byName.get(name)?.after?.groups ?? []
-  const chosen = restrictGroupOrder(groups, new Set(byName.keys()), before).map(group => ({
-    ...group,
-    policy: policy ?? group.policy,
-  }))
+  // Synthetic nodes have no token labels or named processes, so every ConfigSet applies to all of them.
+  const chosen = restrictGroupOrder(groups, new Set(byName.keys()), before).map(group => {
+    const { layering: _, processes: _names, ...plain } = group
+    return { ...plain, policy: policy ?? group.policy }
+  })
   for (const group of chosen)
     if (!builtInPolicies.has(group.policy) && !policies.some(({ name }) => name === group.policy))
       throw new KonorError(

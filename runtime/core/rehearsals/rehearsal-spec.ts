@@ -1,5 +1,7 @@
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { type Layering, layeringField } from '../../../actors/domain/layering.ts'
 import type { StateConfig } from '../../../actors/domain/statechart.ts'
+import type { GroupContext } from '../../../actors/group/context.ts'
 import type { PresetName } from '../../network/gossip/core/config.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import type { AfterSpec } from '../../../actors/domain/group-order.ts'
@@ -80,6 +82,15 @@ export interface GroupShape {
   /** Name of a declared or built-in policy. */
   readonly policy: string
   readonly after?: AfterSpec
+  /** Has only `overrides`. */
+  readonly layering?: Layering
+  readonly processes?: readonly string[]
+}
+
+/** One process instance. Its fault lasts through every run. */
+export interface ProcessShape {
+  readonly process: string
+  readonly fault?: 'missing' | 'failing' | 'unhealthy'
 }
 
 export interface NodeShape {
@@ -88,8 +99,10 @@ export interface NodeShape {
   readonly liveness: 'alive' | 'suspect' | 'offline' | 'left'
   /** Number of reported processes per group. */
   readonly groups: Readonly<Record<string, number>>
-  /** Groups in which a process on this node is missing or receives no changes. This holds in every run. */
-  readonly missingIn?: readonly string[]
+  /** The instances per group. The default is healthy ones with generated names. */
+  readonly processes?: Readonly<Record<string, readonly ProcessShape[]>>
+  /** Overrides match these labels. */
+  readonly tokenLabels?: Readonly<Record<string, string>>
   /** Waves may select by these labels. */
   readonly labels?: Readonly<Record<string, string>>
 }
@@ -99,6 +112,8 @@ export interface RehearsalTopology {
   readonly policies: readonly PolicyShape[]
   readonly groups: readonly GroupShape[]
   readonly nodes: readonly NodeShape[]
+  /** Absent nodes do not count, but a change of their overrides may wait for them. */
+  readonly absent?: readonly NodeShape[]
   /** Determines how fast a crash is detected and how long a new central waits. Default: `lan`. */
   readonly gossip?: PresetName
   /** Number of nodes in the whole cluster, which also determines those times. Default: the length of `nodes`. */
@@ -131,18 +146,7 @@ export interface RehearsalSpec {
 export function rehearsalChangeOf(documents: readonly ManifestDocument[]): RehearsalChange {
   return {
     policies: documents.flatMap(document => (document.kind === 'Policy' ? [policyShape(document)] : [])),
-    groups: documents.flatMap(document =>
-      document.kind === 'Group'
-        ? [
-            {
-              name: document.name,
-              sets: document.sets,
-              policy: document.policy,
-              ...(document.after && { after: document.after }),
-            },
-          ]
-        : [],
-    ),
+    groups: documents.flatMap(document => (document.kind === 'Group' ? [groupShape(document)] : [])),
     paths: documents.flatMap(document => (document.kind === 'ConfigSet' ? [document.path] : [])),
   }
 }
@@ -170,3 +174,11 @@ export function policyShape({ name, uses, with: options, machine }: Declared): P
 }
 
 type Declared = Omit<PolicyShape, 'machine'> & { readonly machine?: PolicyShape['machine'] | undefined }
+
+type DeclaredGroup = Pick<GroupContext, keyof GroupShape>
+
+/** Returns the parts of a declared group that a rehearsal needs to redeclare it. */
+export function groupShape({ name, sets, policy, after, layering, processes }: DeclaredGroup): GroupShape {
+  const overrides = layeringField({ overrides: layering?.overrides })
+  return { name, sets, policy, ...(after && { after }), ...overrides, ...(processes && { processes }) }
+}

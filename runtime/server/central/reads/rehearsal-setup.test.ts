@@ -75,8 +75,8 @@ test('a scene distinguishes a node with a missing process from a node with none'
   await core.applied('web', 1, 'n1')
   const { topology } = await sceneOf(core, set('/web', 'hidden-four'))
   t.deepEqual(
-    topology.nodes.map(({ missingIn }) => missingIn),
-    [['web'], undefined],
+    topology.nodes.map(({ processes }) => processes),
+    [{ web: [{ process: 'api', fault: 'missing' }] }, undefined],
   )
   await core.stop()
 })

@@ -1,13 +1,19 @@
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { type Layering, trustedLabels } from '../../../../actors/domain/layering.ts'
+import type { ProcessReport } from '../../../../actors/domain/report.ts'
+import { isAbsent, type SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
 import { freezeOf, groupNamed } from '../../../core/leader/state-queries.ts'
 import { contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import {
+  type GroupShape,
+  groupShape,
   type NodeShape,
+  type ProcessShape,
   type PolicyShape,
   policyShape,
   rehearsalChangeOf,
@@ -36,14 +42,20 @@ export function rehearsalSetup(
     .map(record => ({ context: contextOf(record), isRolling: isInState(record, 'rolling') }))
     .filter(({ context }) => moved.has(context.name))
   const before = (name: string): readonly string[] => groupNamed(view, name)?.after?.groups ?? []
-  const shapes = contexts.map(({ context: { name, sets, policy, after } }) => ({
-    name,
-    sets,
-    policy,
-    ...(after && { after }),
-  }))
+  const shapes = contexts.map(({ context }) => groupShape(context))
   const groups = restrictGroupOrder(shapes, new Set(shapes.map(({ name }) => name)), before)
-  const nodes = nodesOf(view, new Set(groups.map(({ name }) => name)))
+  const definitions = [
+    ...contexts.map(({ context }) => context),
+    ...documents.filter(one => one.kind === 'Group'),
+  ]
+  const overridden = definitions.filter(({ layering }) => layering?.overrides !== undefined)
+  const nodes = nodesOf(view, groups, overridden, 'following')
+  const absent = nodesOf(
+    view,
+    groups.filter(({ name }) => overridden.some(one => one.name === name)),
+    overridden,
+    'absent',
+  )
   if (nodes.length === 0)
     throw new KonorError('KONOR_REHEARSAL_NOTHING', 'the manifests do not change any group that has nodes')
   const declared = rehearsalChangeOf(documents)
@@ -59,7 +71,7 @@ export function rehearsalSetup(
   const added = regrouped.flatMap(({ sets }) => sets).filter(path => !layered.has(path))
   const paths = changed.filter(path => layered.has(path))
   return {
-    topology: { policies: policiesOf(view, groups), groups, nodes },
+    topology: { policies: policiesOf(view, groups), groups, nodes, ...(absent.length > 0 && { absent }) },
     change: {
       policies: declared.policies,
       groups: regrouped,
@@ -84,28 +96,44 @@ function policiesOf(view: StateView, groups: readonly { readonly policy: string 
   return shapes
 }
 
-/** Returns the nodes that the groups count, which excludes draining and absent nodes. */
-function nodesOf(view: StateView, groups: ReadonlySet<string>): readonly NodeShape[] {
-  const processes = new Map<string, Record<string, number>>()
-  const missing = new Map<string, readonly string[]>()
-  for (const group of groups) {
-    for (const record of view.listBelow(`sub/${group}/`)) {
-      if (!isInState(record, 'following')) continue
-      const { node, processes: count, programs } = contextOf(record)
-      const known = processes.get(node) ?? {}
-      known[group] = count
-      processes.set(node, known)
-      if (programs === 'missing') missing.set(node, [...(missing.get(node) ?? []), group])
-    }
+/** Returns the nodes whose subscriptions are in this state. A group counts only those that are `following`. */
+function nodesOf(
+  view: StateView,
+  groups: readonly GroupShape[],
+  overridden: readonly { readonly name: string; readonly layering?: Layering | undefined }[],
+  state: 'following' | 'absent',
+): readonly NodeShape[] {
+  const subscriptions = new Map<string, readonly SubscriptionContext[]>()
+  for (const record of groups.flatMap(({ name }) => view.listBelow(`sub/${name}/`))) {
+    const one = contextOf(record)
+    if (isInState(record, state)) subscriptions.set(one.node, [...(subscriptions.get(one.node) ?? []), one])
   }
   return view.list('node').flatMap(record => {
-    const { name, labels } = contextOf(record)
-    const own = processes.get(name)
+    const { name, labels, bound } = contextOf(record)
+    const own = subscriptions.get(name)
     if (own === undefined || isDone(record)) return []
-    const missingIn = missing.get(name)
-    const shape = { name, liveness: livenessOf(record), groups: own, ...(missingIn && { missingIn }) }
-    return [Object.keys(labels).length === 0 ? shape : { ...shape, labels }]
+    const named = own.flatMap(({ group, known = [] }) =>
+      known.length === 0 ? [] : [[group, known.map(processShape)] as const],
+    )
+    const trusted = overridden
+      .filter(one => own.some(({ group }) => group === one.name))
+      .flatMap(({ layering }) => Object.entries(trustedLabels(layering, bound)))
+    return {
+      name,
+      liveness: livenessOf(record),
+      groups: Object.fromEntries(own.map(({ group, processes }) => [group, processes])),
+      ...(named.length > 0 && { processes: Object.fromEntries(named) }),
+      ...(trusted.length > 0 && { tokenLabels: Object.fromEntries(trusted) }),
+      ...(Object.keys(labels).length > 0 && { labels }),
+    }
   })
+}
+
+function processShape(report: ProcessReport): ProcessShape {
+  const { process, state, revision, unhealthy } = report
+  if (isAbsent(report)) return { process, fault: 'missing' }
+  if (state === 'refused' && revision === null) return { process, fault: 'failing' }
+  return unhealthy ? { process, fault: 'unhealthy' } : { process }
 }
 
 function notesOf(
