@@ -6,6 +6,7 @@
  *     lost its last process to a clean stop             one that left gracefully
  *     misses only a script, or a restarting service     one whose processes run
  */
+import type { Cohort } from '../domain/cohort.ts'
 import { type CountedNode, phaseFor, type RevisionRef } from '../domain/counts.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
 import type { Fault } from '../domain/node-condition.ts'
@@ -16,6 +17,11 @@ import type { RolloutContext, RolloutEvent } from './context.ts'
 const SKIPPED_MAX = 10
 
 export type Excuses = RevisionRef & Pick<RolloutContext, 'excused'>
+
+/** The fields of a rollout that judge a node. A preview has them before the rollout exists. */
+export interface Judge extends Excuses, Pick<RolloutContext, 'replaced'> {
+  readonly cohort?: Pick<Cohort, 'members'> | undefined
+}
 
 /** Whether a node is broken, and the candidate has made nothing worse. */
 export function wasBroken(candidate: RevisionRef, status: CountedNode): boolean {
@@ -45,12 +51,8 @@ export function isExcused(rollout: Excuses, node: string, status: CountedNode): 
   return wasBroken(rollout, status) && excused.some(one => one.node === node)
 }
 
-export function isVacated(rollout: RolloutContext, status: CountedNode): boolean {
-  return (
-    status.condition?.isVacated === true &&
-    rollout.roster !== undefined &&
-    phaseFor(status, rollout) === 'activated'
-  )
+export function isVacated(rollout: Judge, status: CountedNode): boolean {
+  return status.condition?.isVacated === true && phaseFor(status, rollout) === 'activated'
 }
 
 /** Whether checks may use the node's measurements and requests. */
@@ -59,7 +61,7 @@ export function isEvidence(rollout: RolloutContext, node: string, status: Counte
 }
 
 /** Returns the same object if the reported status counts as it is. */
-export function judgedStatus(rollout: RolloutContext, node: string, status: CountedNode): CountedNode {
+export function judgedStatus(rollout: Judge, node: string, status: CountedNode): CountedNode {
   const { condition, programs } = status
   if (condition === undefined) return status
   if (isExcused(rollout, node, status) && isMember(rollout, node))
@@ -72,12 +74,12 @@ export function judgedStatus(rollout: RolloutContext, node: string, status: Coun
   return programs === 'missing' && !isMissing ? { ...status, programs: 'running' } : status
 }
 
-function mayHaveCaused({ revision, replaced = [] }: RolloutContext, since: number): boolean {
+function mayHaveCaused({ revision, replaced = [] }: Judge, since: number): boolean {
   return since >= revision || replaced.includes(since)
 }
 
 /** Unlike `isOffered`, this includes the nodes from which the last wave withholds the candidate. */
-export function isMember({ cohort }: RolloutContext, node: string): boolean {
+export function isMember({ cohort }: Judge, node: string): boolean {
   return cohort !== undefined && (cohort.members === null || includesSorted(cohort.members, node))
 }
 

@@ -90,7 +90,9 @@ function undoneCandidates(
 /** Returns undefined if the rollout has no waves. */
 export function chooseCohort(recorded: RolloutContext, fleet: Fleet): CohortSelection | undefined {
   if (recorded.cohort === undefined) return undefined
-  const { excused, hasUnexcused } = excuseNodes(recorded, fleet)
+  const { excused, hasUnexcused } = isTracked(recorded)
+    ? excuseNodes(recorded, fleet)
+    : { excused: [], hasUnexcused: false }
   const replaced = fleet.undone?.flatMap(({ revision, isReplaced }) => (isReplaced ? revision : [])) ?? []
   const rollout = { ...recorded, cohort: recorded.cohort, excused, replaced }
   const nodes = waveNodesOf(rollout, fleet)

@@ -1,14 +1,18 @@
 // Decides which of the nodes that were broken before the offer a rollout does not wait for.
 
-import type { WaveSize } from '../../../actors/domain/cohort.ts'
+import type { Cohort, WaveSize } from '../../../actors/domain/cohort.ts'
 import { phaseFor } from '../../../actors/domain/counts.ts'
 import type { Excuse } from '../../../actors/domain/node-condition.ts'
-import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import { isExcused, wasBroken } from '../../../actors/rollout/judged-status.ts'
-import { isTracked, type TrackedRollout } from '../../../actors/rollout/track-places.ts'
+import type { Roster } from '../../../actors/rollout/context.ts'
+import { type Excuses, isExcused, wasBroken } from '../../../actors/rollout/judged-status.ts'
 import type { Fleet } from './refill-places.ts'
 
 type Nodes = Fleet['nodes']
+
+interface Rollout extends Excuses {
+  readonly cohort: Pick<Cohort, 'to' | 'list' | 'counts'>
+  readonly roster: Pick<Roster, 'places'>
+}
 
 /** Nodes that test a candidate for each other. */
 interface Pool {
@@ -18,10 +22,9 @@ interface Pool {
 
 /** If more than a third of a pool is broken, the rest is too little evidence. No node of that pool is excused then. */
 export function excuseNodes(
-  rollout: RolloutContext,
+  rollout: Rollout,
   fleet: Fleet,
 ): { readonly excused: readonly Excuse[]; readonly hasUnexcused: boolean } {
-  if (!isTracked(rollout)) return { excused: [], hasUnexcused: false }
   const online = fleet.nodes.filter(({ told }) => !told.offline)
   const broken = new Set(online.filter(one => isExcusable(rollout, one)))
   const { to, list, counts } = rollout.cohort
@@ -59,7 +62,7 @@ export function excuseNodes(
   }
 }
 
-function excuseOf(rollout: RolloutContext, { node, told }: Nodes[number]): readonly Excuse[] {
+function excuseOf(rollout: Rollout, { node, told }: Nodes[number]): readonly Excuse[] {
   const isRejecting = phaseFor(told, rollout) === 'rejected'
   return (told.condition?.faults ?? [])
     .slice(0, 1)
@@ -74,7 +77,7 @@ function harmedProcesses(broken: ReadonlySet<Nodes[number]>, { undone = [] }: Fl
 }
 
 /** A node that holds a lost or vacated place must prove the candidate, unless it cannot even store it. */
-function isExcusable(rollout: TrackedRollout, { node, told }: Nodes[number]): boolean {
+function isExcusable(rollout: Rollout, { node, told }: Nodes[number]): boolean {
   if (!wasBroken(rollout, told)) return false
   const place = rollout.roster.places.find(one => one.node === node)
   if (place === undefined || place.state === 'replaced' || isExcused(rollout, node, told)) return true

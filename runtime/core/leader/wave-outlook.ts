@@ -3,7 +3,7 @@
 import { nodeAddress } from '../../../actors/domain/addresses.ts'
 import type { Cohort } from '../../../actors/domain/cohort.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
-import { isExcused, judgedStatus } from '../../../actors/rollout/judged-status.ts'
+import { isExcused, type Judge, judgedStatus } from '../../../actors/rollout/judged-status.ts'
 import type { EligibleNode } from '../../../policies/kit/choose-nodes.ts'
 import { describeResolvedWave } from '../../../policies/kit/describe-wave.ts'
 import { laterWaves } from '../../../policies/kit/expected-waves.ts'
@@ -43,11 +43,7 @@ export function followersOf(view: StateView, group: string) {
 }
 
 /** Returns the nodes that a wave can select. With a rollout, they have the status that its selection would see. */
-export function countedNodesOf(
-  view: StateView,
-  group: string,
-  rollout?: RolloutContext,
-): readonly EligibleNode[] {
+export function countedNodesOf(view: StateView, group: string, rollout?: Judge): readonly EligibleNode[] {
   return followersOf(view, group).map(({ node, told }) => ({
     name: node,
     offline: told.offline,

@@ -5,8 +5,6 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { GroupPlan } from '../../../../actors/domain/group-plan.ts'
 import { bundleFor, pathsFor, trustedLabels } from '../../../../actors/domain/layering.ts'
 import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
-import type { RolloutContext } from '../../../../actors/rollout/context.ts'
-import { newRoster } from '../../../../actors/rollout/track-places.ts'
 import {
   countRepetitions,
   forecastWaves,
@@ -49,13 +47,12 @@ function nodesAtOffer(view: StateView, plan: Plan): readonly EligibleNode[] {
   const waves = chainOf(policy)
     .flatMap(listsOf)
     .flatMap(list => list.waves)
-  // The rollout does not exist yet. Excuses depend only on these fields.
   const rollout = {
     revision: (groupNamed(view, group)?.lastRevision ?? 0) + 1,
     digest,
-    roster: newRoster(0),
-    cohort: { list: { waves }, members: [], counts: null },
-  } as unknown as RolloutContext
+    roster: { places: [] },
+    cohort: { to: 0, list: { waves, hasRest: false }, members: [], counts: null },
+  }
   const isAffected = (node: string): boolean =>
     changesVariant(view, plan, contextAt(view, nodeAddress(node))?.bound)
   const { excused } = excuseNodes(rollout, {
