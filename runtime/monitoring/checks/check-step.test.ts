@@ -72,7 +72,7 @@ function prepared(liveness = 'alive', series?: readonly Series[]) {
   }
   const report = (node: string, revision: number, mean: number): void =>
     measured.take(node, 0, [{ group: GROUP, revision, metric: 'latencyMs', count: 1, mean }])
-  return { clock, health, asked: requests, judge, offer, report, step }
+  return { contexts, clock, health, asked: requests, judge, offer, report, step }
 }
 
 test('compares the candidate on canary nodes with the committed revision on control nodes', async t => {
@@ -141,6 +141,24 @@ test('a Prometheus check needs no evidence from a member that is offline or has 
   ]
   for (const [liveness, verdict] of Object.entries({ alive: 'unknown', offline: 'passed', left: 'passed' }))
     t.like(await prepared(liveness, series).judge([{ prometheus: 'ratio', max: 1 }]), { verdict })
+})
+
+test('a Prometheus check needs no evidence from an excused node', async t => {
+  const { contexts, judge } = prepared('alive', [
+    { labels: { node: 'n1' }, value: NaN },
+    { labels: { node: 'n3' }, value: 0 },
+  ])
+  const rollout = contexts.get(rolloutAddress(GROUP, CANDIDATE)) ?? {}
+  Object.assign(rollout, { group: GROUP, revision: CANDIDATE, excused: [{ node: 'n1' }] })
+  for (const [since, verdict] of [
+    [COMMITTED, 'passed'],
+    [CANDIDATE, 'unknown'],
+  ]) {
+    contexts.set('sub/web/n1', {
+      told: { progress: null, condition: { faults: [{ cause: 'missing', since }] } },
+    })
+    t.like(await judge([{ prometheus: 'ratio', max: 1 }]), { verdict })
+  }
 })
 
 test('an empty check list passes, but invalid checks and missing data are unknown', async t => {

@@ -3,9 +3,11 @@ import {
   nodeAddress,
   policyRunAddress,
   rolloutAddress,
+  subscriptionAddress,
 } from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { nameOf } from '../../../actors/domain/places.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { isEvidence } from '../../../actors/rollout/judged-status.ts'
@@ -160,12 +162,15 @@ function canaryComparisonOf(view: StateView, group: string, revision: Revision):
 
 /** Returns the members without the nodes that are no evidence. */
 function judgedMembers(view: StateView, rollout: RolloutContext): readonly string[] | null {
-  const members = rollout.cohort?.members ?? null
-  const nodes = liveContexts(view.listBelow(`sub/${rollout.group}/`))
-  const omitted = new Set(nodes.flatMap(({ node, told }) => (isEvidence(rollout, node, told) ? [] : node)))
-  return omitted.size === 0
-    ? members
-    : (members ?? nodes.map(({ node }) => node)).filter(node => !omitted.has(node))
+  const { group, cohort, roster, excused = [] } = rollout
+  const omitted = new Set(
+    [...excused, ...(roster?.places ?? [])].flatMap(({ node }) => {
+      const status = contextAt(view, subscriptionAddress(group, nameOf({ node })))?.told
+      return status === undefined || isEvidence(rollout, node, status) ? [] : node
+    }),
+  )
+  const members = cohort?.members ?? null
+  return omitted.size === 0 ? members : (members ?? nodesOf(view, group)).filter(node => !omitted.has(node))
 }
 
 async function evidenceFor(
