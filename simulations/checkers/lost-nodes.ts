@@ -1,8 +1,9 @@
-import type { PolicyPlan } from '../cluster/topology.ts'
+import type { GroupPlan, PolicyPlan } from '../cluster/topology.ts'
 import type { DrillValue, Harm } from '../drills/drill.ts'
-import { timeOf } from './change-history.ts'
+import { WORKER } from '../drills/platforms.ts'
+import { PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
-import { nodesIn } from './policy-terms.ts'
+import { nodesIn, RETURN_MS } from './policy-terms.ts'
 
 type Amount = number | string
 
@@ -20,13 +21,13 @@ const DETECTED_MS = 30_000
  */
 export function lostNodes(evidence: Evidence): Violation[] {
   const { drillValues, topology } = evidence
-  const policy = topology.groups[0]?.policy
-  if (policy === undefined) return []
+  const [group] = topology.groups
+  if (group === undefined) return []
   return asViolations(24, [
     ...drillValues.flatMap(value =>
       value.harm === undefined
         ? missingCommit(evidence, value)
-        : [...excessReach(policy, value, value.harm), ...harmfulCommit(evidence, value)],
+        : [...excessReach(group, value, value.harm), ...harmfulCommit(evidence, value)],
     ),
     ...repeatedLosses(drillValues),
   ])
@@ -46,24 +47,30 @@ function missingCommit(evidence: Evidence, { id, untilMs }: DrillValue): string[
     : [`the harmless value ${id} had not committed ${timeOf(untilMs)}`]
 }
 
-function harmfulCommit(evidence: Evidence, { id, readers, untilMs }: DrillValue): string[] {
-  const commits = commitsUntil(evidence, untilMs)
-  return commits.some(one => readers.some(({ revision }) => revision === one['revision']))
-    ? [`the harmful value ${id} had committed ${timeOf(untilMs)}`]
-    : []
+function harmfulCommit(evidence: Evidence, { id, harm, exposedMs, readers, untilMs }: DrillValue): string[] {
+  const hasCommitted = (atMs: number): boolean =>
+    commitsUntil(evidence, atMs).some(one => readers.some(({ revision }) => revision === one['revision']))
+  // A rollout does not wait for a node that was offline before the offer, and that node may have the only worker.
+  if (harm?.process === WORKER && hasCommitted((exposedMs ?? untilMs) + PROMPT_MS)) return []
+  return hasCommitted(untilMs) ? [`the harmful value ${id} had committed ${timeOf(untilMs)}`] : []
 }
 
 function excessReach(
-  policy: PolicyPlan,
-  { id, readers, fleetSize, deadCount }: DrillValue,
+  { policy, processes }: GroupPlan,
+  { id, readers, fleetSize, deadCount, churn }: DrillValue,
   harm: Harm,
 ): string[] {
+  // No wave before the last has to include a rare process.
+  if (harm.process === WORKER) return []
   const initial = placesAtRisk(policy, fleetSize)
   // For a percentage, a dead machine counts along with its replacement until central stops waiting for it.
   const surplus = deadCount + (harm.replacement === undefined ? 0 : Math.min(initial, fleetSize))
-  const places = Math.max(initial, placesAtRisk(policy, fleetSize + surplus))
+  const places = Math.max(initial, placesAtRisk(policy, fleetSize + surplus + (churn?.addedCount ?? 0)))
   // Any node may take the place of one that left gracefully, once.
-  const oldMax = harm.effect === 'evict' ? 2 * places : places
+  const leaves = harm.effect === 'evict' || (processes === undefined && stopsCleanly(harm))
+  const oldMax =
+    places +
+    Math.min(places, leaves ? places : readers.filter(({ node }) => churn?.disturbed.includes(node)).length)
   const limits = [
     ['nodes that predate it', readers.filter(({ isNew }) => !isNew), oldMax],
     ['nodes', readers, oldMax + REFILLS_PER_PLACE * places],
@@ -75,6 +82,11 @@ function excessReach(
         `the harmful value ${id} reached ${reached.length} ${what}, but may reach only ${most}: ` +
         reached.map(({ node }) => node).join(' '),
     )
+}
+
+/** In a group that lists no processes, a node whose last process stays stopped counts as one that left gracefully. */
+function stopsCleanly({ effect, downMs }: Harm): boolean {
+  return effect === 'exit' || (effect === 'liveness-kill' && downMs >= RETURN_MS)
 }
 
 /** Returns the size of the first wave that the failure budget cannot lose entirely. */

@@ -8,6 +8,9 @@ type Amount = number | string
 type Freeze = Readonly<Record<'from' | 'to', string>>
 type Reach = Amount | { readonly where: { readonly region: string } } | { readonly count: number }
 
+/** A process that stops cleanly during a bake has this long to return. */
+export const RETURN_MS = 20_000
+
 export function reachOf({ policy, wave }: Step): Reach {
   const { waves = [], cohort } = policy.with as { readonly waves?: readonly Reach[]; readonly cohort?: Reach }
   return cohort ?? waves[wave - 1] ?? '100%'

@@ -23,6 +23,7 @@ import { STALE_MACHINE, StaleCentral } from './stale-central.ts'
 import { namespaceDocuments, USERS } from './teams.ts'
 import {
   type NodePlan,
+  type ProcessPlan,
   type Topology,
   tokenRequestOf,
   groupDocument,
@@ -160,11 +161,12 @@ export class Cluster {
    * Starts a node's processes. The `behave` value decides how they react to a change, unless `behaviour` overrides it.
    */
   addProcesses(node: NodePlan, machine: Machine, behaviour?: () => Behaviour): void {
-    for (const { name, group, process: shared } of node.processes) {
+    for (const { name, group, process: shared, requestsPerSecond } of node.processes) {
       const process = new SimulatedProcess(machine, {
         group,
         name,
         ...(shared === undefined ? {} : { process: shared }),
+        requestsPerSecond,
         settleMs: SETTLE_MS,
         restartMs: RESTART_MS,
         behaviour: behaviour ?? (({ values }) => behaviourOf(values, machine.name, shared ?? name)),
@@ -179,6 +181,14 @@ export class Cluster {
       this.processes.set(`${node.name}/${name}`, process)
       process.start()
     }
+  }
+
+  /** Starts a process on a node, whose plan need not have it. */
+  startProcess(node: string, plan: ProcessPlan): void {
+    const [known, machine] = [this.processes.get(`${node}/${plan.name}`), this.machines.get(node)]
+    if (machine === undefined) return
+    if (known?.machine === machine) known.start()
+    else this.addProcesses({ name: node, groups: [plan.group], processes: [plan] }, machine)
   }
 
   /** Retries a request until central responds. Throws non-retryable errors. */

@@ -1,4 +1,5 @@
 import { type SocketClient, connectClient } from '../../agent/sdk/connect.ts'
+import type { RequestCounter, RequestSource } from '../../agent/sdk/request-counter.ts'
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { Machine } from '../world/machine.ts'
 import { Program } from '../world/program.ts'
@@ -60,6 +61,8 @@ export interface ProcessOptions {
   readonly behaviour: (snapshot: Snapshot) => Behaviour
   readonly reportsHealth?: boolean
   readonly reportsErrors?: boolean
+  /** As in `ProcessPlan`. */
+  readonly requestsPerSecond?: number | undefined
   /** Called with every snapshot that the process sees, in order. */
   readonly onObservation: (observation: Observation) => void
   /** Called when each reaction starts. */
@@ -72,6 +75,9 @@ export interface ProcessOptions {
 export class SimulatedProcess {
   readonly machine: Machine
   readonly options: ProcessOptions
+  /** The revision with which many requests fail. */
+  failingRevision: number | undefined
+  #isHung = false
   #runs = 0
   #program: Program | undefined
   #client: SocketClient | undefined
@@ -101,6 +107,7 @@ export class SimulatedProcess {
     this.#program = program
     this.#client = undefined
     this.#isBackingOff = false
+    this.#isHung = false
     program.onEnd(end => {
       const delayMs = this.#isBackingOff ? BACKOFF_MS : restartMs
       if (end === 'crash' || this.#isBackingOff)
@@ -109,16 +116,33 @@ export class SimulatedProcess {
     void this.#run(program, this.#runs)
   }
 
-  /** Sends `bye` and exits. */
-  async stop(): Promise<void> {
+  /** Blocks the process for the rest of its run. Its connection stays open. */
+  hang(): void {
+    this.#isHung = true
+    this.program?.pause()
+  }
+
+  /** Sends `bye` and exits. The supervisor starts the process again, unless `stop` was called in the meantime. */
+  async restartAfter(downMs: number): Promise<void> {
+    this.machine.world.after(downMs, () => this.#isWanted && this.start())
+    await this.#exit()
+  }
+
+  /** Sends `bye` and exits. A hung process is killed instead. */
+  stop(): Promise<void> {
     this.#isWanted = false
+    return this.#exit()
+  }
+
+  async #exit(): Promise<void> {
     const { program } = this
+    if (program === undefined || this.#isHung) return program?.kill('crash')
     await this.#client?.close()
-    program?.kill('exit')
+    program.kill('exit')
   }
 
   async #run(program: Program, lifetime: number): Promise<void> {
-    const { group, name, settleMs } = this.options
+    const { group, name, settleMs, requestsPerSecond } = this.options
     const { clock, random, faults, machine } = program
     const client = await connectClient(
       {
@@ -134,6 +158,9 @@ export class SimulatedProcess {
         faults,
         dial: machine.sockets.dialAs(program),
         pid: lifetime,
+        ...(requestsPerSecond !== undefined && {
+          requests: counter => this.#serve(program, counter, requestsPerSecond),
+        }),
         // Write warnings to the trace, so that the simulator's own process does not emit them.
         warn: message => machine.world.record(program.name, message),
       },
@@ -166,6 +193,19 @@ export class SimulatedProcess {
     client.onChange(() => undefined)
   }
 
+  /** The agent polls once a second, so the traffic needs no timer of its own. */
+  #serve(program: Program, counter: RequestCounter, total: number): RequestSource {
+    const random = program.random.fork('requests')
+    return {
+      collect: async () => {
+        const rate = counter.revision() === this.failingRevision ? HARMED_FAILURE_RATE : USUAL_FAILURE_RATE
+        if (total > 0) counter.add(total, Math.floor(total * rate + random.fraction()))
+        return true
+      },
+      stop: () => {},
+    }
+  }
+
   #reportHealth(client: SocketClient, snapshot: Snapshot): void {
     if (this.options.reportsHealth === true)
       client.reportHealth(this.options.behaviour(snapshot) !== 'unhealthy', 'its probe fails')
@@ -192,7 +232,7 @@ export class SimulatedProcess {
   #react(program: Program, next: Snapshot): void | Promise<void> {
     const behaviour = immediateBehaviour(this.options.behaviour(next))
     this.#recordReaction(program, next, behaviour)
-    switch (behaviour) {
+    switch (this.#isHung ? 'hang' : behaviour) {
       case 'reject':
         throw new Error('this value does not work here')
       case 'hang':
@@ -240,6 +280,8 @@ export class SimulatedProcess {
   }
 }
 
+const USUAL_FAILURE_RATE = 0.005
+const HARMED_FAILURE_RATE = 0.3
 const REPORT_MS = 2_000
 /** Usually, but not always, short enough for three crashes within the agent's counting window. */
 const LIFETIME_MS_MEAN = 1_200

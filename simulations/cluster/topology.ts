@@ -11,6 +11,8 @@ export interface GroupPlan {
   readonly sets: readonly string[]
   readonly after?: AfterSpec
   readonly absentAfter?: string
+  /** The processes that each node must run. */
+  readonly processes?: readonly string[]
   /** The cluster starts without the group. A `declare-group` operation creates it. */
   readonly isDeclaredLater?: true
   readonly overrides?: readonly Override[]
@@ -73,6 +75,8 @@ export interface ProcessPlan {
   readonly name: string
   readonly group: string
   readonly process?: string
+  /** With any number, including 0, the process answers its agent's polls for request counts. */
+  readonly requestsPerSecond?: number
 }
 
 /** A node with its groups and processes. */
@@ -138,8 +142,9 @@ export function groupDocument({
   nodes,
   after,
   absentAfter,
+  processes,
 }: GroupPlan): string {
-  const spec = { sets, overrides, merge, nodes, policy: `p-${name}`, after, absentAfter }
+  const spec = { sets, overrides, merge, nodes, policy: `p-${name}`, after, absentAfter, processes }
   return manifestDocument('Group', { name }, spec)
 }
 

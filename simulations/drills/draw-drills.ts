@@ -11,10 +11,10 @@ import {
   HARM_EFFECTS,
   POD_DISTURBANCES,
 } from './drill.ts'
-import { drillNode } from './fleet.ts'
+import { SERVICE } from './platforms.ts'
 
 /** Repeated entries have more weight, here and in the lists below. */
-const WAVES = [
+export const WAVES: readonly (readonly (number | string)[])[] = [
   [1, '100%'],
   [1, '100%'],
   [1, 3, '100%'],
@@ -27,7 +27,12 @@ type Members = Pick<Topology, 'groups' | 'nodes'>
 export function drillFleet(policy: PolicyPlan, nodes: number, isEphemeral: boolean): Members {
   return {
     groups: [{ name: DRILL_GROUP, sets: [`/${DRILL_GROUP}`], policy, absentAfter: '40s' }],
-    nodes: Array.from({ length: nodes }, (_, index) => drillNode(`n${index + 1}`, isEphemeral)),
+    nodes: Array.from({ length: nodes }, (_, index) => ({
+      name: `n${index + 1}`,
+      groups: [DRILL_GROUP],
+      processes: [{ name: SERVICE, group: DRILL_GROUP }],
+      ...(isEphemeral && { isEphemeral }),
+    })),
   }
 }
 
@@ -72,7 +77,7 @@ function drawDisturbance(random: SeededRandom, hasPods: boolean, hasGossip: bool
   }
 }
 
-function drawHarm(random: SeededRandom, hasPods: boolean, hasBake: boolean): Harm {
+export function drawHarm(random: SeededRandom, hasPods: boolean, hasBake: boolean): Harm {
   // Only an agent that measures a bake notices a reboot that is too quick for central.
   const effect = random.pick([...HARM_EFFECTS.filter(one => hasBake || one !== 'reboot'), 'evict'] as const)
   const mayReuseName = hasPods && (effect === 'evict' || effect === 'kill')

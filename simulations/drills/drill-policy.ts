@@ -15,9 +15,12 @@ export interface DrillPolicyOptions {
 const progressTimeout = '90s'
 
 /** Returns a policy with these waves. A canary has only the first, and then updates all nodes at once. */
-export function drillPolicy(uses: (typeof DRILL_POLICIES)[number], options: DrillPolicyOptions): PolicyPlan {
+export function drillPolicy(
+  uses: (typeof DRILL_POLICIES)[number] | 'guarded',
+  options: DrillPolicyOptions,
+): PolicyPlan {
   const { waves, ...common } = { ...options, progressTimeout }
-  if (uses === 'gradual') return { uses, with: { ...common, waves } }
+  if (uses === 'gradual' || uses === 'guarded') return { uses, with: { ...common, waves } }
   if (uses === 'custom') return { uses, with: { ...common, waves }, machine: customMachine(waves, false) }
   if (uses === 'timed')
     return {

@@ -1,12 +1,21 @@
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import type { Reaction } from '../cluster/simulated-process.ts'
+import type { Reaction, SimulatedProcess } from '../cluster/simulated-process.ts'
 import type { FaultDetail } from '../faults/fault.ts'
 import type { Injector } from '../faults/injector.ts'
 import type { Admins } from '../workload/admins.ts'
 import type { Machine } from '../world/machine.ts'
-import { type Disturbance, type Drill, type DrillValue, drillWrite, type Harm } from './drill.ts'
+import {
+  CHURN_BAKE_MS,
+  type Disturbance,
+  type Drill,
+  DRILL_GROUP,
+  type DrillValue,
+  drillWrite,
+  type Harm,
+} from './drill.ts'
 import { Fleet } from './fleet.ts'
+import { type OrdinaryEvent, OrdinaryEvents } from './ordinary-events.ts'
 
 /** Longer than all drills of a run. A harm lasts this long, unless the machine is repaired. */
 export const DRILLS_MS_MAX = 3_600_000
@@ -17,6 +26,12 @@ const POLL_MS = 500
 /** Time for new machines to join, so that the next write meets a steady fleet. */
 const REST_MS = 3_000
 const CENTRAL_DOWN_MS = 4_000
+/** A short bake meets as many ordinary events as a bake of ten minutes does at their real rates. */
+const CHURN_SPEED = 600_000 / CHURN_BAKE_MS
+/** Ordinary events run for this long before the write. Those in progress also end within this time. */
+const CHURN_MARGIN_MS = 90_000
+/** Covers three waves that each time out. */
+const CHURN_OBSERVED_MS = 500_000
 
 /** Runs drills one after another, and records which machines read each value. */
 export class DrillRunner {
@@ -28,6 +43,7 @@ export class DrillRunner {
   /** For each value, the machines whose process ran at its write, and those that have read it. */
   readonly #machines = new Map<string, { readonly old: Set<Machine>; readonly read: Set<Machine> }>()
   readonly #harmed = new Set<Machine>()
+  readonly #hung = new Set<SimulatedProcess>()
   #faults = 0
   #deadCount = 0
 
@@ -35,18 +51,20 @@ export class DrillRunner {
     this.#cluster = cluster
     this.#admins = admins
     this.#injector = injector
-    this.fleet = new Fleet(cluster)
+    this.fleet = new Fleet(cluster, DRILL_GROUP)
   }
 
   /** A harmful drill must be the last, because it leaves its machines harmed. */
   async run(drills: readonly Drill[]): Promise<void> {
     this.#cluster.onRead = (reaction, values) => this.#read(reaction, values)
     for (const drill of drills) {
-      if ('harm' in drill) await this.#runHarmful(drill.id, drill.harm)
-      else await this.#runHarmless(drill.id, drill.disturbance)
+      if ('disturbance' in drill) await this.#runHarmless(drill.id, drill.disturbance)
+      else if (drill.events === undefined) await this.#runHarmful(drill.id, drill.harm, HARM_OBSERVED_MS)
+      else await this.#runWithChurn(drill.id, drill.harm, drill.events)
       await this.#wait(REST_MS)
     }
     this.#cluster.onRead = () => {}
+    for (const process of this.#hung) process.program?.kill('crash')
   }
 
   async #runHarmless(id: string, disturbance: Disturbance): Promise<void> {
@@ -86,12 +104,25 @@ export class DrillRunner {
           await (kind === 'deploy-new-first' ? fleet.add() : fleet.evict(name))
           await this.#wait(stepMs)
           if (kind === 'deploy-new-first') await fleet.evict(name)
-          else await fleet.add(kind === 'deploy-same-names' ? name : undefined)
+          else await fleet.add({ like: name, reusesName: kind === 'deploy-same-names' })
         }
     }
   }
 
-  async #runHarmful(id: string, harm: Harm): Promise<void> {
+  async #runWithChurn(id: string, harm: Harm, kinds: readonly OrdinaryEvent[]): Promise<void> {
+    const { world, agents } = this.#cluster
+    const events = new OrdinaryEvents(this.fleet, this.#injector, CHURN_SPEED)
+    events.start(kinds)
+    await this.#wait(CHURN_MARGIN_MS)
+    const writtenMs = world.nowMs
+    await this.#runHarmful(id, harm, CHURN_OBSERVED_MS)
+    events.isStopped = true
+    const disturbed = [...events.disturbedUntilMs].flatMap(([node, toMs]) => (toMs >= writtenMs ? node : []))
+    for (const value of this.values) value.churn = { addedCount: agents.size - value.fleetSize, disturbed }
+    await this.#wait(CHURN_MARGIN_MS)
+  }
+
+  async #runHarmful(id: string, harm: Harm, observedMs: number): Promise<void> {
     const { world } = this.#cluster
     if (harm.replacesHarmless === true) {
       await this.#untilWave(await this.#write(`${id}-before`), 'last')
@@ -104,7 +135,7 @@ export class DrillRunner {
       await this.#wait(harm.gapMs)
       values.push(await this.#write(`${id}-${values.length + 1}`, harm))
     }
-    await this.#until(() => values.every(value => this.#hasEnded(value)), HARM_OBSERVED_MS)
+    await this.#until(() => values.every(value => this.#hasEnded(value)), observedMs)
     for (const value of values) value.untilMs = world.nowMs
     await this.#admins.run({ ...drillWrite(`${id}-fix`), by: 'on-call' })
   }
@@ -126,7 +157,7 @@ export class DrillRunner {
     return value
   }
 
-  #read({ node, revision, phase }: Reaction, values: Snapshot['values']): void {
+  #read({ node, process, revision, phase }: Reaction, values: Snapshot['values']): void {
     const { world, machines } = this.#cluster
     const value = this.values.find(({ id }) => id === values['drill'])
     const [machine, known] = [machines.get(node), this.#machines.get(value?.id ?? '')]
@@ -135,13 +166,38 @@ export class DrillRunner {
     known.read.add(machine)
     const { harm } = value
     if (harm === undefined || this.#harmed.has(machine) || (phase === 'prepare' && harm.at === 'load')) return
+    if (harm.process !== undefined) {
+      if (harm.process === process) this.#harmProcess(`${node}/${process}`, revision, value, harm)
+      return
+    }
     this.#harmed.add(machine)
+    this.fleet.broken.add(node)
     const start = (): void => {
       world.record('fault', `${value.id}: harms ${node} (${harm.effect})`, 'turn')
       void this.#harm(machine, harm)
     }
     if (harm.afterMs === 0) start()
     else world.after(harm.afterMs, start)
+  }
+
+  #harmProcess(name: string, revision: number, value: DrillValue, { effect, afterMs, downMs }: Harm): void {
+    const { world, processes } = this.#cluster
+    const process = processes.get(name)
+    value.exposedMs ??= world.nowMs
+    const start = (): void => {
+      if (process?.snapshot?.revision !== revision) return
+      world.record('fault', `${value.id}: harms ${name} (${effect})`, 'turn')
+      if (effect === 'exit') void process.stop()
+      else if (effect === 'liveness-kill') void process.restartAfter(downMs)
+      else if (effect === 'crash') process.program?.kill('crash')
+      else if (effect === 'fail-requests') process.failingRevision = revision
+      else {
+        process.hang()
+        this.#hung.add(process)
+      }
+    }
+    if (afterMs === 0) start()
+    else process?.program?.later(afterMs, start)
   }
 
   async #harm(machine: Machine, { effect, downMs, replacement }: Harm): Promise<void> {
@@ -160,7 +216,7 @@ export class DrillRunner {
     await this.#wait(downMs)
     if (this.values.every(({ untilMs }) => untilMs < Infinity)) return
     this.fleet.terminate(name)
-    await this.fleet.add(replacement === 'same-name' ? name : undefined)
+    await this.fleet.add({ like: name, reusesName: replacement === 'same-name' })
   }
 
   #crashLeader(): void {

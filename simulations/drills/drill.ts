@@ -1,13 +1,26 @@
 import type { OperationOf } from '../workload/admin-operation.ts'
+import type { OrdinaryEvent } from './ordinary-events.ts'
 
 /** The only group of a run with drills. */
 export const DRILL_GROUP = 'web'
 
 export const HARM_EFFECTS = ['kill', 'freeze', 'reboot', 'evict', 'cut-off'] as const
 
+/**
+ * What a value does to each run of a process that reads it. The machine and its agent stay up.
+ * - `exit`: the process ends cleanly, so its supervisor does not restart it.
+ * - `liveness-kill`: the supervisor stops the process cleanly, and restarts it after `downMs`.
+ */
+export type ProcessEffect = 'exit' | 'liveness-kill' | 'hang' | 'crash' | 'fail-requests'
+
+/** The bake of a drill with ordinary events. It is twice the time that a stopped process has to return. */
+export const CHURN_BAKE_MS = 40_000
+
 /** What a value does to each node that reads it. */
 export interface Harm {
-  readonly effect: (typeof HARM_EFFECTS)[number]
+  readonly effect: (typeof HARM_EFFECTS)[number] | ProcessEffect
+  /** The name of the process that a `ProcessEffect` harms. */
+  readonly process?: string
   /** With `stage`, the prepare listener already causes the harm. */
   readonly at: 'stage' | 'load'
   /** Time from the read to the harm. It is shorter than the bake. At 0, the agent has reported nothing. */
@@ -46,7 +59,10 @@ export interface Disturbance {
 
 /** A write that no person attends. Its value either harms nodes, or is harmless and meets a disturbance. */
 export type Drill = OperationOf<'set-keys'> &
-  ({ readonly harm: Harm } | { readonly disturbance: Disturbance })
+  (
+    | { readonly harm: Harm; readonly events?: readonly OrdinaryEvent[] }
+    | { readonly disturbance: Disturbance }
+  )
 
 /** Returns the write of a drill. Its value is its ID. */
 export function drillWrite(id: string): OperationOf<'set-keys'> {
@@ -63,6 +79,10 @@ export interface DrillValue {
   readonly deadCount: number
   /** The machines whose process read the value. On a new one, it started after the write. */
   readonly readers: { readonly node: string; readonly revision: number; readonly isNew: boolean }[]
+  /** When a process that the value harms first loaded it. */
+  exposedMs?: number
+  /** What ordinary events did: the machines that they added, and the nodes whose services they stopped. */
+  churn?: { readonly addedCount: number; readonly disturbed: readonly string[] }
   /** End of the time in which no person acted. */
   untilMs: number
 }

@@ -67,6 +67,24 @@ for (const seed of [4, 9, 14])
     )
   })
 
+const CHURN_SEEDS = {
+  'a clean exit under canary': 5,
+  'a clean exit in a group that lists no processes': 39,
+  'a late liveness kill': 24,
+  'a hang while pods move between hosts': 23,
+  'failed requests beside a full disk': 15,
+  'a crash of a rare process that the group does not list': 20,
+  'a late liveness kill of a rare process': 28,
+  'a hang of a rare process': 37,
+}
+
+for (const [title, seed] of Object.entries(CHURN_SEEDS))
+  test.serial(`during ordinary events, a rollout stops ${title}`, async t => {
+    const { violations, evidence } = await simulate(optionsOfSeed(seed, { drills: true, churn: true }))
+    t.deepEqual(violations, [])
+    t.not(evidence?.drillValues[0]?.exposedMs, undefined)
+  })
+
 const REGRESSIONS = {
   'a pod without a report is not the canary': 2001,
   'a timed bake does not pass before a new leader records dead nodes': 2171,

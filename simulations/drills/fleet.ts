@@ -1,48 +1,88 @@
 import type { Cluster } from '../cluster/cluster.ts'
+import type { SimulatedProcess } from '../cluster/simulated-process.ts'
 import type { NodePlan } from '../cluster/topology.ts'
-import { DRILL_GROUP } from './drill.ts'
 
 /** Time for an agent's last packets to leave before its machine is gone. */
 const SHUTDOWN_MS = 100
 
-export function drillNode(name: string, isEphemeral: boolean): NodePlan {
-  const processes = [{ name: 'app', group: DRILL_GROUP }]
-  return { name, groups: [DRILL_GROUP], processes, ...(isEphemeral && { isEphemeral }) }
-}
-
-/** Starts and ends machines, as an orchestrator or an autoscaler does. */
+/** Starts and ends the machines of one group, as an orchestrator or an autoscaler does. */
 export class Fleet {
+  readonly cluster: Cluster
+  readonly group: string
+  /** The machines that the group started with. */
+  readonly initial: readonly NodePlan[]
   readonly members: Set<string>
   /** Machines that have ended, and whose names no other machine has taken. */
   readonly ended = new Set<string>()
-  readonly #cluster: Cluster
-  #named: number
+  /** Machines that are out of order. Ordinary events neither use nor repair them. */
+  readonly broken = new Set<string>()
+  readonly #plans: Map<string, NodePlan>
 
-  constructor(cluster: Cluster) {
-    this.#cluster = cluster
-    this.members = new Set(cluster.topology.nodes.map(({ name }) => name))
-    this.#named = this.members.size
+  constructor(cluster: Cluster, group: string) {
+    this.cluster = cluster
+    this.group = group
+    this.initial = cluster.topology.nodes.filter(({ groups }) => groups.includes(group))
+    this.#plans = new Map(this.initial.map(node => [node.name, node]))
+    this.members = new Set(this.#plans.keys())
   }
 
-  /** Starts a machine with an empty disk. */
-  async add(name = `n${++this.#named}`): Promise<void> {
-    await this.#cluster.join(drillNode(name, this.#cluster.topology.nodes[0]?.isEphemeral === true))
+  /**
+   * Starts a machine with an empty disk, and with the labels and processes of `like`. That defaults to the first
+   * machine. The name defaults to a new one.
+   */
+  async add(options: { readonly like?: string; readonly reusesName?: boolean } = {}): Promise<void> {
+    const like = options.like === undefined ? this.initial[0] : this.#plans.get(options.like)
+    if (like === undefined) throw new Error(`${this.group} has no machine to copy`)
+    const name = options.reusesName ? like.name : like.name.replace(/\d+$/, String(this.#plans.size + 1))
+    this.#plans.set(name, { ...like, name })
+    await this.cluster.join({ ...like, name })
     this.members.add(name)
     this.ended.delete(name)
+    this.broken.delete(name)
   }
 
-  /** Stops the process and then the agent, which leaves gracefully. */
-  async evict(name: string): Promise<void> {
-    const { processes, agents, admin } = this.#cluster
-    await processes.get(`${name}/app`)?.stop()
+  /** Returns the long-running processes of a machine, including stopped ones. */
+  servicesOn(name: string): SimulatedProcess[] {
+    const planned = this.#plans.get(name)?.processes ?? []
+    return planned.flatMap(process => this.cluster.processes.get(`${name}/${process.name}`) ?? [])
+  }
+
+  /** Stops the services of one machine, and starts them on another that has none. Both agents stay. */
+  async moveServices(from: string, to: string): Promise<void> {
+    const [source, target] = [this.#plans.get(from), this.#plans.get(to)]
+    if (source === undefined || target === undefined) return
+    const leaving = this.servicesOn(from)
+    this.#plans.set(from, { ...source, processes: [] })
+    this.#plans.set(to, { ...target, processes: source.processes })
+    for (const process of source.processes) this.cluster.startProcess(to, process)
+    for (const process of leaving) await process.stop()
+  }
+
+  /** Stops the processes and then the agent, which leaves gracefully. */
+  async shutDown(name: string): Promise<void> {
+    const { processes, agents, admin } = this.cluster
+    for (const process of processes.values()) if (process.machine.name === name) await process.stop()
     await agents.get(name)?.stop()
     await admin.wait(SHUTDOWN_MS)
+    this.cluster.losePower(name)
+  }
+
+  /** Powers a machine on, and starts its agent and its services. */
+  boot(name: string): void {
+    this.cluster.machines.get(name)?.powerOn()
+    this.cluster.agents.get(name)?.start()
+    for (const process of this.servicesOn(name)) process.start()
+  }
+
+  /** Ends a machine after a clean shutdown. */
+  async evict(name: string): Promise<void> {
+    await this.shutDown(name)
     this.terminate(name)
   }
 
   /** Ends a machine without notice to central. */
   terminate(name: string): void {
-    this.#cluster.losePower(name)
+    this.cluster.losePower(name)
     this.members.delete(name)
     this.ended.add(name)
   }

@@ -1,5 +1,6 @@
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { type GroupPlan, type NodePlan, SHARED_PATH, type Topology } from '../cluster/topology.ts'
+import { drawChurnFleet } from '../drills/draw-churn.ts'
 import { drawDrillFleet } from '../drills/draw-drills.ts'
 import { drawFleet } from './draw-fleet.ts'
 import { POLICY_CHOICES, type PolicyChoice, type SimulationOptions } from './simulation-options.ts'
@@ -20,7 +21,7 @@ const LONG_SOAK_S = 8
 export function drawTopology(random: SeededRandom, options: SimulationOptions): Topology {
   const names = GROUP_NAMES.slice(0, options.groups)
   const members = options.drills
-    ? drawDrillFleet(random, options.nodes)
+    ? (options.churn ? drawChurnFleet : drawDrillFleet)(random, options.nodes)
     : (options.releaseCount > 0 ? drawFleet : drawPlainFleet)(random, names, options)
   const { gossip, checkpointRecords, centrals, log, receivers } = options
   const drawn = { ...members, centrals, log, checkpointRecords }

@@ -1,5 +1,6 @@
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
+import { drawChurnDrills } from '../drills/draw-churn.ts'
 import { drawDrills } from '../drills/draw-drills.ts'
 import type { Drill } from '../drills/drill.ts'
 import { drawFaults, type Fault } from '../faults/fault.ts'
@@ -72,8 +73,10 @@ export function drawPlan(options: SimulationOptions): RunPlan {
   const random = new SeededRandom(label)
   const topology = drawTopology(random.fork('topology'), options)
   const isIn = ({ id }: { readonly id: string }): boolean => only === null || only.includes(id)
-  if (options.drills)
-    return drillPlan(label, topology, drawDrills(random.fork('drills'), topology).filter(isIn))
+  if (options.drills) {
+    const drills = (options.churn ? drawChurnDrills : drawDrills)(random.fork('drills'), topology)
+    return drillPlan(label, topology, drills.filter(isIn))
+  }
   const faults = { kinds: options.faults, count: options.faultCount, withinMs: stormMs }
   const { largeOneIn } = options
   const drawn = { kinds: options.deeds, count: options.deedCount, withinMs: stormMs, largeOneIn }

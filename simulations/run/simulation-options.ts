@@ -43,6 +43,8 @@ export interface SimulationOptions {
   readonly features: readonly Feature[]
   /** Runs a harmless and a harmful write on one group, instead of the faults and operations above. */
   readonly drills: boolean
+  /** With `drills`, runs one harmful write during continuous ordinary events, such as deploys and reboots. */
+  readonly churn: boolean
   /** Gossip preset for central and agents, or `off`. */
   readonly gossip: (typeof GOSSIP_CHOICES)[number]
   /** One more in this many values is large enough to be sent in chunks. */
@@ -145,18 +147,19 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     releaseCount: 0,
     features: [],
     drills: false,
+    churn: false,
     only: null,
   }
   const allowsDrills = Object.keys(given).every(name => DRILL_OPTIONS.has(name))
   if (given.drills ?? (allowsDrills && seed % DRILLS_ONE_IN === DRILLS_REMAINDER))
-    return { ...drawn, ...drawDrillOptions(new SeededRandom(`drills ${seed}`)), ...given }
+    return { ...drawn, ...drawDrillOptions(new SeededRandom(`drills ${seed}`), given.churn), ...given }
   const corrections = drawCorrectionOptions(new SeededRandom(`corrections ${seed}`))
   const base = { ...mostlySmall(drawn, random), ...corrections }
   return { ...base, ...drawReleaseOptions(new SeededRandom(`releases ${seed}`), base), ...given }
 }
 
 /** Gossip and several centrals are rare, because they multiply the cost of a drill's long waits. */
-function drawDrillOptions(random: SeededRandom): Partial<SimulationOptions> {
+function drawDrillOptions(random: SeededRandom, hasChurn = false): Partial<SimulationOptions> {
   const unused = {
     stormMs: 0,
     faults: [],
@@ -169,7 +172,7 @@ function drawDrillOptions(random: SeededRandom): Partial<SimulationOptions> {
   return {
     ...unused,
     drills: true,
-    nodes: 4 + random.integer(3),
+    nodes: 4 + random.integer(hasChurn ? 7 : 3),
     groups: 1,
     processes: 1,
     receivers: 0,
@@ -329,7 +332,7 @@ export function readOption(text: string): Partial<SimulationOptions> | undefined
   }
   if (name === 'gossip') return GOSSIP_CHOICES.flatMap(gossip => (gossip === value ? [{ gossip }] : []))[0]
   if (name === 'log') return LOG_CHOICES.flatMap(log => (log === value ? [{ log }] : []))[0]
-  if ((name === 'restartsInCalm' || name === 'drills') && (value === 'true' || value === 'false'))
+  if (['restartsInCalm', 'drills', 'churn'].includes(name) && (value === 'true' || value === 'false'))
     return { [name]: value === 'true' }
   const kinds = value === 'none' ? [] : value.split('+').map(parseKind)
   if (name === 'features') return listOf(FEATURES, kinds, 'features')

@@ -1,0 +1,37 @@
+import type { NodePlan } from '../cluster/topology.ts'
+import type { OrdinaryEvent } from './ordinary-events.ts'
+
+/** The process that serves requests, and a rare process that serves none. */
+export const SERVICE = 'app'
+export const WORKER = 'worker'
+export const ZONES = 3
+
+/**
+ * The ways to run a service, each with the events that it meets.
+ * - `hosts`: permanent machines.
+ * - `pods`: ephemeral nodes, such as pods with a sidecar agent or autoscaled machines.
+ * - `daemon-set`: pods that use their host's agent. Some hosts have no pod, so the group cannot list its processes.
+ */
+export const PLATFORM_EVENTS = {
+  hosts: ['deploy-in-place', 'patch-reboot', 'recycling', 'cron-job', 'full-disk', 'failover'],
+  pods: ['pod-deploy', 'autoscaling', 'spot-loss', 'recycling', 'stopped-service', 'failover'],
+  'daemon-set': ['pod-move', 'deploy-in-place', 'patch-reboot', 'failover'],
+} as const satisfies Readonly<Record<string, readonly OrdinaryEvent[]>>
+export type Platform = keyof typeof PLATFORM_EVENTS
+
+const NODES_PER_WORKER = 10
+const PODS_PER_SPARE_HOST = 4
+
+/** Returns `count` nodes that run the service, and the spare hosts of a DaemonSet. The third node has a worker. */
+export function platformNodes(platform: Platform, group: string, count: number, prefix = 'n'): NodePlan[] {
+  const spare = platform === 'daemon-set' ? Math.ceil(count / PODS_PER_SPARE_HOST) : 0
+  const service = { name: SERVICE, group, requestsPerSecond: 10 }
+  const worker = { name: WORKER, group, requestsPerSecond: 0 }
+  return Array.from({ length: count + spare }, (_, index) => ({
+    name: `${prefix}${index + 1}`,
+    groups: [group],
+    labels: { zone: `z${(index % ZONES) + 1}` },
+    processes: index >= count ? [] : [service, ...(index % NODES_PER_WORKER === 2 ? [worker] : [])],
+    ...(platform === 'pods' && { isEphemeral: true }),
+  }))
+}
