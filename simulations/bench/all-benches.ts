@@ -19,6 +19,7 @@ import { logBench } from './benches/log.ts'
 import { logBytesBench } from './benches/log-bytes.ts'
 import { mapBench } from './benches/map.ts'
 import { outagesBench } from './benches/outages.ts'
+import { progressBench } from './benches/progress.ts'
 import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
 import { requestCountingBench } from './benches/request-counting.ts'
@@ -70,6 +71,7 @@ export const allBenches: readonly Bench[] = [
   requestCountingBench,
   requestVerdictsBench,
   outagesBench,
+  progressBench,
   inspectorBench,
   mapBench,
   deploymentsBench,

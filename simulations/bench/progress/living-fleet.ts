@@ -1,0 +1,139 @@
+import type { JobView } from '../../../runtime/core/contract/views.ts'
+import { readRecords } from '../../checkers/evidence.ts'
+import { Cluster } from '../../cluster/cluster.ts'
+import { type PolicyPlan, type Topology } from '../../cluster/topology.ts'
+import { drillWrite } from '../../drills/drill.ts'
+import { Fleet } from '../../drills/fleet.ts'
+import { OrdinaryEvents } from '../../drills/ordinary-events.ts'
+import { platformNodes, SERVICE, ZONES } from '../../drills/platforms.ts'
+import { Injector } from '../../faults/injector.ts'
+import { renderTrace } from '../../trace/render-trace.ts'
+import { runTrace } from '../../trace/run-trace.ts'
+import { Admins } from '../../workload/admins.ts'
+import { World } from '../../world/world.ts'
+import { type Situation, SITUATIONS, type SituationName } from './situations.ts'
+
+const MINUTE_MS = 60_000
+const PATH = '/payments'
+const STAGING_NODES = 2
+const STAGING_BAKE_MINUTES = 5
+const SOAK_MINUTES = 30
+const BAKE_MINUTES = 10
+/** Agents need this long for a whole baseline of requests. */
+const WARM_UP_MS = 3 * MINUTE_MS
+const POLL_MS = 5_000
+/** A person would have acted by this multiple of the nominal time. */
+const NOMINAL_TIMES_MAX = 3
+
+/** The policy of the production checklist, without its optional check of a reported metric. */
+const PRODUCTION_POLICY: PolicyPlan = {
+  uses: 'guarded',
+  with: {
+    waves: [1, { perLabel: 'zone', count: 1 }, '25%', '100%'],
+    bake: `${BAKE_MINUTES}m`,
+    failureBudget: '5%',
+    progressTimeout: '15m',
+    onTimeout: 'rollback',
+  },
+}
+const STAGING_POLICY: PolicyPlan = {
+  uses: 'guarded',
+  with: { waves: ['100%'], bake: `${STAGING_BAKE_MINUTES}m` },
+}
+
+/** These fields determine a whole run. */
+export interface FleetOptions {
+  readonly situation: SituationName
+  /** Number of production nodes that run the service at the start. */
+  readonly nodes: number
+  readonly seed: number
+}
+
+export interface ChangeOutcome {
+  readonly elapsedMs: number
+  /** The job's state and reasons. Undefined if the change finished without a person. */
+  readonly problem: string | undefined
+}
+
+/** A simulated staging group and production group, with request traffic and ordinary events. */
+export class LivingFleet {
+  readonly cluster: Cluster
+  /** Staging's bake, the soak, and one bake for each wave that adds a node to the initial fleet. */
+  readonly nominalMs: number
+  readonly #situation: Situation
+  readonly #admins: Admins
+
+  constructor({ situation, nodes, seed }: FleetOptions) {
+    this.#situation = SITUATIONS[situation]
+    this.cluster = new Cluster(new World(`${situation} ${nodes} ${seed}`), topologyOf(this.#situation, nodes))
+    this.#admins = new Admins(this.cluster)
+    const zones = Math.min(ZONES, nodes)
+    const waves = new Set([1, zones, Math.max(zones, Math.ceil(nodes / 4)), nodes]).size
+    this.nominalMs = (STAGING_BAKE_MINUTES + SOAK_MINUTES + waves * BAKE_MINUTES) * MINUTE_MS
+  }
+
+  /** Starts the cluster and its events, and advances virtual time until `work` has ended. Call it once. */
+  async run<T>(work: () => Promise<T>): Promise<T> {
+    let hasEnded = false
+    const working = this.#start().then(work)
+    void Promise.allSettled([working]).then(() => (hasEnded = true))
+    await this.cluster.world.run(Infinity, () => hasEnded)
+    return working
+  }
+
+  /** Writes a new key for both groups, and waits until its job ends or needs a person. Calls may overlap. */
+  async change(key: string, timeoutMs = NOMINAL_TIMES_MAX * this.nominalMs): Promise<ChangeOutcome> {
+    const { world, admin, central } = this.cluster
+    const startMs = world.nowMs
+    await this.#admins.run({ ...drillWrite(key), path: PATH, keys: [key] })
+    const { job: id, refusal } = this.#admins.results.find(({ operation }) => operation.id === key) ?? {}
+    if (id === undefined) return { elapsedMs: 0, problem: `refused: ${refusal}` }
+    let job: JobView | undefined
+    while (job?.finishedAt === undefined && job?.needsPerson !== true && world.nowMs - startMs < timeoutMs) {
+      await admin.wait(POLL_MS)
+      job = central.control?.job(id) ?? job
+    }
+    return { elapsedMs: world.nowMs - startMs, problem: problemOf(job) }
+  }
+
+  trace(): string {
+    const { world, topology, reactions, observations } = this.cluster
+    const sources = { topology, reactions, observations, records: readRecords(this.cluster), restores: [] }
+    return renderTrace(runTrace(world.traceLog.lines, sources), { digits: 1 })
+  }
+
+  async #start(): Promise<void> {
+    const { cluster } = this
+    const { events } = this.#situation
+    await cluster.bootstrap()
+    await cluster.admin.wait(MINUTE_MS / 2)
+    const injector = new Injector(cluster)
+    const deploys = events.filter(kind => kind === 'deploy-in-place' || kind === 'pod-deploy')
+    new OrdinaryEvents(new Fleet(cluster, 'staging'), injector).start(deploys)
+    new OrdinaryEvents(new Fleet(cluster, 'production'), injector).start(events)
+    await cluster.admin.wait(WARM_UP_MS)
+  }
+}
+
+function topologyOf({ platform, events }: Situation, nodes: number): Topology {
+  const common = { sets: [PATH], ...(platform !== 'daemon-set' && { processes: [SERVICE] }) }
+  const after = { groups: ['staging'], soak: `${SOAK_MINUTES}m` }
+  return {
+    groups: [
+      { ...common, name: 'staging', policy: STAGING_POLICY },
+      { ...common, name: 'production', policy: PRODUCTION_POLICY, after },
+    ],
+    nodes: [
+      ...platformNodes(platform, 'staging', STAGING_NODES, 's'),
+      ...platformNodes(platform, 'production', nodes),
+    ],
+    centrals: events.includes('failover') ? 2 : 1,
+  }
+}
+
+function problemOf(job: JobView | undefined): string | undefined {
+  if (job === undefined) return 'no central is the leader'
+  if (job.state === 'succeeded') return undefined
+  const reasons = job.groups.flatMap(({ group, reason }) => (reason ? `${group}: ${reason}` : []))
+  return `${job.state}: ${reasons.join('; ') || (job.reason ?? 'the job has no reason')}`
+}
