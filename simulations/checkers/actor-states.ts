@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
+import { policyCounts } from '../../actors/rollout/wave-evidence.ts'
 import type { SubscriptionContext } from '../../actors/subscription/statechart.ts'
 import {
   CLUSTER,
@@ -202,15 +203,14 @@ function policyRules(view: StateView, record: ActorRecord<'policy-run'>): Rules 
   // A policy that waits for lost nodes sets aside the counts on which it would advance.
   const deferred = gate?.facts as Facts | undefined
   const known = deferred ? [deferred.counts, deferred.programs] : [counts, programs]
-  const wave = cohort?.members ? cohort : rollout
+  const { group: all, members: wave } = policyCounts(rollout)
   return {
     'is paused together with its rollout':
       isInState(record, 'paused') === rollout.paused &&
       (pauseReason === 'requests-unclear'
         ? rollout.reason?.startsWith(pauseReason) === true
         : (pauseReason ?? null) === rollout.reason),
-    'knows the progress of all nodes':
-      isSelecting || isDeepStrictEqual(known, [rollout.counts, rollout.programs]),
+    'knows the progress of all nodes': isSelecting || isDeepStrictEqual(known, [all.counts, all.programs]),
     'has restarted its silence timeout for each node that made progress':
       !isInState(record, 'listening') ||
       heard >= counts.staged + counts.activated + counts.applied + counts.rejected,
@@ -223,7 +223,7 @@ function policyRules(view: StateView, record: ActorRecord<'policy-run'>): Rules 
       offered === undefined ||
       isDeepStrictEqual(
         deferred ? [deferred.offered?.counts, deferred.offered?.programs] : [offered, offeredPrograms],
-        [{ ...wave.counts }, { ...wave.programs }],
+        [{ ...wave?.counts }, { ...wave?.programs }],
       ),
   }
 }

@@ -1,7 +1,10 @@
 import { durationMs } from '../../actors/domain/duration.ts'
 import { type GroupPlan, policyChain } from '../cluster/topology.ts'
+import type { EndOfProgram } from '../world/program.ts'
 import { immediateJobs } from './declared-jobs.ts'
 import type { Evidence, ReadRecord, Violation } from './evidence.ts'
+import { RETURN_MS } from './policy-terms.ts'
+import { NOTICE_MS } from './soak-history.ts'
 import { reportedGroups } from './wire-history.ts'
 
 /** A restart this close to a decision may not have reached central, even without faults. */
@@ -15,31 +18,66 @@ interface Advance {
   readonly revision: number
   readonly bakeMs: number
   readonly startedMs: number
+  /** When the wave that ends began. */
+  readonly offeredMs: number
   readonly atMs: number
   /** Records from the start of the rollout to the advance. */
   readonly records: readonly ReadRecord[]
 }
 
 /**
- * Guarantee 13: no wave starts and nothing commits while a process on the candidate has been up for less than the bake.
- * Without faults, the bake is the time just before the advance. A fault can delay the report of a later restart, so
- * under faults any earlier whole bake counts. An undo, an urgent change and `rollout keep` have no bake.
+ * Guarantee 13: no wave starts and nothing commits until each process name has finished a bake on two thirds of the
+ * wave's nodes. A process that crashed, or restarted twice without a bake, must finish its own. A fault can delay the
+ * report of a restart, so under faults any earlier whole bake counts. An undo, an urgent change and `rollout keep` have
+ * no bake.
  */
 export function completeBakes(evidence: Evidence): Violation[] {
   return advancesOf(evidence).flatMap(advance => {
-    const { group, revision, bakeMs, startedMs, atMs } = advance
+    const { group, revision, startedMs, atMs } = advance
     // The permanent loss of a machine is a fault without a span.
     const hasFaults =
       evidence.spans.some(({ fromMs, toMs = Infinity }) => fromMs <= atMs && toMs >= startedMs) ||
       evidence.programs.some(({ end, toMs = 0 }) => end === 'power' && toMs >= startedMs && toMs <= atMs)
-    return [...uptimesOf(evidence, advance)].flatMap(([process, runs]) => {
-      const counted = hasFaults ? runs : runs.filter(({ toMs }) => toMs >= atMs - REPORT_LAG_MS)
-      if (counted.some(({ fromMs, toMs }) => toMs - fromMs >= bakeMs * CLOCK_TOLERANCE)) return []
-      return [
-        { promise: 13, what: `${group}@${revision} advanced at ${atMs} ms before ${process} had baked` },
-      ]
-    })
+    const listed = evidence.topology.groups.find(({ name }) => name === group)?.processes
+    const all = uptimesOf(evidence, advance)
+    const isDown = ({ runs }: Uptime): boolean =>
+      runs.every(({ toMs }) => toMs < atMs - RETURN_MS - NOTICE_MS)
+    const hasVacated = ({ node }: Uptime): boolean =>
+      listed === undefined && all.every(one => one.node !== node || one.runs.at(-1)?.end === 'exit')
+    const awaited = all.filter(one => one.isAwaited && !hasVacated(one))
+    const isOwed = (one: Uptime): boolean => {
+      const lastBake = one.runs.findLastIndex(run => isWholeBake(advance, run))
+      if (hasFaults && lastBake >= 0) return false
+      const since = one.runs.slice(Math.max(0, lastBake)).filter(({ toMs }) => toMs < atMs - REPORT_LAG_MS)
+      if (since.some(({ end }) => end === 'crash')) return true
+      if (listed?.includes(one.process) === false) return false
+      if (!hasFaults && isDown(one)) return true
+      return lastBake < 0 && (one.runs.length > 2 || !hasTwoThirds(advance, one.process, awaited, all))
+    }
+    return awaited.filter(isOwed).map(({ node, process }) => ({
+      promise: 13,
+      what: `${group}@${revision} advanced at ${atMs} ms before ${node}/${process} had baked`,
+    }))
   })
+}
+
+function isWholeBake({ bakeMs }: Advance, { fromMs, toMs }: Run): boolean {
+  return toMs - fromMs >= bakeMs * CLOCK_TOLERANCE
+}
+
+/** A process that starts after the offer adds no place, but its bake counts. */
+function hasTwoThirds(
+  advance: Advance,
+  name: string,
+  awaited: readonly Uptime[],
+  all: readonly Uptime[],
+): boolean {
+  const isAdded = ({ runs }: Uptime): boolean => runs.every(({ fromMs }) => fromMs >= advance.offeredMs)
+  const places = awaited.filter(
+    one => one.process === name && isAdded(one) && one.startedMs < advance.offeredMs,
+  )
+  const baked = all.filter(one => one.process === name && one.runs.some(run => isWholeBake(advance, run)))
+  return baked.length > 0 && 3 * baked.filter(isAdded).length >= 2 * places.length
 }
 
 function advancesOf({ topology, records }: Evidence): Advance[] {
@@ -70,7 +108,15 @@ function advancesOf({ topology, records }: Evidence): Advance[] {
       )
       if (type === 'group.committed' && hasRest) return []
       const bakeMs = durationMs(String(policy.with['bake']))
-      return [{ group, revision, bakeMs, startedMs: during[0]?.atMs ?? 0, atMs, records: during }]
+      const startedMs = during[0]?.atMs ?? 0
+      const offer = during
+        .slice(0, -1)
+        .findLast(one =>
+          one.outputs.some(event => event.type === 'rollout.wave' && event.data['group'] === group),
+        )
+      return [
+        { group, revision, bakeMs, startedMs, offeredMs: offer?.atMs ?? startedMs, atMs, records: during },
+      ]
     }),
   )
 }
@@ -91,37 +137,60 @@ function isPromotion({ inputs }: ReadRecord, group: string): boolean {
 interface Run {
   readonly fromMs: number
   readonly toMs: number
+  /** Undefined if the run lasted until the advance. */
+  readonly end: EndOfProgram | undefined
 }
 
-/** The uninterrupted runs on the candidate of each `NODE/PROCESS` that the advance has to wait for. */
-function uptimesOf({ topology, observations, programs }: Evidence, advance: Advance): Map<string, Run[]> {
-  const { group, revision, startedMs, atMs } = advance
+/** The uninterrupted runs on the candidate of one process name on one node. */
+interface Uptime {
+  readonly node: string
+  readonly process: string
+  readonly isAwaited: boolean
+  /** When the instance started that first loaded the candidate. */
+  readonly startedMs: number
+  readonly runs: readonly Run[]
+}
+
+function uptimesOf({ topology, observations, programs }: Evidence, advance: Advance): Uptime[] {
+  const { group, revision, bakeMs, startedMs, atMs } = advance
   const awaited = awaitedProcesses(advance)
-  const runs = new Map<string, Run[]>()
+  const uptimes = new Map<string, Uptime>()
   for (const { node, process: copy, snapshot, atMs: fromMs } of observations) {
     if (snapshot.group !== group || snapshot.revision !== revision || fromMs > atMs) continue
     const plan = topology.nodes.find(({ name }) => name === node)?.processes.find(({ name }) => name === copy)
-    const name = `${node}/${plan?.process ?? copy}`
+    const process = plan?.process ?? copy
+    const name = `${node}/${process}`
     const lifetime = programs.findLast(one => one.name === `${node}/${copy}` && one.fromMs <= fromMs)
-    if (!awaited.has(name) || lifetime === undefined) continue
+    if (lifetime === undefined) continue
     // A process that first starts during the rollout and exits cleanly may be a one-off command.
     if (
-      !runs.has(name) &&
+      !uptimes.has(name) &&
+      (lifetime.toMs ?? atMs) - fromMs < bakeMs * CLOCK_TOLERANCE &&
       lifetime.end === 'exit' &&
       lifetime.fromMs > startedMs &&
       (lifetime.toMs ?? atMs) < atMs
     )
       continue
-    runs.set(name, joined(runs.get(name) ?? [], { fromMs, toMs: Math.min(lifetime.toMs ?? atMs, atMs) }))
+    const toMs = Math.min(lifetime.toMs ?? atMs, atMs)
+    const known = uptimes.get(name)
+    const runs = joined(known?.runs ?? [], { fromMs, toMs, end: toMs < atMs ? lifetime.end : undefined })
+    uptimes.set(name, {
+      node,
+      process,
+      isAwaited: awaited.has(name),
+      startedMs: lifetime.fromMs,
+      ...known,
+      runs,
+    })
   }
-  return runs
+  return [...uptimes.values()]
 }
 
 /** Merges overlapping instances of a process into one run. Sightings must be in time order. */
 function joined(runs: readonly Run[], run: Run): Run[] {
   const last = runs.at(-1)
   if (last === undefined || last.toMs < run.fromMs) return [...runs, run]
-  return [...runs.slice(0, -1), { fromMs: last.fromMs, toMs: Math.max(last.toMs, run.toMs) }]
+  return [...runs.slice(0, -1), { ...(last.toMs > run.toMs ? last : run), fromMs: last.fromMs }]
 }
 
 /**

@@ -72,7 +72,9 @@ function progressRules(
     'shows the reason of its pause':
       !isPaused || reason === step.pauses.findLast(one => one.seq <= seq)?.data['reason'],
     'needs a person while it is paused': !isPaused || needsPerson,
-    'names only nodes as lost that went away': (lost ?? []).every(node => history.hasDeparted(node, seq)),
+    'names only nodes as lost that went away': (lost ?? []).every(
+      node => history.hasDeparted(node, seq) || history.mayHaveVacated(step, node, atMs),
+    ),
     'needs a person only for lost nodes, or if its policy asks for one':
       !needsPerson || lost !== undefined || isPaused || needsPromotion(step) || 'checks' in step.policy.with,
     'has a deadline while it waits for nodes': !isWaitingForNodes || until !== undefined,

@@ -130,15 +130,20 @@ function pauseRules(history: RolloutHistory, event: JournalEvent, earlier: reado
 /** A rollout that timed out while it waited for a node continues when that node returns or is replaced. */
 function followsNodeChange(
   history: RolloutHistory,
-  { seq }: JournalEvent,
+  { group, seq, atMs }: JournalEvent,
   earlier: readonly JournalEvent[],
 ): boolean {
+  const step = history.stepAt(group, seq - 1)
+  const mayBeVacated =
+    step !== undefined &&
+    history.reactionsIn(step).some(({ node }) => history.mayHaveVacated(step, node, atMs))
   const [start, pause] = [lastOf(earlier, 'rollout.started'), lastOf(earlier, 'rollout.paused')]
   return (
     pause?.data['reason'] === 'progress-timeout' &&
-    history
-      .ofType('node.liveness', 'subscription.left')
-      .some(one => one.seq > (start?.seq ?? 0) && one.seq <= seq)
+    (mayBeVacated ||
+      history
+        .ofType('node.liveness', 'subscription.left')
+        .some(one => one.seq > (start?.seq ?? 0) && one.seq <= seq))
   )
 }
 

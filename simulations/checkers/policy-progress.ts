@@ -113,13 +113,27 @@ function timeoutMs(step: Step): number {
 }
 
 /** Whatever nodes do, a step that waits for neither a person nor the calendar ends or pauses within its timeouts. */
-function exceededTimeout(_: RolloutHistory, step: Step, { fromMs, toMs }: ActivePeriod): string | undefined {
+function exceededTimeout(
+  history: RolloutHistory,
+  step: Step,
+  { fromMs, toMs }: ActivePeriod,
+): string | undefined {
   const unbounded = ['promote', 'windows', 'freezes', 'checks', 'silenceTimeout']
   if (unbounded.some(name => name in step.policy.with)) return undefined
   // A wave applies, bakes, and has another bake and timeout for processes that restarted.
   const rebakeMs = hasWaves(step.policy) ? 2 * optionMs(step, 'bake') + timeoutMs(step) : 0
-  const dueMs = fromMs + timeoutMs(step) + rebakeMs + DECISION_MS
+  const dueMs = Math.max(fromMs, refilledAtMs(history, step, toMs)) + timeoutMs(step) + rebakeMs + DECISION_MS
   return toMs > dueMs ? `had neither ended nor paused ${timeOf(dueMs)}` : undefined
+}
+
+/** A node that takes the place of another gets a whole bake. Returns 0 if no node of the wave has left. */
+function refilledAtMs(history: RolloutHistory, step: Step, toMs: number): number {
+  const reactions = history.reactionsIn({ ...step, toMs })
+  const nodes = [...new Set(reactions.map(({ node }) => node))]
+  const hasLeft = (node: string): boolean =>
+    history.hasDeparted(node, step.to?.seq ?? Infinity) || history.mayHaveVacated(step, node, toMs)
+  if (!hasWaves(step.policy) || !nodes.some(hasLeft)) return 0
+  return reactions.find(({ node }) => node === nodes.at(-1))?.atMs ?? 0
 }
 
 function stoppedWithoutCause(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {

@@ -110,6 +110,12 @@ export class RolloutHistory extends ChangeHistory {
     )
   }
 
+  /** In a group that lists no processes, a node whose last process stops cleanly counts as one that left. */
+  mayHaveVacated({ group, start }: Step, node: string, atMs: number): boolean {
+    const exits = this.evidence.programs.filter(({ machine, end }) => machine === node && end === 'exit')
+    return group.processes === undefined && exits.some(({ toMs = 0 }) => toMs >= start.atMs && toMs <= atMs)
+  }
+
   /** Returns the members on which a process had read the group when a step began. */
   readersOf({ group, from }: Step): string[] {
     const own = this.evidence.reactions.filter(one => one.group === group.name && one.atMs <= from.atMs)
