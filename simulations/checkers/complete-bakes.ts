@@ -65,7 +65,7 @@ function isWholeBake({ bakeMs }: Advance, { fromMs, toMs }: Run): boolean {
   return toMs - fromMs >= bakeMs * CLOCK_TOLERANCE
 }
 
-/** A process that starts after the offer adds no place, but its bake counts. */
+/** A wave keeps the size of its offer. A node that joins or recovers later adds no place, but its bake counts. */
 function hasTwoThirds(
   advance: Advance,
   name: string,
@@ -74,7 +74,10 @@ function hasTwoThirds(
 ): boolean {
   const isAdded = ({ runs }: Uptime): boolean => runs.every(({ fromMs }) => fromMs >= advance.offeredMs)
   const places = awaited.filter(
-    one => one.process === name && isAdded(one) && one.startedMs < advance.offeredMs,
+    one =>
+      one.process === name &&
+      isAdded(one) &&
+      one.runs.some(({ fromMs }) => fromMs < advance.offeredMs + NOTICE_MS),
   )
   const baked = all.filter(one => one.process === name && one.runs.some(run => isWholeBake(advance, run)))
   return baked.length > 0 && 3 * baked.filter(isAdded).length >= 2 * places.length
@@ -146,8 +149,6 @@ interface Uptime {
   readonly node: string
   readonly process: string
   readonly isAwaited: boolean
-  /** When the instance started that first loaded the candidate. */
-  readonly startedMs: number
   readonly runs: readonly Run[]
 }
 
@@ -178,7 +179,6 @@ function uptimesOf({ topology, observations, programs }: Evidence, advance: Adva
       node,
       process,
       isAwaited: awaited.has(name),
-      startedMs: lifetime.fromMs,
       ...known,
       runs,
     })

@@ -47,6 +47,13 @@ function followsLostWaves(history: RolloutHistory, step: Step): boolean {
   return step.wave === 1 && losing.length >= 2
 }
 
+function failsRequests({ evidence }: RolloutHistory, step: Step): boolean {
+  return evidence.drillValues.some(
+    ({ harm, readers }) =>
+      harm?.effect === 'fail-requests' && readers.some(({ revision }) => revision === step.revision),
+  )
+}
+
 /** Returns the nodes whose processes may have failed on the candidate. */
 function possiblyFailedNodes(history: RolloutHistory, step: Step): Set<string> {
   const harmed = history.reactionsIn(step).filter(({ behaviour }) => !HARMLESS_BEHAVIOURS.includes(behaviour))
@@ -60,6 +67,7 @@ function isAcceptable(history: RolloutHistory, step: Step, { toMs }: Period): bo
   const failed = new Set(reactions.filter(one => failsAt(step, one) === one.atMs).map(({ node }) => node))
   return (
     history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs }) &&
+    !failsRequests(history, step) &&
     possiblyFailedNodes(history, step).size === failed.size &&
     failed.size <= toleratedIn(history, step) &&
     (failed.size === 0 || reactions.some(({ node }) => !failed.has(node)))
@@ -179,6 +187,7 @@ function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: J
   )
   return (
     size > tolerated ||
+    (uses === 'guarded' && failsRequests(history, step)) ||
     ('checks' in options && (hasErrors || isInconclusive)) ||
     (hasTimedOut(history, step, period) &&
       (onTimeout === 'rollback' || (onTimeout !== 'pause' && size > 0))) ||

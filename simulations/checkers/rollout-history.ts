@@ -182,7 +182,8 @@ export class RolloutHistory extends ChangeHistory {
       if (
         lifetime === undefined ||
         lifetime.fromMs > fromMs - NOTICE_MS ||
-        (lifetime.toMs ?? Infinity) <= toMs
+        (lifetime.toMs ?? Infinity) <= toMs ||
+        lifetime.suspensions.some(one => one.fromMs <= toMs && (one.toMs ?? Infinity) >= fromMs)
       )
         return true
       return PERSISTENT_BEHAVIOURS.includes(behaviour) && atMs >= lifetime.fromMs
