@@ -22,7 +22,7 @@ import { type ServerRegistry } from './module.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
 import { mergeControlParts } from './merge-control-parts.ts'
 import { linkFaults } from '../../monitoring/health/link-faults.ts'
-import { driftedFiles } from '../../monitoring/health/watch-drifted-files.ts'
+import { driftedFiles, unwritableDisks } from '../../monitoring/health/watch-node-reports.ts'
 
 export interface ComposedCentral {
   readonly registry: ServerRegistry
@@ -99,6 +99,7 @@ export async function composeLeader(
   const own = [
     versionSkewCondition(version, clock),
     driftedFiles,
+    unwritableDisks,
     ...linkFaults(clock),
     links.clones,
     ...ofModules,

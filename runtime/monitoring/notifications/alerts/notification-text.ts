@@ -134,6 +134,10 @@ const KINDS: Readonly<Record<string, KindText>> = {
     advice:
       'Run konor describe deployment PATH to see the error. Check the runners of NAME and their credentials.',
   },
+  'unwritable-disk': {
+    title: 'agent cannot write to its disk',
+    advice: 'Free some space on the node, or repair its disk. The agent then catches up by itself.',
+  },
   'waiting-rollout': { title: 'rollout needs manual action' },
 }
 
