@@ -39,8 +39,9 @@ export type NodeCondition = {
 /** A node that a rollout does not wait for, with its first fault. */
 export type Excuse = Omit<Fault, 'since'> & {
   readonly node: string
-  /** The node rejects the revision, but only because of that fault. */
-  readonly isRejecting?: true
+  readonly isOffline?: true
+  /** What the counts show only because of that fault. */
+  readonly counted?: 'awaited' | 'rejected'
 }
 
 /** Whether a process outside `spec.processes` was gone before its node activated a revision. */

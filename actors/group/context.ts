@@ -1,3 +1,4 @@
+import type { Excuse } from '../domain/node-condition.ts'
 import type { NodeLabels } from '../domain/node-labels.ts'
 import type { CountedNode } from '../domain/counts.ts'
 import type { RevisionContent, GroupPlan, GroupOutcome, RestoredContent } from '../domain/group-plan.ts'
@@ -267,6 +268,8 @@ export type GroupEvent =
       readonly isRejected?: true
       /** The result of `exposedNodes`. */
       readonly exposed?: readonly string[]
+      /** The nodes that the rollback does not wait for either. */
+      readonly excused?: readonly Excuse[]
     }
   | { readonly type: 'ROLLOUT_PAUSED'; readonly reason: string }
   | { readonly type: 'ROLLOUT_RESUMED' }

@@ -104,14 +104,10 @@ export function spawnRollout(
     : [rollout]
 }
 
-export function spawnRestoreRollout({
-  name,
-  committed,
-  nodes,
-  offline,
-  programs,
-  waiting,
-}: GroupContext): Instruction {
+export function spawnRestoreRollout(
+  { name, committed, nodes, offline, programs, waiting }: GroupContext,
+  { excused }: Pick<On<GroupEvent, 'ROLLOUT_UNDONE'>, 'excused' | 'at'>,
+): Instruction {
   const settleMs = waiting.findLast(one => one.settleMs !== undefined)?.settleMs
   return spawn(rolloutAddress(name, committed?.revision ?? 0), {
     group: name,
@@ -119,6 +115,7 @@ export function spawnRestoreRollout({
     digest: committed?.digest ?? ('' as Digest),
     ...(committed?.variants && { bundles: bundleDigests(committed) }),
     ...(settleMs !== undefined && { settleMs }),
+    ...(excused && { excused }),
     kind: 'restore',
     job: committed?.job ?? '',
     policy: null,

@@ -130,6 +130,7 @@ export interface RolloutInput extends Pick<
   | 'passesFreeze'
   | 'awaitsResume'
   | 'settleMs'
+  | 'excused'
 > {
   readonly nodes: number
   readonly offline: number

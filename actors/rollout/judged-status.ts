@@ -7,9 +7,9 @@
  *     misses only a script, or a restarting service     one whose processes run
  */
 import type { Cohort } from '../domain/cohort.ts'
-import { type CountedNode, phaseFor, type RevisionRef } from '../domain/counts.ts'
+import { type CountedNode, NO_COUNTS, phaseFor, recount, type RevisionRef } from '../domain/counts.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
-import type { Fault } from '../domain/node-condition.ts'
+import type { Excuse, Fault } from '../domain/node-condition.ts'
 import type { On } from '../domain/statechart.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 
@@ -111,14 +111,44 @@ export function excusedField(
   const index = excused.findIndex(one => one.node === node)
   const known = excused[index]
   if (known === undefined) return {}
-  const { isRejecting: _, ...excuse } = known
-  const isRejecting = after !== null && phaseFor(after, rollout) === 'rejected' && wasBroken(rollout, after)
-  return { excused: excused.with(index, isRejecting ? { ...excuse, isRejecting } : excuse) }
+  return { excused: excused.with(index, excuseWithStatus(rollout, known, after)) }
+}
+
+export function excuseWithStatus(
+  rollout: RevisionRef,
+  { node, cause, process }: Excuse,
+  status: CountedNode | null,
+): Excuse {
+  const excuse = {
+    node,
+    cause,
+    ...(process !== undefined && { process }),
+    ...(status?.offline !== false && { isOffline: true as const }),
+  }
+  if (status === null || !wasBroken(rollout, status)) return excuse
+  const counts = recount(NO_COUNTS, rollout, null, status)
+  if (counts.rejected > 0) return { ...excuse, counted: 'rejected' }
+  return countAwaitedNodes({ counts }) > 0 ? { ...excuse, counted: 'awaited' } : excuse
+}
+
+/** Returns the excuses for the rollback of a candidate, to which no node has responded yet. */
+export function excusesForRestore(excused: readonly Excuse[]): readonly Excuse[] {
+  return excused.map(({ counted: _, ...one }) => (one.isOffline ? one : { ...one, counted: 'awaited' }))
+}
+
+/** Counts the live nodes that have neither applied nor rejected the revision. A node without its process cannot. */
+export function countAwaitedNodes({
+  counts,
+  excused = [],
+}: Pick<RolloutContext, 'counts' | 'excused'>): number {
+  const { nodes, offline, applied, appliedOffline, rejected, rejectedOffline, missing = 0 } = counts
+  const open = nodes - offline - (applied - appliedOffline) - (rejected - rejectedOffline) - missing
+  return open - excused.filter(({ counted }) => counted === 'awaited').length
 }
 
 /** Counts the rejections that make a group degraded. That would stop the change in every later group. */
 export function countRejections({ counts, excused = [] }: RolloutContext): number {
-  return counts.rejected - excused.filter(({ isRejecting }) => isRejecting).length
+  return counts.rejected - excused.filter(({ counted }) => counted === 'rejected').length
 }
 
 export function hasRejected(rollout: RolloutContext, node: string, status: CountedNode | null): boolean {

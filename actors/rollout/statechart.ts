@@ -1,7 +1,7 @@
 import { groupAddress, policyRunAddress, rolloutAddress, subscriptionAddress } from '../domain/addresses.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
 import { type Cohort, isOffered, isRepeating, needsMoreMembers, type WaveList } from '../domain/cohort.ts'
-import { type Counts, NO_COUNTS, recount, recountProcesses } from '../domain/counts.ts'
+import { NO_COUNTS, recount, recountProcesses } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { PAUSED_BY_USER } from '../domain/start-group.ts'
 import { nameOf } from '../domain/places.ts'
@@ -11,7 +11,14 @@ import type { RolloutContext, RolloutEvent } from './context.ts'
 import { awaitedNodes, exposedNodes, nodesText } from './judge-losses.ts'
 import { rosterUpdates } from './roster-updates.ts'
 import { isTracked, newRoster } from './track-places.ts'
-import { countRejections, excusedField, hasRejected, skippedField } from './judged-status.ts'
+import {
+  countAwaitedNodes,
+  countRejections,
+  excusedField,
+  excusesForRestore,
+  hasRejected,
+  skippedField,
+} from './judged-status.ts'
 import { policyCounts, withEvidenceOfNode } from './wave-evidence.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
 
@@ -152,7 +159,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   guards: {
     awaitsResume: ({ awaitsResume }) => awaitsResume === true,
     isRestore: ({ policy }) => policy === null,
-    allLiveNodesResponded: ({ counts }) => countAwaitedNodes(counts) <= 0,
+    allLiveNodesResponded: context => countAwaitedNodes(context) <= 0,
     // A new node's name is known before its labels.
     selectsCohortByLabel: ({ cohort }) =>
       cohort !== undefined &&
@@ -331,7 +338,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         type: 'ROLLOUT_SETTLED',
         revision: context.revision,
         rejected: countRejections(context),
-        unanswered: countAwaitedNodes(context.counts),
+        unanswered: countAwaitedNodes(context),
       }),
     reportRejectionCount: context =>
       send(groupAddress(context.group), {
@@ -355,6 +362,8 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         reason: reason ?? '',
         ...(event.type === 'ROLL_BACK' && isRejection(context, event.reason) && { isRejected: true }),
         ...(exposed && { exposed }),
+        // An undo that a user requested must reach every node.
+        ...(context.excused && reason !== 'rolled-back' && { excused: excusesForRestore(context.excused) }),
       })
     },
   },
@@ -391,12 +400,6 @@ function sendCountsToPolicy(
   const plan = cohort.plan && { kind: cohort.plan.kind, next: cohort.plan.next }
   const offered = { offer: cohort.offer, ...(plan && { plan }), ...members }
   return send(policyRunAddress(group, revision), { ...facts, offered })
-}
-
-/** Counts the live nodes that have neither applied nor rejected the revision. A node without its process cannot. */
-function countAwaitedNodes(counts: Counts): number {
-  const { nodes, offline, applied, appliedOffline, rejected, rejectedOffline, missing = 0 } = counts
-  return nodes - offline - (applied - appliedOffline) - (rejected - rejectedOffline) - missing
 }
 
 /** A policy that offers the same list again continues at its position. */

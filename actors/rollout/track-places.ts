@@ -66,7 +66,12 @@ export function withNodeChange(context: TrackedRollout, event: SubscriptionChang
   const next = isOffered(cohort, node) ? placeAfter(context, place, event) : place
   const places =
     next === place ? roster.places : roster.places.filter(one => one !== place).concat(next ?? [])
-  const hasStarted = (before?.programs ?? 'none') === 'none' && (after?.programs ?? 'none') !== 'none'
+  const awaited = places.flatMap(one => (isOpen(one) ? (one.processes ?? []) : []))
+  const hasStarted =
+    ((before?.programs ?? 'none') === 'none' && (after?.programs ?? 'none') !== 'none') ||
+    awaited.some(
+      name => after?.condition?.services.includes(name) && !before?.condition?.services.includes(name),
+    )
   const hasVacated = (next?.processes ?? place?.processes) !== undefined && next !== place
   const hasMoved = before?.offline !== after?.offline || hasStarted || hasVacated
   const mustSelect = (hasMoved && places.some(isOpen)) || roster.awaited?.includes(node) === true

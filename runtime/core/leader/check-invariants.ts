@@ -207,7 +207,7 @@ function isRejected(state: KernelState, group: ActorRecord<'group'>): boolean | 
   const wanted = contextOf(rollout)
   const isExcused = ({ node, faults = [] }: SubscriptionContext): boolean =>
     faults.some(({ since }) => since < wanted.revision) &&
-    wanted.excused?.some(one => one.node === node && one.isRejecting) === true
+    wanted.excused?.some(one => one.node === node && one.counted === 'rejected') === true
   return countedSubscriptionsOf(state, name).some(
     one => phaseIn(one, wanted) === 'rejected' && !isExcused(one),
   )

@@ -1,10 +1,14 @@
 // Decides which of the nodes that were broken before the offer a rollout does not wait for.
 
 import type { Cohort, WaveSize } from '../../../actors/domain/cohort.ts'
-import { phaseFor } from '../../../actors/domain/counts.ts'
 import type { Excuse } from '../../../actors/domain/node-condition.ts'
 import type { Roster } from '../../../actors/rollout/context.ts'
-import { type Excuses, isExcused, wasBroken } from '../../../actors/rollout/judged-status.ts'
+import {
+  type Excuses,
+  excuseWithStatus,
+  isExcused,
+  wasBroken,
+} from '../../../actors/rollout/judged-status.ts'
 import type { Fleet } from './refill-places.ts'
 
 type Nodes = Fleet['nodes']
@@ -63,10 +67,8 @@ export function excuseNodes(
 }
 
 function excuseOf(rollout: Rollout, { node, told }: Nodes[number]): readonly Excuse[] {
-  const isRejecting = phaseFor(told, rollout) === 'rejected'
-  return (told.condition?.faults ?? [])
-    .slice(0, 1)
-    .map(({ since: _, ...fault }) => ({ node, ...fault, ...(isRejecting && { isRejecting }) }))
+  const [first] = told.condition?.faults ?? []
+  return first === undefined ? [] : [excuseWithStatus(rollout, { node, ...first }, told)]
 }
 
 /** A retry or a takeover may deliver the value that broke a process. Other nodes must then test that same process. */

@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
+import { unwritableDisks } from '../../monitoring/health/watch-node-reports.ts'
 import { ROOT, SYSTEM } from './core.test.kit.ts'
 import { type Host, LivingFleet } from './living-fleet.test.kit.ts'
 import { gradualWith, MINUTE_MS, timedWith } from './lost-nodes.test.kit.ts'
@@ -37,11 +38,25 @@ for (const [fault, inject] of Object.entries(FAULTS)) {
         await fleet.write()
         t.is(fleet.updated.length, 1)
         t.is(await fleet.finish(3 * MINUTE_MS), 'committed')
-        t.true(fleet.note.endsWith(`host-${index + 1} (${fault})`), fleet.note)
+        t.true(fleet.note.endsWith(`host-${index + 1} in living (${fault})`), fleet.note)
         await fleet.run(MINUTE_MS)
         t.is(fleet.view.state, 'steady')
       }
     })
+
+  test(`a rollback does not wait for a node that is excused because ${fault}`, async t => {
+    const { fleet, host } = await start(t, 4)
+    inject(host)
+    await fleet.write()
+    await fleet.finish(LONG_MS)
+    await fleet.write()
+    await fleet.core.submit(ROOT, 'control', { group: 'living', action: 'abort' })
+    await fleet.sync()
+    t.is(fleet.core.job(fleet.rollout.job).outcomes[0]?.outcome, 'aborted')
+    await fleet.run(MINUTE_MS)
+    t.is(fleet.view.state, 'steady')
+    t.is((await unwritableDisks.evaluate(fleet.core.leader.view))?.length, Number(fault.endsWith('disk')))
+  })
 
   test(`one node of two is not excused because ${fault}`, async t => {
     const { fleet, host } = await start(t, 2)
@@ -199,6 +214,7 @@ test('a value that makes its process exit cleanly reaches two nodes', async t =>
   await fleet.write()
   t.is(await fleet.finish(LONG_MS, () => fleet.updated.forEach(host => host.stop())), 'rolled-back')
   t.is(fleet.hosts.filter(({ running }) => running.size === 0).length, 2)
+  t.is(fleet.rollout.reason?.match(/web on host-\d has been down/g)?.length, 2)
 })
 
 test('a value that ends the only process of its name does not commit', async t => {
@@ -248,7 +264,7 @@ test('a node with an earlier crash loop stays excused when it rejects the change
   t.is(host.agent.report.progress?.phase, 'rejected')
   await fleet.setOnline(host, false)
   t.is(await fleet.finish(MINUTE_MS), 'committed')
-  t.regex(fleet.note, /host-1 \(web kept crashing\)/)
+  t.regex(fleet.note, /host-1 in living \(web kept crashing\)/)
 })
 
 for (const [name, spec] of Object.entries({ listed: LISTED, unlisted: {} }))

@@ -184,7 +184,10 @@ function fits(
   if (isOld && (isNew || programs === 'missing' || isOffered(cohort, node.name))) return false
   if (processes?.some(process => !condition?.services.includes(process))) return false
   if ((hasProcess && programs === 'none') || (isAffected && node.isAffected !== true)) return false
-  return labels.every(([label, value]) => node.labels()[label] === value)
+  // A pod may move to another zone. Only a `where` forbids the change there.
+  const hasMoved =
+    processes !== undefined && !isOld && typeof cohort.to === 'object' && 'perLabel' in cohort.to
+  return hasMoved || labels.every(([label, value]) => node.labels()[label] === value)
 }
 
 /** A finished bake renews the place. Old nodes take it only once, or a slow eviction would reach them all in turn. */

@@ -45,6 +45,8 @@ interface Blocker {
   readonly subject?: { readonly node: string; readonly process: string }
   /** The command that ends the wait, where waiting longer may not. */
   readonly remedy: string
+  /** The node, if it was broken before the offer. It would also block a retry. */
+  readonly unexcused?: string
   readonly rank?: (typeof RANKS)[number]
 }
 
@@ -75,7 +77,13 @@ export function rolloutBlockers(view: StateView, run: ActorRecord<'policy-run'>)
 
 /** Describes the blockers for the reason of a rollback, after which their remedies no longer apply. */
 export function blockersAtTimeout(view: StateView, run: ActorRecord<'policy-run'>): string | undefined {
-  const text = namesOf(listBlockers(view, run, true))
+  const blockers = listBlockers(view, run, true)
+  const node = blockers[0]?.unexcused
+  const advice =
+    node === undefined
+      ? ''
+      : ` (${UNEXCUSED}; before a retry, repair ${node} or run konor node drain ${node})`
+  const text = namesOf(blockers) + advice
   const { offered, losses } = contextOf(run)
   if (text === '') return offered?.nodes === 0 && !isStopped(losses) ? 'the wave has no node' : undefined
   return text.length > STORED_LENGTH_MAX ? `${text.slice(0, STORED_LENGTH_MAX).toWellFormed()}…` : text
@@ -111,7 +119,9 @@ function listBlockers(
       const isAwaited = awaitsNodes && (!sub.offline || needsOfflineNodes)
       const own = found.length === 0 && isAwaited ? lagOf(sub, rollout) : found
       const isUnexcused = rollout.cohort?.evidence?.hasUnexcused === true && wasBroken(rollout, sub.told)
-      return isUnexcused ? own.map(one => ({ ...one, remedy: `${UNEXCUSED}; ${one.remedy}` })) : own
+      return isUnexcused
+        ? own.map(one => ({ ...one, unexcused: sub.node, remedy: `${UNEXCUSED}; ${one.remedy}` }))
+        : own
     })
     .toSorted((one, other) => RANKS.indexOf(one.rank) - RANKS.indexOf(other.rank))
 }
@@ -132,6 +142,8 @@ function lagOf(sub: SubscriptionContext, rollout: RolloutContext): readonly Bloc
   const phase = phaseFor(sub, rollout)
   if (!(stage || activate) || !isOffered(cohort, node)) return []
   if (phase === 'applied' || phase === 'rejected' || (phase === 'staged' && !activate)) return []
+  if (isVacated(rollout, sub.told) || phaseFor(judgedStatus(rollout, node, sub.told), rollout) === 'applied')
+    return []
   const rank = 'lagging'
   if (offline) return [{ ...offlineBlocker(node), rank }]
   if (sub.faults?.some(({ cause }) => cause === 'unwritable'))
@@ -232,11 +244,15 @@ function blockersOn(
       listsProcesses || one.state !== 'gone' || isVacated(rollout, sub.told)
         ? ''
         : "if it is a script or cron job, list only the services in the group's spec.processes; "
+    const undo =
+      baking && one.state === 'gone'
+        ? `the change may be the cause: to roll back, run ${stopCommand(view, group, rollout)}. Otherwise, `
+        : ''
     if (isAbsent(one))
       return [
         {
           text: absenceOf(one, node),
-          remedy: `${advice}if it will not return, run ${forgetCommand(node, process, group)}`,
+          remedy: `${undo}${advice}if it will not return, run ${forgetCommand(node, process, group)}`,
         },
       ]
     if (baking && restarts > 0)
@@ -274,7 +290,7 @@ function isAwaitedProcess(
       !(one.young && (one.baked ?? isProven))
     )
   const state = roster?.places.find(place => place.node === node)?.state
-  return state !== 'replaced' && !(state === 'vacant' && roster?.isDepleted !== true)
+  return isStopped(roster?.losses) || (state !== 'replaced' && state !== 'vacant')
 }
 
 function hasCrashed({ state, revision, baking, crashes = 0 }: ProcessReport, candidate: Revision): boolean {

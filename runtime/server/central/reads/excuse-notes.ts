@@ -11,7 +11,9 @@ export function excuseNotes(view: StateView, { outcomes }: JobContext): readonly
   const rollouts = outcomes.flatMap(
     ({ group, revision }) => contextAt(view, rolloutAddress(group, revision ?? 0)) ?? [],
   )
-  const nodes = new Set(rollouts.flatMap(({ excused = [] }) => excused.map(excuseText)))
+  const nodes = new Set(
+    rollouts.flatMap(({ group, excused = [] }) => excused.map(one => excuseText(one, group))),
+  )
   const processes = new Set(
     rollouts.flatMap(({ skipped = [] }) => skipped.map(({ process, node }) => `${process} on ${node}`)),
   )
@@ -23,7 +25,7 @@ export function excuseNotes(view: StateView, { outcomes }: JobContext): readonly
   ]
 }
 
-function excuseText({ node, cause, process }: Excuse): string {
+function excuseText({ node, cause, process }: Excuse, group: string): string {
   const faults = {
     missing: `${process} was missing`,
     failing: `${process} could not start`,
@@ -31,5 +33,5 @@ function excuseText({ node, cause, process }: Excuse): string {
     unhealthy: `${process} was unhealthy`,
     unwritable: 'its agent could not write to its disk',
   }
-  return `${node} (${faults[cause]})`
+  return `${node} in ${group} (${faults[cause]})`
 }
