@@ -231,7 +231,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     name: 'both of two racing writes pass',
     consequence: "one admin overwrites another admin's concurrent change",
     guarantee: 3,
-    file: 'runtime/core/leader/prepare/prepare-apply',
+    file: 'runtime/core/leader/prepare/new-versions',
     before: 'if (ifMatch === undefined)',
     after: 'if (ifMatch !== null)',
     detectedBy: 'runtime/core/leader/prepare/early-refusals',

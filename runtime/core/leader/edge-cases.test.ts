@@ -4,7 +4,9 @@ import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { isKonorError, type KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import { ADMIN, declare, NODE, TestCore } from './core.test.kit.ts'
-import { plainJob, prepareDeleteSet, prepareEntries } from './prepare/prepare-apply.ts'
+import { plainJob } from './prepare/job-input.ts'
+import { prepareDeleteSet } from './prepare/prepare-delete.ts'
+import { prepareEntries } from './prepare/prepare-apply.ts'
 import type { Prepared } from './preparation.ts'
 
 const MINUTE_MS = 60_000

@@ -1,7 +1,8 @@
 import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import type { Caller } from '../contract/caller.ts'
 import { ADMIN, declare, ROOT, SYSTEM, type TestCore } from './core.test.kit.ts'
-import { prepareDeleteDocument, prepareDeleteSet, prepareEntries } from './prepare/prepare-apply.ts'
+import { prepareDeleteDocument, prepareDeleteSet } from './prepare/prepare-delete.ts'
+import { prepareEntries } from './prepare/prepare-apply.ts'
 
 /** Records two SSO users, one of whom then loses a team membership. */
 export async function recordUsers(core: TestCore): Promise<void> {

@@ -16,7 +16,7 @@ import {
   startFleet,
 } from './growth.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
-import { prepareDeleteSet } from './prepare/prepare-apply.ts'
+import { prepareDeleteSet } from './prepare/prepare-delete.ts'
 import { SET_BUNDLES_BYTES_MAX, SET_PLAN_BYTES_MAX } from './prepare/job-limits.ts'
 import { RESULTS_WAITING_MAX } from './step-runner.ts'
 import { REGISTRY } from '../../modules.ts'

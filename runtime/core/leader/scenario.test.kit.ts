@@ -7,7 +7,9 @@ import { contextOf, isDone, isInState } from '../kernel/actor-record.ts'
 import type { Input } from '../kernel/input.ts'
 import { ADMIN, NODE, SYSTEM, type TestCore } from './core.test.kit.ts'
 import { inputOf } from './input-of.ts'
-import { plainJob, prepareDeleteSet, prepareEntries } from './prepare/prepare-apply.ts'
+import { plainJob } from './prepare/job-input.ts'
+import { prepareDeleteSet } from './prepare/prepare-delete.ts'
+import { prepareEntries } from './prepare/prepare-apply.ts'
 import type { LivenessState } from '../../../actors/node/statechart.ts'
 
 /** A digest that no group has. */

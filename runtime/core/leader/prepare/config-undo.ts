@@ -9,7 +9,8 @@ import type { JobRequest, Preparation } from '../preparation.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { documentAt } from './edited-set.ts'
 import { changeVersions } from './patches.ts'
-import { type PreparedApply, prepareEntries, refuseChangedVersion } from './prepare-apply.ts'
+import { refuseChangedVersion } from './new-versions.ts'
+import { type PreparedApply, prepareEntries } from './prepare-apply.ts'
 import {
   patchesOfVersion,
   prepareRestorations,

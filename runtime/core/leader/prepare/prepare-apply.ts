@@ -1,42 +1,32 @@
-import type { JobInput, JobKind } from '../../../../actors/job/context.ts'
-import { addressNamed } from '../../../../actors/domain/address.ts'
+import type { JobDocument, JobKind } from '../../../../actors/job/context.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { traceIdOf } from '../../../../actors/domain/trace-id.ts'
 import type { EntryChange } from '../../contract/writes.ts'
 import { isUser } from '../../governance/user.ts'
 import { firstHiddenSet } from '../../governance/reader.ts'
-import { samePlaintext, type SealEntriesOptions } from '../../governance/seal-entries.ts'
-import type { Blob } from '../../../journal/journal.ts'
+import type { SealEntriesOptions } from '../../governance/seal-entries.ts'
 import type { ManifestDocument } from '../../manifest/manifest-document.ts'
 import type { Compiled } from '../../planner/planning.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
-import { baselineOf, groupsToRetry, jobDeliveringHead } from './baseline.ts'
+import { baselineOf, groupsToRetry } from './baseline.ts'
 import { pauseWarnings } from './paused-values.ts'
 import { restOfCorrectedJobs } from './corrected-jobs.ts'
 import { queueWarnings } from './busy-keys.ts'
-import { type CompiledJob, declaredPolicies, headOf } from './compile-job.ts'
-import { intentOf, planJob, type JobIntent } from './plan-job.ts'
-import { lockOf } from '../../../../actors/job/locks.ts'
+import { declaredPolicies } from './compile-job.ts'
+import { intentOf, planJob, type JobIntent, type PlannedJob } from './plan-job.ts'
 import {
-  prepareSetChange,
   declaredGroups,
   declaredSet,
-  type DeclaredSet,
   documentChanges,
   firstChangeOf,
   offerBlobs,
   plannedDocuments,
-  repeatedChangeOf,
-  versionOfKey,
   sealedDocuments,
 } from './documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './edited-set.ts'
 import { adoptedGroups } from '../own-history.ts'
 import {
   type AddedReference,
-  type DeclareBody,
   DRAFT_ACTION,
-  packPlan,
   type SetChange,
   SEAL_ACTION,
   ROLLBACK_ACTION,
@@ -53,11 +43,11 @@ import { declareInput } from '../input-of.ts'
 import { validateValues } from './validate-values.ts'
 import { runAtOnce, type Sliced } from '../../kernel/slices.ts'
 import { refuseInvalidFlags } from './refuse-invalid-flags.ts'
-import type { StateView } from '../../kernel/kernel-state.ts'
 import { recordEarlierSpecs } from './earlier-specs.ts'
 import { weakerPolicyWarnings } from './weaker-policies.ts'
-import { groupsLayering, declaredDocument } from '../state-queries.ts'
 import { refuseTooManyWaves, unmatchedWaveWarnings, untestedOverrideWarnings } from './preview-waves.ts'
+import { jobOf, prepareDenied } from './job-input.ts'
+import { type NewVersions, newVersions, pathsToRedeclare, refuseChangedVersion } from './new-versions.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -95,37 +85,95 @@ export function prepareApply(
   return runAtOnce(prepareApplySliced(preparation, request, given, pathRequests))
 }
 
-/** `repeated` lists unchanged paths that the job delivers again. */
 export function* prepareApplySliced(
   preparation: Preparation,
   request: JobRequest,
   given: readonly ManifestDocument[],
   pathRequests: readonly PathRequest[] = [],
-  repeated: readonly string[] = [],
 ): Sliced<PreparedApply> {
   const references = authorizedReferences(preparation, request, given)
   if ('input' in references) return references
+  const apply = validatedApply(preparation, request, given, pathRequests)
+  const plan = yield* planWholeJobs(preparation, apply)
+  const warnings = checkPlan(preparation, apply, plan)
+  refuseChangedPlan(preparation, apply, plan)
+  const { declared, orders, removed } = apply
+  return {
+    ...declarationOf(preparation, apply, plan, references),
+    from: { declared, compiled: plan.compiled.compiled, orders, removed, warnings },
+  }
+}
+
+/** What an apply declares, whatever its plan is. */
+interface Apply {
+  readonly request: JobRequest
+  readonly kind: JobKind
+  readonly pathRequests: readonly PathRequest[]
+  /** The documents after mutation and sealing. */
+  readonly declared: readonly ManifestDocument[]
+  readonly orders: readonly PreparedOrder[]
+  readonly adopted: ReturnType<typeof adoptedGroups>
+  /** The groups in which an edit retries a rejected value. */
+  readonly retry: readonly string[]
+  readonly pruned: readonly SetChange[]
+  /** The paths of `pruned`. */
+  readonly removed: readonly string[]
+  /** The changes of the kinds that central only stores, and those of them that the plan's digest covers. */
+  readonly plain: ReturnType<typeof documentChanges>
+  readonly planned: readonly JobDocument[]
+}
+
+interface ApplyPlan extends PlannedJob {
+  readonly intent: JobIntent
+  readonly versions: NewVersions
+  /** The declared documents, without the ConfigSets that the job does not deliver. */
+  readonly documents: readonly ManifestDocument[]
+  /** The unchanged paths that the job delivers again. */
+  readonly repeated: readonly string[]
+}
+
+function validatedApply(
+  preparation: Preparation,
+  request: JobRequest,
+  given: readonly ManifestDocument[],
+  pathRequests: readonly PathRequest[],
+): Apply {
+  const { view, registry } = preparation
   const { ifSpec } = request.options
-  if (ifSpec !== undefined) refuseChangedSpec(preparation.view, request.caller.principal, given, ifSpec)
+  if (ifSpec !== undefined) refuseChangedSpec(view, request.caller.principal, given, ifSpec)
   refuseFailedChecks(preparation.evaluate, given)
-  refuseBadOrder(preparation.view, given)
-  const hooks = preparation.registry.applyHooks
+  refuseBadOrder(view, given)
   const declared = documentsToDeclare(preparation, request, given, pathRequests)
   const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
-  const orders = hooks.flatMap(hook => hook.validate?.(preparation, request, declared, edits) ?? [])
-  const adopted = adoptedGroups(preparation.view, declared, edits.length > 0)
+  const orders = registry.applyHooks.flatMap(
+    hook => hook.validate?.(preparation, request, declared, edits) ?? [],
+  )
+  const adopted = adoptedGroups(view, declared, edits.length > 0)
   // Reapplying a manifest must not reintroduce a rejected version, but setting a key again is an explicit retry.
   const retry = [...new Set(pathRequests.flatMap(one => groupsToRetry(preparation, one)))]
-  const pruned = prunedSets(preparation.view, request, declared)
+  const pruned = prunedSets(view, request, declared)
   const removed = pruned.map(({ path }) => path)
+  const plain = documentChanges(view, declared)
+  const planned = plannedDocuments(view, plain, declared)
+  const kind = orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply'
+  return { request, kind, pathRequests, declared, orders, adopted, retry, pruned, removed, plain, planned }
+}
+
+/** The correction of a rejected job must also deliver that job's unchanged manifests. The first plan finds them. */
+function* planWholeJobs(preparation: Preparation, apply: Apply): Sliced<ApplyPlan> {
+  const plan = yield* planApply(preparation, apply, [])
+  const { intent, job, compiled } = plan
+  const rest = restOfCorrectedJobs(preparation, { ...intent, immediate: job.immediate }, compiled.refusals)
+  return rest.length === 0 ? plan : yield* planApply(preparation, apply, rest)
+}
+
+function* planApply(preparation: Preparation, apply: Apply, repeated: readonly string[]): Sliced<ApplyPlan> {
+  const { request, pathRequests, declared, adopted, retry, removed, planned } = apply
   const intent = intentOf(preparation, request, declared, { pathRequests, removed })
   const redeclared = [...pathsToRedeclare(preparation.view, intent, request), ...repeated]
-  const { changes, blobs, unchanged, changedPaths } = newVersions(preparation, declared, redeclared)
-  const documents = retry.length > 0 ? declared : declared.filter(document => !unchanged.has(document))
-  const plain = documentChanges(preparation.view, declared)
-  const planned = plannedDocuments(preparation.view, plain, declared)
-  const skipsPolicyIfSame = request.skipsPolicyIfSame === true
-  const compile = {
+  const versions = newVersions(preparation, declared, redeclared)
+  const documents = retry.length > 0 ? declared : declared.filter(one => !versions.unchanged.has(one))
+  const job = yield* planJob(preparation, request, intent, {
     // An undo of a selector or policy must not deliver layers that another job declared.
     documents: documents.filter(
       one => request.undoes === undefined || one.kind !== 'Group' || intent.layers.includes(one.name),
@@ -136,65 +184,83 @@ export function* prepareApplySliced(
     planned,
     adopted,
     redeclared,
-    skipsPolicyIfSame,
+    skipsPolicyIfSame: request.skipsPolicyIfSame === true,
     caller: request.caller,
-  }
-  const { compiled, job, body } = yield* planJob(preparation, request, intent, compile)
-  const rest =
-    repeated.length > 0
-      ? []
-      : restOfCorrectedJobs(preparation, { ...intent, immediate: job.immediate }, compiled.refusals)
-  if (rest.length > 0) return yield* prepareApplySliced(preparation, request, given, pathRequests, rest)
-  const violations = validateValues(
-    preparation,
-    request,
-    { declared, compiled: compiled.compiled, pathRequests, isUndo: job.immediate === 'undo' },
-    new Set([...changedPaths, ...repeated]),
-  )
+  })
+  return { ...job, intent, versions, documents, repeated }
+}
+
+/** Throws if central must refuse the plan. Otherwise returns its warnings. */
+function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): readonly string[] {
+  const { view } = preparation
+  const { request, declared, pathRequests } = apply
   const { principal } = request.caller
-  const policy = checkPolicies(job.immediate, preparation, principal, declared, compiled.compiled)
+  const { job, body, versions, repeated } = plan
+  const { compiled, refusals, plan: steps } = plan.compiled
+  const isUndo = job.immediate === 'undo'
+  const paths = new Set([...versions.changedPaths, ...repeated])
+  const violations = validateValues(preparation, request, { declared, compiled, pathRequests, isUndo }, paths)
+  // No policy judges an undo, and an urgent change has no waves.
+  const inWaves = job.immediate === undefined ? compiled.groupPlans : []
+  refuseTooManyWaves(view, principal, inWaves)
   if (job.immediate === 'urgent')
-    refuseDependentUrgency(preparation, compiled.refusals, body.replans?.find(one => one.scope)?.job)
-  const gated = gateWarnings(preparation, request.caller.principal, compiled.refusals, compiled.plan.order)
-  const paused = pauseWarnings(preparation, request.caller.principal, compiled.plan.groups)
-  const warnings = [...violations, ...gated, ...queueWarnings(preparation.view, job), ...paused, ...policy]
+    refuseDependentUrgency(preparation, refusals, body.replans?.find(one => one.scope)?.job)
+  return [
+    ...violations,
+    ...gateWarnings(preparation, principal, refusals, steps.order),
+    ...queueWarnings(view, job),
+    ...pauseWarnings(preparation, principal, steps.groups),
+    ...(isUndo ? [] : weakerPolicyWarnings(preparation, principal, declared, compiled)),
+    ...unmatchedWaveWarnings(view, principal, inWaves),
+    ...untestedOverrideWarnings(view, principal, inWaves),
+  ]
+}
+
+/** An urgent job also accepts the digest of the same change at its regular pace, which is what reviewers saw. */
+function refuseChangedPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): void {
+  const { request } = apply
+  const { planDigest: expected, urgent } = request.options
+  if (expected === undefined || expected === plan.compiled.plan.digest) return
+  const regular = { ...apply, request: { ...request, options: { ...request.options, urgent: false } } }
+  const reviewed = urgent === true ? runAtOnce(planWholeJobs(preparation, regular)) : plan
+  const found = reviewed.compiled.plan.digest
+  if (found !== expected)
+    throw new KonorError('KONOR_ENGINE_PLAN_MOVED', `the plan is now ${found}, not ${expected}`, {
+      details: { expected, found },
+    })
+}
+
+function declarationOf(
+  preparation: Preparation,
+  apply: Apply,
+  { compiled, job, body, intent, versions, documents }: ApplyPlan,
+  references: readonly AddedReference[],
+): Prepared {
+  const { request, kind, pathRequests, declared, orders, retry, pruned, removed, plain, planned } = apply
   const earlier = recordEarlierSpecs(preparation.view, declared)
-  refuseChangedPlan(compiled, request, regular => prepareApply(preparation, regular, given, pathRequests))
   const input = declareInput(request, {
     ...body,
-    job: jobOf(request, orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply', compiled, {
+    job: jobOf(request, kind, compiled, {
       touched: [...documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])), ...removed],
       ...(orders.length > 0 && { stacks: orders.map(({ path }) => path) }),
       relayered: intent.layers,
-      ...(planned.length === 0 ? {} : { documents: planned }),
+      ...(planned.length > 0 && { documents: planned }),
       ...namedIn(pathRequests),
       ...earlier.field,
       ...job,
     }),
-    sets: [...withOrigin(request, changes), ...pruned],
+    sets: [...withOrigin(request, versions.changes), ...pruned],
     groups: declaredGroups(documents),
     policies: declaredPolicies(preparation, documents),
     ...(references.length > 0 && { references }),
-    ...(plain.length === 0 ? {} : { documents: plain }),
+    ...(plain.length > 0 && { documents: plain }),
     ...(orders.length > 0 && { orders: orders.map(({ path, order }) => ({ path, order })) }),
-    retry: changedPaths.size === 0 ? retry : [],
-    ...(request.options.supersede === true ? { supersede: true } : {}),
+    retry: versions.changedPaths.size === 0 ? retry : [],
+    ...(request.options.supersede === true && { supersede: true }),
   })
-  return {
-    input,
-    blobs: [
-      ...blobs,
-      ...offerBlobs(declared, plain),
-      ...compiled.blobs,
-      ...statesOf(orders),
-      ...earlier.blobs,
-    ],
-    from: { declared, compiled: compiled.compiled, orders, removed, warnings },
-  }
-}
-
-function statesOf(orders: readonly PreparedOrder[]): readonly Blob[] {
-  return orders.flatMap(({ blob }) => blob ?? [])
+  const states = orders.flatMap(({ blob }) => blob ?? [])
+  const blobs = [versions.blobs, offerBlobs(declared, plain), compiled.blobs, states, earlier.blobs].flat()
+  return { input, blobs }
 }
 
 /** Returns the references that the documents add, or an input that records their denial. */
@@ -217,50 +283,12 @@ function authorizedReferences(
   return references
 }
 
-/**
- * Creates versions for the ConfigSets that differ from their heads or are `redeclared`. `changedPaths` has those
- * that differ.
- */
-function newVersions(
-  preparation: Preparation,
-  declared: readonly ManifestDocument[],
-  redeclared: readonly string[],
-) {
-  const changedPaths = new Set<string>()
-  const changes: SetChange[] = []
-  const blobs: Blob[] = []
-  const unchanged = new Set<ManifestDocument>()
-  for (const document of declared) {
-    if (document.kind !== 'ConfigSet') continue
-    const { path, entries, labels } = document
-    const head = declaredSet(preparation, path)
-    const changed = prepareSetChange(path, head, entries, labels, samePlaintext(preparation.seals, path))
-    if (changed === undefined) {
-      if (redeclared.includes(path)) changes.push(repeatedChangeOf(path, head))
-      else unchanged.add(document)
-      continue
-    }
-    changedPaths.add(path)
-    changes.push(changed.change)
-    blobs.push(...changed.blobs)
-  }
-  return { changes, blobs, unchanged, changedPaths }
-}
-
 function withOrigin({ promotedFrom }: JobRequest, changes: readonly SetChange[]): readonly SetChange[] {
   if (promotedFrom === undefined) return changes
   return changes.map(change => ({
     ...change,
     declare: change.declare && { ...change.declare, promotedFrom },
   }))
-}
-
-/** Builds a change that the fold denies and audits. It reads no state, so it cannot leak any. */
-function prepareDenied(
-  request: JobRequest,
-  denied: Partial<Pick<DeclareBody, 'sets' | 'references'>>,
-): Prepared {
-  return { input: declareInput(request, { job: plainJob(request, 'apply', [], []), ...denied }) }
 }
 
 /** Prepares a per-key edit that changes no other running value. `ifMatch` makes it a compare-and-swap. */
@@ -296,127 +324,6 @@ export function* prepareEntriesSliced(
   )
 }
 
-/**
- * Deletes a path by writing a tombstone. With `force`, it also deletes a path that groups use, and the deletion rolls
- * out to their nodes.
- */
-export function prepareDeleteSet(
-  preparation: Preparation,
-  request: JobRequest,
-  path: string,
-  ifVersion: number | undefined,
-  force = true,
-): Prepared {
-  if (firstHiddenSet(preparation.view, request.caller.principal, [documentAt(path, {}, {})]) !== undefined)
-    return prepareDenied(request, { sets: [{ path, base: 0, declare: null }] })
-  const head = headOf(preparation.view, path)
-  if (head === undefined || 'tombstone' in head) {
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `ConfigSet ${path} not found`, { details: { path } })
-  }
-  for (const hook of preparation.registry.applyHooks) hook.validateSetDeletion?.(preparation, path)
-  if (ifVersion !== undefined && ifVersion !== head.version)
-    throw versionConflictError(path, ifVersion, head.version)
-  const removal = { documents: [], touched: [], removed: [path], relayered: [] }
-  const { compiled, job, body } = runAtOnce(
-    planJob(preparation, request, intentOf(preparation, request, [], removal), removal),
-  )
-  const input = declareInput(request, {
-    ...body,
-    job: jobOf(request, 'apply', compiled, { touched: [path], relayered: [], ...job }),
-    sets: [{ path, base: head.version, declare: null }],
-    ...(force ? {} : { onlyUnused: true }),
-  })
-  return { input, blobs: compiled.blobs }
-}
-
-/** Deletes a plain document. If it is redeclared, its version numbers continue. */
-export function prepareDeleteDocument(
-  { view }: Preparation,
-  request: JobRequest,
-  { kind, name }: { readonly kind: string; readonly name: string },
-  ifVersion: number | undefined,
-  force = true,
-): Prepared {
-  const base = declaredDocument(view, kind, name)?.head.version
-  if (base === undefined)
-    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `${kind} ${name} not found`, { details: { kind, name } })
-  if (ifVersion !== undefined && ifVersion !== base)
-    throw versionConflictError(addressNamed(kind, name), ifVersion, base)
-  const input = declareInput(request, {
-    job: plainJob(request, 'apply', [], []),
-    documents: [{ kind, name, base, declare: null }],
-    ...(force ? {} : { onlyUnused: true }),
-  })
-  return { input }
-}
-
-/** Returns the input of a job that needs no plan. */
-export function plainJob(
-  request: JobRequest,
-  kind: JobKind,
-  groups: readonly string[],
-  locks: readonly string[],
-): JobInput {
-  return { ...jobOf(request, kind, undefined, { touched: [], relayered: [] }), groups, locks }
-}
-
-export function jobOf(
-  { id, caller, options }: JobRequest,
-  kind: JobKind,
-  compiled: CompiledJob | undefined,
-  versionConflictError: Pick<JobInput, 'touched' | 'relayered'> & Partial<JobInput>,
-): JobInput {
-  const plan = compiled?.compiled.plan
-  const groups = [...(plan?.groups ?? []).map(({ group }) => group), ...(plan?.unchanged ?? [])].sort()
-  // An immediate job would interrupt the holder of an unchanged group for nothing.
-  const unlocked = new Set([
-    ...(compiled?.plan.order ?? []).map(({ group }) => group),
-    ...(versionConflictError.immediate === undefined ? [] : (plan?.unchanged ?? [])),
-  ])
-  return {
-    id,
-    kind,
-    by: caller.principal,
-    trace: traceIdOf(caller.traceparent) ?? null,
-    ...(caller.message === undefined ? {} : { message: caller.message }),
-    ...versionConflictError,
-    groups,
-    planDigest: versionConflictError.immediate === undefined ? (options.planDigest ?? null) : null,
-    onFailure: versionConflictError.onFailure ?? options.onFailure ?? 'keep',
-    locks: groups.filter(group => !unlocked.has(group)).map(lockOf),
-    plan: compiled === undefined ? null : packPlan(compiled.plan),
-    restore: null,
-  }
-}
-
-/** An urgent job also accepts the digest of the same change at its regular pace, which is what reviewers saw. */
-function refuseChangedPlan(
-  { plan }: CompiledJob,
-  request: JobRequest,
-  prepare: (request: JobRequest) => unknown,
-): void {
-  const { planDigest, urgent } = request.options
-  if (planDigest === undefined || planDigest === plan.digest) return
-  if (urgent === true) return void prepare({ ...request, options: { ...request.options, urgent: false } })
-  throw new KonorError('KONOR_ENGINE_PLAN_MOVED', `the plan is now ${plan.digest}, not ${planDigest}`, {
-    details: { expected: planDigest, found: plan.digest },
-  })
-}
-
-export function refuseChangedVersion({ path, ifMatch }: EntryChange, head: DeclaredSet): void {
-  if (ifMatch === undefined) return
-  const { version, key } = ifMatch
-  const found = key === undefined ? (head.deleted ? 0 : head.version) : versionOfKey(head, key)
-  if (found !== version)
-    throw versionConflictError(key === undefined ? path : `${path}/${key}`, version, found)
-}
-
-function versionConflictError(what: string, expected: number, found: number): KonorError {
-  return new KonorError('KONOR_ENGINE_VERSION_MOVED', `${what} is at version ${found}, not ${expected}`, {
-    details: { path: what, expected, found },
-  })
-}
-
 /** Mutates and seals the documents. Throws if they add an invalid flag. */
 function documentsToDeclare(
   preparation: Preparation,
@@ -432,47 +339,4 @@ function documentsToDeclare(
   // Resealing does not change a value's validity.
   if (request.action !== SEAL_ACTION) refuseInvalidFlags(preparation, declared, pathRequests)
   return declared
-}
-
-/**
- * Returns the declared paths that get a new version even if their content equals the head. A job needs its own version
- * if it is immediate, or if it supersedes a job that is still delivering the head.
- */
-function pathsToRedeclare(
-  view: StateView,
-  { changes, immediate }: JobIntent,
-  { options }: JobRequest,
-): readonly string[] {
-  const isSuperseding = options.supersede === true
-  return [...changes]
-    .filter(
-      ([path, { replaced }]) =>
-        (immediate !== undefined && replaced.size > 0) || (isSuperseding && isHeadPending(view, path)),
-    )
-    .map(([path]) => path)
-}
-
-function isHeadPending(view: StateView, path: string): boolean {
-  const head = headOf(view, path)
-  if (head === undefined) return false
-  return groupsLayering(view, path).some(
-    ({ name, candidate, committed }) =>
-      committed?.pins[path]?.version !== head.version &&
-      (candidate?.pins[path]?.version === head.version || jobDeliveringHead(view, path, name) !== undefined),
-  )
-}
-
-/** No policy judges an undo, and an urgent change has no waves. */
-function checkPolicies(
-  immediate: unknown,
-  ...change: Parameters<typeof weakerPolicyWarnings>
-): readonly string[] {
-  if (immediate === 'undo') return []
-  const [{ view }, principal, , { groupPlans }] = change
-  if (!immediate) refuseTooManyWaves(view, principal, groupPlans)
-  return [
-    ...weakerPolicyWarnings(...change),
-    ...unmatchedWaveWarnings(view, principal, immediate ? [] : groupPlans),
-    ...untestedOverrideWarnings(view, principal, immediate ? [] : groupPlans),
-  ]
 }

@@ -18,7 +18,7 @@ import { declaredGroups, isDeclared } from './documents-to-changes.ts'
 import { type EarlierSpec, earlierSpecsOf, overwrittenBy } from './earlier-specs.ts'
 import { declareInput } from '../input-of.ts'
 import type { JobRequest, Preparation, Prepared } from '../preparation.ts'
-import { plainJob } from './prepare-apply.ts'
+import { plainJob } from './job-input.ts'
 import { movesOf, specOfSelector } from '../selection.ts'
 import { declaredPolicy, groupNamed } from '../state-queries.ts'
 

@@ -1,6 +1,9 @@
 /*
  * The gate's whole-jobs condition: a group with one of a job's own values has, for that job's other keys in its layers,
  * that job's value or a newer one. A plan breaks it if it adds or removes only part of a job.
+ *
+ * For example, a job sets `host` and `port`. A plan adds it in part if it delivers that host with the old port. An undo
+ * removes it in part if it restores the old port, and that host remains. A port from a later job splits nothing.
  */
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
@@ -40,17 +43,19 @@ interface JobKey {
   readonly planned: Entries
   /** False if the job's edit only repeats the declared value. */
   readonly isOwn: boolean
-  readonly isPresent: boolean
+  /** Whether the planned value is the one that the job wrote. */
+  readonly hasJobValue: boolean
   /** Whether the plan changes the key. */
   readonly isMoving: boolean
 }
 
-/** Which keys of a job count toward a split, and which splits are allowed. */
-interface SplitRules {
-  isPresent(key: JobKey): boolean
-  isMissing(key: JobKey): boolean
-  isAccepted?(keys: readonly JobKey[]): boolean
+/** A job of which the planned values lack at least one key. */
+interface IncompleteJob extends Split {
+  readonly keys: readonly JobKey[]
 }
+
+/** Only the versions of a path after `baseVersion` can be concerned. */
+type Bases = readonly { readonly path: string; readonly baseVersion: number }[]
 
 /** An undo is checked before it is accepted, with `removedInPart`, because it may not wait. */
 export const wholeJobsCondition: GateCondition = (preparation, { delivery: { job, declared } }) => {
@@ -106,18 +111,20 @@ export class WholeJobs {
       patch.job !== own.job &&
       own.declares(patch.path, key) &&
       (isMoving || contextAt(this.#preparation.view, jobAddress(own.job)) === undefined)
-    return this.#find(group, planned, bases, {
-      isPresent: one => one.isMoving && !isReplaced(one),
-      isMissing: one => !isReplaced(one) && !this.#isRestated(one, own.documentAt(one.patch.path)),
-    })
+    const isAdded = (one: JobKey): boolean =>
+      one.isOwn && one.hasJobValue && one.isMoving && !isReplaced(one) && !this.#isNewer(one)
+    const isLeftOut = (one: JobKey): boolean =>
+      !one.hasJobValue &&
+      !isReplaced(one) &&
+      !this.#isRestated(one, own.documentAt(one.patch.path)) &&
+      !this.#isNewer(one)
+    for (const { keys, ...split } of this.#incompleteJobs(group, planned, bases))
+      if (keys.some(isAdded) && keys.some(isLeftOut)) return split
+    return undefined
   }
 
-  /** Finds a job of which an undo removes only a part. Only versions after `baseVersion` can be concerned. */
-  removedInPart(
-    group: GroupContext,
-    planned: Planned,
-    bases: readonly { readonly path: string; readonly baseVersion: number }[],
-  ): Split | undefined {
+  /** Finds a job of which an undo removes only a part. */
+  removedInPart(group: GroupContext, planned: Planned, bases: Bases): Split | undefined {
     const preparation = this.#preparation
     const cameWithJob = ({ patch, key }: JobKey): boolean => {
       const { isReceived, revision } = ranBefore(preparation, group, patch)
@@ -129,32 +136,27 @@ export class WholeJobs {
       const committed = entriesIn(preparation, revision, path)
       return committed !== undefined && agreeAt(preparation, path)(key, committed, entries)
     }
-    return this.#find(group, planned, bases, {
-      isPresent: one => !this.#isUndone(one.patch.path, one.patch.version) && cameWithJob(one),
-      isMissing: one => one.isMoving,
-      isAccepted: keys => committedRevisions(group).some(revision => keys.every(one => ran(revision, one))),
-    })
+    const remains = (one: JobKey): boolean =>
+      one.isOwn &&
+      one.hasJobValue &&
+      !this.#isUndone(one.patch.path, one.patch.version) &&
+      cameWithJob(one) &&
+      !this.#isNewer(one)
+    const isRemoved = (one: JobKey): boolean => !one.hasJobValue && one.isMoving && !this.#isNewer(one)
+    const ranTogether = (keys: readonly JobKey[]): boolean =>
+      committedRevisions(group).some(revision => keys.every(one => ran(revision, one)))
+    for (const { keys, ...split } of this.#incompleteJobs(group, planned, bases))
+      if (keys.some(remains) && keys.some(isRemoved) && !ranTogether(keys)) return split
+    return undefined
   }
 
-  #find(
-    group: GroupContext,
-    planned: Planned,
-    bases: readonly { readonly path: string; readonly baseVersion: number }[],
-    counts: SplitRules,
-  ): Split | undefined {
+  *#incompleteJobs(group: GroupContext, planned: Planned, bases: Bases): Generator<IncompleteJob> {
     const jobs = bases.flatMap(({ path, baseVersion }) => this.#changesAfter(path, baseVersion))
     for (const job of new Set(jobs.map(one => one.job))) {
       const patches = this.#patchesOf(job, bases).filter(({ path }) => planned(path) !== undefined)
       const keys = patches.flatMap(patch => this.#keysOf(patch, group, planned))
-      if (keys.every(one => one.isPresent)) continue
-      const hasOwn = keys.some(
-        one => one.isOwn && one.isPresent && counts.isPresent(one) && !this.#isNewer(one),
-      )
-      const isSplit =
-        hasOwn && keys.some(one => !one.isPresent && counts.isMissing(one) && !this.#isNewer(one))
-      if (isSplit && counts.isAccepted?.(keys) !== true) return { job, patches }
+      if (keys.some(one => !one.hasJobValue)) yield { job, patches, keys }
     }
-    return undefined
   }
 
   #changesAfter(path: string, version: number): ReturnType<typeof changeVersions> {
@@ -190,7 +192,7 @@ export class WholeJobs {
       key,
       planned,
       isOwn: own.has(key),
-      isPresent: agree(key, planned, entries),
+      hasJobValue: agree(key, planned, entries),
       isMoving: running === undefined || !agree(key, planned, running),
     }))
   }

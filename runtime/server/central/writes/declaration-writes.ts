@@ -3,13 +3,12 @@ import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.
 import type { ControlWrites, EntryChange, ImportedEntries } from '../../../core/contract/writes.ts'
 import { declaredGroups } from '../../../core/leader/prepare/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
+import { plainJob } from '../../../core/leader/prepare/job-input.ts'
+import { prepareDeleteDocument, prepareDeleteSet } from '../../../core/leader/prepare/prepare-delete.ts'
 import {
-  plainJob,
   type PreparedApply,
   prepareApply,
   prepareApplySliced,
-  prepareDeleteDocument,
-  prepareDeleteSet,
   prepareEntriesSliced,
 } from '../../../core/leader/prepare/prepare-apply.ts'
 import { type DeclareBody, ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
