@@ -9,7 +9,7 @@ import type {
   RehearsalTopology,
   InjectedFault,
 } from '../../runtime/core/rehearsals/rehearsal-spec.ts'
-import { loopingPolicy } from '../../runtime/core/leader/looping-policy.test.kit.ts'
+import { loopingPolicy } from '../../runtime/core/leader/scenarios/looping-policy.test.kit.ts'
 import { buildBaseCluster } from './base-cluster.ts'
 import { rehearse, traceLine } from './rehearse.ts'
 

@@ -27,7 +27,7 @@ import type { ResolvedWave } from '../../actors/domain/cohort.ts'
 import { rolloutAddress } from '../../actors/domain/addresses.ts'
 import { contextAt } from '../../runtime/core/kernel/actor-record.ts'
 import type { StateView } from '../../runtime/core/kernel/kernel-state.ts'
-import { waveOutlook } from '../../runtime/core/leader/wave-outlook.ts'
+import { waveOutlook } from '../../runtime/core/leader/waves/wave-outlook.ts'
 
 const JOB = 'rehearsed'
 const ADMIN = { principal: 'key/admin', scopes: ['admin'] }

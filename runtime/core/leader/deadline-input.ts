@@ -7,7 +7,7 @@ import type { Input } from '../kernel/input.ts'
 import { systemInput } from './input-of.ts'
 import { parseCause } from './parse-cause.ts'
 import type { Preparation } from './preparation.ts'
-import { blockersAtTimeout } from './rollout-blockers.ts'
+import { blockersAtTimeout } from './waves/rollout-blockers.ts'
 
 /**
  * Builds the input of a due deadline. If it ends a rollout as a timeout, the input names the blockers. They are

@@ -3,7 +3,7 @@ import { createReads } from '../../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../../server/central/writes/writes.test.kit.ts'
 import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { ADMIN, declare, TestCore } from '../core.test.kit.ts'
-import { NODES, PolicyScenario } from '../policies.test.kit.ts'
+import { NODES, PolicyScenario } from '../scenarios/policies.test.kit.ts'
 
 const NOT_POSSIBLE = 'KONOR_ENGINE_NOT_POSSIBLE'
 

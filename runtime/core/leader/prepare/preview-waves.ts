@@ -18,9 +18,9 @@ import { chainOf } from '../../../../policies/resolve-policy.ts'
 import { readerOf } from '../../governance/reader.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
-import { excuseNodes } from '../excuse-nodes.ts'
+import { excuseNodes } from '../waves/excuse-nodes.ts'
 import { groupNamed } from '../state-queries.ts'
-import { countedNodesOf, followersOf } from '../wave-outlook.ts'
+import { countedNodesOf, followersOf } from '../waves/wave-outlook.ts'
 
 const WARNINGS_MAX = 10
 const NAMES_MAX = 3

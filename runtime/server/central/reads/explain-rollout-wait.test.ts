@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { NODE, SYSTEM } from '../../../core/leader/core.test.kit.ts'
-import { NODES, PolicyScenario } from '../../../core/leader/policies.test.kit.ts'
+import { NODES, PolicyScenario } from '../../../core/leader/scenarios/policies.test.kit.ts'
 import { rolloutView } from './rollout-view.ts'
 
 async function withWaves(t: ExecutionContext, waves: string) {

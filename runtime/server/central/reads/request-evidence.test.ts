@@ -1,5 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
-import { TestFleet } from '../../../core/leader/lost-nodes.test.kit.ts'
+import { TestFleet } from '../../../core/leader/scenarios/lost-nodes.test.kit.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { REGISTRY } from '../../../modules.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'

@@ -18,7 +18,7 @@ import { rolloutStepFields } from './step-fields.ts'
 import { stateText } from './lookup.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause } from '../../../core/leader/parse-cause.ts'
-import { waveOutlook } from '../../../core/leader/wave-outlook.ts'
+import { waveOutlook } from '../../../core/leader/waves/wave-outlook.ts'
 
 /** One instant in both journal time and wall clock time. Converts journaled deadlines to timestamps. */
 export interface TimeReference {

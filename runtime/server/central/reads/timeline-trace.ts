@@ -38,7 +38,7 @@ import { requestFindingField } from './request-evidence.ts'
 /** The last traced wave includes all further ones. */
 const WAVES_MAX = 100
 import { firstLineOf } from '../../../core/contract/change-message.ts'
-import { waveOutlook } from '../../../core/leader/wave-outlook.ts'
+import { waveOutlook } from '../../../core/leader/waves/wave-outlook.ts'
 import { describeWave } from '../../../../policies/kit/describe-wave.ts'
 
 /** Maximum steps retained per node. A flapping node retains its first steps and its last. */
