@@ -1,3 +1,4 @@
+import type { PolicyOptions } from '../actors/domain/policy-options.ts'
 import type { CborValue } from '../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../actors/domain/canonical/digest.ts'
 import { KonorError } from '../actors/domain/errors/konor-error.ts'
@@ -12,7 +13,7 @@ export interface DeclaredPolicy {
   readonly name: string
   /** `machine` for a custom statechart. */
   readonly uses: string
-  readonly with: Readonly<Record<string, CborValue>>
+  readonly with: PolicyOptions
   readonly machine?: PolicyMachine | undefined
 }
 

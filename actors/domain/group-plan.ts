@@ -1,4 +1,4 @@
-import type { CborValue } from './canonical/cbor-value.ts'
+import type { PolicyOptions } from './policy-options.ts'
 import type { Digest } from './canonical/digest.ts'
 import type { Pins, Revision } from './revision.ts'
 import type { Bundled } from './layering.ts'
@@ -32,7 +32,7 @@ export interface ResolvedPolicy {
   /** The statechart name, such as `policy:strong@1`. */
   readonly chart: string
   readonly digest: Digest
-  readonly options: Readonly<Record<string, CborValue>>
+  readonly options: PolicyOptions
   /** The policy that takes over when this one finishes. Absent for the last policy. */
   readonly then?: ResolvedPolicy
 }

@@ -1,4 +1,4 @@
-import type { CborValue } from '../domain/canonical/cbor-value.ts'
+import type { PolicyOptions } from '../domain/policy-options.ts'
 import { defineStatechart, type On, type StateConfig } from '../domain/statechart.ts'
 import { emit } from '../domain/instruction.ts'
 import { createdSeqField } from '../domain/fold-version.ts'
@@ -9,7 +9,7 @@ export interface DeclaredPolicyContext {
   readonly namespace?: string | undefined
   /** The built-in policy whose statechart makes the decisions. */
   readonly uses: string
-  readonly with: Readonly<Record<string, CborValue>>
+  readonly with: PolicyOptions
   /** A custom statechart that replaces the built-in one. */
   readonly machine?: StateConfig | undefined
   /** The reason for allowing the policy although it failed its policy check. */

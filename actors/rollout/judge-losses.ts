@@ -47,7 +47,7 @@ function statusOf(context: TrackedRollout, { lost, left, joining, late, successo
   const offered = policyCounts(context).members?.counts
   // A policy that has taken over has no wave until its own first offer.
   if (places.length === 0 || offered === undefined || offeredAtMs === undefined) return 'clear'
-  const budget = budgetOf(offered, policy?.options['failureBudget'] ?? 0)
+  const budget = budgetOf(offered, policy?.options.failureBudget ?? 0)
   const tolerated = Math.max(0, budget - (offered.rejected - offered.rejectedOffline))
   const expected = joining + left
   const online = countWitnesses(context)
@@ -95,7 +95,7 @@ export function exposedNodes(context: RolloutContext): readonly string[] | undef
   const { roster, cohort } = context
   if (roster.passed?.length !== 0) return []
   const gone = roster.places.filter(one => !one.isBaked && (isOpen(one) || one.state === 'replaced'))
-  const budget = budgetOf(cohort.counts ?? NO_COUNTS, context.policy?.options['failureBudget'] ?? 0)
+  const budget = budgetOf(cohort.counts ?? NO_COUNTS, context.policy?.options.failureBudget ?? 0)
   const isWaveLost = gone.length > budget || gone.length >= Math.max(1, cohort.wanted)
   // A successor that has not finished a bake does not make up for a loss.
   if (roster.losses.status === 'lost' || (roster.hasLost && !roster.hasBaked && isWaveLost))

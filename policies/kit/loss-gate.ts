@@ -180,7 +180,7 @@ function timeOut(run: Run): void {
   else run.instruct(send(rolloutAddress(group, revision), { type: 'UNDO', reason: TIMED_OUT }))
 }
 
-function optionMs({ options }: PolicyContext, name: string): number | undefined {
+function optionMs({ options }: PolicyContext, name: 'bake' | 'progressTimeout'): number | undefined {
   const option = options[name]
   return typeof option === 'string' && isDuration(option) ? durationMs(option) : undefined
 }

@@ -1,3 +1,4 @@
+import { optionNamed } from '../../actors/domain/policy-options.ts'
 import {
   type AnyStatechart,
   defineStatechart,
@@ -65,7 +66,7 @@ function statechartOfMachine(
     delays: Object.fromEntries(
       delaysIn(machine).map(delay => [
         delay,
-        (context: PolicyContext) => delayMs(delay, context, defaults[delay]),
+        (context: PolicyContext) => delayMs(delay, context, optionNamed(defaults, delay)),
       ]),
     ),
   })
@@ -127,9 +128,12 @@ function isLiteralDuration(delay: string): boolean {
  */
 function delayMs(delay: string, { options, calendar }: PolicyContext, byDefault: unknown): number {
   if (delay === 'calendar') return calendar?.waitMs ?? 0
-  if (delay === 'bakeTimeout' && options[delay] === undefined)
-    return BAKE_TIMEOUT_PARTS.reduce((sumMs, part) => sumMs + durationMs(String(options[part])), 0)
-  const option = isLiteralDuration(delay) ? undefined : (options[delay] ?? byDefault)
+  if (delay === 'bakeTimeout' && optionNamed(options, delay) === undefined)
+    return BAKE_TIMEOUT_PARTS.reduce(
+      (sumMs, part) => sumMs + durationMs(String(optionNamed(options, part))),
+      0,
+    )
+  const option = isLiteralDuration(delay) ? undefined : (optionNamed(options, delay) ?? byDefault)
   return durationMs(String(option ?? delay))
 }
 

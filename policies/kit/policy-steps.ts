@@ -1,3 +1,4 @@
+import { optionNamed } from '../../actors/domain/policy-options.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import type { Cohort } from '../../actors/domain/cohort.ts'
@@ -49,7 +50,7 @@ export function policySteps(chart: StateConfig, options: Options): readonly Poli
     if (event === 'PROMOTE' || event === 'RESUME') current = start(event.toLowerCase(), wave, from)
     if (wait !== undefined) {
       const verb = current === undefined ? 'wait' : 'bake'
-      const time = String(options[wait] ?? wait)
+      const time = String(optionNamed(options, wait) ?? wait)
       const watch = options['watchRequests'] === true ? ' and watch requests' : ''
       if (time !== '0s') current = start(`${verb} ${time}${watch}`, wave, from)
       baked = { wave }

@@ -1,5 +1,5 @@
+import type { PolicyOptions } from '../../actors/domain/policy-options.ts'
 import type { Address } from '../../actors/domain/address.ts'
-import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { WavePlan, WaveReach } from '../../actors/domain/cohort.ts'
 import type { Counts } from '../../actors/domain/counts.ts'
 import type { ActorEvent } from '../../actors/domain/instruction.ts'
@@ -14,7 +14,7 @@ export interface PolicyContext {
   /** The offer upgrade that executes the intents. Absent if the rollout of `group` does. */
   readonly steers?: Address<'upgrade'>
   /** Options with defaults applied. Durations stay as written. */
-  readonly options: Readonly<Record<string, CborValue>>
+  readonly options: PolicyOptions
   readonly counts: Counts
   /**
    * The same counts, only for nodes on which processes read the group. If such nodes exist, these counts decide.

@@ -1,3 +1,4 @@
+import { optionNamed } from '../../actors/domain/policy-options.ts'
 import {
   appliedOf,
   budgetOf,
@@ -52,10 +53,8 @@ export const policyGuards = {
   },
   /** The list option `of` has no further wave. */
   'last-wave': (context: PolicyContext, _: unknown, { of }: { readonly of: string }) => {
-    const {
-      plan,
-      options: { [of]: waves },
-    } = context
+    const { plan, options } = context
+    const waves = optionNamed(options, of)
     if (plan !== undefined) return plan !== null && (plan.next !== 'wave' || skipsRemainingWaves(context))
     return !Array.isArray(waves) || (context.wave ?? 0) >= waves.length || skipsRemainingWaves(context)
   },
@@ -86,10 +85,10 @@ export const policyGuards = {
     { options, losses }: PolicyContext,
     _: unknown,
     { name, is }: { readonly name: string; readonly is: CborValue },
-  ) => (name === 'onTimeout' && losses?.status === 'offline' ? 'pause' : options[name]) === is,
+  ) => (name === 'onTimeout' && losses?.status === 'offline' ? 'pause' : optionNamed(options, name)) === is,
   /** Option `name` is set and is not an empty list. */
   'option-given': ({ options }: PolicyContext, _: unknown, { name }: { readonly name: string }) =>
-    Object.hasOwn(options, name) && [options[name] ?? []].flat().length > 0,
+    Object.hasOwn(options, name) && [optionNamed(options, name) ?? []].flat().length > 0,
   and: (context: PolicyContext, event: unknown, { guards }: Operands): boolean =>
     guards.every(guard => guardHolds(guard, context, event)),
   or: (context: PolicyContext, event: unknown, { guards }: Operands): boolean =>

@@ -1,3 +1,4 @@
+import { optionNamed } from '../../actors/domain/policy-options.ts'
 import { policyRunAddress, rolloutAddress } from '../../actors/domain/addresses.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { isRepeating, type WaveList, type WaveSize } from '../../actors/domain/cohort.ts'
@@ -123,7 +124,7 @@ function checkEffect(
 /** Returns every wave that an offer can name. */
 export function waveListOf(options: PolicyContext['options'], to: OfferTo): WaveList {
   if (isLiteral(to)) return { waves: [to], hasRest: false }
-  const waves = [options['option' in to ? to.option : to.nextOf]]
+  const waves = [optionNamed(options, 'option' in to ? to.option : to.nextOf)]
     .flat()
     .map(wave => wave ?? '100%') as readonly WaveSize[]
   return { waves, hasRest: 'nextOf' in to && to.rest === true }
@@ -146,14 +147,14 @@ function isLiteral(to: OfferTo): to is WaveSize {
 
 function waveSizeOf({ options, wave = 0 }: PolicyContext, to: OfferTo): WaveSize | null {
   if (isLiteral(to)) return to
-  if ('option' in to) return (options[to.option] ?? null) as WaveSize | null
-  const waves = options[to.nextOf] as readonly WaveSize[] | undefined
+  if ('option' in to) return (optionNamed(options, to.option) ?? null) as WaveSize | null
+  const waves = optionNamed(options, to.nextOf) as readonly WaveSize[] | undefined
   return waves?.[wave] ?? null
 }
 
 function wavesOf({ options }: PolicyContext, to: OfferTo): number {
   const waves: CborValue | undefined =
-    typeof to === 'object' && 'nextOf' in to ? options[to.nextOf] : undefined
+    typeof to === 'object' && 'nextOf' in to ? optionNamed(options, to.nextOf) : undefined
   return Array.isArray(waves) ? waves.length : 1
 }
 

@@ -1,3 +1,4 @@
+import type { PolicyOptions } from '../../actors/domain/policy-options.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { StateConfig } from '../../actors/domain/statechart.ts'
 import type { PolicyEvent } from './context.ts'
@@ -35,8 +36,10 @@ export interface PolicyDefinition {
   /** One sentence that describes when the policy commits. */
   readonly summary: string
   /** JSON Schema (2020-12) of `spec.with`. */
-  readonly options: Readonly<Record<string, CborValue>>
-  readonly defaults: Readonly<Record<string, CborValue>>
+  readonly options: Readonly<Record<string, CborValue>> & {
+    readonly properties?: { readonly [name in keyof PolicyOptions]?: CborValue }
+  }
+  readonly defaults: PolicyOptions
   readonly machine: StateConfig<PolicyNames>
   /**
    * The earlier version and defaults that plan digests use for this policy. Approvals are bound to the digest, so they

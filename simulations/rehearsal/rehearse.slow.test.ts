@@ -82,7 +82,7 @@ test('a strong group with an offline node rolls back and names the node', async 
 })
 
 test('the rehearsal reports a pause if the policy pauses on a stage timeout', async t => {
-  const options = { stageTimeout: '3m', onStageTimeout: 'pause' }
+  const options = { stageTimeout: '3m', onStageTimeout: 'pause' } as const
   const [outcome] = await play({ uses: 'strong', options, offline: ['n7', 'n8'] })
   t.like(outcome, { end: 'paused', reason: 'stage-timeout', because: 'n7, n8 are offline' })
 })
@@ -92,7 +92,7 @@ test('calendars are open, waves select nodes by label, and manual waves are prom
   const options = {
     windows: [{ from: '10:00', to: '11:00' }],
     then: { uses: 'gradual', with: { waves, bake: '1m', promote: 'manual' } },
-  }
+  } as const
   const [outcome] = await play({ uses: 'constrained', options })
   t.like(outcome, { end: 'committed', reason: null })
   const lineIndexOf = (what: string) => outcome?.story.findIndex(line => line.includes(what)) ?? -1

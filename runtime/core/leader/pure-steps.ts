@@ -1,3 +1,4 @@
+import type { PolicyOptions } from '../../../actors/domain/policy-options.ts'
 import { type Calendar, calendarAt } from '../../lib/calendar/calendar-at.ts'
 import type { GroupRevision } from '../../../actors/group/context.ts'
 import { rolloutAddress, jobAddress } from '../../../actors/domain/addresses.ts'
@@ -102,7 +103,7 @@ const calendarStep: StepExecutor = {
       const { group, revision, options } = effect.data as unknown as {
         readonly group: string
         readonly revision: number
-        readonly options: Calendar
+        readonly options: Pick<PolicyOptions, keyof Calendar> & Calendar
       }
       const lastMs = lastRollout(view, group, revision)
       return { event: { type: 'CALENDAR', ...calendarAt(options, wallMs, lastMs) } }

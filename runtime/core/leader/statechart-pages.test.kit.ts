@@ -1,3 +1,4 @@
+import { optionNamed } from '../../../actors/domain/policy-options.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { AnyStatechart } from '../../../actors/domain/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
@@ -77,10 +78,13 @@ function onePolicy(policy: PolicyDefinition): string[] {
     '| option | default | meaning |',
     '| --- | --- | --- |',
     ...Object.entries(properties)
-      .filter(([option]) => base === undefined || base.defaults[option] !== defaults[option])
+      .filter(
+        ([option]) =>
+          base === undefined || optionNamed(base.defaults, option) !== optionNamed(defaults, option),
+      )
       .map(
         ([option, { description = '' }]) =>
-          `| \`${option}\` | ${defaultText(defaults[option])} | ${description} |`,
+          `| \`${option}\` | ${defaultText(optionNamed(defaults, option))} | ${description} |`,
       ),
     '',
     ...(base

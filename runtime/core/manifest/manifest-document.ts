@@ -1,3 +1,4 @@
+import type { PolicyOptions } from '../../../actors/domain/policy-options.ts'
 import { type Address, addressNamed, configSetAddress } from '../../../actors/domain/address.ts'
 import type { StateConfig } from '../../../actors/domain/statechart.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
@@ -68,7 +69,7 @@ export interface PolicyDocument {
   readonly labels: Labels
   /** A built-in policy's name, or `machine` for a custom statechart. */
   readonly uses: string
-  readonly with: Readonly<Record<string, CborValue>>
+  readonly with: PolicyOptions
   readonly machine?: StateConfig
   /** The reason to use the policy although the model checker found a counterexample. */
   readonly unverified?: string

@@ -206,10 +206,7 @@ function missingProof(
   { deciding: counts, offered }: CommitCounts,
 ): string | undefined {
   const { options, offers } = policyOf(model)
-  const needed = Math.max(
-    1,
-    requiredNodeCount(counts, options['quorum'] ?? 'majority', options['floor'] ?? 0),
-  )
+  const needed = Math.max(1, requiredNodeCount(counts, options.quorum ?? 'majority', options.floor ?? 0))
   if (countHavingRevision(counts) - counts.rejected >= needed) return undefined
   const quorum = `the quorum is ${needed}, and`
   if (!haveAllResponded(offered)) {
@@ -220,7 +217,7 @@ function missingProof(
     return `${quorum} ${why}: wait for \`offered-applied\` or \`quorum-applied\` before \`commit\``
   }
   const failed = unavailableOf(policyOf(model), offered)
-  const budget = budgetOf(offered, options['failureBudget'] ?? 0)
+  const budget = budgetOf(offered, options.failureBudget ?? 0)
   if (failed <= budget) return undefined
   const advice =
     offered.rejected > budget

@@ -501,7 +501,7 @@ class Draft {
     const lost = this.nodes
       .filter(one => one.isLost === true && one.isDismissed !== true)
       .map(({ node }) => node)
-    if (lost.length > budgetOf(cohort?.counts ?? counts, policy?.options['failureBudget'] ?? 0))
+    if (lost.length > budgetOf(cohort?.counts ?? counts, policy?.options.failureBudget ?? 0))
       this.#ignoredLosses = lost
   }
 }

@@ -45,17 +45,17 @@ export function assumptionNotes({
 }: Pick<RehearsalSpec, 'topology' | 'change'>): readonly string[] {
   const policies = [...topology.policies, ...change.policies].flatMap(policyChain)
   const usesCalendar = policies.some(({ uses }) => uses === 'constrained')
-  const needsManualPromotion = policies.some(({ with: options }) => options['promote'] === 'manual')
+  const needsManualPromotion = policies.some(({ with: options }) => options.promote === 'manual')
   const declared = new Set([...topology.policies, ...change.policies].map(({ name }) => name))
   const builtIn = [
     ...[...topology.groups, ...change.groups].map(({ policy }) => policy),
-    ...policies.map(one => one.with['then']),
+    ...policies.map(one => one.with.then),
   ].flatMap((name): Described[] =>
     typeof name === 'string' && !declared.has(name) ? [{ uses: name, with: {} }] : [],
   )
   const watchesRequests = [...policies, ...builtIn].some(
     ({ uses, with: options }) =>
-      (options['watchRequests'] ?? builtInPolicies.get(uses)?.defaults['watchRequests']) === true,
+      (options.watchRequests ?? builtInPolicies.get(uses)?.defaults.watchRequests) === true,
   )
   return [
     ...(watchesRequests ? ['the rehearsal assumes that no request fails'] : []),

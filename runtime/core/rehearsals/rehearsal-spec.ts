@@ -1,4 +1,4 @@
-import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { PolicyOptions } from '../../../actors/domain/policy-options.ts'
 import { type Layering, layeringField } from '../../../actors/domain/layering.ts'
 import type { StateConfig } from '../../../actors/domain/statechart.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
@@ -71,7 +71,7 @@ export function isCausedByChange(fault: InjectedFault): boolean {
 export interface PolicyShape {
   readonly name: string
   readonly uses: string
-  readonly with: Readonly<Record<string, CborValue>>
+  readonly with: PolicyOptions
   /** Set for a custom statechart. */
   readonly machine?: StateConfig
 }

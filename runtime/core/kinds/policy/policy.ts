@@ -1,3 +1,4 @@
+import { optionNamed } from '../../../../actors/domain/policy-options.ts'
 import { builtInPolicies, RESERVED_POLICY_NAMES } from '../../../../policies/built-in.ts'
 import { checkMachine, type OfferParameter, offersIn } from '../../../../policies/kit/check-machine.ts'
 import type { PolicyMachine } from '../../../../policies/kit/policy-statechart.ts'
@@ -150,8 +151,7 @@ function checkUse(
   const wrong = (used.check?.(options) ?? []).map(one => problemAt([...within, ...one.at], one.message))
   if (wrong.length > 0) return wrong
   const { then } = options
-  const follows =
-    typeof then === 'object' ? checkUse(then as unknown as PolicyUse, [...within, 'then'], known, checks) : []
+  const follows = typeof then === 'object' ? checkUse(then, [...within, 'then'], known, checks) : []
   return follows.length > 0 ? follows : checks.json(options, ['spec', ...within])
 }
 
@@ -171,7 +171,7 @@ function checkCustomMachine(
   const problems = [
     ...offersIn(machine, options).flatMap(offer => checkWaves(offer, options, checks)),
     ...(isFields(then) && typeof then['uses'] === 'string'
-      ? checkUse(then as unknown as PolicyUse, ['with', 'then'], policies, checks)
+      ? checkUse(then, ['with', 'then'], policies, checks)
       : []),
   ]
   return problems.length > 0 ? problems : checks.json(options, ['spec', 'with'])
@@ -184,7 +184,7 @@ function checkWaves({ name, to, at }: OfferParameter, options: PolicyDocument['w
   if (typeof option !== 'string') return checks.fits(schema, to, pointerOf(['spec', 'machine', ...at]))
   return checks.fits(
     nextOf === undefined ? schema : waveList,
-    options[option],
+    optionNamed(options, option),
     pointerOf(['spec', 'with', option]),
   )
 }

@@ -1,3 +1,4 @@
+import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
 import { DOCUMENT_STATECHART } from '../../../../actors/document/statechart.ts'
 import {
@@ -90,7 +91,7 @@ export type PolicyChange = {
   readonly name: string
   readonly namespace?: string
   readonly uses: string
-  readonly with: Readonly<Record<string, CborValue>>
+  readonly with: PolicyOptions
   readonly machine?: StateConfig
   readonly unverified?: string
   readonly bounded?: string

@@ -102,8 +102,10 @@ export function isRevert(
   return layers.every(revertsLayers) && [...changes, ...own.changes].every(revertsPath)
 }
 
+const URGENT_TIMEOUTS = ['prepareTimeout', 'applyTimeout', 'progressTimeout'] as const
+
 /** Returns the longest value of a timeout option in a policy chain. */
-function longest(policy: ResolvedPolicy, option: string): string | undefined {
+function longest(policy: ResolvedPolicy, option: (typeof URGENT_TIMEOUTS)[number]): string | undefined {
   return chainOf(policy)
     .flatMap(({ options }) => (typeof options[option] === 'string' ? [options[option]] : []))
     .sort((a, b) => durationMs(b) - durationMs(a))[0]
@@ -122,9 +124,9 @@ export function eventualPolicy(options: ResolvedPolicy['options'] = {}): Resolve
 export function urgentPolicy(own: ResolvedPolicy): ResolvedPolicy {
   const last = chainOf(own).at(-1) ?? own
   if (/^policy:(strong|eventual)@/.test(last.chart)) return last
-  const budget = last.options['failureBudget']
+  const budget = last.options.failureBudget
   const tolerated = typeof budget === 'string' ? Math.min(99, Number.parseInt(budget, 10) || 0) : 0
-  const timeouts = ['prepareTimeout', 'applyTimeout', 'progressTimeout'].flatMap(option => {
+  const timeouts = URGENT_TIMEOUTS.flatMap(option => {
     const value = longest(own, option)
     return value === undefined ? [] : [[option, value] as const]
   })
@@ -139,7 +141,7 @@ export function settleField(
   const timeoutsMs = groups.flatMap(({ group, policy }) => {
     const isSlow = view.listBelow(`sub/${group}/`).some(record => hasSlowProcess(contextOf(record).known))
     return chainOf(policy)
-      .filter(({ options }) => typeof options['applyTimeout'] === 'string')
+      .filter(({ options }) => typeof options.applyTimeout === 'string')
       .map(({ options }) => applyTimeoutMsOf(options, isSlow))
   })
   return timeoutsMs.length === 0 ? {} : { settleMs: Math.max(...new Set(timeoutsMs)) + SETTLE_MARGIN_MS }

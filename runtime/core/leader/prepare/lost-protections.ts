@@ -1,5 +1,6 @@
 // Compares two policy chains by what lets a bad change reach more nodes, or reach them sooner.
 
+import type { PolicyOptionName } from '../../../../actors/domain/policy-options.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { isEachWave, isRepeating, isStepWave, type WaveSize } from '../../../../actors/domain/cohort.ts'
@@ -28,7 +29,7 @@ type IsWeaker = (before: CborValue, after: Value, at: Circumstances) => boolean
 
 /** The size that is assumed for a group without nodes. */
 const NODES_ASSUMED = 100
-const MACHINE_OPTIONS = new Set([
+const MACHINE_OPTIONS: ReadonlySet<string> = new Set<PolicyOptionName>([
   'waves',
   'cohort',
   'bake',
@@ -48,7 +49,7 @@ const isShorter: IsWeaker = (before, after) => msOf(after) < msOf(before)
 const isLarger: IsWeaker = (before, after, at) => after !== undefined && exceeds(after, before, at)
 const isSmaller: IsWeaker = (before, after, at) => after !== undefined && exceeds(before, after, at)
 
-const OPTIONS: readonly (readonly [option: string, loss: string, isWeaker: IsWeaker])[] = [
+const OPTIONS: readonly (readonly [option: PolicyOptionName, loss: string, isWeaker: IsWeaker])[] = [
   ['bake', 'a shorter bake', isShorter],
   // A percentage counts the updated nodes, so in a small first wave it allows fewer failures than a number.
   [
@@ -139,7 +140,12 @@ function comparable(policy: ResolvedPolicy): ResolvedPolicy {
 }
 
 /** Returns the option of the policy that takes the place of `old`. If none does, any policy may provide it. */
-function counterpartsOf(old: ResolvedPolicy, option: string, before: Chain, after: Chain): readonly Value[] {
+function counterpartsOf(
+  old: ResolvedPolicy,
+  option: PolicyOptionName,
+  before: Chain,
+  after: Chain,
+): readonly Value[] {
   const isAlike = ({ chart }: ResolvedPolicy): boolean => chart === old.chart
   const [was, is] = [before.filter(isAlike), after.filter(isAlike)]
   const own = was.length === is.length ? is[was.indexOf(old)]?.options[option] : undefined

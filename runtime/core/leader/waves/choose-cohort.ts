@@ -225,7 +225,7 @@ function reachField(
   { members, wanted, awaited }: Pick<CohortSelection, 'members' | 'wanted' | 'awaited'>,
   nodes: readonly WaveNode[],
 ): Pick<CohortSelection, 'reach'> {
-  if (cohort?.counts !== null || policy?.options['skipEmptyWaves'] !== true) return {}
+  if (cohort?.counts !== null || policy?.options.skipEmptyWaves !== true) return {}
   const online = nodes.filter(({ offline }) => !offline)
   const next = { ...cohort, members }
   const addsNode = online.some(

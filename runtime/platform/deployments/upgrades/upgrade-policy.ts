@@ -26,11 +26,10 @@ export function upgradePolicy(
   const policy = policyNamed(view, name, pendingPolicies)
   if (policy === undefined) throw refusal('it does not exist')
   if (policy.chart !== statechartNameOf(gradual)) throw refusal('it does not use gradual')
-  if ([policy.options['checks'] ?? []].flat().length > 0)
+  if ([policy.options.checks ?? []].flat().length > 0)
     throw refusal('its checks measure nodes, and deployments have no nodes')
-  if (policy.options['watchRequests'] === true)
-    throw refusal('it watches requests, and deployments count none')
-  if ([policy.options['waves']].flat().some(isRepeating))
+  if (policy.options.watchRequests === true) throw refusal('it watches requests, and deployments count none')
+  if ([policy.options.waves].flat().some(isRepeating))
     throw refusal('an upgrade fixes its waves when it starts, so list them without `each` or `step`')
   // A slow approval must not roll back a database.
   return { name, chart: policy.chart, options: { ...policy.options, onTimeout: 'pause' } }

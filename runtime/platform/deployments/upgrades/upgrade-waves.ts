@@ -164,10 +164,7 @@ function membersOf(view: StateView, upgrade: UpgradeContext, all: readonly Deplo
   )
   const counted = members.filter(one => !isSkipped(upgrade, one))
   const failed = counted.filter(hasFailed).length
-  const budget = budgetOf(
-    { ...NO_COUNTS, nodes: counted.length },
-    upgrade.policy.options['failureBudget'] ?? 0,
-  )
+  const budget = budgetOf({ ...NO_COUNTS, nodes: counted.length }, upgrade.policy.options.failureBudget ?? 0)
   if (failed < counted.length || failed > budget) return { members, isSpent: false }
   // A wave proves nothing until one deployment runs the version.
   if (members.length === participants.length) return { members, isSpent: true }

@@ -1,5 +1,5 @@
+import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
-import type { DeclaredPolicyContext } from '../../../../actors/policy/statechart.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { type Excuses, isExcused } from '../../../../actors/rollout/judged-status.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
@@ -154,7 +154,7 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
       candidateMs: applyTimeoutMsOf(rollout?.policy?.options ?? {}, true),
     },
     processes: context.processes,
-    watchRequests: [...chain, rollout?.policy?.options].some(options => options?.['watchRequests'] === true),
+    watchRequests: [...chain, rollout?.policy?.options].some(options => options?.watchRequests === true),
     cohort: rollout?.cohort,
     excuses: { candidate: rollout, committed: contextAt(view, rolloutAddress(group, context.tracked ?? 0)) },
     isHeld: rollout !== undefined && (rollout.paused || isFrozenFor(view, rollout)),
@@ -233,11 +233,11 @@ function candidateOf({ candidate }: GroupContext, rollout: RolloutContext): Cand
   const options = rollout.policy?.options ?? {}
   const bake = bakeRulesOf(options)
   return {
-    ...(bake && { bake: options['watchRequests'] === true ? { ...bake, watchRequests: true } : bake }),
+    ...(bake && { bake: options.watchRequests === true ? { ...bake, watchRequests: true } : bake }),
     ...leaseOf(candidate, rollout),
     ...generationOf(candidate),
     activate: rollout.activate && !rollout.paused,
-    prepareTimeoutMs: durationOf(options['prepareTimeout'], PREPARE_TIMEOUT_DEFAULT),
+    prepareTimeoutMs: durationOf(options.prepareTimeout, PREPARE_TIMEOUT_DEFAULT),
     applyTimeoutMs: applyTimeoutMsOf(options, false),
   }
 }
@@ -258,27 +258,26 @@ function leaseOf(
  * rollout, and restored content had no rollout at all. Any policy in a chain may have set a process's timeout, so the
  * longest wins.
  */
-function applyTimeoutOf(chain: readonly DeclaredPolicyContext['with'][], isSlow: boolean): number {
+function applyTimeoutOf(chain: readonly PolicyOptions[], isSlow: boolean): number {
   const timeoutsMs = chain
-    .filter(options => options['applyTimeout'] !== undefined)
+    .filter(options => options.applyTimeout !== undefined)
     .map(options => applyTimeoutMsOf(options, isSlow))
   return timeoutsMs.length === 0 ? applyTimeoutMsOf({}, isSlow) : Math.max(...timeoutsMs)
 }
 
-function optionsOfChain(view: StateView, { policy }: GroupContext): readonly DeclaredPolicyContext['with'][] {
-  const chain: DeclaredPolicyContext['with'][] = []
-  let next: CborValue | undefined = policy
+function optionsOfChain(view: StateView, { policy }: GroupContext): readonly PolicyOptions[] {
+  const chain: PolicyOptions[] = []
+  let next: PolicyOptions['then'] = policy
   for (let left = POLICY_CHAIN_MAX; next !== undefined && left > 0; left--) {
     const options = optionsOf(view, next)
     chain.push(options)
-    next = options['then']
+    next = options.then
   }
   return chain
 }
 
 /** Returns all options of a policy, given by name or inline in another policy's `then`. */
-function optionsOf(view: StateView, policy: CborValue): DeclaredPolicyContext['with'] {
-  const described = policy as unknown as string | Pick<DeclaredPolicyContext, 'uses' | 'with'>
+function optionsOf(view: StateView, described: NonNullable<PolicyOptions['then']>): PolicyOptions {
   if (typeof described !== 'string')
     return { ...builtInPolicies.get(described.uses)?.defaults, ...described.with }
   const record = view.get(policyAddress(described))

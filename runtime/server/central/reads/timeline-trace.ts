@@ -158,13 +158,13 @@ export class TimelineTrace {
     const last = this.waves.at(-1)
     if (last !== undefined && last.offer === cohort?.offer) return last
     if (last !== undefined && this.waves.length >= WAVES_MAX) return last
-    const planned = policy?.options['waves'] as readonly WaveSize[] | undefined
+    const planned = policy?.options.waves
     const isPlanned =
       cohort !== undefined &&
       Array.isArray(planned) &&
       (cohort.plan !== undefined || planned.length === cohort.of)
     // A skipped wave starts and ends within one record, so no state shows it.
-    if (isPlanned && policy?.options['skipEmptyWaves'] === true)
+    if (isPlanned && policy?.options.skipEmptyWaves === true)
       for (const target of skippedTargets(planned, cohort, last))
         this.waves.push({
           ...now,
