@@ -15,7 +15,7 @@ export type PolicyOptions = {
   readonly cohort?: WaveSize
   readonly control?: WaveSize
   readonly skipEmptyWaves?: boolean
-  readonly salt?: string
+  readonly salt?: string | number
   readonly promote?: 'automatic' | 'manual' | 'once'
   readonly then?: string | { readonly uses: string; readonly with?: PolicyOptions }
 

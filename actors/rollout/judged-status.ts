@@ -133,7 +133,9 @@ export function excuseWithStatus(
 
 /** Returns the excuses for the rollback of a candidate, to which no node has responded yet. */
 export function excusesForRestore(excused: readonly Excuse[]): readonly Excuse[] {
-  return excused.map(({ counted: _, ...one }) => (one.isOffline ? one : { ...one, counted: 'awaited' }))
+  return excused.map(({ counted: _counted, ...one }) =>
+    one.isOffline ? one : { ...one, counted: 'awaited' },
+  )
 }
 
 /** Counts the live nodes that have neither applied nor rejected the revision. A node without its process cannot. */

@@ -32,7 +32,7 @@ export function withWavePassed({ roster, cohort, counts }: TrackedRollout): Rost
 
 /** Implements `rollout resume`: any node may take each open place. */
 export function withPlacesReleased({ roster }: TrackedRollout): Roster {
-  const release = ({ exit: _, ...place }: Place): Place => {
+  const release = ({ exit: _exit, ...place }: Place): Place => {
     if (place.state === 'joining') return withoutProcess(place)
     return isOpen(place) ? { ...place, state: 'vacant' } : place
   }
@@ -131,7 +131,7 @@ function placeAfter(
   return occupied(context, isForgotten ? withoutProcess(place) : place, judgedStatus(context, node, after))
 }
 
-function withoutProcess({ processes: _, ...place }: Place): Place {
+function withoutProcess({ processes: _processes, ...place }: Place): Place {
   return { ...place, needsProcess: false }
 }
 

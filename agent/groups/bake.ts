@@ -114,7 +114,7 @@ export function withRules(bake: Bake, rules: Bake['rules']): Bake {
   const names = ['bakeMs', 'maxRestarts', 'applyTimeoutMs', 'watchRequests'] as const
   if (names.every(name => bake.rules[name] === rules[name])) return bake
   const reopened = [...bake.processes].map(
-    ([process, { bakedAt: _, ...known }]): [string, TrackedProcess] => [
+    ([process, { bakedAt: _bakedAt, ...known }]): [string, TrackedProcess] => [
       process,
       known.run.is === 'baked' ? { ...known, run: { ...known.run, is: 'baking' } } : known,
     ],

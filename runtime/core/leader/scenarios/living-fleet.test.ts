@@ -55,7 +55,7 @@ for (const [fault, inject] of Object.entries(FAULTS)) {
     t.is(fleet.core.job(fleet.rollout.job).outcomes[0]?.outcome, 'aborted')
     await fleet.run(MINUTE_MS)
     t.is(fleet.view.state, 'steady')
-    t.is((await unwritableDisks.evaluate(fleet.core.leader.view))?.length, Number(fault.endsWith('disk')))
+    t.is(unwritableDisks.evaluate(fleet.core.leader.view)?.length, Number(fault.endsWith('disk')))
   })
 
   test(`one node of two is not excused because ${fault}`, async t => {

@@ -136,7 +136,7 @@ const KINDS: Readonly<Record<string, KindText>> = {
   },
   'unwritable-disk': {
     title: 'agent cannot write to its disk',
-    advice: 'Free some space on the node, or repair its disk. The agent then catches up by itself.',
+    advice: 'Free some space on the node, or repair its disk. The agent then catches up automatically.',
   },
   'waiting-rollout': { title: 'rollout needs manual action' },
 }
