@@ -98,6 +98,8 @@ export interface ProcessBakes {
   /** The nodes that run the process on the candidate now. */
   readonly nodes: number
   readonly baked: number
+  /** The process started during a node's bake, and ended before finishing it. Its agent took it for a command. */
+  readonly endedOn?: string
 }
 
 /** The counts of some nodes, and of those among them on which processes read the group. */

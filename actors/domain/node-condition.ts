@@ -7,10 +7,11 @@ import type { Revision } from './revision.ts'
  * - `missing`: a process is gone, or cannot receive changes.
  * - `failing`: a process cannot start.
  * - `crashing`: a process starts, and keeps crashing.
+ * - `hung`: a process no longer answers its agent.
  * - `unhealthy`: a process reports that it is unhealthy.
  * - `unwritable`: the agent cannot write even a small file.
  */
-export type FaultCause = 'missing' | 'failing' | 'crashing' | 'unhealthy' | 'unwritable'
+export type FaultCause = 'missing' | 'failing' | 'crashing' | 'hung' | 'unhealthy' | 'unwritable'
 
 export type Fault = {
   readonly cause: FaultCause

@@ -71,6 +71,8 @@ export interface ProcessReport {
   readonly exits?: number
   /** The process crashed three times in close succession, and has not stayed up since. */
   readonly looping?: true
+  /** The process served requests, and no longer answers its agent. Only groups with `watchRequests` detect that. */
+  readonly hung?: true
   /** The process needs minutes to apply a revision, so its node gets a longer apply timeout. */
   readonly slow?: true
   /** The process applies a revision by restarting. */

@@ -37,6 +37,7 @@ export function wasBroken(candidate: RevisionRef, status: CountedNode): boolean 
 /** Whether a rejection only repeats a fault. The fold depends on these texts of the agent, so they must not change. */
 function isSymptom(reason: string, { cause, process }: Fault): boolean {
   if (cause === 'unhealthy') return reason.startsWith(`${process} did not become healthy in time: `)
+  if (cause === 'hung') return reason.startsWith(`${process} did not acknowledge in time`)
   const subject = reason.replace(/^crash-loop: /, '')
   const isCrash = subject !== reason || reason.startsWith(`${process} disconnected `)
   return (

@@ -49,8 +49,8 @@ function reportedCounts({ counts, programs, cohort }: RolloutContext): PolicyCou
   return { group, members: cohort.counts === null ? undefined : pair(cohort.counts, cohort.programs) }
 }
 
-export function isProcessBaked({ places, nodes, baked }: ProcessBakes): boolean {
-  return 3 * baked >= 2 * Math.min(places, nodes)
+export function isProcessBaked({ places, nodes, baked, endedOn }: ProcessBakes): boolean {
+  return 3 * baked >= 2 * Math.min(places, endedOn === undefined ? nodes : Math.max(1, nodes))
 }
 
 /** Whether other nodes cannot finish the bake for this one. */
@@ -83,10 +83,9 @@ export function gatherEvidence(
   return { ...(judged && { judged }), ...tally, added, departures: before?.departures ?? 0 }
 }
 
-/** Counts the places of each process. A count that an earlier selection of this wave fixed stays. */
+/** Counts the places of each process. The names and counts that an earlier selection of this wave fixed stay. */
 function placesOf(rollout: RolloutContext, members: readonly ReportedNode[]): readonly ProcessBakes[] {
-  const fixed = new Map(rollout.cohort?.evidence?.bakes.map(({ process, places }) => [process, places]))
-  const found = new Map([...fixed.keys()].map(process => [process, 0]))
+  const found = new Map<string, number>()
   for (const { node, told } of members) {
     const isAdded = !hasWavePassed(rollout, node)
     const { services = [], unbaked = [] } = told.condition ?? {}
@@ -95,9 +94,17 @@ function placesOf(rollout: RolloutContext, members: readonly ReportedNode[]): re
       if (isAdded || !unbaked.includes(process))
         found.set(process, (found.get(process) ?? 0) + Number(isAdded))
   }
-  return [...found]
-    .slice(0, TALLIED_PROCESSES_MAX)
-    .map(([process, places]) => ({ process, places: fixed.get(process) || places, nodes: 0, baked: 0 }))
+  const fixed = rollout.cohort?.evidence?.bakes ?? []
+  const named =
+    fixed.length > 0
+      ? fixed
+      : [...found].slice(0, TALLIED_PROCESSES_MAX).map(([process, places]) => ({ process, places }))
+  return named.map(one => ({
+    ...one,
+    places: one.places || (found.get(one.process) ?? 0),
+    nodes: 0,
+    baked: 0,
+  }))
 }
 
 /** Applies the change of one node to the cohort's evidence, and requests a selection if the excuses may change. */
@@ -115,11 +122,27 @@ export function withEvidenceOfNode(rollout: RolloutContext, event: SubscriptionC
     askedSeq: cohort.askedSeq ?? (mayChangeExcuses(rollout, event) ? at.seq : null),
     evidence: {
       ...evidence,
-      ...withNodeTallied(rollout, withNodeTallied(rollout, evidence, node, before, -1), node, after, 1),
+      ...withNodeTallied(
+        rollout,
+        withNodeTallied(rollout, withEndedProcesses(evidence, event), node, before, -1),
+        node,
+        after,
+        1,
+      ),
       ...(replaced !== is && { judged: recounted(rollout, evidence.judged, node, replaced, is) }),
       departures: hasLeft ? departuresWith(rollout, evidence, node, was) : evidence.departures,
     },
   }
+}
+
+function withEndedProcesses({ bakes, owing }: Tally, { node, before, after }: SubscriptionChanged): Tally {
+  const { services, gone = [] } = after?.condition ?? {}
+  const hasEnded = (name: string): boolean =>
+    before?.programs === 'running' &&
+    before.condition?.unbaked?.includes(name) === true &&
+    services?.includes(name) === false &&
+    gone.every(({ process }) => process !== name)
+  return { owing, bakes: bakes.map(one => (hasEnded(one.process) ? { ...one, endedOn: node } : one)) }
 }
 
 /** The bake starts again after more than a third of the wave has left. So does the count. */

@@ -38,10 +38,18 @@ export function isCrashLoop(cause: FaultCause): boolean {
   return cause === 'failing' || cause === 'crashing'
 }
 
-function causeOf({ state, revision, unhealthy, young, looping }: ProcessReport): FaultCause | undefined {
+function causeOf({
+  state,
+  revision,
+  unhealthy,
+  young,
+  looping,
+  hung,
+}: ProcessReport): FaultCause | undefined {
   if (state === 'refused' && revision === null) return 'failing'
   if (looping) return 'crashing'
   if (state === 'stale' || (state === 'gone' && young !== true)) return 'missing'
+  if (hung) return 'hung'
   return unhealthy ? 'unhealthy' : undefined
 }
 

@@ -37,7 +37,8 @@ export interface SubscriptionContext extends Omit<CountedNode, 'condition'> {
   readonly faults?: readonly Fault[]
   /** As in `GroupReport`. */
   readonly ended?: readonly string[] | undefined
-  /** The last record in which a process started on the node while it had none. */
+  /** The last records in which the node lost its last process, and in which it got one while it had none. */
+  readonly emptiedSeq?: number
   readonly occupiedSeq?: number
   /** The node is absent because it went silent, and did not leave gracefully. */
   readonly isSilent?: true | undefined
@@ -330,6 +331,7 @@ function recordReport(
       faults: faultsAfter(context, { ...received, programs: processes.known ?? [] }),
       ended: received.ended,
       ...(context.programs === 'none' && processes.programs === 'running' && { occupiedSeq: at.seq }),
+      ...(context.programs !== 'none' && processes.programs === 'none' && { emptiedSeq: at.seq }),
     }),
   }
 }

@@ -107,6 +107,9 @@ export function applyInput(draft: Draft, input: GroupInput): void {
       return onPersisted(draft)
     case 'POLLED':
       return changeBake(draft, bake => withLiveness(bake, input.processes, draft.now))
+    case 'HUNG':
+      draft.actions.push({ do: 'report', isDetail: true })
+      return change(draft, { hung: input.processes })
     case 'WOKEN':
       return eachRound(draft, round =>
         advanceRound(

@@ -227,9 +227,13 @@ function resumeRun(run: Run, now: Now): Run {
   return run.is === 'unhealthy' ? { is: 'baking', upSinceMs: now.monotonicMs - run.upMs } : run
 }
 
-/** Whether the process has crashed, or restarted twice, since it last finished a bake. */
-export function isUnstable({ restarts, crashes, bakedAt = UNKNOWN }: TrackedProcess): boolean {
-  return crashes > bakedAt.crashes || restarts - bakedAt.restarts >= 2
+/**
+ * Whether the process has crashed, or restarted twice, without finishing a bake. After a finished one it takes three
+ * restarts, because in a large fleet a deploy and a reboot always coincide on some node.
+ */
+export function isUnstable({ restarts, crashes, bakedAt }: TrackedProcess): boolean {
+  if (bakedAt === undefined) return crashes > 0 || restarts >= 2
+  return crashes > bakedAt.crashes || restarts - bakedAt.restarts >= 3
 }
 
 interface Stop {

@@ -67,6 +67,8 @@ export type GroupInput =
   /** Arrives every second during a bake with `watchRequests`. It omits the processes that are not polled. */
   | { readonly type: 'POLLED'; readonly processes: ReadonlyMap<string, Liveness> }
   | { readonly type: 'DISK_RECOVERED' }
+  /** The processes that served requests and no longer answer have changed. It also arrives outside a bake. */
+  | { readonly type: 'HUNG'; readonly processes: readonly string[] }
   /** The timer for `wakeAtMs` fired. It only makes the core check its deadlines, so it may be early or late. */
   | { readonly type: 'WOKEN' }
 

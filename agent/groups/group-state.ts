@@ -68,6 +68,8 @@ export interface GroupState {
   /** The status of the processes that read the group on this node. */
   readonly programs: ProcessTable
   readonly crashes: CrashCounts
+  /** From the last `HUNG`. */
+  readonly hung: readonly string[]
   /** When to persist the process names, in monotonic milliseconds, unless an earlier write includes them. */
   readonly namesDueMs: number
   /** Processes that disconnected without `bye` and may reconnect shortly. */
@@ -139,6 +141,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     registrations: new Map(),
     programs: EMPTY_PROCESS_TABLE,
     crashes: new Map(),
+    hung: [],
     namesDueMs: Infinity,
     absences: [],
     preparing: null,

@@ -135,7 +135,9 @@ const MESSAGES_LENGTH_MAX = 16_384
  */
 function processesToReport(state: GroupState): readonly ProcessReport[] {
   const baking = withBakeStatus(listProcesses(state.programs), state)
-  const listed = withExits(baking, state.crashes)
+  const listed = withExits(baking, state.crashes).map((one): ProcessReport =>
+    state.hung.includes(one.process) ? { ...one, hung: true } : one,
+  )
   const reported =
     listed.length <= LINK_PROGRAMS_MAX ? listed : distinctNamesFirst(listed).slice(0, LINK_PROGRAMS_MAX)
   const withMessage = reported.filter(({ said }) => said !== undefined).length

@@ -205,3 +205,17 @@ test('a process that leaves between two polls still delivers its last counts', t
   shop.serve(1, 0)
   t.is(slots(2, 'recent'), '2/13')
 })
+
+test('a process that hangs between rollouts is reported until it answers', t => {
+  const { clock, runtime, shop, offer } = startNode()
+  const isHung = () => reportOfGroup(runtime.state).programs?.[0]?.hung === true
+  shop.serve(3)
+  for (let poll = 0; poll <= HUNG_AFTER_POLLS; poll++) {
+    t.false(isHung())
+    clock.advanceBy(1_000)
+  }
+  offer(2, { isAcknowledged: false })
+  t.true(isHung())
+  shop.serve(2)
+  t.false(isHung())
+})

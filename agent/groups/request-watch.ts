@@ -38,6 +38,8 @@ interface PolledInstance {
   pollsWithoutCounts: number
   /** Polls without any answer, since it acknowledged the active generation. */
   unansweredPolls: number
+  /** It reached `HUNG_AFTER_POLLS`, and has not answered since. A new candidate does not reset that. */
+  isHung?: boolean
   /** It has been silent since before the candidate, so its silence is no evidence. */
   isExcused: boolean
 }
@@ -75,6 +77,7 @@ export class RequestWatch {
     if (!wasOn) for (const registration of registrations.values()) this.#add(registration)
     else if (input.type === 'REGISTERED') this.#add(input.registration)
     else if (input.type === 'BYE' || input.type === 'DISCONNECTED') this.#remove(input.registration)
+    if (this.#host.state.hung.length > 0) this.#reportHangs()
     this.#schedule()
   }
 
@@ -87,6 +90,7 @@ export class RequestWatch {
     if (askedMs === undefined) return
     this.#askedMs.delete(key)
     instance.unansweredPolls = 0
+    instance.isHung = false
     if (unreachable !== true) {
       instance.nextSecond = this.#second
       instance.aliveMs = askedMs
@@ -130,6 +134,7 @@ export class RequestWatch {
     this.#candidate = undefined
     this.#host.notify({ event: 'count', group: this.#host.group, stop: true }, [...this.#instances.keys()])
     for (const map of [this.#instances, this.#askedMs, this.#served]) map.clear()
+    this.#reportHangs()
   }
 
   #followCandidate(): void {
@@ -200,9 +205,17 @@ export class RequestWatch {
       // Until the acknowledgement, the apply timeout limits a slow reload.
       const hasAcknowledged = programs.connected.get(key)?.answered === record.active?.activation
       if (hasAcknowledged && this.#askedMs.has(key)) instance.unansweredPolls++
+      instance.isHung ||= instance.unansweredPolls >= HUNG_AFTER_POLLS && this.#served.has(instance.process)
     }
+    this.#reportHangs()
     this.#reportLiveness()
     this.#ask([...this.#instances.keys()].filter(key => !this.#askedMs.has(key)))
+  }
+
+  #reportHangs(): void {
+    const names = [...this.#instances.values()].flatMap(({ process, isHung }) => (isHung ? process : []))
+    if (names.join('\0') !== this.#host.state.hung.join('\0'))
+      this.#host.dispatch({ type: 'HUNG', processes: names })
   }
 
   /** The least responsive instance represents its process. */

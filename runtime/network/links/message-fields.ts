@@ -276,6 +276,7 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'stopped',
       'unlisted',
       'looping',
+      'hung',
     ),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('restartRequired') && {

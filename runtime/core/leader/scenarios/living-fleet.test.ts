@@ -19,6 +19,10 @@ async function start(t: ExecutionContext, size: number, spec: object = LISTED, p
 const FAULTS: Record<string, (host: Host) => void> = {
   'web was missing': host => host.stop(),
   'web was unhealthy': host => host.setHealth(false),
+  'web did not answer': host => {
+    host.running.clear()
+    host.agent.send({ type: 'HUNG', processes: ['web'] })
+  },
   'its agent could not write to its disk': host => void (host.agent.holding = true),
 }
 
@@ -212,6 +216,11 @@ test('a deploy that moves every pod to another host stops no change', async t =>
 test('a value that makes its process exit cleanly reaches two nodes', async t => {
   const { fleet } = await start(t, 6, {})
   await fleet.write()
+  // A deploy in place makes no host new.
+  const others = fleet.hosts.filter(host => !fleet.updated.includes(host))
+  for (const host of others) host.stop()
+  await fleet.sync()
+  for (const host of others) host.start()
   t.is(await fleet.finish(LONG_MS, () => fleet.updated.forEach(host => host.stop())), 'rolled-back')
   t.is(fleet.hosts.filter(({ running }) => running.size === 0).length, 2)
   t.is(fleet.rollout.reason?.match(/web on host-\d has been down/g)?.length, 2)
@@ -307,3 +316,27 @@ test('a scale-down of half the pods waits, and its hint continues the rollout', 
   await fleet.core.submit(ROOT, 'control', { group: 'living', action: 'resume' })
   t.is(await fleet.finish(MINUTE_MS), 'committed')
 })
+
+test('a value that ends a rare process on a replacement does not commit', async t => {
+  const { fleet, host } = await start(t, 6, {}, waves('100%'))
+  host.start('mailer')
+  await fleet.write()
+  await fleet.setOnline(host, false)
+  const successor = await fleet.join()
+  successor.start('mailer')
+  await fleet.run(10_000)
+  successor.stop('mailer')
+  t.is(await fleet.finish(LONG_MS), 'rolled-back')
+  t.regex(fleet.rollout.reason ?? '', /mailer on host-7 ended before/)
+})
+
+for (const [restarts, outcome] of [
+  [2, 'committed'],
+  [3, 'pending'],
+] as const)
+  test(`the change is ${outcome} if the canary restarts ${restarts} times after its bake`, async t => {
+    const { fleet } = await start(t, 4)
+    await fleet.write()
+    const [canary] = fleet.updated
+    t.is(await fleet.finish(2 * MINUTE_MS, step => step >= 12 - restarts && canary?.restart()), outcome)
+  })

@@ -137,24 +137,26 @@ function waveNodesOf(
     : 'running'
   const cutoffSeq = cutoffOf(rollout.cohort) ?? Infinity
   const startedSeq = rollout.roster?.startedSeq ?? Infinity
-  return fleet.nodes.map(({ node, told: reported, joinedSeq = 0, occupiedSeq = 0 }): WaveNode => {
-    const status = judgedStatus(rollout, node, reported)
-    return {
-      name: node,
-      status,
-      reported,
-      isNew: joinedSeq > startedSeq,
-      isNewlyOccupied: occupiedSeq > startedSeq,
-      isLate: joinedSeq > cutoffSeq,
-      isExcused: isExcused(rollout, node, reported),
-      offline: status.offline,
-      programs: status.programs ?? unreported,
-      counts: !status.offline || phaseFor(reported, rollout) !== 'pending',
-      isAffected: fleet.isAffected?.(node) === true,
-      isSuspect: fleet.isSuspect?.(node) === true,
-      labels: () => fleet.labelsOf(node),
-    }
-  })
+  return fleet.nodes.map(
+    ({ node, told: reported, joinedSeq = 0, emptiedSeq = 0, occupiedSeq = 0 }): WaveNode => {
+      const status = judgedStatus(rollout, node, reported)
+      return {
+        name: node,
+        status,
+        reported,
+        isNew: joinedSeq > startedSeq,
+        isNewlyOccupied: emptiedSeq < startedSeq && startedSeq < occupiedSeq,
+        isLate: joinedSeq > cutoffSeq,
+        isExcused: isExcused(rollout, node, reported),
+        offline: status.offline,
+        programs: status.programs ?? unreported,
+        counts: !status.offline || phaseFor(reported, rollout) !== 'pending',
+        isAffected: fleet.isAffected?.(node) === true,
+        isSuspect: fleet.isSuspect?.(node) === true,
+        labels: () => fleet.labelsOf(node),
+      }
+    },
+  )
 }
 
 function countMembers(rollout: RolloutContext, members: Cohort['members'], { nodes }: Fleet): NodeCounts {

@@ -18,7 +18,10 @@ import { type EligibleNode, orderOf } from '../../../../policies/kit/choose-node
 /** A group's nodes. The functions also answer for nodes that have left it. */
 export interface Fleet extends Pick<GroupContext, 'lostWaves'> {
   /** The nodes that the group counts, each with the status last sent to it. The rollout receives all later changes. */
-  readonly nodes: readonly Pick<SubscriptionContext, 'node' | 'told' | 'joinedSeq' | 'occupiedSeq'>[]
+  readonly nodes: readonly Pick<
+    SubscriptionContext,
+    'node' | 'told' | 'joinedSeq' | 'emptiedSeq' | 'occupiedSeq'
+  >[]
   /** The nodes that the group no longer waits for, because they have been offline for too long. */
   readonly absent?: readonly string[]
   /** The candidates that ended without a commit since the last committed change. */
@@ -37,7 +40,7 @@ export interface WaveNode extends EligibleNode {
   readonly reported: CountedNode
   /** The node joined the group after the rollout began. */
   readonly isNew: boolean
-  /** Its first process started after the rollout began, as when a pod moves to another host. */
+  /** It had no process when the rollout began, and has got one since, as when a pod moves to another host. */
   readonly isNewlyOccupied: boolean
 }
 

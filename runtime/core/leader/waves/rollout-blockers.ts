@@ -123,7 +123,20 @@ function listBlockers(
         ? own.map(one => ({ ...one, unexcused: sub.node, remedy: `${UNEXCUSED}; ${one.remedy}` }))
         : own
     })
+    .concat(endedProcesses(view, rollout))
     .toSorted((one, other) => RANKS.indexOf(one.rank) - RANKS.indexOf(other.rank))
+}
+
+/** No report lists such a process any longer. */
+function endedProcesses(view: StateView, rollout: RolloutContext): readonly Blocker[] {
+  const { group, cohort } = rollout
+  return (cohort?.evidence?.bakes ?? [])
+    .filter(one => one.nodes === 0 && !isProcessBaked(one))
+    .map(({ process, endedOn: node = '' }) => ({
+      text: `${process} on ${node} ended before it had finished a bake`,
+      subject: { node, process },
+      remedy: `to roll back, run ${stopCommand(view, group, rollout)}. If that was intended, run konor rollout promote ${group}`,
+    }))
 }
 
 const UNEXCUSED = 'the fault predates the change, but more than a third of the nodes are broken'

@@ -30,6 +30,7 @@ function excuseText({ node, cause, process }: Excuse, group: string): string {
     missing: `${process} was missing`,
     failing: `${process} could not start`,
     crashing: `${process} kept crashing`,
+    hung: `${process} did not answer`,
     unhealthy: `${process} was unhealthy`,
     unwritable: 'its agent could not write to its disk',
   }

@@ -87,6 +87,7 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       stopped: _stopped,
       unlisted: _unlisted,
       looping: _looping,
+      hung: _hung,
       ...one
     } = report
     return { ...one, ...causeField(processCause(report)), since: isoTime(sinceMs) }
