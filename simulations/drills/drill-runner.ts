@@ -28,6 +28,8 @@ const REST_MS = 3_000
 const CENTRAL_DOWN_MS = 4_000
 /** A short bake meets as many ordinary events as a bake of ten minutes does at their real rates. */
 const CHURN_SPEED = 600_000 / CHURN_BAKE_MS
+/** Central learns of a process within this time after its start. Until then, its machine counts as new. */
+const START_REPORTED_MS = 2_000
 /** Ordinary events run for this long before the write. Those in progress also end within this time. */
 const CHURN_MARGIN_MS = 90_000
 /** Covers three waves that each time out. */
@@ -151,7 +153,11 @@ export class DrillRunner {
       untilMs: Infinity,
     }
     this.values.push(value)
-    const running = [...this.#cluster.processes.values()].filter(({ snapshot }) => snapshot !== undefined)
+    const reportedMs = this.#cluster.world.nowMs - START_REPORTED_MS
+    const running = [...this.#cluster.processes.values()].filter(
+      ({ snapshot, program }) =>
+        snapshot !== undefined && (program?.lifetime.fromMs ?? Infinity) <= reportedMs,
+    )
     this.#machines.set(id, { old: new Set(running.map(({ machine }) => machine)), read: new Set() })
     await this.#admins.run(drillWrite(id))
     return value
