@@ -76,7 +76,6 @@ const INTERRUPTIONS: Record<string, [(pipeline: Pipeline) => Promise<unknown>, n
   "another caller's write of the job's other key": [one => write(one, { color: 'green' }, 'alice'), 6],
   'an urgent change': [one => write(one, { pool: 9 }, 'bot', { urgent: true }), 9],
   'a revert': [one => write(one, { pool: 1, color: 'red' }), 1],
-  'an undo': [async one => one.undo((await write(one, { pool: 9 })).id), 1],
   'a rejection': [one => one.reject('dev').then(() => one.accept('dev')), 6],
   'a repeat with supersede': [
     one => write(one, { pool: 9 }).then(() => write(one, { pool: 9 }, 'bot', { supersede: true })),
@@ -97,6 +96,14 @@ for (const [name, [interrupt, pool]] of Object.entries(INTERRUPTIONS))
     await pipeline.finish()
     t.deepEqual(await pipeline.valuesOf('pool'), [pool, pool, pool])
   })
+
+test('the undo of a queued write lets the job ahead deliver its values', async t => {
+  const { pipeline, ahead, queued } = await busy(t)
+  await pipeline.undo(queued.id)
+  await pipeline.finish()
+  t.is(pipeline.view(ahead.id).state, 'succeeded')
+  t.like(await pipeline.values('prod'), { pool: 5, color: 'blue' })
+})
 
 test('a write during a freeze replaces a job that has a queue', async t => {
   const { pipeline, ahead } = await busy(t)

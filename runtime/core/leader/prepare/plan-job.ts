@@ -8,7 +8,7 @@ import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries, ManifestDocument } from '../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../planner/observed.ts'
-import { jobsAhead, streakField } from './busy-keys.ts'
+import { jobsAhead, overwrittenValues, streakField } from './busy-keys.ts'
 import { type DeclareBody, isOverwrittenBy, SEAL_ACTION } from '../commands/declare-body.ts'
 import { sameAt, valueIn } from '../committed-values.ts'
 import { type CompiledJob, compileJobSliced, type CompileRequest } from './compile-job.ts'
@@ -220,7 +220,11 @@ function isDiscarded(
     const change = changeOfJob(preparation, job, path)
     const entries = changes.get(path)?.entries
     if (entries === undefined) return false
-    return [...changedKeys(declaredSet(preparation, path).entries, entries)].some(key => names(change, key))
+    // The undo of a queued write restores the own values of the job ahead.
+    const lost = job.ownVersions && overwrittenValues(preparation, job, path, entries).keys
+    return [...changedKeys(declaredSet(preparation, path).entries, entries)].some(
+      key => lost?.includes(key) ?? names(change, key),
+    )
   }
   return layersOfJob(job).length > 0 || pathsOfJob(job).some(losesValue)
 }

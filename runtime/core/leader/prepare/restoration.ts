@@ -27,6 +27,7 @@ import {
 } from '../job-scope.ts'
 import type { Preparation } from '../preparation.ts'
 import { groupsLayering } from '../state-queries.ts'
+import { overwrittenValues } from './busy-keys.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { agreeAt, declaredBefore, editedKeys, type Patch, patchOf, writerOf } from './patches.ts'
 import { committedRevisions, entriesIn, ranBefore } from './ran-before.ts'
@@ -71,10 +72,16 @@ export function restorationOf(
   const sourceIn = ({ running, before }: History, key: string): Entries | undefined =>
     before.has(key) && isUndone(key, running) ? before.get(key) : running
   const stored = declaredSet(preparation, path).entries
+  const overwritten = jobsChanging(preparation.view, path)
+    .filter(({ id }) => !patches.some(one => one.job === id))
+    .map(job => overwrittenValues(preparation, job, path, stored))
   const assumed = new Set<string>()
   const sourceOfHead = (key: string): Entries => {
     const [first] = byKey.get(key) ?? []
     if (first === undefined || !isUndone(key, stored)) return stored
+    // The job ahead of an undone queued write still delivers its own value.
+    const ahead = overwritten.find(({ keys }) => keys.includes(key))
+    if (ahead !== undefined) return ahead.entries
     const all = histories.map(history => sourceIn(history, key)).filter(one => one !== undefined)
     const others = all.filter(one => !agree(key, one, stored))
     const declared = declaredBefore(preparation, path, first.version)
