@@ -1,11 +1,22 @@
 // Judges histories, and reduces a failing one to a short trace.
 import { drawHistory, type History, type Operation } from './draw-history.test.kit.ts'
 import { changedKeys, type Evidence, nameOf, type Request, valuesText } from './evidence.test.kit.ts'
+import { goodSurvives, validPasses } from './failure-properties.test.kit.ts'
 import { pause, schemas, undo, wholeJobs } from './gate-properties.test.kit.ts'
 import * as jobProperties from './job-properties.test.kit.ts'
+import * as paceProperties from './pace-properties.test.kit.ts'
 import { runHistory } from './run-history.test.kit.ts'
 
-const PROPERTIES = { schemas, wholeJobs, undo, pause, ...jobProperties }
+const PROPERTIES = {
+  schemas,
+  wholeJobs,
+  undo,
+  pause,
+  ...jobProperties,
+  ...paceProperties,
+  goodSurvives,
+  validPasses,
+}
 
 /** Returns the first violation of each property. */
 export function violationsOf(evidence: Evidence): ReadonlyMap<string, string> {
@@ -89,7 +100,7 @@ export function traceOf(evidence: Evidence): string {
   return requests.reduce((all, one) => (one.job ? all.replaceAll(one.job, nameOf(one)) : all), text)
 }
 
-function requestText({ operation: one, changes, repeats, refusal, isQueued }: Request): string {
+function requestText({ operation: one, changes, repeats, refusal, behind }: Request): string {
   return [
     'id' in one && `#${one.id}`,
     one.do,
@@ -107,7 +118,7 @@ function requestText({ operation: one, changes, repeats, refusal, isQueued }: Re
           one.badIn && `(bad in ${one.badIn})`,
         ]
       : []),
-    isQueued && '(queues)',
+    behind && '(queues)',
     refusal && `REFUSED ${refusal.code}: ${refusal.message}`,
   ]
     .filter(Boolean)

@@ -21,7 +21,7 @@ import {
 } from './draw-history.test.kit.ts'
 import { type Delivery, type Evidence, type FinalState } from './evidence.test.kit.ts'
 
-/** A bake takes one step, and a soak takes two. */
+/** A bake takes one step. A soak takes up to eight, because it counts one slice for each step. */
 const STEP_MS = 5_000
 const EU = { labels: { region: 'eu' } }
 const TURNS_MAX = 20_000
@@ -130,6 +130,7 @@ export class Cluster {
   async wait(): Promise<void> {
     for (let round = 0; await this.answer(); round++)
       if (round > 200) throw new Error('groups issue revisions without end')
+    this.#evidence.steps.push(this.#evidence.tick())
     this.core.clock.advanceBy(STEP_MS)
     await this.observe()
   }
@@ -215,10 +216,7 @@ export class Cluster {
   async #deliver(node: Node, target: GroupRevision): Promise<void> {
     const [evidence, { name, group, values: before }, { revision, job }] = [this.#evidence, node, target]
     const values = await this.#valuesOf(target, node.paths)
-    const isBad = Object.values(values).some(value => {
-      const write = evidence.numbered(value)?.operation
-      return write?.do === 'write' && write.badIn === group.name
-    })
+    const isBad = Object.values(values).some(value => evidence.isBad(value, group))
     const is = isBad ? 'rejects' : 'runs'
     evidence.deliveries.push({ at: evidence.tick(), is, group, node: name, job, values, before })
     node.answered = revision

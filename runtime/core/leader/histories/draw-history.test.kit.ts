@@ -7,7 +7,7 @@ export const OVERRIDE = '/shop/eu'
 export const KEYS: Readonly<Record<string, readonly string[]>> = {
   [BASE]: ['a', 'b', 'c', 'cert', 'mtls'],
   '/shop/staging': ['s'],
-  '/shop/prod': ['p', 'q', 'tls'],
+  '/shop/prod': ['o', 'p', 'q', 'r', 'tls'],
   [OVERRIDE]: ['e', 'etls'],
   '/bank/app': ['fee'],
 }
@@ -89,21 +89,19 @@ const FEATURES: readonly (readonly [share: number, ...verbs: Operation['do'][]])
   [0.2, 'offline', 'online'],
 ]
 
+/** Seeds take the openings in turn, and the rest of a cycle has none. It is odd, so each meets an even seed. */
+const OPENING_CYCLE = 25
+
 export function drawHistory(seed: number): History {
   const random = new SeededRandom(`history/${seed}`)
-  const groups = drawGroups(random)
-  const hasSchema = random.fraction() < 0.4
+  const groups = drawGroups(random, seed % 2 === 0)
+  const opening = drawOpenings(random.fork('opening'), groups)[seed % OPENING_CYCLE] ?? []
+  const hasSchema = random.fraction() < 0.35 || opening.some(one => 'set' in one && one.set.includes('cert'))
   const verbs = FEATURES.flatMap(([share, ...some]) => (random.fraction() < share ? some : []))
   const drawWrite = writeDrawer(random, groups, hasSchema)
-  const first = drawWrite(1)
-  // Five writes of the same keys pass the bound on replacements.
-  const operations: Operation[] = (random.fraction() < 0.08 ? [1, 2, 3, 4, 5] : [1]).map(id => ({
-    ...first,
-    id,
-  }))
-  if (operations.length === 1) operations.push(...drawQueue(random.fork('queue'), groups, first))
-  if (operations.length === 1 && hasSchema)
-    operations.splice(0, 1, ...drawSplitJob(random.fork('partners'), groups, first))
+  const operations = (opening.length > 0 ? opening : [drawWrite(1)]).map((one, index): Operation =>
+    'id' in one ? { ...one, id: index + 1 } : one,
+  )
   const draw = (verb: Operation['do'], id: number): Operation => {
     switch (verb) {
       case 'write':
@@ -136,49 +134,68 @@ export function drawHistory(seed: number): History {
   return { groups, hasSchema, operations }
 }
 
-/** Some histories start with a queue of different keys, of which one is bad. Random writes rarely form one. */
-function drawQueue(random: SeededRandom, groups: readonly Group[], first: Write): readonly Operation[] {
-  const keys = ['a', 'b', 'c', 'cert'].filter(key => ![...first.set, ...first.remove].includes(key))
-  if (random.fraction() >= 0.1) return []
-  const bad = random.pick(keys)
-  const writes = keys.map((key, index): Write => ({
-    do: 'write',
-    id: index + 2,
-    set: [key],
-    remove: [],
-    as: 'edit',
-    by: 'shop',
-    isUrgent: false,
-    badIn: key === bad ? random.pick(groups).name : undefined,
-  }))
-  return [...writes, { do: random.pick(['wait', 'settle', 'restart'] as const) }]
+/** Most histories open with a situation that random operations rarely form. */
+function drawOpenings(random: SeededRandom, groups: readonly Group[]): readonly (readonly Operation[])[] {
+  const group = random.pick(groups).name
+  const start = groups[0]?.name ?? group
+  const as = random.pick(['edit', 'edit', 'edit', 'edit', 'manifest', 'rollback-all'] as const)
+  const plain = { do: 'write', id: 0, remove: [], as, by: 'shop', isUrgent: false, badIn: undefined } as const
+  const write = (keys: string, more: Partial<Write> = {}): Write => ({
+    ...plain,
+    set: keys.split(' '),
+    ...more,
+  })
+  const urgent = (keys: string) => write(keys, { by: 'root', isUrgent: true })
+  const undo = (of: number): Operation => ({ do: 'job undo', id: 0, of })
+  const either = (...choices: Operation[][]) => random.pick(choices)
+  const [settle, freeze] = [{ do: 'settle' }, { do: 'freeze' }] as const
+  // Three replacements reach the bound.
+  const atBound = ['a b', 'a', 'a', 'a'].map(keys => write(keys))
+  const busy = [...atBound, ...either([], [write('a')])]
+  // The first write holds the lock, so the others form a batch. A write that waits for upstream groups joins none.
+  const bad = random.pick(['p', 'q', 'r'])
+  const queue = ['o', 'p', 'q', 'r'].map(key => write(key, { badIn: key === bad ? 'prod' : undefined }))
+  const shared = ['a', 'b', 'c', 'cert'].map(key => write(key, { badIn: key === 'c' ? group : undefined }))
+  const untested = [{ do: 'offline', node: 'prod-eu' }, write('e', { badIn: 'prod' }), settle] as const
+  return [
+    [...busy, write('a'), ...either([], [settle])],
+    [...busy, write('a', { by: 'root' })],
+    [...busy, urgent('a')],
+    [...busy, { do: 'pause', group: start }, write('a')],
+    [...busy, freeze, write('a')],
+    [...atBound, write('a'), ...either([undo(5)], [{ do: 'config undo', path: BASE }]), settle],
+    [...queue, settle],
+    [...queue, { do: 'answer', group: 'prod' }, { do: 'abort', group: 'prod' }, settle],
+    [...shared, ...either([settle], [{ do: 'wait' }], [{ do: 'restart' }])],
+    [write('c'), freeze, urgent('a'), write('b'), settle],
+    [write('a b'), urgent('a'), settle],
+    [urgent('a b'), write('a'), ...either([], [undo(2)])],
+    // The groups have different values before the undone job.
+    [write('a', { badIn: 'prod' }), settle, settle, write('a'), settle, settle, freeze, undo(4), settle],
+    [write('a'), settle, settle, write('b'), write('a'), settle, undo(1), undo(4)],
+    [write('a b'), urgent('a'), undo(2), settle],
+    [write('cert tls'), { do: 'pause', group }, write('tls')],
+    [write('cert'), write('tls'), settle],
+    [write('cert', { badIn: start }), write('tls'), settle],
+    pathsOf(groups).includes(OVERRIDE) ? untested : [],
+  ]
 }
 
-/** Some histories start with a job of two paths that loses a key while a group pauses it. */
-function drawSplitJob(random: SeededRandom, groups: readonly Group[], first: Write): readonly Operation[] {
-  if (random.fraction() >= 0.15) return [first]
-  const write = (id: number, ...set: string[]): Write => {
-    const as = random.pick(['edit', 'edit', 'manifest', 'rollback-all'] as const)
-    return { do: 'write', id, set, remove: [], as, by: 'shop', isUrgent: false }
-  }
-  return [write(1, 'cert', 'tls'), { do: 'pause', group: random.pick(groups).name }, write(3, 'tls')]
+export function groupOf(name: string, after?: string, nodes = [`${name}1`], hasOverride = false): Group {
+  const own = Object.keys(KEYS).filter(path => path.split('/').includes(name))
+  return { name, paths: [BASE, ...own, ...(hasOverride ? [OVERRIDE] : [])], nodes, ...(after && { after }) }
 }
 
-function drawGroups(random: SeededRandom): readonly Group[] {
-  const [isOrdered, hasDev, hasBank, hasOverride, hasWaves] = [0.65, 0.2, 0.3, 0.25, 0.3].map(
+function drawGroups(random: SeededRandom, needsOrder: boolean): readonly Group[] {
+  const [isOrdered, hasDev, hasBank, hasOverride, hasWaves] = [needsOrder ? 1 : 0.3, 0.2, 0.3, 0.25, 0.3].map(
     share => random.fraction() < share,
   )
-  const after = (name: string) => (isOrdered ? { after: name } : {})
+  const nodes = hasOverride || hasWaves ? ['prod1', 'prod-eu'] : ['prod1']
   return [
-    ...(hasDev ? [{ name: 'dev', paths: [BASE], nodes: ['dev1'] }] : []),
-    { name: 'staging', paths: [BASE, '/shop/staging'], nodes: ['staging1'], ...(hasDev && after('dev')) },
-    {
-      name: 'prod',
-      paths: [BASE, '/shop/prod', ...(hasOverride ? [OVERRIDE] : [])],
-      nodes: hasOverride || hasWaves ? ['prod1', 'prod-eu'] : ['prod1'],
-      ...after('staging'),
-    },
-    ...(hasBank ? [{ name: 'bank', paths: [BASE, '/bank/app'], nodes: ['bank1'] }] : []),
+    ...(hasDev ? [groupOf('dev')] : []),
+    groupOf('staging', isOrdered && hasDev ? 'dev' : undefined),
+    groupOf('prod', isOrdered ? 'staging' : undefined, nodes, hasOverride),
+    ...(hasBank ? [groupOf('bank')] : []),
   ]
 }
 

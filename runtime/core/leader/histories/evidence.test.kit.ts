@@ -1,10 +1,18 @@
 // What users and processes can observe of one history. The properties read nothing else.
-import { type Group, type History, keysOf, type Operation, type Values } from './draw-history.test.kit.ts'
+import {
+  type Group,
+  type History,
+  keysOf,
+  type Operation,
+  type User,
+  type Values,
+} from './draw-history.test.kit.ts'
 
 /** One operation and its answer. `at` orders all observations of a history. */
 export interface Request {
   readonly at: number
   readonly operation: Operation
+  by: User
   /** The newest versions of all ConfigSets before the operation. */
   readonly declared: Values
   /** The keys that a write or revert changes. For an undo, the changes that it made to the ConfigSets. */
@@ -13,8 +21,8 @@ export interface Request {
   repeats: Values
   refusal?: { readonly code: string; readonly message: string }
   job?: string
-  /** The answer warned that the write queues behind a busy key. */
-  isQueued?: boolean
+  /** The job behind which the write queues, according to its warning. */
+  behind?: string | undefined
   /** The job that `supersededBy` named while this one was open. */
   successor?: string
   end?: JobEnd
@@ -75,10 +83,25 @@ export function endOf({ end }: Request): number {
   return end?.at ?? Infinity
 }
 
+export function isUrgent({ operation }: Request): boolean {
+  return operation.do === 'write' && operation.isUrgent
+}
+
+/** Returns the group, node or path that a request names. */
+export function subjectOf({ operation: one }: Request): string {
+  if ('group' in one) return one.group
+  if ('node' in one) return one.node
+  return 'path' in one ? one.path : ''
+}
+
+const OPPOSITES = { freeze: 'thaw', pause: 'resume', offline: 'online' } as const
+
 export class Evidence {
   readonly history: History
   readonly requests: Request[] = []
   readonly deliveries: Delivery[] = []
+  /** The moments at which the clock advanced. */
+  readonly steps: number[] = []
   final?: FinalState
   /** An unexpected error, which ended the history. */
   crash?: string
@@ -98,6 +121,40 @@ export class Evidence {
 
   between(from: number, to: number, ...verbs: readonly Operation['do'][]): readonly Request[] {
     return this.accepted(...verbs).filter(({ at }) => at > from && at < to)
+  }
+
+  /** Returns the requests whose effect lasts into the period. */
+  during(verb: keyof typeof OPPOSITES, from: number, to: number): readonly Request[] {
+    return this.between(0, to, verb).filter(
+      one => !this.between(one.at, from, OPPOSITES[verb]).some(end => subjectOf(end) === subjectOf(one)),
+    )
+  }
+
+  stepsBetween(from: number, to: number): number {
+    return this.steps.filter(at => at > from && at < to).length
+  }
+
+  isBad(value: number | undefined, group: Group): boolean {
+    const write = this.numbered(value)?.operation
+    return write?.do === 'write' && write.badIn === group.name
+  }
+
+  /** Returns the request whose job delivers this one's values at that moment: itself, or its last successor. */
+  ownerOf(request: Request, at = Infinity): Request {
+    const next = request.successor === undefined ? undefined : this.requestOf(request.successor)
+    return next !== undefined && next.at < at ? this.ownerOf(next, at) : request
+  }
+
+  /** Whether a job is open, and not taken over. */
+  isDelivering(one: Request, at: number): boolean {
+    return one.job !== undefined && one.at < at && at < endOf(one) && this.ownerOf(one, at) === one
+  }
+
+  /** Returns a group's newest revision at that moment. */
+  latest(group: string, at: number): Delivery | undefined {
+    return this.events('offers', 'commits', 'restores').findLast(
+      one => one.group.name === group && one.at < at,
+    )
   }
 
   /** Returns the request with this ID. A value is the ID of the write that introduced it. */
@@ -169,6 +226,10 @@ export class Evidence {
         target?.operation.do !== 'write' && (target?.declared[key] === value || has(one.changes, key, value))
       )
     })
+  }
+
+  sharesKey(one: Request, other: Request): boolean {
+    return this.reachOf(one).some(key => this.reachOf(other).includes(key))
   }
 
   /** Returns the keys that a request may deliver. An undo may deliver any key. */

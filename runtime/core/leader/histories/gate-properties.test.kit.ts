@@ -1,5 +1,5 @@
 // The four conditions that every plan must meet in each group. Each property yields its violations.
-import { DEPENDENTS, keysOf, pathOf, type Values } from './draw-history.test.kit.ts'
+import { DEPENDENTS, keysOf, pathOf, SCHEMA_KEYS, type Values } from './draw-history.test.kit.ts'
 import {
   changedKeys,
   type Delivery,
@@ -12,6 +12,10 @@ import {
 
 export function invalidKeys(values: Values): readonly string[] {
   return DEPENDENTS.filter(key => values[key] !== undefined && values['cert'] === undefined)
+}
+
+export function mayWaitAtGate({ changes }: Request): boolean {
+  return SCHEMA_KEYS.some(key => key in changes)
 }
 
 /** No candidate adds a violation of the schema. An undo may. */
@@ -96,9 +100,7 @@ export function* pause(evidence: Evidence): Iterable<string> {
   const arrivals = evidence.arrivals('runs', 'rejects', 'commits', 'restores')
   for (const { at: from, operation } of evidence.accepted('pause')) {
     const name = 'group' in operation ? operation.group : ''
-    const paused = evidence
-      .events('offers', 'commits', 'restores')
-      .findLast(one => one.group.name === name && one.at < from)
+    const paused = evidence.latest(name, from)
     const owner = paused && evidence.requestOf(paused.job)
     if (paused?.is !== 'offers' || owner === undefined) continue
     const release = evidence

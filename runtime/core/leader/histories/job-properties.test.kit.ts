@@ -1,21 +1,38 @@
 // The promises about a job's progress and outcome. Each property yields its violations.
-import { BASE, keysOf, pathOf, SCHEMA_KEYS } from './draw-history.test.kit.ts'
-import { endOf, type Evidence, nameOf, type Request, valuesText } from './evidence.test.kit.ts'
-import { invalidKeys, undoneBy } from './gate-properties.test.kit.ts'
+import { BASE, keysOf, pathOf } from './draw-history.test.kit.ts'
+import {
+  changedKeys,
+  type Delivery,
+  endOf,
+  type Evidence,
+  nameOf,
+  subjectOf,
+  valuesText,
+} from './evidence.test.kit.ts'
+import { undoneBy } from './gate-properties.test.kit.ts'
 
 export function* jobsEnd({ requests, crash }: Evidence): Iterable<string> {
   for (const one of crash === undefined ? requests : [])
     if (one.job !== undefined && one.end === undefined) yield `${nameOf(one)} never ends`
 }
 
-/** A node that was offline during a rollout may reject the committed values when it returns. */
+/** A returning node may reject a committed revision, but only one that another node ran or a user resumed. */
 function followingNodes(evidence: Evidence) {
+  const isReleased = ({ at, group, job }: Delivery): boolean => {
+    const from = evidence.latest(group.name, at)?.at ?? 0
+    return (
+      evidence.between(from, at, 'resume').some(one => subjectOf(one) === group.name) ||
+      evidence
+        .events('runs')
+        .some(one => one.group === group && one.job === job && changedKeys(one.before, one.values).length > 0)
+    )
+  }
+  const bad = evidence
+    .arrivals('commits')
+    .filter(one => evidence.isBad(one.value, one.group) && isReleased(one))
   return (evidence.final?.nodes ?? []).filter(({ name }) => {
     const last = evidence.events('runs', 'rejects').findLast(({ node }) => node === name)
-    const wasOffline = evidence
-      .accepted('offline')
-      .some(({ operation }) => 'node' in operation && operation.node === name)
-    return !wasOffline || last?.is !== 'rejects'
+    return !bad.some(({ group, key, value }) => group === last?.group && last.values[key] === value)
   })
 }
 
@@ -36,7 +53,7 @@ export function* replaced(evidence: Evidence): Iterable<string> {
     const later = evidence
       .between(writer.at, Math.min(at, endOf(writer)), 'write', 'revert')
       .find(
-        one => !one.isQueued && key in one.changes && ![value, one.declared[key]].includes(one.changes[key]),
+        one => !one.behind && key in one.changes && ![value, one.declared[key]].includes(one.changes[key]),
       )
     if (later === undefined || evidence.hadCommitted(group.name, key, value, at)) continue
     const isRetried = evidence.between(later.at, at, 'retry').some(({ declared }) => declared[key] === value)
@@ -131,105 +148,33 @@ export function* successLasts(evidence: Evidence): Iterable<string> {
   }
 }
 
-/** A good change succeeds although a process rejects another one. */
-export function* goodSurvives(evidence: Evidence): Iterable<string> {
-  for (const write of unexplainedFailures(evidence))
-    if (followsRejection(evidence, write)) yield `${nameOf(write)} ${write.end?.state}: ${write.end?.reason}`
-}
-
-/** Central refuses no valid write or undo, and fails none. */
-export function* validPasses(evidence: Evidence): Iterable<string> {
-  for (const write of unexplainedFailures(evidence))
-    if (!followsRejection(evidence, write)) yield `${nameOf(write)} ${write.end?.state}: ${write.end?.reason}`
-  for (const one of evidence.requests)
-    if (one.refusal !== undefined && !mayRefuse(evidence, one))
-      yield `${nameOf(one)} is refused: ${one.refusal.message}`
-}
-
-const STOPS = ['abort', 'cancel', 'cancel --abort', 'rollout undo', 'config undo'] as const
-
-function followsRejection(evidence: Evidence, write: Request): boolean {
-  return evidence.events('rejects').some(({ at }) => at < endOf(write))
-}
-
-function mayRefuse(evidence: Evidence, request: Request): boolean {
-  const { operation, refusal, at } = request
-  const code = refusal?.code.replace('KONOR_ENGINE_', '')
-  const target = evidence.targetOf(request)
-  if (operation.do === 'job undo' && target?.operation.do === 'write') {
-    if (code !== 'UNDO_CONFLICT') return target.operation.set.length === 0
-    const family = evidence.family(target)
-    return evidence
-      .withReplaced(family)
-      .some(one =>
-        evidence
-          .between(one.at, at, 'write', 'revert', 'job undo', 'config undo', 'keep', 'retry')
-          .some(later => !family.includes(later) && sharesKey(evidence, one, later)),
-      )
+/** A job takes over only a job whose keys it changes, and both get the same outcome. */
+export function* takeover(evidence: Evidence): Iterable<string> {
+  for (const one of evidence.accepted('write')) {
+    const [owner, taken] = [evidence.ownerOf(one), evidence.family(one).slice(1)]
+    if (
+      one.end?.state !== owner.end?.state &&
+      !evidence
+        .accepted('cancel', 'cancel --abort')
+        .some(stop => evidence.family(evidence.targetOf(stop)).includes(one))
+    )
+      yield `${nameOf(one)} ${one.end?.state}, but its successor ${nameOf(owner)} ${owner.end?.state}`
+    if (taken.length > 0 && !one.behind && !taken.some(other => evidence.sharesKey(one, other)))
+      yield `${nameOf(one)} takes over a job of other keys`
   }
-  if (operation.do !== 'write') return true
-  if (code === 'INVALID') return mayViolateSchema(evidence, request, at)
-  // The repeat of a stopped removal is a retry, which needs the right to control each group.
-  if (code === 'DENIED') return operation.set.length === 0 && isDisturbed(evidence, at)
-  if (code === 'NOT_FOUND') return operation.remove.length > 0
-  return code === 'VERSIONS_DIFFER' && isDisturbed(evidence, at)
 }
 
-function isDisturbed(evidence: Evidence, until: number): boolean {
-  return (
-    evidence.between(0, until, ...STOPS, 'job undo', 'revert', 'offline').length > 0 ||
-    evidence.events('rejects').some(({ at }) => at < until)
-  )
-}
-
-function sharesKey(evidence: Evidence, one: Request, other: Request): boolean {
-  return evidence.reachOf(one).some(key => evidence.reachOf(other).includes(key))
-}
-
-/** Whether the write is invalid, or depends on a key that may never arrive or leave. */
-function mayViolateSchema(evidence: Evidence, write: Request, until: number): boolean {
-  const { changes, declared, operation, at } = write
-  if (!evidence.history.hasSchema || changes['cert'] !== undefined) return false
-  if (!evidence.reachOf(write).some(key => SCHEMA_KEYS.includes(key))) return false
-  if (invalidKeys({ ...declared, ...changes }).length > 0) return true
-  const removes = ({ changes: own }: Request) => SCHEMA_KEYS.some(key => key in own && own[key] === undefined)
-  if (evidence.between(0, until, 'write').some(removes)) return true
-  // A write that queues behind this job cannot deliver the key first.
-  if (evidence.between(at, until, 'write').some(one => one.isQueued && 'cert' in one.changes)) return true
-  const lacksCert = evidence.history.groups.some(({ name }) =>
-    evidence
-      .commits(name, until)
-      .slice(evidence.commits(name, at).length - 1)
-      .some(({ values }) => values['cert'] === undefined),
-  )
-  const isUrgent = operation.do === 'write' && operation.isUrgent
-  return (
-    (lacksCert || removes(write) || declared['cert'] === undefined) &&
-    (isUrgent || isDisturbed(evidence, until))
-  )
-}
-
-/** Returns the failed writes that no user stopped, and that share no key with a concurrent bad change. */
-function unexplainedFailures(evidence: Evidence): readonly Request[] {
-  return evidence.accepted('write').filter(write => {
-    if (write.end === undefined || write.end.state === 'succeeded') return false
-    const until = write.end.at
-    const related = new Set([write])
-    for (const one of related)
-      for (const other of evidence.between(0, until, 'write', 'revert', 'retry', 'keep'))
-        if (other.at < endOf(one) && one.at < endOf(other) && sharesKey(evidence, one, other))
-          related.add(other)
-    const from = Math.min(...[...related].map(({ at }) => at))
-    if (evidence.between(from, until, ...STOPS).length + evidence.between(0, until, 'offline').length > 0)
-      return false
-    const undone = evidence.between(from, until, 'job undo').flatMap(one => evidence.targetOf(one) ?? [])
-    if (undone.some(({ operation }) => operation.do !== 'write')) return false
-    return ![...related].some(one => {
-      const { operation, repeats } = one
-      if (operation.do !== 'write' || operation.badIn !== undefined || undone.includes(one)) return true
-      // A manifest or a removal may repeat a stopped change.
-      const mayRepeat = Object.keys(repeats).length + operation.remove.length > 0
-      return (mayRepeat && isDisturbed(evidence, until)) || mayViolateSchema(evidence, one, until)
-    })
-  })
+/** `job undo` is refused if a later job has changed the same key. */
+export function* undoConflicts(evidence: Evidence): Iterable<string> {
+  for (const undo of evidence.accepted('job undo')) {
+    const target = evidence.targetOf(undo)
+    if (target?.operation.do !== 'write' || target.end?.state !== 'succeeded' || target.successor) continue
+    if (evidence.between(target.at, undo.at, 'job undo', 'config undo', 'rollout undo', 'revert').length > 0)
+      continue
+    for (const key of target.operation.set) {
+      const later = evidence.numbered(undo.declared[key])
+      if (later?.end?.state === 'succeeded' && later.at > endOf(target))
+        yield `${nameOf(undo)} is accepted, although ${nameOf(later)} changed ${key}`
+    }
+  }
 }

@@ -1,7 +1,9 @@
 // The command line for histories. See README.md.
+import { readFileSync } from 'node:fs'
 import { checkSeeds, shrink, traceOf, violationsOf } from './check-histories.test.kit.ts'
 import { drawHistory } from './draw-history.test.kit.ts'
 import { runHistory } from './run-history.test.kit.ts'
+import { formatSteps, parseSteps } from './steps.test.kit.ts'
 
 const [verb, first = '', second] = process.argv.slice(2)
 const print = (text: string) => process.stdout.write(`${text}\n`)
@@ -14,11 +16,14 @@ if (verb === 'check' && Number(first) <= Number(second)) {
   }
   print(`${new Set(failures.flatMap(([, all]) => all.map(({ seed }) => seed))).size} histories failed`)
   process.exitCode = Number(failures.length > 0)
-} else if ((verb === 'shrink' || verb === 'trace') && /^\d+$/.test(first)) {
-  const evidence = await runHistory(drawHistory(Number(first)))
+} else if ((verb === 'shrink' || verb === 'trace') && first !== '') {
+  const history = /^\d+$/.test(first) ? drawHistory(Number(first)) : parseSteps(readFileSync(first, 'utf8'))
+  const evidence = await runHistory(history)
   const property = [...violationsOf(evidence).keys()].find(name => name === (second ?? name))
-  print(traceOf(verb === 'shrink' && property !== undefined ? await shrink(evidence, property) : evidence))
+  const shown = verb === 'shrink' && property !== undefined ? await shrink(evidence, property) : evidence
+  print(traceOf(shown))
+  if (verb === 'shrink') print(`\n${formatSteps(shown.history)}`)
 } else {
-  print('usage: check FIRST LAST | shrink SEED [PROPERTY] | trace SEED')
+  print('usage: check FIRST LAST | shrink SEED|FILE [PROPERTY] | trace SEED|FILE')
   process.exitCode = 2
 }

@@ -60,13 +60,13 @@ async function recover(cluster: Cluster, evidence: Evidence): Promise<void> {
 async function perform(cluster: Cluster, evidence: Evidence, operation: Operation): Promise<void> {
   if ('of' in operation && evidence.numbered(operation.of)?.job === undefined) return
   const declared = await cluster.declared()
-  const request: Request = { at: evidence.tick(), operation, declared, changes: {}, repeats: {} }
+  const request: Request = { at: evidence.tick(), operation, by: 'root', declared, changes: {}, repeats: {} }
   evidence.requests.push(request)
   try {
     const job = await submit(cluster, evidence, request)
     // A control command and a repeated undo return an earlier job.
     if (job !== undefined && evidence.requestOf(job.id) === undefined) request.job = job.id
-    request.isQueued = job?.warnings?.some(one => one.includes('--supersede')) ?? false
+    request.behind = /behind job (\w+).*--supersede/.exec(String(job?.warnings))?.[1]
   } catch (thrown) {
     if (!isKonorError(thrown) || !/^KONOR_(ENGINE|REQUEST)/.test(thrown.code)) throw thrown
     request.refusal = thrown
@@ -142,6 +142,7 @@ async function write(
   request: Request,
   { as, by, isUrgent: urgent }: Pick<Write, 'as' | 'by' | 'isUrgent'>,
 ): Promise<JobView | undefined> {
+  request.by = by
   const { changes, declared } = request
   const paths = [...new Set(Object.keys(changes).map(pathOf))]
   const remove = Object.keys(changes).filter(key => changes[key] === undefined)
