@@ -49,7 +49,7 @@ function withStatus(one: ProcessReport, bake: Bake, state: GroupState): ProcessR
   if (isFailing || isUnstable(known)) return baking
   if (isUnlisted(state, one.process)) {
     if (run.is === 'down' && run.cause === 'unseen') return []
-    if (!isService && (run.is === 'starting' || isYoung(known))) return counted
+    if (!isService && isYoung(known)) return counted
   }
   if (isYoung(known)) return { ...baking, young: true }
   const hasStopped = run.is === 'down' && run.cause !== 'change' && run.dueMs === Infinity

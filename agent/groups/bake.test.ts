@@ -411,3 +411,13 @@ for (const phase of ['before', 'after'])
     driver.pass(1)
     t.is(driver.report.progress?.phase, 'rejected')
   })
+
+test('an unlisted process that starts during the bake holds it only until it acknowledges', t => {
+  const driver = baking()
+  driver.desire({ ...wanted(), processes: ['shop'] })
+  driver.register(process('mailer'))
+  driver.pass(BAKE_MS)
+  t.false(isBaked(driver))
+  driver.acknowledge(process('mailer'))
+  t.true(isBaked(driver))
+})
