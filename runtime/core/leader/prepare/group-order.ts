@@ -58,7 +58,7 @@ export function ordered(
   const order = orderOf(compiled.groupPlans, lookUp, plan => [
     // If this job starts first, it also delivers the earlier jobs' part of the first revision.
     ...(earlier.get(plan.group) ?? []).flatMap(job => upstreamParts(job, plan.group)),
-    ...upstreamsOfStoppedChanges(preparation, plan, compiled),
+    ...upstreamsOfStoppedChanges(preparation, plan, compiled, delivery),
     ...upstreamsOfStoppedLayerChanges(preparation.view, plan, compiled, lookUp),
   ])
   if (order.length === 0) return { ...compiled, order }

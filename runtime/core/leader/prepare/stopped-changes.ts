@@ -15,6 +15,7 @@ import type { Preparation } from '../preparation.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { GroupPlan } from '../../../../actors/domain/group-plan.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
+import { type Change, withValuesOf } from '../job-scope.ts'
 import { changeVersions } from './patches.ts'
 import { entriesAt } from './baseline.ts'
 import { neededVersions } from '../../planner/order.ts'
@@ -46,6 +47,9 @@ export function upstreamsOfStoppedChanges(
   preparation: Preparation,
   { group, pins }: GroupPlan,
   { explanations }: Compiled,
+  delivery:
+    | { readonly job: Pick<JobContext, 'createdSeq'>; changeOf(path: string): Change | undefined }
+    | undefined,
 ): readonly Upstream[] {
   const { view } = preparation
   const running = groupNamed(view, group)?.committed?.pins ?? {}
@@ -62,7 +66,11 @@ export function upstreamsOfStoppedChanges(
         const [was = {}, will = {}] = [before, after].map(
           layers => layers.find(one => one.path === path)?.entries,
         )
-        return isCarried(entriesAt(preparation, path, version), was, will) ? upstreamParts(job, group) : []
+        // A later job's version also contains the values of this job, which was queued then.
+        const own =
+          delivery && delivery.job.createdSeq < job.createdSeq ? delivery.changeOf(path)?.keys : undefined
+        const stopped = withValuesOf(entriesAt(preparation, path, version), was, [...(own ?? [])])
+        return isCarried(stopped, was, will) ? upstreamParts(job, group) : []
       }),
   )
 }
