@@ -19,6 +19,7 @@ export interface OrderedGroup extends Layered {
  * could otherwise carry a stopped version downstream.
  *
  * `stoppedNeeds` adds the conditions of earlier jobs whose stopped values or layers a plan would deliver.
+ * `hasValues` is true if an upstream group will run every value that a plan changes in a path.
  *
  * A group's first revision has no soak, because the group has nothing to run meanwhile.
  */
@@ -26,6 +27,7 @@ export function orderOf(
   plans: readonly GroupPlan[],
   groupNamed: (name: string) => OrderedGroup | undefined,
   stoppedNeeds: (plan: GroupPlan) => readonly Upstream[],
+  hasValues: (upstream: string, plan: GroupPlan, path: string) => boolean = () => false,
 ): readonly GroupOrder[] {
   const ordered = plans.filter(({ group }) => groupNamed(group)?.after !== undefined)
   if (ordered.length === 0) return []
@@ -40,11 +42,16 @@ export function orderOf(
       .flatMap(([path, pin]) => neededVersions(path, pin, running?.[path]))
     const upstream = upstreamOf(group, name => groupNamed(name)?.after?.groups ?? []).flatMap(
       (name): Upstream[] => {
-        const { sets = [] } = groupNamed(name) ?? {}
+        const { sets = [], pins: committed } = groupNamed(name) ?? {}
+        // After a revert or an undo, two versions have the same values. The upstream group needs only one of them.
+        const tested = received.flatMap(need => {
+          const { path, version, digest } = need
+          const pin = (planned.get(name)?.pins ?? committed)?.[path]
+          if (pin === undefined || pin.digest === digest || includesVersion(pin, version)) return need
+          return hasValues(name, plan, path) ? neededVersions(path, pin) : need
+        })
         const own = inherited.filter(one => one.group === name)
-        const needs = [...received, ...own.flatMap(one => one.needs)].filter(({ path }) =>
-          sets.includes(path),
-        )
+        const needs = [...tested, ...own.flatMap(one => one.needs)].filter(({ path }) => sets.includes(path))
         const layers = own.find(one => one.layers !== undefined)?.layers
         if (layers !== undefined) return [{ group: name, needs, layers }]
         return planned.has(name) || needs.length > 0 ? [{ group: name, needs }] : []

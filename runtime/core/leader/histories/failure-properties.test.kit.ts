@@ -43,17 +43,7 @@ function valuesOf({ family }: Job): Values {
   return Object.fromEntries(family.flatMap(one => Object.entries(one.changes)))
 }
 
-const EXCUSES = [
-  isRejected,
-  isCanceled,
-  isStopped,
-  isUndone,
-  losesPart,
-  repeatsPart,
-  losesNode,
-  failsSchema,
-  lacksUpstreamVersion,
-]
+const EXCUSES = [isRejected, isCanceled, isStopped, isUndone, losesPart, repeatsPart, losesNode, failsSchema]
 
 /** Whether an event explains why a write would fail. It does not read the write's own outcome. */
 export function isExcused(evidence: Evidence, write: Request): boolean {
@@ -129,12 +119,6 @@ function repeatsPart(evidence: Evidence, { family }: Job): boolean {
       keys.some(key => family.some(({ repeats }) => has(repeats, key, changes[key])))
     )
   })
-}
-
-/** A known limitation: a revert needs its version upstream, which never comes if a write of its path then queues. */
-function lacksUpstreamVersion(evidence: Evidence, { owner, until }: Job): boolean {
-  if (owner.operation.do !== 'revert' || !owner.end?.reason.includes('does not run version')) return false
-  return evidence.between(owner.at, until, 'write').some(({ behind }) => behind !== undefined)
 }
 
 /** An undo named the job, or removed one of its values. */

@@ -15,10 +15,20 @@ export function* immediate(evidence: Evidence): Iterable<string> {
     const next = evidence.steps.find(at => at > one.at) ?? Infinity
     if (!evidence.isDelivering(one, next) || evidence.during('offline', one.at, next).length > 0) continue
     if (evidence.between(one.at, next, 'pause').length > 0) continue
+    // An urgent change does not interrupt another, so it also waits for a pause of that one.
+    const isBehindPause = evidence
+      .between(0, one.at, 'write')
+      .some(
+        earlier =>
+          earlier !== one &&
+          isUrgent(earlier) &&
+          evidence.isDelivering(earlier, next) &&
+          evidence.between(earlier.at, next, 'pause').length > 0,
+      )
     const isSplit = evidence
       .between(one.at, next, 'write')
-      .some(later => isUrgent(later) && evidence.sharesKey(one, later))
-    if (isWrite && (isSplit || mayWaitAtGate(one))) continue
+      .some(later => !later.behind && evidence.sharesKey(one, later))
+    if (isWrite && (isBehindPause || isSplit || mayWaitAtGate(one))) continue
     yield `${nameOf(one)} waits, although it is immediate`
   }
 }

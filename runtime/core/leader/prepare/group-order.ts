@@ -19,6 +19,8 @@ import type { GroupOrder } from '../../../../actors/domain/group-order.ts'
 import { isSameAfter } from '../commands/group-changes.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import { changeOfJob, jobsChanging, jobsRelayering, mayStillDeliver, pathsOfJob } from '../job-scope.ts'
+import { changedKeys } from '../../manifest/edit-entries.ts'
+import { entriesIn } from './ran-before.ts'
 import type { Delivery } from './partial-pins.ts'
 import type { Preparation } from '../preparation.ts'
 
@@ -55,18 +57,39 @@ export function ordered(
     const group = declaredGroup(name)
     return group && awaiting.has(name) ? { ...group, pins: {} } : group
   }
-  const order = orderOf(compiled.groupPlans, lookUp, plan => [
-    // If this job starts first, it also delivers the earlier jobs' part of the first revision.
-    ...(earlier.get(plan.group) ?? []).flatMap(job => upstreamParts(job, plan.group)),
-    ...upstreamsOfStoppedChanges(preparation, plan, compiled, delivery),
-    ...upstreamsOfStoppedLayerChanges(preparation.view, plan, compiled, lookUp),
-  ])
+  const order = orderOf(
+    compiled.groupPlans,
+    lookUp,
+    plan => [
+      // If this job starts first, it also delivers the earlier jobs' part of the first revision.
+      ...(earlier.get(plan.group) ?? []).flatMap(job => upstreamParts(job, plan.group)),
+      ...upstreamsOfStoppedChanges(preparation, plan, compiled, delivery),
+      ...upstreamsOfStoppedLayerChanges(preparation.view, plan, compiled, lookUp),
+    ],
+    (upstream, { group }, path) => hasChangedValues(preparation, compiled, { upstream, group, path }),
+  )
   if (order.length === 0) return { ...compiled, order }
   const evidence = new EvidencePlanner(preparation, compiled)
   const complete = order.map(one =>
     evidence.complete(one, lookUp(one.group)?.after, awaiting.has(one.group) ? delivery : undefined),
   )
   return { ...compiled, plan: withOrder(compiled.plan, order), order: complete }
+}
+
+function hasChangedValues(
+  preparation: Preparation,
+  { explanations }: Compiled,
+  { upstream, group, path }: Readonly<Record<'upstream' | 'group' | 'path', string>>,
+): boolean {
+  const entriesOf = (name: string, side: 'before' | 'after') =>
+    explanations.find(one => one.group === name)?.[side].find(one => one.path === path)?.entries
+  const [before, after] = [entriesOf(group, 'before'), entriesOf(group, 'after')]
+  const tested =
+    entriesOf(upstream, 'after') ??
+    entriesIn(preparation, groupNamed(preparation.view, upstream)?.committed, path)
+  if (before === undefined || after === undefined || tested === undefined) return false
+  const lacking = changedKeys(tested, after)
+  return [...changedKeys(before, after)].every(key => !lacking.has(key))
 }
 
 /** Returns the earlier jobs that may still deliver a group's first revision. A later change must soak as usual. */
