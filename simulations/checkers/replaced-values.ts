@@ -32,13 +32,22 @@ export function replacerOf(history: ChangeHistory, earlier: Write, own = earlier
   )
 }
 
-/** Returns the jobs that a job queued behind after three replacements in a row, with those that they took over. */
-function jobsAheadOf({ evidence }: ChangeHistory, job: string): readonly string[] {
-  const jobs = new Map(declaredJobs(evidence.records).map(one => [one.id, one]))
+/**
+ * Returns the jobs that a job may queue behind and did, with those that they took over. It may after three replacements
+ * in a row, or if it writes only some keys of an urgent job whose rollout has started.
+ */
+function jobsAheadOf(history: ChangeHistory, job: string): readonly string[] {
+  const jobs = new Map(declaredJobs(history.evidence.records).map(one => [one.id, one]))
   const withReplaced = (id: string): string[] => [id, ...(jobs.get(id)?.replaces ?? []).flatMap(withReplaced)]
+  const later = history.writes.find(({ id }) => id === job)
+  const keepsUrgentKeys = ({ id, isUrgent, keys }: Write): boolean =>
+    isUrgent &&
+    later?.isUrgent === false &&
+    keys.some(key => !later.keys.includes(key)) &&
+    history.eventsOf({ id }, 'rollout.started').some(({ seq }) => seq <= later.seq)
   return (jobs.get(job)?.behind ?? [])
     .map(withReplaced)
-    .filter(({ length }) => length > 3)
+    .filter(ids => ids.length > 3 || history.writes.some(one => one.id === ids[0] && keepsUrgentKeys(one)))
     .flat()
 }
 
