@@ -217,7 +217,7 @@ function policyRules(view: StateView, record: ActorRecord<'policy-run'>): Rules 
     'is within its failure budget, or paused':
       !offered ||
       rollout.paused ||
-      offered.rejected <= nodesIn(options['failureBudget'] as number | string, offered.nodes, Math.floor),
+      offered.rejected <= nodesIn(options.failureBudget as number | string, offered.nodes, Math.floor),
     'knows the progress of its wave':
       isSelecting ||
       offered === undefined ||

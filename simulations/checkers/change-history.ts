@@ -162,12 +162,17 @@ const DEPARTURES = [
 
 function eventsOf(records: Evidence['records']): JournalEvent[] {
   const starters = new Map<string, string>()
-  return records.flatMap(({ record: { seq }, atMs, outputs }) =>
+  return records.flatMap(({ record: { seq }, atMs, inputs, outputs }) =>
     outputs.map(({ type, data }) => {
       const [group, revision] = [String(data['group'] ?? ''), Number(data['revision'] ?? 0)]
       if (type === 'rollout.started') starters.set(`${group}@${revision}`, String(data['job']))
       const job = String(data['job'] ?? starters.get(`${group}@${revision}`) ?? '')
-      return { type, seq, atMs, group, job, revision, data }
+      // A wave that repeats is announced with its selection, but the policy decided in the record that asked for it.
+      const prefix = `rollout/${group}/${revision}#cohort.`
+      const keys = type === 'rollout.wave' && 'to' in data ? inputs.map(({ body }) => body['key']) : []
+      const asked =
+        keys.length === 0 ? undefined : records.find(one => keys.includes(prefix + one.record.seq))
+      return { type, seq: asked?.record.seq ?? seq, atMs: asked?.atMs ?? atMs, group, job, revision, data }
     }),
   )
 }

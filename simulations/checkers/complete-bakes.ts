@@ -100,17 +100,17 @@ function advancesOf({ topology, records }: Evidence): Advance[] {
       const during = records.slice(start, index + 1)
       if (during.some(one => isPromotion(one, group))) return []
       // The nodes that no wave names need no bake.
-      const { length } = [policy.with['waves']].flat()
+      const { length } = [policy.with.waves].flat()
       const hasRest = during.some(one =>
         one.outputs.some(
           event =>
             event.data['group'] === group &&
             event.type === 'rollout.wave' &&
-            Number(event.data['wave']) > length,
+            ('kind' in event.data ? event.data['kind'] === 'rest' : Number(event.data['wave']) > length),
         ),
       )
       if (type === 'group.committed' && hasRest) return []
-      const bakeMs = durationMs(String(policy.with['bake']))
+      const bakeMs = durationMs(String(policy.with.bake))
       const startedMs = during[0]?.atMs ?? 0
       const offer = during
         .slice(0, -1)
@@ -127,7 +127,7 @@ function advancesOf({ topology, records }: Evidence): Advance[] {
 function bakingPolicy(policy: GroupPlan['policy'] | undefined): GroupPlan['policy'] | undefined {
   const first = policy && policyChain(policy).find(({ uses }) => uses !== 'constrained')
   const bakes = first?.uses === 'gradual' || first?.uses === 'guarded' || first?.uses === 'canary'
-  return bakes && first.with['bake'] !== undefined ? first : undefined
+  return bakes && first.with.bake !== undefined ? first : undefined
 }
 
 /** A user may end a bake early. */

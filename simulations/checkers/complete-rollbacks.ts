@@ -75,7 +75,7 @@ function afterApplyFailure(history: RolloutHistory, step: Step): string[] {
     .find(one => one.group === group.name && one.revision === revision)
   const isInterrupted = history.jobs.some(({ atMs }) => atMs >= toMs && atMs <= period.toMs)
   const isUndone = undone !== undefined && undone.atMs <= period.toMs
-  if (!isRejected || isInterrupted || isUndone === (policy.with['onApplyFailure'] !== 'hold')) return []
+  if (!isRejected || isInterrupted || isUndone === (policy.with.onApplyFailure !== 'hold')) return []
   if (isUndone && (history.isRequested(undone) || history.groupsOf({ id: to.job }).length > 1)) return []
   return [
     `${stepName(step)} was rejected after its commit, and was ${isUndone ? '' : 'not '}rolled back ${timeOf(period.toMs)}`,

@@ -76,7 +76,11 @@ function progressRules(
       node => history.hasDeparted(node, seq) || history.mayHaveVacated(step, node, atMs),
     ),
     'needs a person only for lost nodes, or if its policy asks for one':
-      !needsPerson || lost !== undefined || isPaused || needsPromotion(step) || 'checks' in step.policy.with,
+      !needsPerson ||
+      lost !== undefined ||
+      isPaused ||
+      needsPromotion(step) ||
+      step.policy.with.checks !== undefined,
     'has a deadline while it waits for nodes': !isWaitingForNodes || until !== undefined,
     'explains what it waits for':
       waitsFor !== '' ||

@@ -1,7 +1,7 @@
 import type { CohortSelection } from '../../actors/domain/cohort.ts'
 import { timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type ReadRecord, type Violation } from './evidence.ts'
-import { reachOf } from './policy-terms.ts'
+import { hasLabels, reachOf } from './policy-terms.ts'
 import { hasWaves, optionMs, RolloutHistory, type Step, stepName } from './rollout-history.ts'
 import { violatedRules, isAscending, type Rules } from './rules.ts'
 import { desiredStateIn, type WireEntry } from './wire-history.ts'
@@ -47,7 +47,7 @@ function wrongOptions(history: RolloutHistory, { t, isSent, body, atMs, to }: Wi
         bake === undefined
           ? !hasWaves(one.policy)
           : bake.bakeMs === optionMs(one, 'bake', bake.bakeMs) &&
-            bake.maxRestarts === (one.policy.with['maxRestarts'] ?? 1),
+            bake.maxRestarts === (one.policy.with.maxRestarts ?? 1),
       ),
   })
 }
@@ -85,23 +85,25 @@ function selectionRules(
   const reach = reachOf(step)
   const readers = history.readersOf(step)
   const nodes = history.evidence.topology.nodes.filter(({ name }) => readers.includes(name))
-  const isCovered = ({ name, labels }: (typeof nodes)[number]): boolean => {
-    if (typeof reach !== 'object') return true
-    if ('where' in reach) return labels?.['region'] !== reach.where.region || members.includes(name)
-    return nodes.some(one => members.includes(one.name) && one.labels?.['region'] === labels?.['region'])
+  const isCovered = (node: (typeof nodes)[number]): boolean => {
+    if (typeof reach !== 'object' || 'step' in reach || 'each' in reach) return true
+    const where = 'where' in reach ? reach.where : { [reach.perLabel]: node.labels?.[reach.perLabel] ?? '' }
+    const peers = reach.count === undefined ? [node] : nodes.filter(one => hasLabels(one, where))
+    return !hasLabels(node, where) || peers.some(({ name }) => members.includes(name))
   }
+  const { control } = step.policy.with
+  const mayControl = (name: string): boolean =>
+    typeof control !== 'object' ||
+    (history.hasPlannedLabels(atMs) &&
+      nodes.some(one => one.name === name && hasLabels(one, 'where' in control ? control.where : {})))
   return {
     ...always,
     'has as many nodes as it wants': members.length >= wanted,
     'has a control node with a process, if one is left':
       step.policy.uses !== 'canary' ||
-      readers.every(node => members.includes(node)) ||
+      readers.filter(mayControl).every(node => members.includes(node)) ||
       controls.some(node => readers.includes(node)),
     'covers the labels that it names':
-      step.earlier !== undefined ||
-      history.evidence.topology.nodes.some(one => one.laterLabels) ||
-      // A removed node rejoins without its labels.
-      history.ofType('node.removed').some(one => one.atMs <= atMs) ||
-      nodes.every(isCovered),
+      step.earlier !== undefined || !history.hasPlannedLabels(atMs) || nodes.every(isCovered),
   }
 }

@@ -17,6 +17,7 @@ export function evidenceOf(given: Partial<Evidence>): Evidence {
   const world = {
     reactions: [],
     drillValues: [],
+    boundaryRuns: [],
     blobs: new Map(),
     views: [],
     received: [],

@@ -1,3 +1,4 @@
+import type { BoundaryRun } from '../drills/boundaries/boundary.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import type { JobView } from '../../runtime/core/contract/views.ts'
@@ -69,6 +70,7 @@ export interface Evidence {
   readonly observations: readonly Observation[]
   readonly reactions: readonly Reaction[]
   readonly drillValues: readonly DrillValue[]
+  readonly boundaryRuns: readonly BoundaryRun[]
   /** The stored values, plans and bundles, by digest. */
   readonly blobs: ReadonlyMap<string, Uint8Array>
   /** What the API showed during the run. */
@@ -108,6 +110,7 @@ export type ExternalEvidence = Pick<
   | 'isFork'
   | 'views'
   | 'drillValues'
+  | 'boundaryRuns'
 >
 
 export function gatherEvidence(cluster: Cluster, external: ExternalEvidence): Evidence {

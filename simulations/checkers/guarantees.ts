@@ -11,6 +11,7 @@ import { consistentViews } from './consistent-views.ts'
 import { deliveredOptions } from './delivered-options.ts'
 import { effectsOnce } from './effects-once.ts'
 import { asViolations, type Evidence, type Violation, type ReadRecord } from './evidence.ts'
+import { exactLimits } from './exact-limits.ts'
 import { freshReads } from './fresh-reads.ts'
 import { accurateGroups } from './accurate-groups.ts'
 import { accurateJobs } from './accurate-jobs.ts'
@@ -26,6 +27,7 @@ import { orderedEvents } from './ordered-events.ts'
 import { policyLimits } from './policy-limits.ts'
 import { policyProgress } from './policy-progress.ts'
 import { releasedValues } from './released-values.ts'
+import { repeatingWaves } from './repeating-waves.ts'
 import { replacedValues } from './replaced-values.ts'
 import { returningNodes } from './returning-nodes.ts'
 import { rolloutControls } from './rollout-controls.ts'
@@ -89,6 +91,8 @@ const EXTERNAL_CHECKERS: readonly Checker[] = [
   followedPlans,
   deliveredOptions,
   lostNodes,
+  repeatingWaves,
+  exactLimits,
 ]
 
 const CHANGE_EVENT = /^(?:job|group|rollout|cluster)\./

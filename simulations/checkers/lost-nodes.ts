@@ -91,9 +91,9 @@ function stopsCleanly({ effect, downMs }: Harm): boolean {
 
 /** Returns the size of the first wave that the failure budget cannot lose entirely. */
 function placesAtRisk({ with: options }: PolicyPlan, fleetSize: number): number {
-  const waves = (options['waves'] ?? [options['cohort']]) as readonly Amount[]
+  const waves = (options.waves ?? [options.cohort]) as readonly Amount[]
   const sizes = waves.map(wave => nodesIn(wave, fleetSize))
-  return sizes.find(size => size > nodesIn(options['failureBudget'] as Amount, size, Math.floor)) ?? Infinity
+  return sizes.find(size => size > nodesIn(options.failureBudget ?? 0, size, Math.floor)) ?? Infinity
 }
 
 /** Applies if no lost node returns, and central detects each loss before the next write. */

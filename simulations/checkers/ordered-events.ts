@@ -1,3 +1,4 @@
+import { isRepeating } from '../../actors/domain/cohort.ts'
 import { customGroups } from '../cluster/topology.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 import { groupsBefore, policyChain } from '../cluster/topology.ts'
@@ -96,7 +97,7 @@ function startRules(history: RolloutHistory, event: JournalEvent, earlier: reado
 function waveRules(history: RolloutHistory, event: JournalEvent, earlier: readonly JournalEvent[]): Rules {
   const before = lastOf(earlier, 'rollout.started', 'rollout.handed-over', 'rollout.wave')
   const { policy } = history.steps.find(({ from }) => from === event) ?? {}
-  const waves = policy?.with['waves']
+  const waves = policy?.with.waves
   return {
     'belongs to the rollout in progress': openRollout(earlier)?.revision === event.revision,
     'has the next wave number': event.data['wave'] === Number(before?.data['wave'] ?? 0) + 1,
@@ -104,7 +105,7 @@ function waveRules(history: RolloutHistory, event: JournalEvent, earlier: readon
       // Central does not know how many waves a custom statechart has.
       (Number(event.data['wave']) <= Number(event.data['of']) ||
         customGroups(history.evidence.topology).includes(event.group)) &&
-      (Array.isArray(waves)
+      (waves !== undefined && !waves.some(isRepeating)
         ? event.data['of'] === waves.length ||
           (!waves.includes('100%') && event.data['of'] === waves.length + 1)
         : policy?.uses !== 'canary' || event.data['of'] === 1),
@@ -178,7 +179,7 @@ function commitRules(history: RolloutHistory, event: JournalEvent, earlier: read
     'ends the rollout in progress': start?.revision === event.revision && start.job === event.job,
     'follows every policy of the chain':
       !isOwn || policy === undefined || handOvers.length >= policyChain(policy).length - 1,
-    'follows the last wave': step?.policy.with['waves'] === undefined || isLastWave(step),
+    'follows the last wave': step?.policy.with.waves === undefined || isLastWave(step),
   }
 }
 

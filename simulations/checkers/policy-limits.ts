@@ -1,8 +1,10 @@
+import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import { PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import {
   calendarOpensAt,
   failsAt,
+  hasLabels,
   isLastWave,
   isRestWave,
   needsPromotion,
@@ -39,8 +41,9 @@ function tooManyNodes(history: RolloutHistory, step: Step): string | undefined {
   if (!history.hasStableNodes(group.name, { fromMs: start.atMs, toMs })) return undefined
   const ran = history.reactionsIn(step).filter(({ phase }) => phase !== 'prepare')
   const { size } = new Set(ran.map(({ node }) => node))
-  // Another node replaces one whose process is down.
-  const replaced = history.unsteadyNodes(group.name, { fromMs: start.atMs, toMs }).size
+  // Another node replaces one whose process is down, or that is excused.
+  const unsteady = history.unsteadyNodes(group.name, { fromMs: start.atMs, toMs })
+  const replaced = new Set([...unsteady, ...history.excusableNodes(step)]).size
   const allowed = allowedNodeCount(history, step) + replaced
   return size > allowed ? `ran on ${size} nodes ${timeOf(toMs)}, but may reach only ${allowed}` : undefined
 }
@@ -51,7 +54,6 @@ function allowedNodeCount(history: RolloutHistory, step: Step | undefined): numb
   const before = allowedNodeCount(history, step.earlier)
   if (!hasWaves(step.policy)) return step.policy.uses === 'eventual' ? Infinity : before
   const reach = reachOf(step)
-  const readers = history.readersOf(step)
   // With overrides, a wave gains a node whose values change.
   const witness = step.group.overrides === undefined ? 0 : 1
   if (typeof reach === 'number') return Math.max(before, reach) + witness
@@ -59,14 +61,18 @@ function allowedNodeCount(history: RolloutHistory, step: Step | undefined): numb
     const shares = history.readerPoolsOf(step).reduce((sum, pool) => sum + nodesIn(reach, pool.length), 0)
     return Math.max(before, shares) + witness
   }
-  const regions = history.evidence.topology.nodes
-    .filter(({ name }) => readers.includes(name))
-    .flatMap(({ labels, laterLabels }) => [labels?.['region'], laterLabels?.['region']])
-  const own =
-    'where' in reach
-      ? regions.filter(one => one === reach.where.region).length
-      : new Set(regions).size * reach.count
-  return before + own + witness
+  if ('step' in reach) return before + Number(reach.step)
+  // A count by label also covers nodes without a process, and a relabelled node may have had either label.
+  const nodes = history.evidence.topology.nodes.flatMap(({ labels = {}, laterLabels }) => [
+    labels,
+    ...(laterLabels ? [laterLabels] : []),
+  ])
+  const pools =
+    'perLabel' in reach
+      ? [...groupBy(nodes, labels => labels[reach.perLabel] ?? '').values()]
+      : [nodes.filter(labels => 'where' in reach && hasLabels({ labels }, reach.where))]
+  const count = ('count' in reach && reach.count) || '100%'
+  return pools.reduce((sum, { length }) => sum + nodesIn(count, length), before + witness)
 }
 
 /** More failed nodes than the policy tolerates must end the rollout at once, unless it is paused. */
@@ -95,9 +101,14 @@ function ignoredFailureBudget(history: RolloutHistory, step: Step): string | und
 /** A high error rate and a missing measurement both prevent an advance, unless a user promotes the rollout. */
 function ignoredChecks(history: RolloutHistory, step: Step): string | undefined {
   const { to, policy } = step
-  if (isRestWave(step)) return undefined
+  if (isRestWave(step) || step.isSkipped) return undefined
   const reactions = history.reactionsIn(step).filter(({ phase }) => phase !== 'prepare')
-  if (!('checks' in policy.with) || !isAdvance(to) || reactions.length === 0 || isPromoted(history, step))
+  if (
+    policy.with.checks === undefined ||
+    !isAdvance(to) ||
+    reactions.length === 0 ||
+    isPromoted(history, step)
+  )
     return undefined
   const bakedMs = step.from.atMs + optionMs(step, 'bake', 0) * CLOCK_TOLERANCE
   const check = `policy-run/${step.group.name}/${step.revision}#check.`
@@ -107,6 +118,8 @@ function ignoredChecks(history: RolloutHistory, step: Step): string | undefined 
   )
   if (!isChecked && !history.hasFaults(0, to.atMs))
     return `advanced ${timeOf(to.atMs)} without a check at the end of its bake`
+  // A boundary drill sets its own limits.
+  if (history.evidence.boundaryRuns.length > 0) return undefined
   const behaviour = ['errors', 'mute'].find(one => reactions.every(reaction => reaction.behaviour === one))
   return behaviour && `advanced ${timeOf(to.atMs)}, although its processes had the behaviour ${behaviour}`
 }
@@ -115,6 +128,7 @@ function ignoredGates(history: RolloutHistory, step: Step): string | undefined {
   const { group, from, to, toMs } = step
   if (!isAdvance(to) || isPromoted(history, step) || history.membersAt(group.name, from.seq).length === 0)
     return undefined
+  if (step.isSkipped) return undefined
   if (needsPromotion(step)) return `advanced ${timeOf(toMs)} without a promotion`
   // A fault may have moved central's clock.
   if (history.hasFaults(0, toMs)) return undefined

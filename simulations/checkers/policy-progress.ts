@@ -18,6 +18,8 @@ type ActivePeriod = ReturnType<typeof activePeriods>[number]
 
 /** A policy decides within this time after its wait has ended. */
 const DECISION_MS = 2 * PROMPT_MS
+/** A policy that watches requests repeats an early verdict after this time. */
+const VERDICT_MS = 5_000
 /** Behaviours that fail no node. */
 const HARMLESS_BEHAVIOURS: readonly Behaviour[] = ['accept', 'errors', 'mute']
 
@@ -26,6 +28,8 @@ const HARMLESS_BEHAVIOURS: readonly Behaviour[] = ['accept', 'errors', 'mute']
  * pause and every rollback has a cause that the policy names.
  */
 export function policyProgress(evidence: Evidence): Violation[] {
+  // A boundary drill states its own outcome and deadline, which `exact-limits.ts` checks.
+  if (evidence.boundaryRuns.length > 0) return []
   const history = new RolloutHistory(evidence)
   const checks = [lateAdvance, tooFewNodes, exceededTimeout, stoppedWithoutCause]
   const problems = history.steps
@@ -77,9 +81,13 @@ function isAcceptable(history: RolloutHistory, step: Step, { toMs }: Period): bo
 function lateAdvance(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
   if (!isAcceptable(history, step, period) || isEmptyWave(history, step)) return undefined
   const behaviours = new Set(history.reactionsIn(step).map(({ behaviour }) => behaviour))
-  const isFailing = 'checks' in step.policy.with && behaviours.has('errors')
+  const isFailing = step.policy.with.checks !== undefined && behaviours.has('errors')
   if (!isFailing && (needsPromotion(step) || mayLackData(history, step))) return undefined
-  const bakedMs = period.fromMs + optionMs(step, 'bake', 0) + optionMs(step, 'every', 0)
+  const bakedMs =
+    period.fromMs +
+    optionMs(step, 'bake', 0) +
+    optionMs(step, 'every', 0) +
+    (step.policy.with.watchRequests ? VERDICT_MS : 0)
   // The calendar may close while the policy decides.
   const opensMs = calendarOpensAt(step, bakedMs + DECISION_MS)
   const allowedMs = opensMs > bakedMs + DECISION_MS ? opensMs : calendarOpensAt(step, bakedMs)
@@ -97,7 +105,7 @@ function isEmptyWave(history: RolloutHistory, step: Step): boolean {
 function mayLackData(history: RolloutHistory, step: Step): boolean {
   const reactions = history.reactionsIn(step)
   const isUnresponsive = reactions.length === 0 || reactions.some(({ behaviour }) => behaviour === 'mute')
-  return 'checks' in step.policy.with && isUnresponsive
+  return step.policy.with.checks !== undefined && isUnresponsive
 }
 
 function tooFewNodes(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
@@ -117,7 +125,8 @@ function tooFewNodes(history: RolloutHistory, step: Step, period: ActivePeriod):
 
 /** The shortest time after which a step may time out. */
 function timeoutMs(step: Step): number {
-  return Math.min(...['progressTimeout', 'silenceTimeout', 'stageTimeout'].map(name => optionMs(step, name)))
+  const names = ['progressTimeout', 'silenceTimeout', 'stageTimeout'] as const
+  return Math.min(...names.map(name => optionMs(step, name) || Infinity))
 }
 
 /** Whatever nodes do, a step that waits for neither a person nor the calendar ends or pauses within its timeouts. */
@@ -126,11 +135,15 @@ function exceededTimeout(
   step: Step,
   { fromMs, toMs }: ActivePeriod,
 ): string | undefined {
-  const unbounded = ['promote', 'windows', 'freezes', 'checks', 'silenceTimeout']
-  if (unbounded.some(name => name in step.policy.with)) return undefined
+  const { windows, freezes, checks, watchRequests } = step.policy.with
+  if (windows || freezes || checks || needsPromotion(step) || optionMs(step, 'silenceTimeout', 0) > 0)
+    return undefined
+  // Unclear requests have their own timeout.
+  const confirmMs = watchRequests ? timeoutMs(step) + VERDICT_MS : 0
   // A wave applies, bakes, and has another bake and timeout for processes that restarted.
   const rebakeMs = hasWaves(step.policy) ? 2 * optionMs(step, 'bake') + timeoutMs(step) : 0
-  const dueMs = Math.max(fromMs, refilledAtMs(history, step, toMs)) + timeoutMs(step) + rebakeMs + DECISION_MS
+  const dueMs =
+    Math.max(fromMs, refilledAtMs(history, step, toMs)) + timeoutMs(step) + rebakeMs + confirmMs + DECISION_MS
   return toMs > dueMs ? `had neither ended nor paused ${timeOf(dueMs)}` : undefined
 }
 
@@ -160,12 +173,13 @@ function hasTimedOut(history: RolloutHistory, step: Step, period: Period): boole
 
 function mayPause(history: RolloutHistory, step: Step, period: Period): boolean {
   const { uses, with: options } = step.policy
-  const pauses =
-    uses === 'strong' ? options['onStageTimeout'] === 'pause' : options['onTimeout'] !== 'rollback'
+  const pauses = uses === 'strong' ? options.onStageTimeout === 'pause' : options.onTimeout !== 'rollback'
   // A paused rollout that another job interrupted starts again, and stays paused.
   const isRestart =
     period.toMs === step.start.atMs && history.eventsOf({ id: step.start.job }, 'rollout.undone').length > 0
-  return isRestart || (pauses && hasTimedOut(history, step, period))
+  // Missing requests never roll back, and a process that is down serves none.
+  const mayLackRequests = options.watchRequests === true && !history.isSteady(step.group.name, period)
+  return isRestart || ((pauses || mayLackRequests) && hasTimedOut(history, step, period))
 }
 
 function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: JournalEvent): boolean {
@@ -176,8 +190,9 @@ function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: J
   const tolerated = isStable && (isSteady || uses !== 'eventual') ? toleratedIn(history, step) : 0
   const hasErrors = history.reactionsIn(step).some(({ behaviour }) => behaviour === 'errors')
   const isInconclusive =
-    options['onInconclusive'] === 'rollback' && (!isSteady || size > 0 || mayLackData(history, step))
-  const onTimeout = uses === 'strong' ? (options['onStageTimeout'] ?? 'rollback') : options['onTimeout']
+    options.onInconclusive === 'rollback' && (!isSteady || size > 0 || mayLackData(history, step))
+  const onTimeout =
+    uses === 'strong' ? (options.onStageTimeout === 'pause' ? 'pause' : 'rollback') : options.onTimeout
   // With `rollback-all`, a failure in another group ends or interrupts this rollout. So does an immediate job.
   const hasFailedSibling = history
     .ofType('rollout.undone', 'rollout.stopped')
@@ -188,7 +203,7 @@ function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: J
   return (
     size > tolerated ||
     (uses === 'guarded' && failsRequests(history, step)) ||
-    ('checks' in options && (hasErrors || isInconclusive)) ||
+    (options.checks !== undefined && (hasErrors || isInconclusive)) ||
     (hasTimedOut(history, step, period) &&
       (onTimeout === 'rollback' || (onTimeout !== 'pause' && size > 0))) ||
     hasFailedSibling ||

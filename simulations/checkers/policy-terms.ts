@@ -1,28 +1,33 @@
 /* What a policy's options promise, as the guide to policies states it. No function here calls the product. */
+import type { Amount, WaveSize } from '../../actors/domain/cohort.ts'
 import type { Reaction } from '../cluster/simulated-process.ts'
-import { CLOSED_PERIOD } from '../cluster/topology.ts'
+import { CLOSED_PERIOD, type NodePlan } from '../cluster/topology.ts'
 import { hasWaves, optionMs, type RolloutHistory, type Step } from './rollout-history.ts'
 import { NOTICE_MS } from './soak-history.ts'
 
-type Amount = number | string
 type Freeze = Readonly<Record<'from' | 'to', string>>
-type Reach = Amount | { readonly where: { readonly region: string } } | { readonly count: number }
 
 /** A process that stops cleanly during a bake has this long to return. */
 export const RETURN_MS = 20_000
 
-export function reachOf({ policy, wave }: Step): Reach {
-  const { waves = [], cohort } = policy.with as { readonly waves?: readonly Reach[]; readonly cohort?: Reach }
-  return cohort ?? waves[wave - 1] ?? '100%'
+export function reachOf({ policy, wave, plan }: Step): WaveSize {
+  return plan?.to ?? policy.with.cohort ?? policy.with.waves?.[wave - 1] ?? '100%'
 }
 
-export function isLastWave({ policy, wave }: Step): boolean {
-  return isGradual(policy) && wave >= (policy.with['waves'] as readonly unknown[]).length
+export function hasLabels({ labels }: Pick<NodePlan, 'labels'>, where: NodePlan['labels'] = {}): boolean {
+  return Object.entries(where).every(([label, value]) => labels?.[label] === value)
+}
+
+export function isLastWave({ policy, wave, plan, skipsRest }: Step): boolean {
+  if (skipsRest) return true
+  return plan === undefined ? wave >= (policy.with.waves?.length ?? Infinity) : plan.next !== 'wave'
 }
 
 /** The nodes that no wave names follow the list, without a bake or checks. */
 export function isRestWave(step: Step): boolean {
-  return isLastWave({ ...step, wave: step.wave - 1 })
+  return step.plan === undefined
+    ? step.wave > (step.policy.with.waves?.length ?? Infinity)
+    : step.plan.kind === 'rest'
 }
 
 /** Returns how many of `total` nodes a number or a percentage selects. */
@@ -33,21 +38,22 @@ export function nodesIn(amount: Amount, total: number, round = Math.ceil): numbe
 /** Returns how many nodes may reject the candidate without a rollback. */
 export function toleratedIn(history: RolloutHistory, step: Step): number {
   const { uses, with: options } = step.policy
-  const { failureBudget = isGradual({ uses }) ? '10%' : 0, quorum = 'majority' } = options as Record<
-    string,
-    Amount
-  >
+  const { failureBudget = isGradual({ uses }) ? '10%' : 0, quorum = 'majority', floor = 'third' } = options
   if (hasWaves(step.policy)) return nodesIn(failureBudget, history.offeredIn(step).size, Math.floor)
   if (uses !== 'eventual') return uses === 'strong' ? 0 : Infinity
   const { length } = history.readersOf(step)
   const needed = quorum === 'majority' ? Math.floor(length / 2) + 1 : nodesIn(quorum, length)
-  return length - Math.max(needed, Math.ceil(length / 3))
+  return length - Math.max(needed, floor === 'third' ? Math.ceil(length / 3) : floor)
 }
 
 /** Returns whether the next wave waits for `konor rollout promote`. */
 export function needsPromotion(step: Step): boolean {
   const { promote } = step.policy.with
-  return !isLastWave(step) && (promote === 'manual' || (promote === 'once' && step.wave === 1))
+  return !isLastWave(step) && (promote === 'manual' || (promote === 'once' && isFirstWave(step)))
+}
+
+function isFirstWave({ wave, earlier }: Step): boolean {
+  return wave === 1 || (earlier?.isSkipped === true && isFirstWave(earlier))
 }
 
 /** Returns the first moment from `atMs` at which the calendar lets a step end. It does not delay a commit. */
@@ -75,7 +81,7 @@ export function failsAt(step: Step, { behaviour, phase, atMs }: Reaction): numbe
   if (phase === 'prepare') return behaviour === 'refuse-to-prepare' ? atMs : undefined
   if (phase === 'start') return undefined
   if (behaviour === 'reject') return atMs
-  const allowsNoCrash = step.policy.with['maxRestarts'] === 0 && atMs >= step.from.atMs
+  const allowsNoCrash = step.policy.with.maxRestarts === 0 && atMs >= step.from.atMs
   if (behaviour === 'crash-loop' || (behaviour === 'crash' && allowsNoCrash)) return atMs + NOTICE_MS
   return behaviour === 'hang' ? atMs + optionMs(step, 'applyTimeout') : undefined
 }

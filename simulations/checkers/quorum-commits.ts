@@ -40,7 +40,7 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
       // If any node has a process that reads the group, only such nodes decide.
       const readers = required.filter(node => isUnread.get(`${group} ${node}`) !== true)
       const deciding = readers.length || required.length
-      const isOneEnough = policy !== undefined && policyChain(policy).at(-1)?.with?.['quorum'] === 1
+      const isOneEnough = policy !== undefined && policyChain(policy).at(-1)?.with.quorum === 1
       const least =
         uses === 'eventual' && !isOneEnough ? Math.ceil(deciding / 3) : Math.min(1, required.length)
       const needed = uses === 'strong' ? required.length : least

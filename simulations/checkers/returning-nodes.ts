@@ -35,6 +35,11 @@ function skippedPolicy(history: ChangeHistory, write: Write, { group, seq, atMs 
       snapshot.group === group && write.keys.some(key => snapshot.values[key] === write.value),
   )
   if (!isEmpty || first === undefined || before.get(first.node) !== 'subscription.absent') return []
+  // The rule covers only a node that went silent, and not one whose agent was stopped.
+  const liveness = history
+    .ofType('node.liveness')
+    .findLast(one => one.seq <= seq && one.data['node'] === first.node)
+  if (liveness?.data['liveness'] === 'left') return []
   // The node got the value from this rollout, before it left.
   if (first.atMs < atMs) return []
   // A new node gets the committed revision, and may have run it without a process.

@@ -1,7 +1,9 @@
+import type { WavePlan } from '../../actors/domain/cohort.ts'
+import type { PolicyOptionName } from '../../actors/domain/policy-options.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 import type { Behaviour, Reaction } from '../cluster/simulated-process.ts'
 import { type GroupPlan, policyChain, type PolicyPlan } from '../cluster/topology.ts'
-import { ChangeHistory, type JournalEvent } from './change-history.ts'
+import { ChangeHistory, type JournalEvent, PROMPT_MS } from './change-history.ts'
 import { declaredJobs } from './declared-jobs.ts'
 import type { Evidence } from './evidence.ts'
 import type { Period } from './process-runs.ts'
@@ -24,8 +26,14 @@ export interface Step {
   /** The step's `rollout.paused` and `rollout.resumed` events. */
   readonly pauses: readonly JournalEvent[]
   readonly earlier: Step | undefined
+  /** With waves that repeat, what central last resolved this wave to. `repeating-waves.ts` checks that. */
+  readonly plan: WavePlan | undefined
+  /** Under `skipEmptyWaves`: the wave added no node and ended at once, or it left no online node for later waves. */
+  readonly isSkipped?: boolean
+  readonly skipsRest?: boolean
 }
 
+const GUARDED_DEFAULTS = { watchRequests: true, onTimeout: 'rollback', skipEmptyWaves: true } as const
 const DECISIONS = ['rollout.wave', 'rollout.handed-over', 'group.committed', 'rollout.undone']
 const MEMBERSHIP = [
   'subscription.joined',
@@ -38,6 +46,8 @@ const NODE_EVENTS = [...MEMBERSHIP, 'node.liveness', 'node.draining', 'node.remo
 const START_MS = 26_000
 /** An agent that has just started waits this long for processes. */
 const AGENT_START_MS = 6_000
+/** A process counts as crash-looping for at most this long after its last crash. */
+const RECOVERY_MS = 60_000
 /** A process with one of these behaviours may not respond to later revisions either. */
 const PERSISTENT_BEHAVIOURS: readonly Behaviour[] = ['hang', 'slow', 'slow-to-prepare']
 
@@ -191,16 +201,75 @@ export class RolloutHistory extends ChangeHistory {
     return new Set(unsteady.map(({ node }) => node))
   }
 
+  /** Returns whether every node still had its planned labels. A removed node rejoins without them. */
+  hasPlannedLabels(atMs: number): boolean {
+    const isRelabelled = this.evidence.answers.some(({ operation }) => operation.kind === 'relabel')
+    return !isRelabelled && !this.ofType('node.removed').some(one => one.atMs <= atMs)
+  }
+
+  /** Returns the nodes whose process was unhealthy or had just crashed when a rollout began. */
+  excusableNodes({ group, start }: Step): string[] {
+    const earlier = this.evidence.reactions.filter(
+      one => one.group === group.name && one.phase !== 'prepare' && one.atMs <= start.atMs,
+    )
+    const unhealthy = [...new Map(earlier.map(one => [one.node, one])).values()].filter(
+      one => one.behaviour === 'unhealthy',
+    )
+    const crashed = earlier.filter(
+      one => one.behaviour.startsWith('crash') && one.atMs > start.atMs - RECOVERY_MS,
+    )
+    return [...unhealthy, ...crashed].map(({ node }) => node)
+  }
+
+  #withSkips(step: Step): Step {
+    if (step.policy.with.skipEmptyWaves !== true) return step
+    const seq = step.to?.seq ?? Infinity
+    const [before, after] = [this.offeredIn({ ...step, toMs: step.from.atMs }), this.offeredIn(step)]
+    const isOffline = (node: string): boolean => {
+      const last = this.ofType('node.liveness').findLast(one => one.seq <= seq && one.data['node'] === node)
+      return ['offline', 'left'].includes(String(last?.data['liveness']))
+    }
+    const skipsRest = this.membersAt(step.group.name, seq).every(node => after.has(node) || isOffline(node))
+    return {
+      ...step,
+      isSkipped: after.size === before.size && step.toMs - step.from.atMs < PROMPT_MS,
+      skipsRest,
+    }
+  }
+
+  #planOf({ group, revision, seq, data }: JournalEvent, to: JournalEvent | undefined): WavePlan | undefined {
+    if (data['to'] === undefined) return undefined
+    return this.evidence.records
+      .filter(({ record }) => record.seq > seq && record.seq <= (to?.seq ?? Infinity))
+      .flatMap(({ inputs }) => inputs)
+      .filter(({ body }) => String(body['key']).startsWith(`rollout/${group}/${revision}#cohort.`))
+      .flatMap(({ body }) => (body['event'] as { readonly plan?: WavePlan }).plan ?? [])
+      .at(-1)
+  }
+
   #stepsOf(start: JournalEvent, group: GroupPlan): Step[] {
     const { revision } = start
-    const chain = policyChain(group.policy)
+    const chain = policyChain(group.policy).map(one =>
+      one.uses === 'guarded' ? { ...one, with: { ...GUARDED_DEFAULTS, ...one.with } } : one,
+    )
     const steps: Step[] = []
     let open = { from: start, policy: chain.shift() ?? group.policy, wave: 0, pauses: [] as JournalEvent[] }
     const close = (to: JournalEvent | undefined): void => {
       // The time before a policy's first wave is no step.
       if (open.wave === 0 && hasWaves(open.policy)) return
       const toMs = to?.atMs ?? this.evidence.endMs
-      steps.push({ ...open, group, revision, start, to, toMs, earlier: steps.at(-1) })
+      steps.push(
+        this.#withSkips({
+          ...open,
+          group,
+          revision,
+          start,
+          to,
+          toMs,
+          earlier: steps.at(-1),
+          plan: this.#planOf(open.from, to),
+        }),
+      )
     }
     for (const event of this.events.slice(this.events.indexOf(start) + 1)) {
       if (event.group !== group.name) continue
@@ -227,7 +296,7 @@ export function isAdvance(event: JournalEvent | undefined): event is JournalEven
 }
 
 /** Returns a duration option of a step's policy, or `otherwise` if the policy does not set it. */
-export function optionMs({ policy }: Step, name: string, otherwise = Infinity): number {
+export function optionMs({ policy }: Step, name: PolicyOptionName, otherwise = Infinity): number {
   const value = policy.with[name]
   return typeof value === 'string' ? durationMs(value) : otherwise
 }

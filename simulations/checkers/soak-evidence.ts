@@ -69,7 +69,7 @@ function ignoredCrashes(history: SoakHistory, downstream: DownstreamRollout, com
   // The group may queue behind another job after its soak has ended.
   const untilMs = Math.min(start.atMs, soaking.atMs + downstream.soakMs * CLOCK_TOLERANCE) - NOTICE_MS
   const options = topology.groups.find(({ name }) => name === commit.group)?.policy.with
-  const allowed = Number(options?.['maxRestarts'] ?? MAX_RESTARTS_DEFAULT)
+  const allowed = options?.maxRestarts ?? MAX_RESTARTS_DEFAULT
   const crashes = runsOfChange(history, downstream, commit).filter(
     ({ node, lifetime, toMs }) =>
       lifetime.end === 'crash' &&

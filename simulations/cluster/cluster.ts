@@ -127,7 +127,7 @@ export class Cluster {
 
   #hasChecks(group: string): boolean {
     const { policy } = this.topology.groups.find(({ name }) => name === group) ?? {}
-    return policy !== undefined && policyChain(policy).some(one => 'checks' in one.with)
+    return policy !== undefined && policyChain(policy).some(one => one.with.checks !== undefined)
   }
 
   /** Creates join tokens and adds the node. */
@@ -161,12 +161,12 @@ export class Cluster {
    * Starts a node's processes. The `behave` value decides how they react to a change, unless `behaviour` overrides it.
    */
   addProcesses(node: NodePlan, machine: Machine, behaviour?: () => Behaviour): void {
-    for (const { name, group, process: shared, requestsPerSecond } of node.processes) {
+    for (const { name, group, process: shared, ...traffic } of node.processes) {
       const process = new SimulatedProcess(machine, {
         group,
         name,
         ...(shared === undefined ? {} : { process: shared }),
-        requestsPerSecond,
+        ...traffic,
         settleMs: SETTLE_MS,
         restartMs: RESTART_MS,
         behaviour: behaviour ?? (({ values }) => behaviourOf(values, machine.name, shared ?? name)),

@@ -1,3 +1,4 @@
+import { CHECK_BACKENDS } from './check-backends.ts'
 import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type ComposedCentral, composeCentral } from '../../runtime/server/central/compose-central.ts'
 import type { Closers, ComposeOptions } from '../../runtime/server/central/compose-options.ts'
@@ -268,6 +269,7 @@ export class SimulatedCentral {
       random,
       logger,
       faults: this.#failingFaults(program),
+      ...CHECK_BACKENDS,
       ...this.#alerts(program),
       ...(gossip && {
         gossip: {

@@ -62,7 +62,8 @@ export interface ProcessOptions {
   readonly reportsHealth?: boolean
   readonly reportsErrors?: boolean
   /** As in `ProcessPlan`. */
-  readonly requestsPerSecond?: number | undefined
+  readonly requestsPerSecond?: number
+  readonly failureRate?: number
   /** Called with every snapshot that the process sees, in order. */
   readonly onObservation: (observation: Observation) => void
   /** Called when each reaction starts. */
@@ -77,6 +78,8 @@ export class SimulatedProcess {
   readonly options: ProcessOptions
   /** The revision with which many requests fail. */
   failingRevision: number | undefined
+  readonly traffic: { perSecond: number; failureRate: number }
+  #passesProbe = true
   #isHung = false
   #runs = 0
   #program: Program | undefined
@@ -88,6 +91,8 @@ export class SimulatedProcess {
   constructor(machine: Machine, options: ProcessOptions) {
     this.machine = machine
     this.options = options
+    const { requestsPerSecond = 0, failureRate = USUAL_FAILURE_RATE } = options
+    this.traffic = { perSecond: requestsPerSecond, failureRate }
   }
 
   get program(): Program | undefined {
@@ -120,6 +125,19 @@ export class SimulatedProcess {
   hang(): void {
     this.#isHung = true
     this.program?.pause()
+  }
+
+  /** Sets the result of the health probe, for all revisions. */
+  setProbe(passes: boolean): void {
+    this.#passesProbe = passes
+    if (this.#client !== undefined) this.#reportHealth(this.#client, this.#client.snapshot)
+  }
+
+  /** Ends a hang, a failing probe and a stop. */
+  repair(): void {
+    if (this.#isHung) this.program?.kill('crash')
+    this.start()
+    this.setProbe(true)
   }
 
   /** Sends `bye` and exits. The supervisor starts the process again, unless `stop` was called in the meantime. */
@@ -159,7 +177,7 @@ export class SimulatedProcess {
         dial: machine.sockets.dialAs(program),
         pid: lifetime,
         ...(requestsPerSecond !== undefined && {
-          requests: counter => this.#serve(program, counter, requestsPerSecond),
+          requests: counter => this.#serve(program, counter),
         }),
         // Write warnings to the trace, so that the simulator's own process does not emit them.
         warn: message => machine.world.record(program.name, message),
@@ -194,11 +212,12 @@ export class SimulatedProcess {
   }
 
   /** The agent polls once a second, so the traffic needs no timer of its own. */
-  #serve(program: Program, counter: RequestCounter, total: number): RequestSource {
+  #serve(program: Program, counter: RequestCounter): RequestSource {
     const random = program.random.fork('requests')
     return {
       collect: async () => {
-        const rate = counter.revision() === this.failingRevision ? HARMED_FAILURE_RATE : USUAL_FAILURE_RATE
+        const { perSecond: total, failureRate } = this.traffic
+        const rate = counter.revision() === this.failingRevision ? HARMED_FAILURE_RATE : failureRate
         if (total > 0) counter.add(total, Math.floor(total * rate + random.fraction()))
         return true
       },
@@ -207,8 +226,13 @@ export class SimulatedProcess {
   }
 
   #reportHealth(client: SocketClient, snapshot: Snapshot): void {
+    if (!this.#passesProbe && this.program !== undefined)
+      this.#recordReaction(this.program, snapshot, 'unhealthy')
     if (this.options.reportsHealth === true)
-      client.reportHealth(this.options.behaviour(snapshot) !== 'unhealthy', 'its probe fails')
+      client.reportHealth(
+        this.#passesProbe && this.options.behaviour(snapshot) !== 'unhealthy',
+        'its probe fails',
+      )
   }
 
   #reportErrors(program: Program, client: SocketClient): void {

@@ -1,3 +1,4 @@
+import type { PolicyOptions } from '../../actors/domain/policy-options.ts'
 import type { Override } from '../../actors/domain/layering.ts'
 import type { SharedLogKind } from '../world/simulated-shared-journal.ts'
 import type { PresetName } from '../../runtime/network/gossip/core/config.ts'
@@ -26,7 +27,7 @@ export interface GroupPlan {
 
 export interface PolicyPlan {
   readonly uses: 'strong' | 'eventual' | 'gradual' | 'guarded' | 'canary' | 'constrained' | 'custom'
-  readonly with: Readonly<Record<string, unknown>>
+  readonly with: PolicyOptions
   /** The statechart of a `custom` policy. */
   readonly machine?: object
 }
@@ -35,18 +36,22 @@ export interface PolicyPlan {
 export const SHARED_PATH = '/shared'
 /** The metric that processes report if their group's policy has checks. */
 export const ERROR_METRIC = 'errorRate'
-/** The second minute of a run, and two ways to close a calendar for it. */
+/** The name of a URL, a program, a Prometheus series and a Check that always measure 1. */
+export const CONSTANT_CHECK = 'simulated_one'
+/** The second minute of a run, and the ways to close a calendar for it. */
 export const CLOSED_PERIOD = { fromMs: 60_000, toMs: 120_000 }
 export const CLOSED_CALENDARS: readonly PolicyPlan['with'][] = [
   { windows: [{ from: '00:02', to: '00:01' }] },
   { freezes: [{ from: '2025-01-01T00:01', to: '2025-01-01T00:02' }] },
+  { windows: [{ days: 'tue-wed', from: '01:02', to: '01:01', zone: 'Europe/Berlin' }] },
+  { freezes: [{ from: '2025-01-01T00:01', to: '2025-01-01T00:02', zone: 'Europe/London' }] },
 ]
 
 /** Returns a policy and those that follow it through `then`. */
 export function policyChain(policy: PolicyPlan): PolicyPlan[] {
-  const next = policy.with['then'] as Partial<PolicyPlan> | string | undefined
+  const next = policy.with.then
   if (next === undefined) return [policy]
-  // In a real journal, `then` can be a name, or a policy without options.
+  // `then` can be a name, or a policy without options.
   const described = typeof next === 'string' ? { uses: next } : next
   return [policy, ...policyChain({ with: {}, ...described } as PolicyPlan)]
 }
@@ -77,6 +82,8 @@ export interface ProcessPlan {
   readonly process?: string
   /** With any number, including 0, the process answers its agent's polls for request counts. */
   readonly requestsPerSecond?: number
+  /** The share of requests that fail regardless of any change. Defaults to 0.005. */
+  readonly failureRate?: number
 }
 
 /** A node with its groups and processes. */
@@ -148,11 +155,13 @@ export function groupDocument({
   return manifestDocument('Group', { name }, spec)
 }
 
-/** Returns the manifest of a group's policy. */
+/** Returns the manifest of a group's policy, and of the Check that it names. */
 export function policyDocument({ name, policy }: GroupPlan): string {
   const { machine, with: options } = policy
   const custom = { machine, with: options, unverified: 'the model checker does not run in virtual time' }
-  return manifestDocument('Policy', { name: `p-${name}` }, machine ? custom : policy)
+  const document = manifestDocument('Policy', { name: `p-${name}` }, machine ? custom : policy)
+  if (!options.checks?.includes(CONSTANT_CHECK)) return document
+  return document + manifestDocument('Check', { name: CONSTANT_CHECK }, { all: [{ url: CONSTANT_CHECK }] })
 }
 
 /** Returns one document of a manifest file. */

@@ -36,7 +36,7 @@ export function drawChurnDrills(random: SeededRandom, { nodes, groups }: Topolog
 function drawProcessHarm(random: SeededRandom, { policy, processes }: GroupPlan): Harm {
   const isGuarded = policy.uses === 'guarded'
   // A canary bakes only its cohort, and a budget of one node tolerates the loss of the only worker.
-  const isRare = policy.uses !== 'canary' && policy.with['failureBudget'] !== 1 && random.integer(2) === 0
+  const isRare = policy.uses !== 'canary' && policy.with.failureBudget !== 1 && random.integer(2) === 0
   const effects: ProcessEffect[] = ['crash', 'hang']
   // A group that lists its processes does not wait for another one that ends cleanly.
   if (!isRare || processes === undefined) effects.push('exit', 'exit', 'liveness-kill', 'liveness-kill')

@@ -60,7 +60,7 @@ export function drawDrills(random: SeededRandom, { nodes, groups, gossip }: Topo
       harm: drawHarm(
         random.fork('harm'),
         hasPods,
-        groups.every(({ policy }) => 'bake' in policy.with),
+        groups.every(({ policy }) => policy.with.bake !== undefined),
       ),
     },
   ]

@@ -29,7 +29,7 @@ export function drillPolicy(
       machine: customMachine(waves, true),
     }
   const then = { uses: 'eventual', with: { progressTimeout } }
-  return { uses, with: { ...common, cohort: waves[0], then } }
+  return { uses, with: { ...common, cohort: waves[0] ?? 1, then } }
 }
 
 /** Returns a statechart as a user would write it, with no rule for lost nodes. */

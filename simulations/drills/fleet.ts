@@ -44,7 +44,9 @@ export class Fleet {
   /** Returns the long-running processes of a machine, including stopped ones. */
   servicesOn(name: string): SimulatedProcess[] {
     const planned = this.#plans.get(name)?.processes ?? []
-    return planned.flatMap(process => this.cluster.processes.get(`${name}/${process.name}`) ?? [])
+    return planned
+      .filter(({ group }) => group === this.group)
+      .flatMap(process => this.cluster.processes.get(`${name}/${process.name}`) ?? [])
   }
 
   /** Stops the services of one machine, and starts them on another that has none. Both agents stay. */

@@ -80,7 +80,7 @@ test.serial('an offline node stays offline, so `strong` rolls back after its sta
 })
 
 test.serial('a job that waits for a promotion is not lost, and neither is the job behind it', async t => {
-  const waves = { waves: [1, '100%'], bake: '5s', promote: 'manual' }
+  const waves = { waves: [1, '100%'], bake: '5s', promote: 'manual' as const }
   const { journal, cluster, job } = await past({ uses: 'gradual', with: waves })
   const change = { path: '/web', set: { color: 'red' }, remove: [] }
   const queued = cluster.requestWithRetry(control => control.changeEntries(change, adminCaller('bob')))

@@ -65,15 +65,15 @@ function drawNode(
   const own = all.filter(({ nodes }, place) =>
     nodes === undefined ? place === 0 || !isSpecial() : region === nodes['region'],
   )
-  const isLabelled = has('overrides') || has('selectors')
-  const isRelabelled = isLabelled && has('relabelling') && (index === 1 || isSpecial())
+  const isRelabelled =
+    (has('overrides') || has('selectors')) && has('relabelling') && (index === 1 || isSpecial())
   return {
     name: `n${index + 1}`,
     groups: own.filter(({ nodes }) => nodes === undefined).map(({ name }) => name),
     processes: own
       .filter(group => read.includes(group) && !isSpecial())
-      .map(({ name }) => ({ name: `${name}-app`, group: name })),
-    ...(isLabelled && { labels: { region } }),
+      .map(({ name }) => ({ name: `${name}-app`, group: name, requestsPerSecond: 5, failureRate: 0 })),
+    labels: { region },
     ...(isRelabelled && { laterLabels: { region: random.pick(REGIONS.filter(one => one !== region)) } }),
     ...(has('older-agents') && (index === 2 || isSpecial()) && { isOlder: true }),
   }

@@ -1,3 +1,4 @@
+import type { WaveSize } from '../../actors/domain/cohort.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { CLOSED_CALENDARS, ERROR_METRIC, type PolicyPlan } from '../cluster/topology.ts'
 import type { HasFeature } from './features.ts'
@@ -6,7 +7,16 @@ import type { PolicyChoice } from './simulation-options.ts'
 type Options = PolicyPlan['with']
 
 /** Repeated entries have more weight. */
-const WEIGHTED: readonly PolicyChoice[] = ['gradual', 'gradual', 'gradual', 'canary', 'eventual', 'strong']
+const WEIGHTED: readonly PolicyChoice[] = [
+  'gradual',
+  'gradual',
+  'guarded',
+  'guarded',
+  'canary',
+  'canary',
+  'eventual',
+  'strong',
+]
 const WAVES = [
   [1, '100%'],
   [1, '50%', '100%'],
@@ -14,14 +24,39 @@ const WAVES = [
   [2, '70%', '100%'],
   [1, 2],
 ]
-const WAVES_BY_LABEL = [
-  [{ where: { region: 'eu' } }, '100%'],
-  [{ perLabel: 'region', count: 1 }, '100%'],
+const where = { region: 'eu' }
+const BY_LABEL: readonly WaveSize[] = [
+  { where },
+  { where, count: 1 },
+  { where, count: '50%' },
+  { perLabel: 'region', count: 1 },
+  { perLabel: 'region', count: '50%' },
+]
+const COHORTS = [1, 2, '40%', ...BY_LABEL]
+const WAVES_BY_LABEL = BY_LABEL.map(wave => [wave, '100%'])
+const REPEATING_WAVES = [
+  [{ each: 'region' }],
+  [1, { each: 'region' }, '100%'],
+  [{ step: '34%' }],
+  [{ where, step: 1 }, '100%'],
+  [{ where, step: '50%' }],
 ]
 const BUDGETS = [0, 0, 1, '10%', '50%']
-const ON_TIMEOUT = [{}, {}, { onTimeout: 'pause' }, { onTimeout: 'rollback' }]
+
 /** Agents send measurements every 10 s, so a shorter bake may have no data. */
 const CHECKED_BAKE_S = 23
+
+/** Sets each option to one of its values, or leaves it at its default. */
+function someOf(
+  random: SeededRandom,
+  choices: { readonly [Name in keyof Options]: readonly Options[Name][] },
+): Options {
+  const drawn = Object.entries(choices).map(([name, values]) => [
+    name,
+    values[random.integer(values.length + 1)],
+  ])
+  return Object.fromEntries(drawn.filter(([, value]) => value !== undefined)) as Options
+}
 
 /** Draws a built-in policy with random options. Its timeouts are short enough to expire during a run. */
 export function drawPolicy(
@@ -41,41 +76,60 @@ function drawUnconstrained(random: SeededRandom, uses: PolicyChoice, has: HasFea
   const common = { prepareTimeout: seconds(2, 3), applyTimeout: seconds(3, 4) }
   if (uses === 'strong') {
     const timeouts = { stageTimeout: seconds(8, 6), settleTimeout: seconds(8, 6) }
-    const onStageTimeout = random.pick([{}, { onStageTimeout: 'pause' }])
-    const onApplyFailure = random.pick([{}, { onApplyFailure: 'hold' }])
-    return { uses, with: { ...common, ...timeouts, ...onStageTimeout, ...onApplyFailure } }
+    const actions = someOf(random, {
+      onStageTimeout: ['abort', 'pause'],
+      onApplyFailure: ['rollback', 'hold'],
+    })
+    return { uses, with: { ...common, ...timeouts, ...actions } }
   }
-  const timed = { ...common, progressTimeout: seconds(8, 6), ...random.pick(ON_TIMEOUT) }
+  const timed = {
+    ...common,
+    progressTimeout: seconds(8, 6),
+    ...someOf(random, { onTimeout: ['rollback-if-refused', 'pause', 'rollback'] }),
+  }
   if (uses === 'eventual')
     return {
       uses,
-      with: { ...timed, ...random.pick([{}, { quorum: '100%' }, { quorum: '60%' }, { quorum: 1 }]) },
+      with: { ...timed, ...someOf(random, { quorum: ['100%', '60%', 1] }) },
     }
   const baked = {
     ...timed,
     bake: seconds(2, 4),
     failureBudget: random.pick(BUDGETS),
+    ...someOf(random, { maxRestarts: [0, 1], salt: ['other'] }),
     ...drawChecks(random, has),
   }
-  if (uses === 'gradual') return { uses, with: { ...baked, ...drawPacing(random, has) } }
-  const then = drawUnconstrained(random, random.pick(['eventual', 'strong', 'gradual']), has)
-  return { uses: 'canary', with: { ...baked, cohort: random.pick([1, 2, '40%']), then } }
+  if (uses !== 'canary') return { uses, with: { ...baked, ...drawPacing(random, has) } }
+  const then = drawUnconstrained(random, random.pick(['eventual', 'strong', 'gradual', 'guarded']), has)
+  return {
+    uses: 'canary',
+    with: {
+      ...baked,
+      cohort: random.pick(COHORTS),
+      ...someOf(random, { control: [1, '40%', ...BY_LABEL] }),
+      then,
+    },
+  }
 }
 
 function drawChecks(random: SeededRandom, has: HasFeature): Options {
   if (!has('checks') || random.integer(3) === 0) return {}
-  const onInconclusive = random.pick([{}, { onInconclusive: 'rollback' }])
+  const onInconclusive = someOf(random, { onInconclusive: ['pause', 'rollback'] })
   const checks = [{ metric: ERROR_METRIC, max: 0.01 }]
   return { checks, checkEvery: '5s', bake: `${CHECKED_BAKE_S}s`, ...onInconclusive }
 }
 
 function drawPacing(random: SeededRandom, has: HasFeature): Options {
-  const byLabel = has('overrides') || has('selectors') ? WAVES_BY_LABEL : []
   return {
-    waves: random.pick([...WAVES, ...byLabel]),
-    ...random.pick([{}, {}, { silenceTimeout: '9s' }]),
-    ...random.pick([{}, {}, { maxRestarts: 0 }]),
-    ...(has('promotion') && { promote: random.pick(['manual', 'once']) }),
+    waves: random.pick(
+      random.pick<readonly (readonly WaveSize[])[]>([WAVES, WAVES, WAVES_BY_LABEL, REPEATING_WAVES]),
+    ),
+    ...someOf(random, {
+      silenceTimeout: ['9s', '0s'],
+      watchRequests: [true, false],
+      skipEmptyWaves: [true, false],
+      promote: has('promotion') ? ['manual', 'manual', 'once', 'once'] : ['automatic'],
+    }),
     ...(has('windows') && random.pick([{}, ...CLOSED_CALENDARS])),
   }
 }

@@ -1,5 +1,7 @@
+import type { PolicyOptions } from '../../actors/domain/policy-options.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { type GroupPlan, type NodePlan, SHARED_PATH, type Topology } from '../cluster/topology.ts'
+import { boundariesOfSeed, drawBoundaryFleet } from '../drills/boundaries/draw-boundaries.ts'
 import { drawChurnFleet } from '../drills/draw-churn.ts'
 import { drawDrillFleet } from '../drills/draw-drills.ts'
 import { drawFleet } from './draw-fleet.ts'
@@ -19,6 +21,7 @@ const LONG_SOAK_S = 8
 
 /** Draws a run's cluster: groups with varied policies and short timeouts, their nodes, and the nodes' processes. */
 export function drawTopology(random: SeededRandom, options: SimulationOptions): Topology {
+  if (options.boundaries) return drawBoundaryFleet(random, boundariesOfSeed(options.seed))
   const names = GROUP_NAMES.slice(0, options.groups)
   const members = options.drills
     ? (options.churn ? drawChurnFleet : drawDrillFleet)(random, options.nodes)
@@ -74,7 +77,7 @@ function drawGroup(
   const common = { prepareTimeout: seconds(2, 10), applyTimeout: seconds(4, 20) }
   const waves = random.fork('waves')
   const hasWaves = waves.integer(WAVES_ONE_IN) === 0 || (correctionCount > 0 && waves.integer(2) === 0)
-  if (isIn(['gradual', 'canary', 'constrained'], hasWaves)) {
+  if (isIn(['gradual', 'guarded', 'canary', 'constrained'], hasWaves)) {
     const drawn = drawWaves(waves, common, () => seconds(2, 6), seconds(20, 60))
     return { name, sets, policy: drawn.find(({ uses }) => uses === chosen) ?? waves.pick(drawn) }
   }
@@ -86,7 +89,7 @@ function drawGroup(
       policy: { uses: 'eventual', with: { ...common, quorum, progressTimeout: seconds(20, 60) } },
     }
   }
-  const onApplyFailure = random.pick(['rollback', 'hold'])
+  const onApplyFailure = random.pick(['rollback', 'hold'] as const)
   const timeouts = { stageTimeout: seconds(15, 40), settleTimeout: seconds(15, 40) }
   return { name, sets, policy: { uses: 'strong', with: { ...common, ...timeouts, onApplyFailure } } }
 }
@@ -94,7 +97,7 @@ function drawGroup(
 /** Draws progressive policies with short timeouts. Repeated entries have more weight. */
 function drawWaves(
   random: SeededRandom,
-  common: Readonly<Record<string, string>>,
+  common: PolicyOptions,
   soon: () => string,
   progressTimeout: string,
 ): readonly GroupPlan['policy'][] {
@@ -130,7 +133,7 @@ function drawWaves(
     },
   } as const
   const constrained = { uses: 'constrained', with: { every: soon(), then: gradual } } as const
-  return [gradual, gradual, canary, constrained]
+  return [gradual, { ...gradual, uses: 'guarded' }, canary, constrained]
 }
 
 function drawNode(

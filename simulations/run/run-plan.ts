@@ -1,5 +1,6 @@
 import { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import type { Topology } from '../cluster/topology.ts'
+import { type Boundaries, boundariesOfSeed } from '../drills/boundaries/draw-boundaries.ts'
 import { drawChurnDrills } from '../drills/draw-churn.ts'
 import { drawDrills } from '../drills/draw-drills.ts'
 import type { Drill } from '../drills/drill.ts'
@@ -33,6 +34,8 @@ export interface RunPlan {
   readonly operations: readonly AdminOperation[]
   /** These run in order, and the fault phase lasts until they have ended. */
   readonly drills?: readonly Drill[]
+  /** These run side by side, in place of the drills. */
+  readonly boundaries?: Boundaries
   /** Idle time before the fault phase. Defaults to 0. */
   readonly restMs?: number
   readonly stormMs: number
@@ -73,6 +76,11 @@ export function drawPlan(options: SimulationOptions): RunPlan {
   const random = new SeededRandom(label)
   const topology = drawTopology(random.fork('topology'), options)
   const isIn = ({ id }: { readonly id: string }): boolean => only === null || only.includes(id)
+  if (options.boundaries)
+    return {
+      ...drillPlan(label, topology, []),
+      boundaries: new Map([...boundariesOfSeed(seed)].filter(([id]) => isIn({ id }))),
+    }
   if (options.drills) {
     const drills = (options.churn ? drawChurnDrills : drawDrills)(random.fork('drills'), topology)
     return drillPlan(label, topology, drills.filter(isIn))

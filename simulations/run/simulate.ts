@@ -17,6 +17,7 @@ import { type StateSample, statesOf } from '../checkers/deterministic-fold.ts'
 import { recordWire, type WireEntry } from '../checkers/wire-history.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { adminCaller } from '../cluster/simulated-central.ts'
+import { BoundaryRunner, boundaryWrite } from '../drills/boundaries/run-boundaries.ts'
 import { DrillRunner, DRILLS_MS_MAX } from '../drills/drill-runner.ts'
 import type { Fault, FaultKind } from '../faults/fault.ts'
 import { startFork } from '../fork/start-fork.ts'
@@ -105,6 +106,7 @@ class Simulation {
   readonly #admins: Admins
   readonly #onCall: OnCall
   readonly #drills: DrillRunner
+  readonly #boundaries: BoundaryRunner
   /** Acts after the fault phase. With Namespaces, only the root key may do everything. */
   readonly #operator: Caller
   readonly #wire: readonly WireEntry[]
@@ -126,6 +128,7 @@ class Simulation {
     this.#admins = new Admins(this.#cluster)
     this.#onCall = new OnCall(this.#cluster, this.#admins)
     this.#drills = new DrillRunner(this.#cluster, this.#admins, this.#injector)
+    this.#boundaries = new BoundaryRunner(this.#cluster, this.#admins)
     this.#operator = adminCaller(plan.topology.teams === undefined ? 'calm' : 'admin')
     for (const central of this.#cluster.central.all) central.onLeads = () => this.#sampleStates()
   }
@@ -140,7 +143,11 @@ class Simulation {
       options: this.#options,
       violations,
       faults: this.#plan.faults,
-      operations: [...this.#plan.operations, ...(this.#plan.drills ?? [])],
+      operations: [
+        ...this.#plan.operations,
+        ...(this.#plan.drills ?? []),
+        ...[...(this.#plan.boundaries?.keys() ?? [])].map(boundaryWrite),
+      ],
       traceHash: this.#world.trace.hash,
       traceMarks: this.#world.trace.marks,
       faultPhaseAtMs: this.#faultPhaseAtMs,
@@ -209,7 +216,7 @@ class Simulation {
     this.#admins.stop()
     this.#onCall.interferes = false
     this.#injector.heal()
-    const lost = new Set([...this.#plan.lost, ...this.#drills.fleet.ended])
+    const lost = new Set([...this.#plan.lost, ...this.#drills.fleet.ended, ...this.#boundaries.ended])
     for (const machine of lost) this.#cluster.losePermanently(machine)
     await this.#world.run(
       RESPONSES_MS_MAX,
@@ -225,9 +232,10 @@ class Simulation {
   }
 
   async #runDrills(): Promise<void> {
-    if (this.#plan.drills === undefined) return
+    const { drills, boundaries } = this.#plan
+    if (drills === undefined) return
     let hasEnded = false
-    const running = this.#drills.run(this.#plan.drills)
+    const running = boundaries === undefined ? this.#drills.run(drills) : this.#boundaries.run(boundaries)
     void Promise.allSettled([running]).then(() => (hasEnded = true))
     if (!(await this.#world.run(DRILLS_MS_MAX, () => hasEnded))) throw new Error('the drills did not end')
     await running
@@ -360,6 +368,7 @@ class Simulation {
       repetitions,
       wire: this.#wire,
       drillValues: this.#drills.values,
+      boundaryRuns: this.#boundaries.runs,
       spans: this.#injector.spans,
       jobs: composed?.control.jobs({ limit: 1_000 }).items ?? [],
       states: this.#states,

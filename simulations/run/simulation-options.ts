@@ -13,7 +13,7 @@ export const GOSSIP_CHOICES = ['off', 'lan', 'safe', 'fast'] as const satisfies 
 )[]
 
 /** Policies that a run's groups may use. */
-export const POLICY_CHOICES = ['strong', 'eventual', 'gradual', 'canary', 'constrained'] as const
+export const POLICY_CHOICES = ['strong', 'eventual', 'gradual', 'guarded', 'canary', 'constrained'] as const
 export type PolicyChoice = (typeof POLICY_CHOICES)[number]
 
 /** All inputs of a run other than the code. Every run prints them. */
@@ -45,6 +45,8 @@ export interface SimulationOptions {
   readonly drills: boolean
   /** With `drills`, runs one harmful write during continuous ordinary events, such as deploys and reboots. */
   readonly churn: boolean
+  /** Runs writes at the limits of the rollout rules, on a cluster of their own, instead of everything else. */
+  readonly boundaries: boolean
   /** Gossip preset for central and agents, or `off`. */
   readonly gossip: (typeof GOSSIP_CHOICES)[number]
   /** One more in this many values is large enough to be sent in chunks. */
@@ -98,8 +100,13 @@ const RELEASES_MS = 100_000
 const FLEET_ONE_IN = 12
 const FLEET_NODES_MAX = 30
 const SMALL_SHARE = 0.33
-const DRILLS_ONE_IN = 5
-const DRILLS_REMAINDER = 4
+/** The last digit of a seed decides whether it runs drills. */
+const DRILLS_BY_DIGIT: Readonly<Record<number, 'boundaries' | 'plain' | 'churn'>> = {
+  0: 'boundaries',
+  4: 'plain',
+  6: 'churn',
+  9: 'plain',
+}
 /** A user who sets any other option wants a run in which it has an effect. */
 const DRILL_OPTIONS: ReadonlySet<string> = new Set([
   'nodes',
@@ -148,18 +155,23 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     features: [],
     drills: false,
     churn: false,
+    boundaries: false,
     only: null,
   }
-  const allowsDrills = Object.keys(given).every(name => DRILL_OPTIONS.has(name))
-  if (given.drills ?? (allowsDrills && seed % DRILLS_ONE_IN === DRILLS_REMAINDER))
-    return { ...drawn, ...drawDrillOptions(new SeededRandom(`drills ${seed}`), given.churn), ...given }
+  const names = Object.keys(given)
+  const kind = names.every(name => DRILL_OPTIONS.has(name)) ? DRILLS_BY_DIGIT[seed % 10] : undefined
+  const churn = given.churn ?? kind === 'churn'
+  const drills = { ...drawn, ...drawDrillOptions(new SeededRandom(`drills ${seed}`), churn), churn }
+  if (given.boundaries ?? (kind === 'boundaries' && names.every(name => name === 'only')))
+    return { ...drills, boundaries: true, gossip: 'off', centrals: 1, ...given }
+  if (given.drills ?? (kind === 'plain' || kind === 'churn')) return { ...drills, ...given }
   const corrections = drawCorrectionOptions(new SeededRandom(`corrections ${seed}`))
   const base = { ...mostlySmall(drawn, random), ...corrections }
   return { ...base, ...drawReleaseOptions(new SeededRandom(`releases ${seed}`), base), ...given }
 }
 
 /** Gossip and several centrals are rare, because they multiply the cost of a drill's long waits. */
-function drawDrillOptions(random: SeededRandom, hasChurn = false): Partial<SimulationOptions> {
+function drawDrillOptions(random: SeededRandom, hasChurn: boolean): Partial<SimulationOptions> {
   const unused = {
     stormMs: 0,
     faults: [],
@@ -332,7 +344,10 @@ export function readOption(text: string): Partial<SimulationOptions> | undefined
   }
   if (name === 'gossip') return GOSSIP_CHOICES.flatMap(gossip => (gossip === value ? [{ gossip }] : []))[0]
   if (name === 'log') return LOG_CHOICES.flatMap(log => (log === value ? [{ log }] : []))[0]
-  if (['restartsInCalm', 'drills', 'churn'].includes(name) && (value === 'true' || value === 'false'))
+  if (
+    ['restartsInCalm', 'drills', 'churn', 'boundaries'].includes(name) &&
+    (value === 'true' || value === 'false')
+  )
     return { [name]: value === 'true' }
   const kinds = value === 'none' ? [] : value.split('+').map(parseKind)
   if (name === 'features') return listOf(FEATURES, kinds, 'features')
