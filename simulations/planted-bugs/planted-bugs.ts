@@ -1,3 +1,5 @@
+import { BOUNDARY_BUGS } from './boundary-bugs.ts'
+
 /** A deliberate bug for mutation testing: a small mistake that a hurried review would miss. */
 export interface PlantedBug {
   readonly name: string
@@ -38,13 +40,14 @@ const ROLLOUT_BUGS: readonly PlantedBug[] = [
     after: 'return Number(budget) || 1',
     detectedBy,
   },
+
   {
     name: 'a job ignores a pause',
     consequence: 'a job that needs a person is shown as running',
     guarantee: 21,
-    file: 'actors/job/statechart',
-    before: "{ target: 'paused', actions: 'setPauseReason' }",
-    after: '{}',
+    file: 'runtime/server/central/reads/job-view',
+    before: ".some(({ isPaused }) => isPaused) ? 'paused'",
+    after: ".some(() => false) ? 'paused'",
     detectedBy,
   },
   {
@@ -299,8 +302,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     consequence: 'after a power cut, a node runs an older revision than it reported',
     guarantee: 4,
     file: 'agent/store/agent-store',
-    before: 'await this.#file.write(',
-    after: 'void this.#file.write(',
+    before: 'await this.probe.observe(this.#file.write(',
+    after: 'void this.probe.observe(this.#file.write(',
     detectedBy: 'agent/store/agent-store.slow',
   },
   {
@@ -521,4 +524,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     title: 'an urgent change passes the order*',
   },
   ...ROLLOUT_BUGS,
+  ...BOUNDARY_BUGS,
 ]

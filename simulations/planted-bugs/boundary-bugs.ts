@@ -1,0 +1,88 @@
+import type { PlantedBug } from './planted-bugs.ts'
+
+const detectedBy = 'simulations/drills/boundaries/boundaries.slow'
+
+/** Limits that are off by one, and skipped verdicts. The simulator must find them within its first 50 seeds. */
+export const BOUNDARY_BUGS: readonly PlantedBug[] = [
+  {
+    name: 'a budget rounds up',
+    consequence: 'a wave tolerates one failure too many',
+    guarantee: 20,
+    file: 'actors/domain/counts',
+    before: 'Math.floor((offered.nodes',
+    after: 'Math.ceil((offered.nodes',
+    detectedBy,
+  },
+  {
+    name: 'a step adds one node too many',
+    consequence: 'two replicas change at once',
+    guarantee: 20,
+    file: 'policies/kit/plan-waves',
+    before: 'step: countOf(pool, step)',
+    after: 'step: countOf(pool, step) + 1',
+    detectedBy,
+  },
+  {
+    name: 'zones go in reverse order',
+    consequence: 'the last zone becomes the canary',
+    guarantee: 20,
+    file: 'policies/kit/plan-waves',
+    before: '(a < b ? -1 : 1)',
+    after: '(a < b ? 1 : -1)',
+    detectedBy,
+  },
+  {
+    name: 'exactly a third is not excused',
+    consequence: 'one broken node of three stalls every change',
+    guarantee: 20,
+    file: 'runtime/core/leader/waves/excuse-nodes',
+    before: '3 * own.length <= pool.length',
+    after: '3 * own.length < pool.length',
+    detectedBy,
+  },
+  {
+    name: 'half of a wave ends its bake',
+    consequence: 'a change advances on too little evidence',
+    guarantee: 13,
+    file: 'actors/rollout/wave-evidence',
+    before: '3 * baked >= 2 *',
+    after: '4 * baked >= 2 *',
+    detectedBy,
+  },
+  {
+    name: 'a soak tolerates one more crash',
+    consequence: 'production gets a change that crashes staging',
+    guarantee: 16,
+    file: 'actors/wait/statechart',
+    before: 'crashesWith(context, event) > (',
+    after: 'crashesWith(context, event) > 1 + (',
+    detectedBy,
+  },
+  {
+    name: 'a soak counts unhealthy time',
+    consequence: 'production gets a change that never worked in staging',
+    guarantee: 16,
+    file: 'actors/domain/counts',
+    before: ' && one.unhealthy !== true',
+    after: '',
+    detectedBy,
+  },
+  {
+    name: 'a suspicion does not extend the bake',
+    consequence: 'a short bake passes a change that fails requests',
+    guarantee: 20,
+    file: 'policies/gradual',
+    before: "target: 'confirming'",
+    after: "target: 'baked'",
+    detectedBy,
+  },
+  {
+    name: 'a busy key is replaced once more',
+    consequence: 'a key that keeps changing arrives late',
+    guarantee: 17,
+    file: 'runtime/core/leader/prepare/busy-keys',
+    before: 'streak.count < REPLACEMENTS_MAX',
+    after: 'streak.count <= REPLACEMENTS_MAX',
+    detectedBy,
+  },
+]
