@@ -71,10 +71,13 @@ function wrongSelections(history: RolloutHistory, { inputs, record, atMs }: Read
 function selectionRules(
   history: RolloutHistory,
   step: Step,
-  { members, controls, wanted, awaited }: CohortSelection,
+  { members, controls, wanted, awaited, awaitsAffected }: CohortSelection,
   atMs: number,
 ): Rules {
   if (members === null) return {}
+  // The nodes of an override can go offline after the wave has selected others.
+  if (awaitsAffected)
+    return { 'waits for affected nodes only with overrides': step.group.overrides !== undefined }
   if (awaited !== undefined) return { 'has no nodes while it waits for lost ones': members.length === 0 }
   const always = {
     'lists its nodes in order': isAscending(members),
