@@ -219,3 +219,18 @@ test('a process that hangs between rollouts is reported until it answers', t => 
   shop.serve(2)
   t.false(isHung())
 })
+
+test('the requests of an unlisted process that ended cleanly are no evidence', t => {
+  const { runtime, join, shop, offer, want } = startNode()
+  const report = join('report')
+  report.serve(10)
+  offer(2, { bakeMs: 60_000 })
+  want({ ...runtime.state.desire, processes: ['shop'] })
+  report.acknowledge()
+  report.leave()
+  shop.serve(15)
+  t.deepEqual(
+    runtime.requests.evidenceFor(2).processes.map(one => one.process),
+    ['shop'],
+  )
+})

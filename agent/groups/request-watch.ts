@@ -9,7 +9,7 @@ import { type ActiveGeneration, sameGeneration } from '../store/group-record.ts'
 import { HUNG_AFTER_POLLS } from './bake.ts'
 import type { GroupInput, Liveness } from './group-input.ts'
 import type { GroupEvent, Registration } from './group-service.ts'
-import { candidateOf, committedOf, type GroupState, instanceKey } from './group-state.ts'
+import { candidateOf, committedOf, type GroupState, instanceKey, isUnlisted } from './group-state.ts'
 import { RequestHistory } from './request-history.ts'
 
 const POLL_MS = 1_000
@@ -108,6 +108,14 @@ export class RequestWatch {
       const instances = this.#instancesOf(process)
       // The candidate did not stop the requests of a process that had already left.
       if (instances.length === 0 && sinceMs !== undefined && leftMs < sinceMs) return []
+      // The requests of a script stop when it ends.
+      const { state } = this.#host
+      if (
+        instances.length === 0 &&
+        isUnlisted(state, process) &&
+        state.bake?.processes.has(process) === false
+      )
+        return []
       history.advanceTo(second)
       const isComplete = instances.every(({ nextSecond }) => nextSecond === second)
       const recent = history.recent(isComplete ? second : second - 1)
