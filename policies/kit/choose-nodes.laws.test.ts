@@ -59,3 +59,15 @@ test('a percentage applies to each zone separately and rounds up', t => {
   })
   t.deepEqual([members?.map(name => name[0]), controls.map(name => name[0])], [['a', 'a', 'b'], ['a']])
 })
+
+test('control nodes by label prefer a node with a process', t => {
+  const nodes = (['running', 'running', 'none'] as const).map((programs, index): EligibleNode => ({
+    name: `${programs}-${index}`,
+    offline: false,
+    counts: true,
+    programs,
+    labels: () => ({ zone: 'a' }),
+  }))
+  const to = { where: { zone: 'a' }, count: 1 }
+  t.regex(chooseNodes(nodes, { to, control: to, salt: 's', members: [] }).controls.join(), /^running-\d$/)
+})

@@ -135,7 +135,8 @@ function nodesToAdd(
 
 /** Selects controls from the end of the order, which gets the candidate last. Prefers nodes with running processes. */
 function controlsOf(lists: RankedLists, control: WaveSize, known: ReadonlySet<string>): string[] {
-  const chosen = poolsOf(control, lists).flatMap(some => {
+  // Control nodes come from the end of a pool, and a pool by labels includes the nodes without a process.
+  const chosen = poolsOf(control, selectsByLabel(control) ? lists.toReversed() : lists).flatMap(some => {
     const comparable = some.find(list => list.length > 0) ?? []
     const rest = comparable.filter(({ name, offline }) => !offline && !known.has(name))
     return rest.slice(Math.max(0, rest.length - countOf(comparable, amountOf(control))))
