@@ -164,7 +164,9 @@ export class Cluster {
       if (request.job === undefined || request.end !== undefined) continue
       const { finishedAtMs, supersededBy, error } = this.core.job(request.job)
       if (finishedAtMs === null) {
-        if (supersededBy !== null) request.successor = supersededBy
+        // A job can also share the outcome of an earlier one.
+        if (supersededBy !== null && (evidence.requestOf(supersededBy)?.at ?? Infinity) > request.at)
+          request.successor = supersededBy
         continue
       }
       const { state, reason, groups } = this.reads.job(request.job)

@@ -43,7 +43,17 @@ function valuesOf({ family }: Job): Values {
   return Object.fromEntries(family.flatMap(one => Object.entries(one.changes)))
 }
 
-const EXCUSES = [isRejected, isCanceled, isStopped, isUndone, losesPart, repeatsPart, losesNode, failsSchema]
+const EXCUSES = [
+  isRejected,
+  isCanceled,
+  isStopped,
+  isUndone,
+  losesPart,
+  repeatsPart,
+  isRestoredInPart,
+  losesNode,
+  failsSchema,
+]
 
 /** Whether an event explains why a write would fail. It does not read the write's own outcome. */
 export function isExcused(evidence: Evidence, write: Request): boolean {
@@ -70,10 +80,19 @@ function isRejected(evidence: Evidence, { owner, family, until }: Job): boolean 
   })
 }
 
-function isCanceled(evidence: Evidence, { family, until }: Job): boolean {
-  return evidence
-    .between(0, until, 'cancel', 'cancel --abort')
-    .some(one => family.some(own => own === evidence.targetOf(one)))
+/** A user canceled the job, or aborted the job whose batch was rolling out its values. */
+function isCanceled(evidence: Evidence, job: Job): boolean {
+  return evidence.between(0, job.until, 'cancel', 'cancel --abort').some(one => {
+    const target = evidence.targetOf(one)
+    const revisions =
+      one.operation.do === 'cancel'
+        ? []
+        : evidence.history.groups.map(({ name }) => evidence.latest(name, one.at))
+    return (
+      job.family.some(own => own === target) ||
+      revisions.some(revision => revision?.job === target?.job && carries(job, revision))
+    )
+  })
 }
 
 /** A user stopped a group that had just received the job's values, or still waited for them. */
@@ -118,6 +137,15 @@ function repeatsPart(evidence: Evidence, { family }: Job): boolean {
       keys.some(key => !reach.includes(key) && isStoppedKey(key)) &&
       keys.some(key => family.some(({ repeats }) => has(repeats, key, changes[key])))
     )
+  })
+}
+
+/** A revert that queued behind the job restored one of its values together with another job's. */
+function isRestoredInPart(evidence: Evidence, job: Job): boolean {
+  const values = valuesOf(job)
+  return evidence.between(job.owner.at, job.until, 'revert').some(({ behind, changes }) => {
+    const matches = Object.entries(changes).map(([key, value]) => has(values, key, value))
+    return behind && matches.includes(true) && matches.includes(false)
   })
 }
 
