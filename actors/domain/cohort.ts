@@ -98,7 +98,7 @@ export interface ProcessBakes {
   /** The nodes that run the process on the candidate now. */
   readonly nodes: number
   readonly baked: number
-  /** The process started during a node's bake, and ended before finishing it. Its agent took it for a command. */
+  /** A node on which the process hung, or ended so soon after its start that the agent took it for a command. */
   readonly endedOn?: string
 }
 

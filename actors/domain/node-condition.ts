@@ -26,6 +26,8 @@ export type NodeCondition = {
   readonly services: readonly string[]
   /** Those that have not finished a bake of the candidate. */
   readonly unbaked?: readonly string[]
+  /** The unlisted processes that started during the bake. They neither hold it nor have finished one. */
+  readonly incidental?: readonly string[]
   readonly faults?: readonly Fault[]
   /** The processes outside `spec.processes` that are gone. Each has the last revision that it may have run. */
   readonly gone?: readonly { readonly process: string; readonly since: Revision }[]
@@ -48,4 +50,16 @@ export type Excuse = Omit<Fault, 'since'> & {
 /** Whether a process outside `spec.processes` was gone before its node activated a revision. */
 export function isRetired({ unlisted, state, baking, revision }: ProcessReport, active: Revision): boolean {
   return unlisted === true && state === 'gone' && baking !== true && revision !== active
+}
+
+/** Whether a rejection only repeats a fault. The fold depends on these texts of the agent, so they must not change. */
+export function isSymptom(reason: string, { cause, process }: Fault): boolean {
+  if (cause === 'unhealthy') return reason.startsWith(`${process} did not become healthy in time: `)
+  if (cause === 'hung') return reason.startsWith(`${process} did not acknowledge in time`)
+  const subject = reason.replace(/^crash-loop: /, '')
+  const isCrash = subject !== reason || reason.startsWith(`${process} disconnected `)
+  return (
+    (cause === 'failing' || (cause === 'crashing' && isCrash)) &&
+    (subject.startsWith(`${process}: `) || subject.startsWith(`${process} `))
+  )
 }

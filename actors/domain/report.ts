@@ -52,7 +52,7 @@ export interface ProcessReport {
   readonly baking?: boolean
   /** With `baking`: the process finished a bake of the candidate before it restarted. */
   readonly baked?: true
-  /** With `baking`: the process lacks only uptime, so other nodes can finish the bake for it. */
+  /** The process lacks only uptime, so other nodes can finish the bake for it. Without `baking`, it needs no bake. */
   readonly young?: true
   /** With `baking`, in a group that lists no processes: it stopped cleanly, and did not return soon. */
   readonly stopped?: true
@@ -71,7 +71,7 @@ export interface ProcessReport {
   readonly exits?: number
   /** The process crashed three times in close succession, and has not stayed up since. */
   readonly looping?: true
-  /** The process served requests, and no longer answers its agent. Only groups with `watchRequests` detect that. */
+  /** The process is baking or served requests, and no longer answers its agent. Only `watchRequests` detects that. */
   readonly hung?: true
   /** The process needs minutes to apply a revision, so its node gets a longer apply timeout. */
   readonly slow?: true

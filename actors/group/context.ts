@@ -285,7 +285,14 @@ export type GroupEvent =
       readonly departure?: Departure
     }
   | { readonly type: 'RESTARTS_CHANGED' }
-  | { readonly type: 'CRASHED'; readonly node: string; readonly process: string; readonly times: number }
+  /** `isOld` means that the crash loop predates the node's revision. */
+  | {
+      readonly type: 'CRASHED'
+      readonly node: string
+      readonly process: string
+      readonly times: number
+      readonly isOld?: true
+    }
 
 export type GroupInput = GroupSpec & Pick<GroupContext, 'name' | 'lastRevision' | 'createdSeq'>
 

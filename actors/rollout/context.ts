@@ -89,6 +89,8 @@ export type RolloutEvent =
       readonly after: CountedNode | null
       readonly departure?: Departure
     }
+  /** A process crashed again in a crash loop that predates the revision. */
+  | { readonly type: 'CRASHED'; readonly node: string; readonly process: string; readonly times: number }
   /** The policy starts a wave. */
   | ({ readonly type: 'OFFER' } & WaveRequest)
   /** Central selected the nodes of the wave. */

@@ -9,7 +9,7 @@
 import type { Cohort } from '../domain/cohort.ts'
 import { type CountedNode, NO_COUNTS, phaseFor, recount, type RevisionRef } from '../domain/counts.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
-import type { Excuse, Fault } from '../domain/node-condition.ts'
+import { type Excuse, type Fault, isSymptom } from '../domain/node-condition.ts'
 import type { On } from '../domain/statechart.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 
@@ -32,18 +32,6 @@ export function wasBroken(candidate: RevisionRef, status: CountedNode): boolean 
   if (status.condition?.isUnstable && status.active === candidate.revision) return false
   const reason = status.progress?.reason ?? ''
   return phaseFor(status, candidate) !== 'rejected' || faults.some(fault => isSymptom(reason, fault))
-}
-
-/** Whether a rejection only repeats a fault. The fold depends on these texts of the agent, so they must not change. */
-function isSymptom(reason: string, { cause, process }: Fault): boolean {
-  if (cause === 'unhealthy') return reason.startsWith(`${process} did not become healthy in time: `)
-  if (cause === 'hung') return reason.startsWith(`${process} did not acknowledge in time`)
-  const subject = reason.replace(/^crash-loop: /, '')
-  const isCrash = subject !== reason || reason.startsWith(`${process} disconnected `)
-  return (
-    (cause === 'failing' || (cause === 'crashing' && isCrash)) &&
-    (subject.startsWith(`${process}: `) || subject.startsWith(`${process} `))
-  )
 }
 
 /** An excuse ends at once when the node recovers or gets worse. The next selection updates the list. */

@@ -126,6 +126,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         entry: 'reportCommitted',
         on: {
           SUB_CHANGED: { actions: ['updateNodeCounts', 'sendCountsToPolicy'] },
+          CRASHED: { actions: 'reportUnexcusedCrash' },
           ACTIVATE: { actions: 'allowActivation' },
           TIMED_OUT: { actions: 'setBlockers' },
           ROLL_BACK: { target: 'undone', actions: 'setRollbackReason' },
@@ -136,7 +137,11 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       },
       restoring: {
         always: { guard: 'allLiveNodesResponded', target: 'tracked' },
-        on: { SUB_CHANGED: { actions: 'updateNodeCounts' }, SUPERSEDED: 'superseded' },
+        on: {
+          SUB_CHANGED: { actions: 'updateNodeCounts' },
+          CRASHED: { actions: 'reportUnexcusedCrash' },
+          SUPERSEDED: 'superseded',
+        },
         after: { settle: 'tracked' },
       },
       tracked: {
@@ -148,6 +153,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
             { actions: 'updateNodeCounts' },
           ],
           RECALL: { actions: 'reportRejectionCount' },
+          CRASHED: { actions: 'reportUnexcusedCrash' },
           SUPERSEDED: 'superseded',
         },
       },
@@ -340,6 +346,10 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         rejected: countRejections(context),
         unanswered: countAwaitedNodes(context),
       }),
+    reportUnexcusedCrash: ({ group, excused = [] }, { node, process, times }: On<RolloutEvent, 'CRASHED'>) =>
+      excused.some(one => one.node === node)
+        ? []
+        : send(groupAddress(group), { type: 'CRASHED', node, process, times }),
     reportRejectionCount: context =>
       send(groupAddress(context.group), {
         type: 'ROLLOUT_TRACKED',

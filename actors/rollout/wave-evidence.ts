@@ -124,7 +124,7 @@ export function withEvidenceOfNode(rollout: RolloutContext, event: SubscriptionC
       ...evidence,
       ...withNodeTallied(
         rollout,
-        withNodeTallied(rollout, withEndedProcesses(evidence, event), node, before, -1),
+        withNodeTallied(rollout, withEndedProcesses(rollout, evidence, event), node, before, -1),
         node,
         after,
         1,
@@ -135,14 +135,26 @@ export function withEvidenceOfNode(rollout: RolloutContext, event: SubscriptionC
   }
 }
 
-function withEndedProcesses({ bakes, owing }: Tally, { node, before, after }: SubscriptionChanged): Tally {
-  const { services, gone = [] } = after?.condition ?? {}
+/** A process that ended or hung must finish a bake somewhere, even if a deploy removes its only node. */
+function withEndedProcesses(
+  { revision }: RolloutContext,
+  { bakes, owing }: Tally,
+  { node, before, after }: SubscriptionChanged,
+): Tally {
+  const { services, gone = [], faults = [] } = after?.condition ?? {}
+  const hasHung = (name: string): boolean =>
+    faults.some(({ process, cause, since }) => process === name && cause === 'hung' && since >= revision)
   const hasEnded = (name: string): boolean =>
     before?.programs === 'running' &&
     before.condition?.unbaked?.includes(name) === true &&
     services?.includes(name) === false &&
     gone.every(({ process }) => process !== name)
-  return { owing, bakes: bakes.map(one => (hasEnded(one.process) ? { ...one, endedOn: node } : one)) }
+  return {
+    owing,
+    bakes: bakes.map(one =>
+      hasEnded(one.process) || hasHung(one.process) ? { ...one, endedOn: node } : one,
+    ),
+  }
 }
 
 /** The bake starts again after more than a third of the wave has left. So does the count. */
@@ -195,10 +207,10 @@ function withNodeTallied(
   const status = judgedStatus(rollout, node, reported)
   const phase = phaseFor(status, rollout)
   if (phase === 'pending' || status.offline) return tally
-  const { services = [], unbaked = [] } = status.condition ?? {}
+  const { services = [], unbaked = [], incidental = [] } = status.condition ?? {}
   const isCounted = phase === 'applied' && !hasWavePassed(rollout, node)
   const bakes = tally.bakes.map(one =>
-    isCounted && services.includes(one.process)
+    isCounted && services.includes(one.process) && !incidental.includes(one.process)
       ? { ...one, nodes: one.nodes + by, baked: unbaked.includes(one.process) ? one.baked : one.baked + by }
       : one,
   )

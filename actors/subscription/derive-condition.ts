@@ -1,7 +1,7 @@
 // Derives a node's condition from its reports. A report has the faults together with the node's newest revision, so
 // the first report of a fault shows whether a candidate can be its cause. That needs no clock.
 
-import type { Fault, FaultCause, NodeCondition } from '../domain/node-condition.ts'
+import { type Fault, type FaultCause, isSymptom, type NodeCondition } from '../domain/node-condition.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
 
 /** The fields of a subscription that determine its condition. */
@@ -22,6 +22,8 @@ export function faultsAfter(before: Reported, report: GroupReport): readonly Fau
   const faults = namesOf(suspects).flatMap((process): Fault | [] => {
     const instances = suspects.filter(one => one.process === process)
     const [cause, known] = [instances.map(causeOf).find(Boolean), earlier.get(process)]
+    // The rejection outlasts the fault that caused it, and must not become evidence against the candidate.
+    if (known && cause === undefined && explainsRejection(known, report)) return known
     if (cause === undefined) return known && instances.every(({ revision }) => revision === null) ? known : []
     if (known === undefined) return { cause, process, since: received }
     if (isCrashLoop(known.cause)) return cause === 'failing' ? { ...known, cause } : known
@@ -32,6 +34,14 @@ export function faultsAfter(before: Reported, report: GroupReport): readonly Fau
   return unwritable
     ? [...faults, earlier.get(undefined) ?? { cause: 'unwritable', since: activated }]
     : faults
+}
+
+function explainsRejection(fault: Fault, { progress }: GroupReport): boolean {
+  return (
+    progress?.phase === 'rejected' &&
+    fault.since < progress.revision &&
+    isSymptom(progress.reason ?? '', fault)
+  )
 }
 
 export function isCrashLoop(cause: FaultCause): boolean {
@@ -61,6 +71,7 @@ export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: R
   const services = known.filter(one => !isGoneScript(one))
   const baking = services.filter(one => one.baking === true)
   const unbaked = namesOf(baking.filter(({ baked }) => baked !== true))
+  const incidental = namesOf(services.filter(one => one.young && !one.baking))
   const gone = [
     ...known.filter(isGoneScript).map(({ process, revision }) => ({ process, since: revision ?? 0 })),
     ...ended.map(process => ({ process, since: 0 })),
@@ -73,6 +84,7 @@ export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: R
   return {
     services: namesOf(services),
     ...(unbaked.length > 0 && { unbaked }),
+    ...(incidental.length > 0 && { incidental }),
     ...(faults.length > 0 && { faults }),
     ...(gone.length > 0 && { gone }),
     ...(isYoung && { isYoung }),

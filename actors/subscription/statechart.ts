@@ -277,7 +277,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
             ...(departure && { departure }),
           })
     },
-    // The agent's counter starts again when the agent restarts. A crash loop that predates the revision is no evidence.
+    // The agent's counter starts again when the agent restarts.
     reportCrashes: ({ group, node, exits = {}, faults = [] }, { report: received }: Report) =>
       [...exitsIn(received)].flatMap(([process, count]) => {
         const times = count - (Object.hasOwn(exits, process) ? (exits[process] ?? 0) : 0)
@@ -287,7 +287,9 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
             isCrashLoop(one.cause) &&
             one.since < (received.progress?.revision ?? 0),
         )
-        return times > 0 && !isOld ? send(groupAddress(group), { type: 'CRASHED', node, process, times }) : []
+        return times > 0
+          ? send(groupAddress(group), { type: 'CRASHED', node, process, times, ...(isOld && { isOld }) })
+          : []
       }),
     reportChangedRestarts(context, { report: received }: Report) {
       const [before, after] = [context.pendingRestarts, pendingRestartsAfter(context, received)]

@@ -49,9 +49,10 @@ function withStatus(one: ProcessReport, bake: Bake, state: GroupState): ProcessR
   if (isFailing || isUnstable(known)) return baking
   if (isUnlisted(state, one.process)) {
     if (run.is === 'down' && run.cause === 'unseen') return []
-    if (!isService && isYoung(known)) return counted
+    if (!isService && isYoung(known)) return { ...counted, young: true }
   }
   if (isYoung(known)) return { ...baking, young: true }
+  if (run.is === 'baking') return { ...baking, hung: true }
   const hasStopped = run.is === 'down' && run.cause !== 'change' && run.dueMs === Infinity
   return hasStopped && listsNoProcess(state) ? { ...baking, stopped: true } : baking
 }

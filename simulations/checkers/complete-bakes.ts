@@ -77,6 +77,7 @@ function hasTwoThirds(
     one =>
       one.process === name &&
       isAdded(one) &&
+      one.startedMs <= advance.offeredMs &&
       one.runs.some(({ fromMs }) => fromMs < advance.offeredMs + NOTICE_MS),
   )
   const baked = all.filter(one => one.process === name && one.runs.some(run => isWholeBake(advance, run)))
@@ -149,6 +150,8 @@ interface Uptime {
   readonly node: string
   readonly process: string
   readonly isAwaited: boolean
+  /** When the first instance that read the candidate started. */
+  readonly startedMs: number
   readonly runs: readonly Run[]
 }
 
@@ -179,6 +182,7 @@ function uptimesOf({ topology, observations, programs }: Evidence, advance: Adva
       node,
       process,
       isAwaited: awaited.has(name),
+      startedMs: lifetime.fromMs,
       ...known,
       runs,
     })

@@ -189,7 +189,9 @@ export class DrillRunner {
   #harmProcess(name: string, revision: number, value: DrillValue, { effect, afterMs, downMs }: Harm): void {
     const { world, processes } = this.#cluster
     const process = processes.get(name)
-    value.exposedMs ??= world.nowMs
+    // A process that was down at the write and then only exits cleanly looks like a script.
+    const isKnown = process !== undefined && this.#machines.get(value.id)?.old.has(process.machine)
+    if (isKnown || afterMs > 0 || effect !== 'liveness-kill') value.exposedMs ??= world.nowMs
     const start = (): void => {
       if (process?.snapshot?.revision !== revision) return
       world.record('fault', `${value.id}: harms ${name} (${effect})`, 'turn')

@@ -76,6 +76,7 @@ const CHURN_SEEDS = {
   'a crash of a rare process that the group does not list': 20,
   'a late liveness kill of a rare process': 28,
   'a hang of a rare process': 37,
+  'a hang of a rare process whose pod a deploy replaces': 40193,
 }
 
 for (const [title, seed] of Object.entries(CHURN_SEEDS))

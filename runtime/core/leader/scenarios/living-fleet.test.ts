@@ -263,13 +263,9 @@ for (const isAbsent of [false, true])
 
 test('a node with an earlier crash loop stays excused when it rejects the change and goes offline', async t => {
   const { fleet, host } = await start(t, 6, LISTED, waves('100%'))
-  const crash = () => {
-    host.restart('web', 'DISCONNECTED')
-    return fleet.run(20_000)
-  }
-  for (const _ of [1, 2, 3]) await crash()
+  await crashRepeatedly(fleet, host, 3)
   await fleet.write()
-  for (const _ of [1, 2]) await crash()
+  await crashRepeatedly(fleet, host, 2)
   t.is(host.agent.report.progress?.phase, 'rejected')
   await fleet.setOnline(host, false)
   t.is(await fleet.finish(MINUTE_MS), 'committed')
@@ -340,3 +336,57 @@ for (const [restarts, outcome] of [
     const [canary] = fleet.updated
     t.is(await fleet.finish(2 * MINUTE_MS, step => step >= 12 - restarts && canary?.restart()), outcome)
   })
+
+async function crashRepeatedly(fleet: LivingFleet, host: Host, times: number, gapMs = 20_000) {
+  for (let crash = 0; crash < times; crash++) {
+    host.restart('web', 'DISCONNECTED')
+    await fleet.run(gapMs)
+  }
+}
+
+test('the rejection of an excused node does not count when its crash loop ends', async t => {
+  const { fleet, host } = await start(t, 4, LISTED, gradualWith({ ...STRICT, waves: ['100%'], bake: '5m' }))
+  await crashRepeatedly(fleet, host, 3)
+  await fleet.write()
+  await crashRepeatedly(fleet, host, 2)
+  t.is(await fleet.finish(LONG_MS), 'committed')
+  t.is(host.agent.report.progress?.phase, 'rejected')
+  t.false(host.agent.report.programs?.some(({ looping }) => looping))
+  t.is(fleet.view.state, 'steady')
+})
+
+for (const [size, reachesNextGroup] of [
+  [1, false],
+  [4, true],
+] as const)
+  test(`an earlier crash loop on one of ${size} nodes ${reachesNextGroup ? 'does not stop' : 'stops'} a soak`, async t => {
+    const { fleet, host } = await start(
+      t,
+      size,
+      LISTED,
+      gradualWith({ ...STRICT, waves: ['100%'], bake: '10s' }),
+    )
+    const spec = { sets: ['/living'], policy: 'living', after: { groups: ['living'], soak: '3m' } }
+    await fleet.core.apply(
+      JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'Group', metadata: { name: 'next' }, spec }),
+    )
+    await fleet.run(4 * MINUTE_MS)
+    const before = fleet.core.group('next').lastRevision
+    await crashRepeatedly(fleet, host, 3)
+    await fleet.write()
+    t.is(await fleet.finish(MINUTE_MS), 'committed')
+    await crashRepeatedly(fleet, host, 10, 30_000)
+    t.is(fleet.core.group('next').lastRevision > before, reachesNextGroup)
+  })
+
+test('a deploy that removes the only hung mailer does not end the bake', async t => {
+  const { fleet, host } = await start(t, 6, LISTED, waves('100%'))
+  host.start('mailer')
+  await fleet.write()
+  host.agent.send({ type: 'HUNG', processes: ['mailer'] })
+  await fleet.sync()
+  host.isOnline = false
+  await fleet.core.liveness('left', host.name)
+  await fleet.join()
+  t.is(await fleet.finish(LONG_MS), 'rolled-back')
+})

@@ -84,7 +84,9 @@ export function blockersAtTimeout(view: StateView, run: ActorRecord<'policy-run'
       ? ''
       : ` (${UNEXCUSED}; before a retry, repair ${node} or run konor node drain ${node})`
   const text = namesOf(blockers) + advice
-  const { offered, losses } = contextOf(run)
+  const { offered, losses, gate } = contextOf(run)
+  if (text === '' && gate?.isOutliving)
+    return 'the wave baked again because processes of earlier waves stopped'
   if (text === '') return offered?.nodes === 0 && !isStopped(losses) ? 'the wave has no node' : undefined
   return text.length > STORED_LENGTH_MAX ? `${text.slice(0, STORED_LENGTH_MAX).toWellFormed()}…` : text
 }
