@@ -162,11 +162,10 @@ export class Cluster {
     }
     for (const request of evidence.requests) {
       if (request.job === undefined || request.end !== undefined) continue
-      const { finishedAtMs, supersededBy, error } = this.core.job(request.job)
+      const { finishedAtMs, supersededBy, error, reason: status } = this.core.job(request.job)
       if (finishedAtMs === null) {
-        // A job can also share the outcome of an earlier one.
-        if (supersededBy !== null && (evidence.requestOf(supersededBy)?.at ?? Infinity) > request.at)
-          request.successor = supersededBy
+        // A job that only shares another's outcome in some groups has no such reason.
+        if (supersededBy !== null && status?.includes(supersededBy)) request.successor = supersededBy
         continue
       }
       const { state, reason, groups } = this.reads.job(request.job)

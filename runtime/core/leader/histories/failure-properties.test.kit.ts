@@ -106,7 +106,9 @@ function isStopped(evidence: Evidence, job: Job): boolean {
     const isRolledBack = evidence
       .events('restores')
       .some(one => one.job === stop.job && carries(job, { ...one, values: one.before, before: one.values }))
-    return isAwaited || isRolledBack || carries(job, committed)
+    // A write that changes nothing retries the stopped values of its ConfigSet.
+    const isRetry = Object.entries(values).every(([key, value]) => job.owner.declared[key] === value)
+    return isAwaited || isRetry || isRolledBack || carries(job, committed)
   })
 }
 
