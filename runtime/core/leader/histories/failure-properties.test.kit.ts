@@ -51,6 +51,7 @@ const EXCUSES = [
   losesPart,
   repeatsPart,
   isRestoredInPart,
+  inheritsStoppedValue,
   losesNode,
   failsSchema,
 ]
@@ -149,6 +150,25 @@ function isRestoredInPart(evidence: Evidence, job: Job): boolean {
     const matches = Object.entries(changes).map(([key, value]) => has(values, key, value))
     return behind && matches.includes(true) && matches.includes(false)
   })
+}
+
+/** The job declares a value of another job, which was stopped. */
+function inheritsStoppedValue(evidence: Evidence, { owner, family, until }: Job): boolean {
+  const stopped = evidence
+    .accepted('write')
+    .filter(one => !family.includes(one) && endOf(one) < until && one.end?.state !== 'succeeded')
+  return stopped.some(other =>
+    Object.entries(other.changes).some(([key, value]) =>
+      family.some(({ operation, changes, repeats, behind }) => {
+        if (operation.do === 'revert') return has(changes, key, value)
+        const wasCanceledInQueue = other.behind && other.end?.state === 'cancelled' && endOf(other) < owner.at
+        return (
+          (behind && has(repeats, key, value)) ||
+          (wasCanceledInQueue && key in changes && !(key in owner.changes) && owner.declared[key] === value)
+        )
+      }),
+    ),
+  )
 }
 
 /** An undo named the job, or removed one of its values. */
