@@ -191,7 +191,8 @@ export class DrillRunner {
     const process = processes.get(name)
     // A process that was down at the write and then only exits cleanly looks like a script.
     const isKnown = process !== undefined && this.#machines.get(value.id)?.old.has(process.machine)
-    if (isKnown || afterMs > 0 || effect !== 'liveness-kill') value.exposedMs ??= world.nowMs
+    if (isKnown || afterMs > 0 || effect !== 'liveness-kill')
+      value.exposedMs ??= world.nowMs + (isKnown ? 0 : afterMs)
     const start = (): void => {
       if (process?.snapshot?.revision !== revision) return
       world.record('fault', `${value.id}: harms ${name} (${effect})`, 'turn')

@@ -79,7 +79,7 @@ export interface DrillValue {
   readonly deadCount: number
   /** The machines whose process read the value. On a new one, it started after the write. */
   readonly readers: { readonly node: string; readonly revision: number; readonly isNew: boolean }[]
-  /** When a process that the value harms first loaded it. */
+  /** When a process that the value harms first loaded it. On a new machine, when the harm began. */
   exposedMs?: number
   /** What ordinary events did: the machines that they added, and the nodes whose services they stopped. */
   churn?: { readonly addedCount: number; readonly disturbed: readonly string[] }
