@@ -66,7 +66,8 @@ export class DrillRunner {
       await this.#wait(REST_MS)
     }
     this.#cluster.onRead = () => {}
-    for (const process of this.#hung) process.program?.kill('crash')
+    for (const { program } of this.#hung)
+      if (program?.lifetime.suspensions.some(({ toMs }) => toMs === undefined)) program.kill('crash')
   }
 
   async #runHarmless(id: string, disturbance: Disturbance): Promise<void> {
