@@ -67,6 +67,10 @@ function progressRules(
   const isPaused = isPausedAfter(step, seq)
   const [, done, required] = (/on (\S+) of (\S+) required/.exec(waitsFor) ?? []).map(Number)
   const lost = rollout.waitCause?.code === 'blocked' ? rollout.waitCause.lost : undefined
+  // A policy learns of a removal with the next selection, which is a later record.
+  const justRemoved = history
+    .ofType('node.removed')
+    .filter(one => one.seq <= seq && one.atMs > atMs - 100).length
   const isWaitingForNodes = ['staging', 'applying', 'listening'].includes(phase) && wave?.nodes !== 0
   return {
     'shows the reason of its pause':
@@ -87,7 +91,8 @@ function progressRules(
       !(needsPerson ? !isPaused : isWaitingForNodes && counts['has'] === 0 && counts['staged'] === 0),
     'requires no more nodes than it has':
       required === undefined ||
-      (Number(done) >= 0 && required <= Math.max(1, (step.wave > 0 ? wave?.nodes : counts['nodes']) ?? 0)),
+      (Number(done) >= 0 &&
+        required - justRemoved <= Math.max(1, (step.wave > 0 ? wave?.nodes : counts['nodes']) ?? 0)),
     'counts only the acknowledgements of processes':
       rollout.by === 'agents' || Number(counts['applied']) <= Number(counts['programs']),
     'bakes only what a node has received':
