@@ -28,6 +28,8 @@ export type NodeCondition = {
   readonly unbaked?: readonly string[]
   /** The unlisted processes that started during the bake. They neither hold it nor have finished one. */
   readonly incidental?: readonly string[]
+  /** The baking processes that `spec.processes` omits. They may end at any time. */
+  readonly unlisted?: readonly string[]
   readonly faults?: readonly Fault[]
   /** The processes outside `spec.processes` that are gone. Each has the last revision that it may have run. */
   readonly gone?: readonly { readonly process: string; readonly since: Revision }[]

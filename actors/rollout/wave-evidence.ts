@@ -147,6 +147,7 @@ function withEndedProcesses(
   const hasEnded = (name: string): boolean =>
     before?.programs === 'running' &&
     before.condition?.unbaked?.includes(name) === true &&
+    before.condition.unlisted?.includes(name) !== true &&
     services?.includes(name) === false &&
     gone.every(({ process }) => process !== name)
   return {

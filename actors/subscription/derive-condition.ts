@@ -72,6 +72,7 @@ export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: R
   const baking = services.filter(one => one.baking === true)
   const unbaked = namesOf(baking.filter(({ baked }) => baked !== true))
   const incidental = namesOf(services.filter(one => one.young && !one.baking))
+  const unlisted = namesOf(baking.filter(one => one.unlisted))
   const gone = [
     ...known.filter(isGoneScript).map(({ process, revision }) => ({ process, since: revision ?? 0 })),
     ...ended.map(process => ({ process, since: 0 })),
@@ -85,6 +86,7 @@ export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: R
     services: namesOf(services),
     ...(unbaked.length > 0 && { unbaked }),
     ...(incidental.length > 0 && { incidental }),
+    ...(unlisted.length > 0 && { unlisted }),
     ...(faults.length > 0 && { faults }),
     ...(gone.length > 0 && { gone }),
     ...(isYoung && { isYoung }),
