@@ -79,7 +79,12 @@ function isAcceptable(history: RolloutHistory, step: Step, { toMs }: Period): bo
 }
 
 function lateAdvance(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
-  if (!isAcceptable(history, step, period) || isEmptyWave(history, step)) return undefined
+  if (
+    !isAcceptable(history, step, period) ||
+    isEmptyWave(history, step) ||
+    mayAwaitNodes(history, step, period)
+  )
+    return undefined
   const behaviours = new Set(history.reactionsIn(step).map(({ behaviour }) => behaviour))
   const isFailing = step.policy.with.checks !== undefined && behaviours.has('errors')
   if (!isFailing && (needsPromotion(step) || mayLackData(history, step))) return undefined
@@ -100,6 +105,15 @@ function lateAdvance(history: RolloutHistory, step: Step, period: ActivePeriod):
 /** A wave by label may match no node. */
 function isEmptyWave(history: RolloutHistory, step: Step): boolean {
   return typeof reachOf(step) === 'object' && history.reactionsIn(step).length === 0
+}
+
+/** A change of an override may affect only nodes that are offline. Its wave then pauses at the timeout. */
+function mayAwaitNodes(history: RolloutHistory, step: Step, { toMs }: Period): boolean {
+  const { group, from } = step
+  if (group.overrides === undefined || history.reactionsIn({ ...step, toMs }).length > 0) return false
+  return history
+    .ofType('subscription.joined')
+    .some(one => one.group === group.name && history.isOfflineAt(String(one.data['node']), from.seq))
 }
 
 function mayLackData(history: RolloutHistory, step: Step): boolean {
@@ -167,7 +181,8 @@ function stoppedWithoutCause(history: RolloutHistory, step: Step, period: Active
 }
 
 function hasTimedOut(history: RolloutHistory, step: Step, period: Period): boolean {
-  const isWaiting = !isAcceptable(history, step, period) || isEmptyWave(history, step)
+  const isWaiting =
+    !isAcceptable(history, step, period) || isEmptyWave(history, step) || mayAwaitNodes(history, step, period)
   return isWaiting && period.toMs - period.fromMs >= timeoutMs(step) * CLOCK_TOLERANCE
 }
 
@@ -179,7 +194,11 @@ function mayPause(history: RolloutHistory, step: Step, period: Period): boolean 
     period.toMs === step.start.atMs && history.eventsOf({ id: step.start.job }, 'rollout.undone').length > 0
   // Missing requests never roll back, and a process that is down serves none.
   const mayLackRequests = options.watchRequests === true && !history.isSteady(step.group.name, period)
-  return isRestart || ((pauses || mayLackRequests) && hasTimedOut(history, step, period))
+  return (
+    isRestart ||
+    ((pauses || mayLackRequests || mayAwaitNodes(history, step, period)) &&
+      hasTimedOut(history, step, period))
+  )
 }
 
 function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: JournalEvent): boolean {

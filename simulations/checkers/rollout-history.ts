@@ -120,6 +120,11 @@ export class RolloutHistory extends ChangeHistory {
     )
   }
 
+  isOfflineAt(node: string, seq: number): boolean {
+    const last = this.ofType('node.liveness').findLast(one => one.seq <= seq && one.data['node'] === node)
+    return ['offline', 'left'].includes(String(last?.data['liveness']))
+  }
+
   /** In a group that lists no processes, a node whose last process stops cleanly counts as one that left. */
   mayHaveVacated({ group, start }: Step, node: string, atMs: number): boolean {
     const exits = this.evidence.programs.filter(({ machine, end }) => machine === node && end === 'exit')
@@ -225,11 +230,13 @@ export class RolloutHistory extends ChangeHistory {
     if (step.policy.with.skipEmptyWaves !== true) return step
     const seq = step.to?.seq ?? Infinity
     const [before, after] = [this.offeredIn({ ...step, toMs: step.from.atMs }), this.offeredIn(step)]
-    const isOffline = (node: string): boolean => {
-      const last = this.ofType('node.liveness').findLast(one => one.seq <= seq && one.data['node'] === node)
-      return ['offline', 'left'].includes(String(last?.data['liveness']))
-    }
-    const skipsRest = this.membersAt(step.group.name, seq).every(node => after.has(node) || isOffline(node))
+    const isDrained = (node: string): boolean =>
+      this.ofType('node.draining', 'node.undrained', 'node.removed').findLast(
+        one => one.seq <= seq && one.data['node'] === node,
+      )?.type === 'node.draining'
+    const skipsRest = this.membersAt(step.group.name, seq).every(
+      node => after.has(node) || this.isOfflineAt(node, seq) || isDrained(node),
+    )
     return {
       ...step,
       isSkipped: after.size === before.size && step.toMs - step.from.atMs < PROMPT_MS,

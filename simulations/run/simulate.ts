@@ -326,8 +326,8 @@ class Simulation {
       const stopsProcesses = this.#plan.operations.some(one => one.kind === 'outage' || isSupervisedLoop(one))
       const mayTimeOut = lost.size > 0 || hasFailedAgent || stopsProcesses
       const isBlocking = mayTimeOut && control?.jobs({ limit: 1_000 }).items.some(isBlocked) === true
-      for (const { name, reason } of isBlocking ? control.groups({ limit: 100 }).items : [])
-        if (reason === 'progress-timeout')
+      for (const { name, reason, cause } of isBlocking ? control.groups({ limit: 100 }).items : [])
+        if (reason === 'progress-timeout' || (lost.size > 0 && cause?.code === 'requests-unclear'))
           void this.#request(name, leader => leader.rollout(name, 'abort', this.#operator))
       this.#abortTimedOutLater(lost)
     })
