@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 26
+export const FOLD_VERSION = 27
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -174,6 +174,8 @@ export const SINCE = {
   // Version 26. Also: a selection can excuse nodes and tally bakes, and a deadline can name what a wave waited for.
   /** A subscription records when each fault of its node began, and reports the node's condition to its rollouts. */
   faultsHaveOnset: 26,
+
+  // Version 27.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */
