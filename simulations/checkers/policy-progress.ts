@@ -127,7 +127,9 @@ function tooFewNodes(history: RolloutHistory, step: Step, period: ActivePeriod):
   if (!hasWaves(step.policy) || typeof reach === 'object' || period.toMs - period.fromMs < PROMPT_MS)
     return undefined
   if (!history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })) return undefined
-  const [{ length } = []] = history.readerPoolsOf(step)
+  const [readers = []] = history.readerPoolsOf(step)
+  const excusable = history.excusableNodes(step)
+  const { length } = readers.filter(node => !excusable.includes(node))
   const wanted = Math.min(length, nodesIn(reach, length))
   // Nodes that an earlier policy chose count toward the wave, even if they have no process.
   const inherits = step.earlier !== undefined
