@@ -175,7 +175,11 @@ export const SINCE = {
   /** A subscription records when each fault of its node began, and reports the node's condition to its rollouts. */
   faultsHaveOnset: 26,
 
-  // Version 27.
+  // Version 27. Also: a batch lists the jobs that it carries, and their waits end with it.
+  /** A wait that meets a freeze plans again afterwards, so that it carries the jobs that queued meanwhile. */
+  frozenWaitsReplan: 27,
+  /** A crash on a candidate counts against soaking changes only if that candidate commits. */
+  candidatesOwnCrashes: 27,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

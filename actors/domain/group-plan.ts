@@ -47,6 +47,8 @@ export interface GroupPlan extends RevisionContent {
   readonly firstWave?: readonly string[] | 'all'
   /** The plan also carries the changes of queued jobs. */
   readonly isBatch?: true
+  /** The IDs of those jobs. A job's first plan does not list them. Since fold version 27. */
+  readonly carries?: readonly string[]
   /** The plan adds a value that a user paused, so its rollout starts paused. */
   readonly isPaused?: true
   /** The revision of the group's last pause at compile time. If it changes, the plan is stale. */

@@ -1,4 +1,6 @@
-// What follows when a revision fails that also carries the changes of queued jobs.
+// The group's side of a revision that also carries the changes of queued jobs.
+import { waitAddress } from '../domain/addresses.ts'
+import { type Instruction, send } from '../domain/instruction.ts'
 import type { On } from '../domain/statechart.ts'
 import type { GroupContext, GroupEvent, GroupRevision } from './context.ts'
 
@@ -39,4 +41,18 @@ export function cancelRetry(
     ),
     revisions: revisions.map(one => (one.revision === stopped ? { ...one, batch: 'stopped' } : one)),
   }
+}
+
+export function isCarried({ candidate, holder }: GroupContext, { job }: { readonly job: string }): boolean {
+  return holder !== null && candidate?.carries?.includes(job) === true
+}
+
+/** A carried job without a wait has not started. It finds the result when it compiles its plan. */
+export const batchInstructions = {
+  notifyCarriedJobs: ({ name, candidate }: GroupContext): readonly Instruction[] =>
+    (candidate?.carries ?? []).map(job => send(waitAddress(`${name}/${job}`), { type: 'CARRIED' })),
+  reportToCarriedJobs: ({ name, committed }: GroupContext): readonly Instruction[] =>
+    committed?.carries?.map(job =>
+      send(waitAddress(`${name}/${job}`), { type: 'DELIVERED', revision: committed.revision }),
+    ) ?? [],
 }

@@ -33,6 +33,8 @@ export interface GroupRevision extends RevisionContent {
   readonly isUrgent?: true
   /** It carries queued jobs. A rejection makes it `split`, and each job runs alone. All fail if it is `stopped`. */
   readonly batch?: 'whole' | 'split' | 'stopped'
+  /** The other jobs of the batch, if its plan listed them. */
+  readonly carries?: readonly string[]
   /** The group's `ranMs` at the commit. Absent before fold version 16. */
   readonly ranBeforeMs?: number
 }
@@ -107,6 +109,8 @@ export interface GroupContext {
   readonly after?: AfterSpec | undefined
   /** The groups whose waits receive this group's status. */
   readonly watchers?: readonly string[] | undefined
+  /** The crashes on the candidate, which the watchers receive if it commits. */
+  readonly heldCrashes?: readonly Crash[] | undefined
   /** Set once a process has named a key that needs a restart. Waits then check for such keys. */
   readonly mayNeedRestart?: true
   /**
@@ -286,13 +290,11 @@ export type GroupEvent =
     }
   | { readonly type: 'RESTARTS_CHANGED' }
   /** `isOld` means that the crash loop predates the node's revision. */
-  | {
-      readonly type: 'CRASHED'
-      readonly node: string
-      readonly process: string
-      readonly times: number
-      readonly isOld?: true
-    }
+  | ({ readonly type: 'CRASHED'; readonly revision?: Revision; readonly isOld?: true } & Crash)
+  /** A job was stopped while it waited for the lock. */
+  | { readonly type: 'LEAVE_BATCH'; readonly job: string; readonly reason: string }
+
+export type Crash = { readonly node: string; readonly process: string; readonly times: number }
 
 export type GroupInput = GroupSpec & Pick<GroupContext, 'name' | 'lastRevision' | 'createdSeq'>
 

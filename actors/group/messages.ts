@@ -17,7 +17,7 @@ export function undoRollout({ name, candidate, committed }: GroupContext, reason
 
 export function withdrawRollout(
   { name, candidate, committed }: GroupContext,
-  { reason }: On<GroupEvent, 'WITHDRAW'>,
+  { reason }: On<GroupEvent, 'WITHDRAW' | 'LEAVE_BATCH'>,
 ): Instruction {
   const revision = candidate?.revision ?? committed?.revision ?? 0
   return send(rolloutAddress(name, revision), { type: 'WITHDRAW', reason })

@@ -30,6 +30,7 @@ export function createCandidate(context: GroupContext, event: On<GroupEvent, 'RO
     atMs: event.at.wallMs,
     outcome: 'pending',
     ...(plan.isBatch && { batch: 'whole' }),
+    ...(plan.carries && { carries: plan.carries }),
     ...(event.isUrgent && { isUrgent: event.isUrgent }),
     ...decidedSeqField(event.at, event.at.seq),
   }

@@ -38,7 +38,8 @@ import {
   trackSilence,
 } from './returning-nodes.ts'
 import { watcherInstructions, watcherUpdates } from './watchers.ts'
-import { awaitsRetry, cancelRetry, splitField } from './batches.ts'
+import { awaitsRetry, batchInstructions, cancelRetry, isCarried, splitField } from './batches.ts'
+import { crashGuards, crashInstructions, crashUpdates } from './crashes.ts'
 import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { trackSurvivors } from './lost-waves.ts'
 import { recountRunning, withRunTime } from './run-time.ts'
@@ -53,7 +54,11 @@ type RollbackEvent = On<GroupEvent, 'ROLLBACK'>
 
 const ROLL = [
   { guard: 'havePausesChanged', actions: 'reportStalePlan' },
-  { guard: 'isPlanBaseCurrent', target: 'rolling', actions: ['createCandidate', 'spawnRollout'] },
+  {
+    guard: 'isPlanBaseCurrent',
+    target: 'rolling',
+    actions: ['createCandidate', 'notifyCarriedJobs', 'spawnRollout'],
+  },
   { actions: 'reportStalePlan' },
 ] as const
 const RESTORE = [
@@ -118,7 +123,11 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       REVERT: { actions: 'rollBackJobRevision' },
       WATCH: { actions: ['addWatcher', 'notifyNewWatcher'] },
       RESTARTS_CHANGED: { actions: ['markMayNeedRestart', 'notifyWatchers'] },
-      CRASHED: { actions: 'notifyOfCrash' },
+      CRASHED: [
+        { guard: 'isCrashOnCandidate', actions: 'holdCrash' },
+        { guard: 'isCrashOnFailedRevision' },
+        { actions: 'notifyOfCrash' },
+      ],
       UNWATCH: { actions: 'removeWatcher' },
       DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'reportFailureToJobAndStopGroupChildren'] },
       SUB_CHANGED: { actions: ['updateNodeCounts', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
@@ -162,6 +171,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       rolling: {
         initial: 'advancing',
         entry: 'reportStarted',
+        exit: 'clearHeldCrashes',
         on: {
           ROLLOUT_COMMITTED: {
             guard: 'isForCandidate',
@@ -170,15 +180,20 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               'supersedePreviousRollout',
               'announceCommitted',
               'notifyIfCommittedNotRunning',
+              'notifyOfHeldCrashes',
             ],
           },
           ROLLOUT_SETTLED: [
             {
               guard: 'isCurrentRolloutRejected',
               target: 'degraded',
-              actions: ['setDegradedReason', 'reportCommitted', 'clearCurrentJob'],
+              actions: ['setDegradedReason', 'reportToCarriedJobs', 'reportCommitted', 'clearCurrentJob'],
             },
-            { guard: 'isCurrentRollout', target: 'steady', actions: ['reportCommitted', 'clearCurrentJob'] },
+            {
+              guard: 'isCurrentRollout',
+              target: 'steady',
+              actions: ['reportToCarriedJobs', 'reportCommitted', 'clearCurrentJob'],
+            },
           ],
           ROLLOUT_UNDONE: [
             {
@@ -221,6 +236,10 @@ export const groupStatechart = defineStatechart<GroupContext>()({
             },
             { guard: 'isForCurrentJob', actions: 'withdrawRollout' },
           ],
+          LEAVE_BATCH: {
+            guard: 'isCarried',
+            actions: ['reportWithdrawn', 'detachCandidateFromJob', 'withdrawRollout'],
+          },
           // The previous holder's rollout has not ended yet. Before fold version 16, the group ignores the event.
           ROLL: { guard: 'isNotLegacyRecord', actions: 'reportStalePlan' },
           RESTORE: { actions: 'reportStalePlan' },
@@ -321,7 +340,9 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     },
   },
   guards: {
+    ...crashGuards,
     awaitsRetry,
+    isCarried,
     havePausesChanged,
     // The plan was compiled against the committed revision, or against the one that it reissues.
     isPlanBaseCurrent: ({ committed }, { plan, at }: On<GroupEvent, 'ROLL' | 'RESTORE'>) =>
@@ -371,6 +392,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
   },
   updates: {
     ...watcherUpdates,
+    ...crashUpdates,
     ...pauseUpdates,
     cancelRetry,
     setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => groupSpecOf(event),
@@ -419,6 +441,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
   },
   instructions: {
     ...watcherInstructions,
+    ...batchInstructions,
+    ...crashInstructions,
     rollBackJobRevision,
     announceDeclared: ({ name, sets, policy }) => emit('group.declared', { group: name, sets, policy }),
     spawnRollout,

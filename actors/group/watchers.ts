@@ -1,6 +1,6 @@
 // A wait watches its upstream groups and its own group. The group reports its status to it after every relevant change.
 
-import { rolloutAddress, waitAddress } from '../domain/addresses.ts'
+import { waitAddress } from '../domain/addresses.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import type { GroupStatus } from '../domain/group-order.ts'
 import { type Instruction, send } from '../domain/instruction.ts'
@@ -30,16 +30,6 @@ export const watcherInstructions = {
   /** Under `strong`, no node runs a revision when it commits. */
   notifyIfCommittedNotRunning: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
     at.fold >= SINCE.commitsStallSoaks && !isRunning(context) ? notify(context, context.watchers) : [],
-  /** Only the rollout knows whether it excused an earlier crash loop. It returns the crash if it did not. */
-  notifyOfCrash: (
-    { name, tracked, watchers = [] }: GroupContext,
-    { node, process, times, isOld }: On<GroupEvent, 'CRASHED'>,
-  ): readonly Instruction[] =>
-    isOld && tracked !== null && watchers.length > 0
-      ? [send(rolloutAddress(name, tracked), { type: 'CRASHED', node, process, times })]
-      : watchers.map(watcher =>
-          send(waitAddress(watcher), { type: 'CRASHED', group: name, node, process, times }),
-        ),
   notifyOfDeletion: (context: GroupContext): readonly Instruction[] =>
     notify(context, context.watchers, 'deleted'),
 }

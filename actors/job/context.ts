@@ -217,7 +217,7 @@ export interface JobContext {
   readonly next?: string
   /** Set with `next`. The heads then have queued values, so the job's own come from these versions. */
   readonly ownVersions?: readonly OwnVersion[]
-  /** Set while the job delivers anything other than the changes that it declared. */
+  /** What the open job delivers. Without it, the job delivers the changes that it declared. */
   readonly scope?: JobScope | undefined
   /** The last job that replaced some of this job's values. This job still delivers the others. */
   readonly narrowedBy?: string
@@ -289,8 +289,8 @@ export type JobEvent =
   | {
       readonly type: 'COMPILED'
       readonly plan: JobPlan
-      /** Per group, the job that already attempted the same content, and its outcome. */
-      readonly shared: readonly (JobOutcome & { readonly job: string })[]
+      /** Per group, the job that already attempted the same content, and its outcome. A batch that committed names no job. */
+      readonly shared: readonly (JobOutcome & { readonly job?: string })[]
       readonly redeclared?: readonly Redeclared[]
     }
   | { readonly type: 'COMPILE_FAILED'; readonly code: string; readonly message: string }

@@ -218,6 +218,10 @@ export const orderInstructions = {
     context.due?.length === 1 || context.isGoingBack === true ? [requestFreezeCheck(context)] : [],
   cancelDueFreezeCheck: ({ id, due }: JobContext): readonly Instruction[] =>
     due === undefined ? [] : [send(CLUSTER, { type: 'WITHDRAW', job: id })],
+  discardDuePlans: (context: JobContext, { at }: Stamped): readonly Instruction[] =>
+    (at.fold < SINCE.frozenWaitsReplan ? [] : (context.due ?? [])).map(group =>
+      send(waitAddress(waitName(context, group)), { type: 'DISCARD_PLAN', job: context.id }),
+    ),
   startDueGroups: (context: JobContext): readonly Instruction[] =>
     (context.due ?? []).map(group =>
       send(waitAddress(waitName(context, group)), { type: 'START', job: context.id }),

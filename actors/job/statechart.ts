@@ -216,6 +216,7 @@ export const jobStatechart = defineStatechart<Context>()({
             guard: 'isLockOfUnstartedGroup',
             actions: ['markLockedGroupDue', 'requestFreezeCheckOnce'],
           },
+          FROZEN: { actions: 'discardDuePlans' },
           ADMITTED: { actions: ['startDueGroups', 'clearDueGroups'] },
           GROUP_ENDED: [
             {
@@ -353,7 +354,7 @@ export const jobStatechart = defineStatechart<Context>()({
     setPlanAndSharedOutcomes: (_, { plan, shared, at }: On<JobEvent, 'COMPILED'>) => ({
       plan: withoutGroups(plan, shared),
       planSeq: at.seq,
-      supersededBy: shared[0]?.job ?? null,
+      supersededBy: shared.find(({ job }) => job !== undefined)?.job ?? null,
       outcomes: shared.map(({ group, revision, outcome, reason }) => ({ group, revision, outcome, reason })),
     }),
     setPlanMismatchError: (_, { at }: Stamped) => ({

@@ -287,8 +287,9 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
             isCrashLoop(one.cause) &&
             one.since < (received.progress?.revision ?? 0),
         )
+        const crash = { node, process, times, revision: received.progress?.revision ?? 0 }
         return times > 0
-          ? send(groupAddress(group), { type: 'CRASHED', node, process, times, ...(isOld && { isOld }) })
+          ? send(groupAddress(group), { type: 'CRASHED', ...crash, ...(isOld && { isOld }) })
           : []
       }),
     reportChangedRestarts(context, { report: received }: Report) {

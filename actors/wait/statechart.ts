@@ -30,6 +30,8 @@ export function pinsDigest(pins: GroupStatus['pins']): Digest {
 type KeyCheck = string | null
 
 export interface WaitContext extends WaitInput {
+  /** A batch has included the job. It may have ended since. */
+  readonly wasCarried?: true
   /** Set only in the state `blocked`. */
   readonly blocker?: Blocker | undefined
   /** The revision that the job committed in each upstream group that has finished. Null if it changed nothing there. */
@@ -82,6 +84,9 @@ type WaitEvent =
   | { readonly type: 'START'; readonly job: string }
   | { readonly type: 'DISMISS'; readonly job: string }
   | { readonly type: 'SKIP' }
+  | { readonly type: 'CARRIED' }
+  /** Another job's revision has committed the change. */
+  | { readonly type: 'DELIVERED'; readonly revision: Revision }
   | {
       readonly type: 'DISCARD_PLAN'
       readonly job: string
@@ -227,6 +232,8 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         on: {
           UPSTREAM_ENDED: { guard: 'hasUpstreamFailed', target: 'ended', actions: 'reportUpstreamFailure' },
           GROUP_STATUS: ON_STATUS,
+          CARRIED: { actions: 'markCarried' },
+          DELIVERED: { target: 'ended', actions: 'reportDelivery' },
           START: [
             { guard: 'hasNoPlan', target: 'planning' },
             { guard: 'isOwnJob', target: 'ended', actions: 'startRollout' },
@@ -342,6 +349,8 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         : { crashes: [...others, [processOf(event), times] as const].slice(-CRASHES_KEPT_MAX) }
     },
     setBlocker: (_, { blocker }: On<WaitEvent, 'PLAN_BLOCKED'>) => ({ blocker }),
+    // The job's own plan could still be valid after an abort of the batch.
+    markCarried: () => ({ wasCarried: true, plan: null }),
     clearBlocker: () => ({ blocker: undefined }),
     discardPlan: ({ upstream }, { lostPaths }: On<WaitEvent, 'DISCARD_PLAN'>) => ({
       plan: null,
@@ -420,10 +429,14 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       const outcome = restoresAs === 'rolled-back' ? restoresAs : 'unchanged'
       return send(jobAddress(job), { type: 'GROUP_ENDED', group, revision: null, outcome, reason: null })
     },
-    reportStop: (context, { reason }: On<WaitEvent, 'STOP' | 'PLAN_FAILED'>) => stopped(context, reason),
-    reportBadStatus: (context, status: Status) => stopped(context, problemOf(context, status) ?? ''),
+    reportDelivery: ({ job, group }, { revision }: On<WaitEvent, 'DELIVERED'>) =>
+      send(jobAddress(job), { type: 'GROUP_ENDED', group, revision, outcome: 'committed', reason: null }),
+    // Any other stop also ends the group's rollout, which must not start again.
+    reportStop: (context, { reason }: On<WaitEvent, 'STOP' | 'PLAN_FAILED'>) =>
+      reason === 'cancelled' ? withdrawn(context, reason) : stopped(context, reason),
+    reportBadStatus: (context, status: Status) => withdrawn(context, problemOf(context, status) ?? ''),
     reportUpstreamFailure: (context, { group, outcome }: Ended) =>
-      stopped(
+      withdrawn(
         context,
         `upstream group ${group} ${outcome === 'rolled-back' ? 'rolled back' : 'did not commit'} the change`,
       ),
@@ -533,4 +546,11 @@ function stopped({ job, group }: WaitContext, reason: string): readonly Instruct
     emit('rollout.stopped', { group, job, reason }),
     send(jobAddress(job), { type: 'GROUP_ENDED', group, revision: null, outcome: 'aborted', reason }),
   ]
+}
+
+/** Like `stopped`. A batch that carries the job starts again without it. */
+function withdrawn(context: WaitContext, reason: string): readonly Instruction[] {
+  const { job, group } = context
+  const leave = send(groupAddress(group), { type: 'LEAVE_BATCH', job, reason: `interrupted by job ${job}` })
+  return [...stopped(context, reason), ...(context.wasCarried ? [leave] : [])]
 }

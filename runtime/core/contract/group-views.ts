@@ -241,6 +241,7 @@ export const groupSchema = object(
           job: text('the last job that changed the values before the failure'),
           revision: integer,
           committedAt: time,
+          otherJobs: array(text('another job that the same rollout delivered; at most 50 are listed')),
           undo: text('the command that undoes the job; omitted if the job is an undo or cannot be undone'),
         },
       ),

@@ -1,5 +1,6 @@
 // Which keys each open job delivers. A job delivers only these, so jobs can reach a group in any order.
 
+import type { GroupRevision } from '../../../actors/group/context.ts'
 import type { VersionEntry } from '../../../actors/configset/statechart.ts'
 import { type JobContext, outcomeIn, type PathScope } from '../../../actors/job/context.ts'
 import { configSetAddress } from '../../../actors/domain/address.ts'
@@ -70,6 +71,11 @@ export function mayStillDeliver(view: StateView, job: JobContext, group: string)
       one.isWithdrawn !== true &&
       one.batch !== 'split',
   )
+}
+
+/** Returns the newest revision of another job that carries this one in a group. */
+export function batchWith(view: StateView, job: string, group: string): GroupRevision | undefined {
+  return groupNamed(view, group)?.revisions.find(({ carries }) => carries?.includes(job))
 }
 
 /**

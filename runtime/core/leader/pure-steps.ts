@@ -9,11 +9,12 @@ import { cohortStep } from './waves/choose-cohort.ts'
 import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
 import { hiddenKeysStep, restartKeysStep } from './prepare/soak-evidence.ts'
-import type { JobContext } from '../../../actors/job/context.ts'
+import { type JobContext, outcomeIn } from '../../../actors/job/context.ts'
 import { locksAtStart } from '../../../actors/job/locks.ts'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { agreedBaseline, baselineOf } from './prepare/baseline.ts'
-import { mayCarry, sharedFailure, sharedOutcomes } from './prepare/batches.ts'
+import { carriedOutcomes, sharedFailure, sharedOutcomes } from './prepare/batches.ts'
+import { withBatches } from './prepare/form-batches.ts'
 import { packPlan } from './commands/declare-body.ts'
 import { type CompiledJob, compileJob, type CompileRequest } from './prepare/compile-job.ts'
 import { prepareSetChange, declaredSet } from './prepare/documents-to-changes.ts'
@@ -35,18 +36,20 @@ const compileStep: StepExecutor = {
       // The values of a stopped batch stay declared, so that a retry delivers all of them.
       const hasFailed = job.groups.every(group => sharedFailure(preparation, job, group) !== undefined)
       const rebased = hasFailed ? [] : rebaseEdits(preparation, job)
-      const { plan, blobs } = compile(preparation, job, {
-        ...requestOf(
-          preparation,
-          job,
-          group => locksAtStart(job, group) && mayCarry(preparation, job, group),
-        ),
+      const carried = carriedOutcomes(preparation, job)
+      const request: CompileRequest = {
+        ...requestOf(preparation, job),
         documents: rebased.map(({ document }) => document),
         planned: job.documents,
         only: job.groups,
         skipsWait: job.skipsWait === true,
-      })
-      const shared = sharedOutcomes(preparation, plan, job)
+        pinFor: pins => (group, path, running, head) =>
+          outcomeIn(carried, group) ? running : pins.pinFor(group, path, running, head),
+      }
+      const alone = compile(preparation, job, request)
+      const shared = [...carried, ...sharedOutcomes(preparation, alone.plan, job)]
+      const starts = (group: string): boolean => locksAtStart(job, group) && !outcomeIn(shared, group)
+      const { plan, blobs } = withBatches(preparation, job, request, alone, starts)
       return {
         event: {
           type: 'COMPILED',
@@ -78,15 +81,17 @@ const replanStep: StepExecutor = {
       if (shared !== undefined) return { event: { type: 'PLAN_FAILED', reason: shared.reason } }
       const committed = groupNamed(view, group)?.committed ?? undefined
       const hasOtherLayers = jobsRelayering(view, group).some(({ id }) => id !== job.id)
-      const { plan, blobs, refusals } = compile(preparation, job, {
-        ...requestOf(preparation, job, () => false),
+      const request: CompileRequest = {
+        ...requestOf(preparation, job),
         relayered: layersOfJob(job).filter(name => name === group),
         only: [group],
         skipsWait: true,
         ...(hasOtherLayers && { layersOf: () => committed }),
         ...(isRevert && reversalOf(preparation, job, group)),
-      })
-      if (refusals[0] !== undefined) return { event: refusalEvent(preparation, refusals[0]) }
+      }
+      const alone = compile(preparation, job, request)
+      if (alone.refusals[0] !== undefined) return { event: refusalEvent(preparation, alone.refusals[0]) }
+      const { plan, blobs } = withBatches(preparation, job, request, alone, () => !isRevert)
       return { event: { type: 'PLANNED', plan: (plan.groups[0] ?? null) as unknown as CborValue }, blobs }
     }),
   failed: (_, cause) => ({ type: 'PLAN_FAILED', reason: messageOf(cause) }),
@@ -155,11 +160,7 @@ function messageOf(cause: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
 
-function requestOf(
-  preparation: Preparation,
-  job: JobContext,
-  coalesces: (group: string) => boolean,
-): CompileRequest {
+function requestOf(preparation: Preparation, job: JobContext): CompileRequest {
   const paths = pathsOfJob(job)
   return {
     documents: [],
@@ -169,7 +170,6 @@ function requestOf(
     delivery: {
       job,
       changeOf: path => (paths.includes(path) ? changeOfJob(preparation, job, path) : undefined),
-      coalesces,
     },
   }
 }

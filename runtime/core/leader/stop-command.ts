@@ -12,5 +12,8 @@ export function stopCommand(
 ): string {
   const createdSeq = contextAt(view, jobAddress(change.job ?? ''))?.createdSeq
   const isFirst = createdSeq !== undefined && createdSeq === groupNamed(view, group)?.createdSeq
-  return (isFirst ? undefined : undoCommand(change)) ?? `konor rollout abort ${group}`
+  // The undo of one job would start the rest of its batch again.
+  const { job, carries } = groupNamed(view, group)?.candidate ?? {}
+  const isBatch = job === change.job && carries !== undefined
+  return (isFirst || isBatch ? undefined : undoCommand(change)) ?? `konor rollout abort ${group}`
 }

@@ -1,5 +1,6 @@
 // Finds the change to suspect when a group fails on committed values. Alerts and views share this answer.
 
+import { keysText } from './committed-values.ts'
 import { alertAddress, groupAddress, jobAddress } from '../../../actors/domain/addresses.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
@@ -10,12 +11,17 @@ import { undoCommand } from '../contract/stop-command.ts'
 import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 
+/** Maximum number of a batch's jobs that an alert lists. */
+const OTHER_JOBS_MAX = 50
+
 export interface SuspectedChange {
   readonly job: string
   readonly revision: Revision
   readonly committedAt: string
   /** The command that undoes the job. Absent for an undo, a group's first values and a job that is not retained. */
   readonly undo?: string
+  /** The first jobs that shared the rollout, and are as suspect. */
+  readonly otherJobs?: readonly string[]
 }
 
 /** The evidence of a `failing-group` alert. It has the suspected change, if one is known. */
@@ -43,7 +49,13 @@ export function lastChange(
   const isFirst = last === committed.at(-1) && group.revisions.length < REVISIONS_KEPT_MAX
   const canUndo = !isFirst && !isUndo(view, last) && view.get(jobAddress(last.job)) !== undefined
   const undo = canUndo ? undoCommand(last) : undefined
-  return { job: last.job, revision: last.revision, committedAt: isoTime(last.atMs), ...(undo && { undo }) }
+  return {
+    job: last.job,
+    revision: last.revision,
+    committedAt: isoTime(last.atMs),
+    ...(undo && { undo }),
+    ...(last.carries && { otherJobs: last.carries.slice(0, OTHER_JOBS_MAX) }),
+  }
 }
 
 export function isUndo(view: StateView, { kind, job }: GroupRevision): boolean {
@@ -55,7 +67,7 @@ export function isUndo(view: StateView, { kind, job }: GroupRevision): boolean {
 export function isReverted(
   view: StateView,
   { revisions }: GroupContext,
-  { job, revision }: Partial<SuspectedChange>,
+  { job, revision, otherJobs }: Partial<SuspectedChange>,
 ): boolean {
   if (revision === undefined) return false
   const committed = revisions.filter(({ outcome }) => outcome === 'committed')
@@ -65,7 +77,7 @@ export function isReverted(
       one.revision > revision &&
       (one.digest === before?.digest ||
         (one.restores ?? Infinity) < revision ||
-        contextAt(view, jobAddress(one.job))?.undoes === job),
+        (otherJobs === undefined && contextAt(view, jobAddress(one.job))?.undoes === job)),
   )
 }
 
@@ -79,17 +91,24 @@ export function alertedFailure(view: StateView, group: GroupContext): GroupFailu
   return isOfDeletedGroup || isReverted(view, group, failure) ? undefined : failure
 }
 
-export function suspectOf({ job, revision, committedAt, undo }: GroupFailure): SuspectedChange | undefined {
+export function suspectOf({
+  job,
+  revision,
+  committedAt,
+  undo,
+  otherJobs,
+}: GroupFailure): SuspectedChange | undefined {
   if (job === undefined || revision === undefined || committedAt === undefined) return undefined
-  return { job, revision, committedAt, ...(undo && { undo }) }
+  return { job, revision, committedAt, ...(undo && { undo }), ...(otherJobs && { otherJobs }) }
 }
 
 /** Appends the suspected job, its age and its undo command to the description of a problem. */
 export function withSuspect(problem: string, change: SuspectedChange | undefined, wallMs: number): string {
   if (change === undefined) return problem
-  const { job, committedAt, undo } = change
+  const { job, committedAt, undo, otherJobs } = change
+  const others = otherJobs ? `. Its rollout also delivered these jobs: ${keysText(otherJobs)}` : ''
   const advice = undo === undefined ? '' : `. To undo it, run ${undo}`
-  return `${problem}. The last change before the failure was job ${job}, ${ageText(committedAt, wallMs)} ago${advice}`
+  return `${problem}. The last change before the failure was job ${job}, ${ageText(committedAt, wallMs)} ago${advice}${others}`
 }
 
 /** Returns the explanation for a later revision that failed, or undefined if the failure did not precede it. */

@@ -45,9 +45,9 @@ export function orderOf(
         const { sets = [], pins: committed } = groupNamed(name) ?? {}
         // After a revert or an undo, two versions have the same values. The upstream group needs only one of them.
         const tested = received.flatMap(need => {
-          const { path, version, digest } = need
+          const { path, version } = need
           const pin = (planned.get(name)?.pins ?? committed)?.[path]
-          if (pin === undefined || pin.digest === digest || includesVersion(pin, version)) return need
+          if (pin === undefined || includesVersion(pin, version)) return need
           return hasValues(name, plan, path) ? neededVersions(path, pin) : need
         })
         const own = inherited.filter(one => one.group === name)

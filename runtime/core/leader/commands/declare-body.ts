@@ -188,7 +188,10 @@ type Row = readonly [
   sizeBytes: number,
   policy: number,
   layers: readonly number[],
-  varying?: Pick<GroupPlan, 'layering' | 'variants' | 'firstWave' | 'isBatch' | 'isPaused' | 'lastPause'>,
+  varying?: Pick<
+    GroupPlan,
+    'layering' | 'variants' | 'firstWave' | 'isBatch' | 'carries' | 'isPaused' | 'lastPause'
+  >,
 ]
 
 interface Packed {
@@ -223,10 +226,11 @@ export function packPlan(plan: JobPlan): RecordedPlan {
       policies.intern(`${policy.name} ${policy.digest}`, policy),
       places,
     ] as const
-    const { isBatch, isPaused, lastPause } = rest
+    const { isBatch, carries, isPaused, lastPause } = rest
     const varying = {
       ...variantFields(rest),
       ...(isBatch && { isBatch }),
+      ...(carries && { carries }),
       ...(isPaused && { isPaused }),
       ...(lastPause && { lastPause }),
     }

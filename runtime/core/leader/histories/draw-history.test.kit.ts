@@ -90,7 +90,7 @@ const FEATURES: readonly (readonly [share: number, ...verbs: Operation['do'][]])
 ]
 
 /** Seeds take the openings in turn, and the rest of a cycle has none. It is odd, so each meets an even seed. */
-const OPENING_CYCLE = 25
+const OPENING_CYCLE = 33
 
 export function drawHistory(seed: number): History {
   const random = new SeededRandom(`history/${seed}`)
@@ -152,10 +152,22 @@ function drawOpenings(random: SeededRandom, groups: readonly Group[]): readonly 
   // Three replacements reach the bound.
   const atBound = ['a b', 'a', 'a', 'a'].map(keys => write(keys))
   const busy = [...atBound, ...either([], [write('a')])]
-  // The first write holds the lock, so the others form a batch. A write that waits for upstream groups joins none.
+  // The first write holds the lock, so the others form a batch.
   const bad = random.pick(['p', 'q', 'r'])
   const queue = ['o', 'p', 'q', 'r'].map(key => write(key, { badIn: key === bad ? 'prod' : undefined }))
   const shared = ['a', 'b', 'c', 'cert'].map(key => write(key, { badIn: key === 'c' ? group : undefined }))
+  // The jobs pass their soaks during a freeze, and then share a rollout. The last write still soaks.
+  const soaked = (badKey?: string): Operation[] => [
+    ...['a', 'b', 'c'].map(key => write(key, { badIn: key === badKey ? 'prod' : undefined })),
+    { do: 'wait' },
+    freeze,
+    ...either([], [write('p')]),
+    settle,
+    settle,
+    write('cert'),
+    { do: 'thaw' },
+  ]
+  const member = 1 + random.integer(3)
   const untested = [{ do: 'offline', node: 'prod-eu' }, write('e', { badIn: 'prod' }), settle] as const
   return [
     [...busy, write('a'), ...either([], [settle])],
@@ -178,6 +190,21 @@ function drawOpenings(random: SeededRandom, groups: readonly Group[]): readonly 
     [write('cert'), write('tls'), settle],
     [write('cert', { badIn: start }), write('tls'), settle],
     pathsOf(groups).includes(OVERRIDE) ? untested : [],
+    soaked(),
+    [
+      ...soaked(random.pick(['a', 'b', 'c'])),
+      ...either([settle], [{ do: 'answer', group: 'prod' }, { do: 'restart' }]),
+    ],
+    [...soaked(), undo(member)],
+    [...soaked(), { do: 'pause', group: 'prod' }, ...either([undo(member)], [urgent('q')], [write('b')])],
+    [...soaked(), { do: 'restart' }],
+    [...soaked(), { do: random.pick(['cancel', 'cancel --abort'] as const), id: 0, of: member }],
+    [...soaked(), { do: random.pick(['abort', 'rollout undo'] as const), group }],
+    [
+      ...shared,
+      { do: 'answer', group: start },
+      ...either([undo(1 + member)], [{ do: 'wait' }, { do: 'skip-wait', group: 'prod' }]),
+    ],
   ]
 }
 

@@ -23,6 +23,8 @@ export interface Request {
   job?: string
   /** The job behind which the write queues, according to its warning. */
   behind?: string | undefined
+  /** The job that a `skip-wait` released. */
+  released?: string
   /** The job that `supersededBy` named while this one was open. */
   successor?: string
   end?: JobEnd
@@ -226,6 +228,13 @@ export class Evidence {
         target?.operation.do !== 'write' && (target?.declared[key] === value || has(one.changes, key, value))
       )
     })
+  }
+
+  /** Whether a `skip-wait` released a job that may deliver this key. */
+  isReleased(key: string, from: number, to: number): boolean {
+    return this.between(from, to, 'skip-wait')
+      .flatMap(({ released = '' }) => this.family(this.requestOf(released)))
+      .some(one => this.reachOf(one).includes(key))
   }
 
   sharesKey(one: Request, other: Request): boolean {

@@ -11,7 +11,7 @@ const REGRESSIONS = 'runtime/core/leader/histories/regressions'
 const drawn = new Map<number, Evidence>()
 
 test.before(async () => {
-  for (let seed = 1; seed <= 50; seed++) drawn.set(seed, await runHistory(drawHistory(seed)))
+  for (let seed = 1; seed <= 66; seed++) drawn.set(seed, await runHistory(drawHistory(seed)))
 })
 
 test('overlapping writes, undos and pauses keep every property', t => {

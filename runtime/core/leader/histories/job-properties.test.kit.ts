@@ -79,8 +79,7 @@ export function* order(evidence: Evidence): Iterable<string> {
           one === writer || (one.repeats[key] === value && !keysOf([BASE]).some(own => own in one.changes)),
       )
       .some(({ operation }) => operation.do === 'write' && operation.isUrgent)
-    if (!isUrgent && evidence.between(writer.at, at, 'skip-wait').length === 0)
-      yield `${text} before ${group.after}`
+    if (!isUrgent && !evidence.isReleased(key, writer.at, at)) yield `${text} before ${group.after}`
   }
 }
 

@@ -46,7 +46,7 @@ export function* ordinaryPace(evidence: Evidence): Iterable<string> {
     if (evidence.during('offline', writer.at, at).length > 0) continue
     if (canary !== undefined && evidence.stepsBetween(canary.at, at) === 0) yield `${text} without a bake`
     const upstream = earlier.find(one => one.group.name === group.after && pathOf(key) === BASE)
-    if (upstream === undefined || evidence.between(writer.at, at, 'skip-wait').length > 0) continue
+    if (upstream === undefined || evidence.isReleased(key, writer.at, at)) continue
     if (evidence.stepsBetween(upstream.at, at) < SOAK_STEPS) yield `${text} without a soak`
   }
 }

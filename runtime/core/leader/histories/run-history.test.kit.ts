@@ -110,7 +110,8 @@ async function submit(cluster: Cluster, evidence: Evidence, request: Request): P
     case 'keep':
       return writes.keepRunning(one.group, ROOT)
     case 'skip-wait':
-      return writes.skipWait(one.group, ROOT, false)
+      request.released = (await writes.skipWait(one.group, ROOT, false)).id
+      break
     case 'freeze':
     case 'thaw':
       await cluster.core.submit(ROOT, one.do, {})

@@ -1,5 +1,6 @@
+import { orderOfGroup } from '../../../../actors/job/order.ts'
 import type { ConfigSetContext, VersionEntry } from '../../../../actors/configset/statechart.ts'
-import type { JobContext, KeyEdit } from '../../../../actors/job/context.ts'
+import { type JobContext, type KeyEdit, outcomeIn } from '../../../../actors/job/context.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
@@ -96,7 +97,12 @@ export function baselineOf(
   const entriesByKey = new Map<string, Entries>()
   for (const { group, pin } of running) {
     const undone = without === 'rolling' ? jobsInGroup(view, group) : []
-    const pending = open.filter(job => !undone.includes(job.id) && mayStillDeliver(view, job, group))
+    const pending = open.filter(
+      job =>
+        !undone.includes(job.id) &&
+        mayStillDeliver(view, job, group) &&
+        !isRolledBackUpstream(view, job, group),
+    )
     const key = [pin.digest, ...pending.map(({ id }) => id)].join()
     if (entriesByKey.has(key)) continue
     const coming = unionOf(pending.map(job => changeOfJob(preparation, job, path)))
@@ -116,6 +122,14 @@ export function baselineOf(
   const keys = new Set(others.flatMap(one => [...changedKeys(first, one)]))
   if (keys.size > 0) throw versionsDiffer(view, path, running, writerOf(preparation, path, keys, found)?.job)
   return found[0]
+}
+
+/** The group's wait learns of the rollback only when the upstream nodes have restored their values. */
+function isRolledBackUpstream(view: StateView, job: JobContext, group: string): boolean {
+  if (outcomeIn(job.outcomes, group)?.revision !== null) return false
+  return (orderOfGroup(job, group)?.upstream ?? []).some(upstream =>
+    groupNamed(view, upstream.group)?.waiting.some(one => one.job === job.id && one.split === undefined),
+  )
 }
 
 /** A write that was canceled while it queued behind a job leaves its value in a key that the job still delivers. */

@@ -137,11 +137,11 @@ test('a batch that is rejected before any activation is retried', async t => {
   t.deepEqual(await settle(fleet), ['abc', ...RETRIES.b])
 })
 
-test('a job is not carried with only one of its paths', async t => {
+test('a job is carried with all of its paths', async t => {
   const fleet = await busy(t)
   await fleet.core.set({ a: 1 })
   await fleet.core.apply(manifests(document({ a: 1, b: 1 }), document({ busy: 1, c: 1 }, '/b')))
-  t.deepEqual(await settle(fleet), ['', 'a', 'abc'])
+  t.deepEqual(await settle(fleet), ['', 'abc'])
 })
 
 test('a queued rollback-all job leaves its value in no group', async t => {

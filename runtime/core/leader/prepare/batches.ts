@@ -17,6 +17,7 @@ import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { pinnedEntries } from '../committed-values.ts'
 import {
+  batchWith,
   type Change,
   changeOfJob,
   entriesOfVersion,
@@ -32,43 +33,54 @@ import { groupNamed } from '../state-queries.ts'
 type SharedOutcome = JobOutcome & { readonly job: string }
 type Accepted = Pick<JobContext, 'id' | 'createdSeq'>
 
-/** Returns whether a queued job's plan for a group may carry other jobs. */
-export function mayCarry(preparation: Preparation, job: JobContext, group: string): boolean {
-  if (job.immediate !== undefined || mustRunAlone(preparation.view, job, group)) return false
-  // Without values of its own, the job would only report the failure of the others.
-  return missingValues(preparation, job, group).length > 0
+/** Returns whether another job's rollout in a group may deliver a job, once it waits for nothing else. */
+export function mayBeCarried(view: StateView, job: JobContext, group: string): boolean {
+  // These values must still wait at the gate, or for the job ahead.
+  if ((job.plan?.gated ?? job.behind ?? job.next) !== undefined) return false
+  return !layersOfJob(job).includes(group) && !mustRunAlone(view, job, group)
 }
 
-/** Returns whether a plan that moves the paths of `changeOf` may carry a job. It must carry all of it. */
-export function mayBeCarried(
-  view: StateView,
-  job: JobContext,
-  group: string,
-  changeOf: (path: string) => Change | undefined,
-): boolean {
-  // These values must still wait for upstream groups, at the gate, or for the job ahead.
-  if ((job.plan?.order ?? job.plan?.gated ?? job.behind ?? job.next) !== undefined) return false
-  // An immediate job would interrupt its carrier, and pass a pause of its own values.
-  if (job.immediate !== undefined) return false
-  if (layersOfJob(job).includes(group) || mustRunAlone(view, job, group)) return false
-  const { sets = [], committed } = groupNamed(view, group) ?? {}
-  return pathsOfJob(job).every(path =>
-    committed?.pins[path] === undefined ? !sets.includes(path) : changeOf(path) !== undefined,
+/**
+ * Implements `Delivery.carries` for a new job. Its first plan includes the open jobs of its own paths that will arrive
+ * before it. A job that waits for upstream groups may arrive later, or never.
+ */
+export function carriesJobsAhead(view: StateView, paths: ReadonlyMap<string, Change>) {
+  return (job: JobContext, group: string): boolean => {
+    const { sets = [], committed, after } = groupNamed(view, group) ?? {}
+    if ((after ?? job.plan?.order) !== undefined || !mayBeCarried(view, job, group)) return false
+    return pathsOfJob(job).every(path =>
+      committed?.pins[path] === undefined ? !sets.includes(path) : paths.has(path),
+    )
+  }
+}
+
+export function mustRunAlone(view: StateView, job: JobContext, group: string): boolean {
+  // An immediate job would interrupt its carrier. A retry has values that have failed before.
+  if (job.immediate !== undefined || job.kind === 'retry') return true
+  // `rollback-all` rolls back the job's own revisions, so those must have all of its values and no others.
+  if (job.onFailure === 'rollback-all' && job.groups.length > 1) return true
+  return revisionsSinceFailedBatch(view, job, group).some(
+    one => isFailedBatch(one) && (one.job === job.id || (one.carries?.includes(job.id) ?? true)),
   )
 }
 
-/** `rollback-all` rolls back the job's own revisions, so those must have all of its values and no others. */
-function mustRunAlone(view: StateView, job: JobContext, group: string): boolean {
-  const isAtomic = job.onFailure === 'rollback-all' && job.groups.length > 1
-  return isAtomic || revisionsSinceFailedBatch(view, job, group).length > 0
+function isFailedBatch({ batch }: GroupRevision): boolean {
+  return batch === 'split' || batch === 'stopped'
+}
+
+/** Returns a job's outcomes in the groups in which a batch has committed all its values. */
+export function carriedOutcomes(preparation: Preparation, job: JobContext): readonly JobOutcome[] {
+  return job.groups.flatMap((group): JobOutcome[] => {
+    const { revision, outcome } = batchWith(preparation.view, job.id, group) ?? {}
+    if (outcome !== 'committed' || missingValues(preparation, job, group).length > 0) return []
+    return [{ group, revision: revision ?? null, outcome, reason: null }]
+  })
 }
 
 /** Returns the first batch that started and failed while a job was open, and all later revisions. */
 function revisionsSinceFailedBatch(view: StateView, job: Accepted, group: string): readonly GroupRevision[] {
   const revisions = groupNamed(view, group)?.revisions ?? []
-  const index = revisions.findLastIndex(
-    ({ batch, decidedSeq = 0 }) => (batch === 'split' || batch === 'stopped') && decidedSeq >= job.createdSeq,
-  )
+  const index = revisions.findLastIndex(one => isFailedBatch(one) && (one.decidedSeq ?? 0) >= job.createdSeq)
   return revisions.slice(0, index + 1)
 }
 
@@ -91,7 +103,7 @@ export function hasValue(
 }
 
 /** Returns the job's values that a group lacks. Those that its documents only repeat count if it names no key. */
-function missingValues(preparation: Preparation, job: JobContext, group: string) {
+export function missingValues(preparation: Preparation, job: JobContext, group: string) {
   const { view } = preparation
   const pins = groupNamed(view, group)?.committed?.pins ?? {}
   const parts = pathsOfJob(job).flatMap(path =>

@@ -1,10 +1,7 @@
+import { policyNamed } from './policy-named.ts'
 import type { JobDocument, JobPlan } from '../../../../actors/job/context.ts'
 import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
-import {
-  type DeclaredPolicy,
-  referencedPolicies,
-  resolvePolicy,
-} from '../../../../policies/resolve-policy.ts'
+import { type DeclaredPolicy, referencedPolicies } from '../../../../policies/resolve-policy.ts'
 import type { Blob } from '../../../journal/journal.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { mapInBlob } from '../../manifest/canonical-entries.ts'
@@ -16,7 +13,6 @@ import { encodePlan } from '../../planner/plan.ts'
 import { type Compiled, GROUPS_PER_SLICE } from '../../planner/planning.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
-import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import type { ResolvedPolicy, GroupPlan } from '../../../../actors/domain/group-plan.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
@@ -344,20 +340,6 @@ export function headOf(view: StateView, path: string): Head | undefined {
   if (record === undefined) return undefined
   const { version, digest, deleted } = contextOf(record).head
   return deleted ? { version, tombstone: true } : { version, digest }
-}
-
-/** Resolves a declared policy, or a built-in one with its defaults. */
-export function policyNamed(
-  view: StateView,
-  name: string,
-  upcoming: readonly DeclaredPolicy[] = [],
-): ResolvedPolicy | undefined {
-  const declared = (wanted: string): DeclaredPolicy | undefined => {
-    const record = view.get(policyAddress(wanted))
-    const known = record === undefined ? undefined : contextOf(record)
-    return upcoming.find(one => one.name === wanted) ?? known
-  }
-  return resolvePolicy(declared(name) ?? { name, uses: name, with: {} }, declared)
 }
 
 function observedGroup({ sets, layering, policy, committed, lastRevision }: GroupContext): ObservedGroup {

@@ -161,6 +161,7 @@ test('a freeze holds a group whose soak has ended, and an upstream failure still
     if (isDegraded) await pipeline.reject('staging')
     if (isDegraded) checkFinalState(pipeline.core.kernel.state)
     await pipeline.core.submit(ADMIN, 'thaw', {})
+    await pipeline.core.quiet()
     t.deepEqual(pipeline.revisions(), [2, 2, isDegraded ? 1 : 2])
   }
 })

@@ -1,5 +1,9 @@
 // Applies `spec.after` while a job is prepared: validates new declarations, and orders the plan.
 
+import type { GroupPlan } from '../../../../actors/domain/group-plan.ts'
+import { isSameLayering } from '../../../../actors/domain/layering.ts'
+import { includesVersion } from '../../../../actors/domain/revision.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { durationMs } from '../../../../actors/domain/duration.ts'
 import { EvidencePlanner } from './soak-evidence.ts'
@@ -10,15 +14,23 @@ import {
 } from './stopped-changes.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { cycleThrough, UPSTREAM_GROUPS_MAX, upstreamOf } from '../../kinds/group/order.ts'
-import { type OrderedGroup, orderOf, withOrder } from '../../planner/order.ts'
+import { neededVersions, type OrderedGroup, orderOf, withOrder } from '../../planner/order.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { GroupDocument, ManifestDocument } from '../../manifest/manifest-document.ts'
 import { groupNamed } from '../state-queries.ts'
 import type { Compiled } from '../../planner/planning.ts'
-import type { GroupOrder } from '../../../../actors/domain/group-order.ts'
+import type { GroupOrder, Upstream } from '../../../../actors/domain/group-order.ts'
 import { isSameAfter } from '../commands/group-changes.ts'
-import { contextOf } from '../../kernel/actor-record.ts'
-import { changeOfJob, jobsChanging, jobsRelayering, mayStillDeliver, pathsOfJob } from '../job-scope.ts'
+import { contextAt, contextOf } from '../../kernel/actor-record.ts'
+import {
+  batchWith,
+  versionOfJob,
+  changeOfJob,
+  jobsChanging,
+  jobsRelayering,
+  mayStillDeliver,
+  pathsOfJob,
+} from '../job-scope.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import { entriesIn } from './ran-before.ts'
 import type { Delivery } from './partial-pins.ts'
@@ -57,23 +69,51 @@ export function ordered(
     const group = declaredGroup(name)
     return group && awaiting.has(name) ? { ...group, pins: {} } : group
   }
+  const unchanged = new Set(
+    compiled.groupPlans
+      .filter(plan => lookUp(plan.group)?.after && keepsEntries(preparation.view, plan))
+      .map(({ group }) => group),
+  )
   const order = orderOf(
     compiled.groupPlans,
     lookUp,
     plan => [
       // If this job starts first, it also delivers the earlier jobs' part of the first revision.
-      ...(earlier.get(plan.group) ?? []).flatMap(job => upstreamParts(job, plan.group)),
+      ...(earlier.get(plan.group) ?? []).flatMap(job => upstreamParts(preparation.view, job, plan.group)),
+      ...carriedParts(preparation.view, delivery?.job.id ?? '', plan.group),
       ...upstreamsOfStoppedChanges(preparation, plan, compiled, delivery),
       ...upstreamsOfStoppedLayerChanges(preparation.view, plan, compiled, lookUp),
     ],
     (upstream, { group }, path) => hasChangedValues(preparation, compiled, { upstream, group, path }),
-  )
+  ).map(one => (unchanged.has(one.group) ? { ...one, soakMs: 0 } : one))
   if (order.length === 0) return { ...compiled, order }
   const evidence = new EvidencePlanner(preparation, compiled)
   const complete = order.map(one =>
     evidence.complete(one, lookUp(one.group)?.after, awaiting.has(one.group) ? delivery : undefined),
   )
   return { ...compiled, plan: withOrder(compiled.plan, order), order: complete }
+}
+
+/** A batch has delivered the job's part in these upstream groups, so the plan omits them. Their soak still applies. */
+function carriedParts(view: StateView, id: string, group: string): readonly Upstream[] {
+  const job = contextAt(view, jobAddress(id))
+  if (job === undefined) return []
+  return upstreamAfter(view, [], group).flatMap(name => {
+    const { outcome, pins = {} } = batchWith(view, id, name) ?? {}
+    const needs = pathsOfJob(job).flatMap(path => {
+      const [pin, own] = [pins[path], versionOfJob(view, id, path)]
+      if (pin === undefined) return []
+      return neededVersions(path, own && includesVersion(pin, own.version) ? own : pin)
+    })
+    return outcome === 'committed' ? [{ group: name, needs }] : []
+  })
+}
+
+/** Whether a plan changes no entry of the group's committed revision, not even a hidden one. */
+function keepsEntries(view: StateView, plan: GroupPlan): boolean {
+  const committed = groupNamed(view, plan.group)?.committed
+  if (!committed || committed.adopted || !isSameLayering(committed, plan)) return false
+  return plan.sets.every(path => committed.pins[path]?.digest === plan.pins[path]?.digest)
 }
 
 function hasChangedValues(

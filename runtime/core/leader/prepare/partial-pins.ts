@@ -19,7 +19,7 @@ import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { groupsBehindHead } from './baseline.ts'
-import { failedNeighbors, hasValue, mayBeCarried } from './batches.ts'
+import { failedNeighbors, hasValue } from './batches.ts'
 import { overwrittenValues } from './busy-keys.ts'
 import { editedKeys, writerOf } from './patches.ts'
 import { pinnedEntries } from '../committed-values.ts'
@@ -47,8 +47,8 @@ export interface Delivery {
     'id' | 'createdSeq' | 'immediate' | 'groupValues' | 'isGoingBack' | 'passesSchemas'
   >
   changeOf(path: string): Change | undefined
-  /** Whether a group may also receive the changes of queued jobs, which then need no rollout of their own. */
-  coalesces(group: string): boolean
+  /** Whether a group also receives the changes of another open job, which then needs no rollout of its own. */
+  readonly carries?: (job: JobContext, group: string) => boolean
   /** What a new job itself declares, without the changes that it takes over. */
   readonly declared?: ReadonlyMap<string, Change & { readonly entries: Entries }>
   /** Open jobs that this job ends in the same record. */
@@ -98,10 +98,7 @@ export class PartialPins {
     if (running.digest === head.digest) return head
     const { view } = this.#preparation
     const pending = this.#otherJobsAt(path).filter(job => mayStillDeliver(view, job, group))
-    const joining =
-      pending.length > 0 && this.#delivery.coalesces(group)
-        ? pending.filter(job => mayBeCarried(view, job, group, one => this.#delivery.changeOf(one)))
-        : []
+    const joining = pending.filter(job => this.#delivery.carries?.(job, group))
     const failed = failedNeighbors(view, this.#delivery.job, group).flatMap(({ pins }) => pins[path] ?? [])
     const key = JSON.stringify([
       path,
@@ -187,7 +184,7 @@ export class PartialPins {
     if (withheld.length === 0) return { pin: head, isBatch }
     if (delivered.length === 0) return { pin: running, isBatch }
     const entries = withValuesOf(declared, committed, withheld)
-    const versions = [...(running.plus ?? []), ...this.#versionsOf(path, head, declared, delivered)]
+    const versions = [...(running.plus ?? []), ...this.#versionsOf(path, head, declared, delivered, joining)]
     const plus = [...new Set(versions)].filter(one => one > running.version).sort((a, b) => a - b)
     return { pin: this.pinOf(path, entries, running, plus), isBatch }
   }
@@ -253,15 +250,27 @@ export class PartialPins {
           !failed.some(pin => hasValue(this.#preparation, pin, head, key))
   }
 
-  /** Returns the versions that last changed these keys. A removed key has none, and counts as the job's own change. */
-  #versionsOf(path: string, head: Pin, declared: Entries, keys: readonly string[]): readonly number[] {
+  /** Returns the versions that last changed these keys. A removed key has none, and counts as its job's change. */
+  #versionsOf(
+    path: string,
+    head: Pin,
+    declared: Entries,
+    keys: readonly string[],
+    joining: readonly JobContext[],
+  ): readonly number[] {
     const stored = declaredSet(this.#preparation, path)
     const unstored = changedKeys(stored.entries, declared)
     const own = versionOfJob(this.#preparation.view, this.#delivery.job.id, path)?.version ?? head.version
     // A queued write may have overwritten the job's value, and later versions of other keys are not the job's.
     const { ownVersions } = contextAt(this.#preparation.view, jobAddress(this.#delivery.job.id)) ?? {}
     const written = ownVersions?.find(one => one.path === path)?.version ?? head.version
-    const versions = keys.map(key => (unstored.has(key) ? written : versionOfKey(stored, key) || own))
+    const removalOf = (key: string): number | undefined => {
+      const job = joining.find(one => names(changeOfJob(this.#preparation, one, path), key))
+      return job && versionOfJob(this.#preparation.view, job.id, path)?.version
+    }
+    const versions = keys.map(key =>
+      unstored.has(key) ? written : versionOfKey(stored, key) || (removalOf(key) ?? own),
+    )
     if (this.#delivery.job.immediate === undefined) return versions
     // The group also has a version whose keys all got newer values. That version's job may still wait for it.
     const { view } = this.#preparation

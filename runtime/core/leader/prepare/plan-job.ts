@@ -1,5 +1,6 @@
 // Plans a new job against the open ones: its own keys, the jobs that it replaces, its pace and its rollouts.
 
+import { carriesJobsAhead } from './batches.ts'
 import type { JobContext, JobInput } from '../../../../actors/job/context.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { isSameLayering } from '../../../../actors/domain/layering.ts'
@@ -189,6 +190,9 @@ export function* planJob(
   )
   const replacesKeys = ended.length > 0 || [...replans.values()].some(({ scope }) => scope !== undefined)
   const isRegular = immediate === undefined && !replacesKeys && hasVersions && !repeatsWaiting && !queues
+  const paths = pathScopesOf(changes)
+  // The keys of a document follow from two versions, which later writes can evict while the job is open.
+  const listsDocuments = paths.some(({ whole }) => whole) && paths.every(({ keys }) => keys)
   const isAtomic = immediate === undefined && replaced.some(job => job.onFailure === 'rollback-all')
   const mayLoseGroup =
     ended.length > 0 && compiled.plan.groups.some(({ group }) => isDeletionQueued(view, group))
@@ -198,7 +202,7 @@ export function* planJob(
       ...fields,
       ...(isAtomic && { onFailure: 'rollback-all' as const }),
       ...((mayLoseGroup || queues) && { needsNewPlan: true as const }),
-      ...(!isRegular && { scope: { paths: pathScopesOf(changes), layers } }),
+      ...((!isRegular || listsDocuments) && { scope: { paths, layers } }),
       ...(immediate === 'undo' && settleField(view, compiled.plan.groups)),
     },
     body: {
@@ -284,8 +288,7 @@ function compileWith(
     delivery: {
       job: { ...job, createdSeq: Infinity },
       changeOf: path => changes.get(path),
-      // A plan that waits for upstream groups can outlive the jobs that it would include.
-      coalesces: group => groupNamed(view, group)?.after === undefined,
+      carries: carriesJobsAhead(view, changes),
       ended: gone,
       declared: own.changes,
     },

@@ -38,7 +38,6 @@ export function prepareRetry(
   const delivery: Delivery = {
     job: { id: request.id, createdSeq: Infinity },
     changeOf: path => changes.get(path),
-    coalesces: () => true,
   }
   const compiled = isUnderWay
     ? undefined

@@ -39,13 +39,14 @@ test('an edit after a rollback in one group names the job whose undo lets it pas
   t.deepEqual(await pipeline.declared(), { pool: 1, color: 'blue' })
 })
 
-test('an edit while the first group rolls back names the job, and no version', async t => {
+test('an edit while the first group rolls back omits the rejected value', async t => {
   const pipeline = await Pipeline.start(t)
-  const job = await pipeline.set('/base', { pool: 666 })
+  await pipeline.set('/base', { pool: 666 })
   await pipeline.reject('dev')
-  await t.throwsAsync(pipeline.set('/base', { color: 'blue' }), {
-    message: new RegExp(`different values of /base, because job ${job}`),
-  })
+  await pipeline.set('/base', { color: 'blue' })
+  await pipeline.finish()
+  t.deepEqual(await pipeline.declared(), { pool: 1, color: 'blue' })
+  t.like(await pipeline.values('prod'), { pool: 1, color: 'blue' })
 })
 
 test('an undo of an urgent correction also removes the rest of the corrected job', async t => {

@@ -1,5 +1,6 @@
 // What upstream groups can prove about a change: which of them have processes, and which keys those would run.
 
+import { policyNamed } from './policy-named.ts'
 import { orderOfGroup } from '../../../../actors/job/order.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { durationMs, isDuration } from '../../../../actors/domain/duration.ts'
@@ -19,7 +20,15 @@ import { layerEntries, sameValue } from '../../planner/resolve-bundle.ts'
 import { type LayerStack, layersFor } from '../../planner/resolve-variants.ts'
 import { pinnedEntries, sameAt, valueIn } from '../committed-values.ts'
 import { differingKeys, tokenLabelsOf } from '../differing-keys.ts'
-import { changeOfJob, entriesOfVersion, layersOfJob, names, pathsOfJob, versionOfJob } from '../job-scope.ts'
+import {
+  batchWith,
+  changeOfJob,
+  entriesOfVersion,
+  layersOfJob,
+  names,
+  pathsOfJob,
+  versionOfJob,
+} from '../job-scope.ts'
 import type { Delivery } from './partial-pins.ts'
 import type { Preparation } from '../preparation.ts'
 import { groupNamed } from '../state-queries.ts'
@@ -155,8 +164,9 @@ export class EvidencePlanner {
   }
 
   #evidence(groups: readonly string[], soakMs: number): SoakEvidence {
+    const { view } = this.#preparation
     const options = groups
-      .map(name => this.#plans.get(name)?.policy)
+      .map(name => this.#plans.get(name)?.policy ?? policyNamed(view, groupNamed(view, name)?.policy ?? ''))
       .flatMap(policy => (policy ? chainOf(policy) : []).map(one => one.options))
     const limits = options.flatMap(({ maxRestarts }) => (typeof maxRestarts === 'number' ? maxRestarts : []))
     const timeouts = options.flatMap(({ progressTimeout: one }) =>
@@ -207,7 +217,7 @@ function hiddenKeys(preparation: Preparation, id: string, group: string): readon
   const hidden = (order?.evidence?.groups ?? []).flatMap(name => {
     const { committed, candidate, runTime } = groupNamed(view, name) ?? {}
     const now = candidate && candidate.revision === runTime?.candidate ? candidate : committed
-    const planned = job.plan?.groups.find(one => one.group === name)
+    const planned = job.plan?.groups.find(one => one.group === name) ?? batchWith(view, id, name)
     if (!now || planned === undefined) return []
     const hosts = processNodeLabelsOf(view, name)
     return pathsOfJob(job).flatMap(path => {

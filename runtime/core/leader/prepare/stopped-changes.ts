@@ -15,7 +15,7 @@ import type { Preparation } from '../preparation.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { GroupPlan } from '../../../../actors/domain/group-plan.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
-import { type Change, withValuesOf } from '../job-scope.ts'
+import { batchWith, type Change, versionOfJob, withValuesOf } from '../job-scope.ts'
 import { changeVersions } from './patches.ts'
 import { entriesAt } from './baseline.ts'
 import { neededVersions } from '../../planner/order.ts'
@@ -70,7 +70,7 @@ export function upstreamsOfStoppedChanges(
         const own =
           delivery && delivery.job.createdSeq < job.createdSeq ? delivery.changeOf(path)?.keys : undefined
         const stopped = withValuesOf(entriesAt(preparation, path, version), was, [...(own ?? [])])
-        return isCarried(stopped, was, will) ? upstreamParts(job, group) : []
+        return isCarried(stopped, was, will) ? upstreamParts(view, job, group) : []
       }),
   )
 }
@@ -87,7 +87,7 @@ export function upstreamsOfStoppedLayerChanges(
   return undeliveredRelayerings(view, plan.group).flatMap(job => {
     const stopped = planIn(job, plan.group) ?? plan
     if (!hasPartOfLayers(stopped, running, plan)) return []
-    return upstreamParts(job, plan.group).map(part => {
+    return upstreamParts(view, job, plan.group).map(part => {
       const own = job.relayered.includes(part.group) ? planIn(job, part.group) : undefined
       if (own === undefined) return part
       const before = groupNamed(view, part.group)?.revisions.find(({ revision }) => revision === own.base)
@@ -145,12 +145,15 @@ function isCarried(stopped: Entries, running: Entries, planned: Entries): boolea
 }
 
 /** Returns what a job needs each of a group's upstream groups to run. */
-export function upstreamParts(job: JobContext, group: string): readonly Upstream[] {
+export function upstreamParts(view: StateView, job: JobContext, group: string): readonly Upstream[] {
   return (orderOfGroup(job, group)?.upstream ?? []).map(({ group: name }) => {
-    const pins = planIn(job, name)?.pins ?? {}
-    return {
-      group: name,
-      needs: job.touched.flatMap(path => (pins[path] === undefined ? [] : neededVersions(path, pins[path]))),
-    }
+    const plan = planIn(job, name)
+    // The pins of a batch also have the versions of other jobs.
+    const isShared = plan === undefined ? batchWith(view, job.id, name) !== undefined : plan.isBatch
+    const needs = job.touched.flatMap(path => {
+      const pin = isShared ? versionOfJob(view, job.id, path) : plan?.pins[path]
+      return pin === undefined ? [] : neededVersions(path, pin)
+    })
+    return { group: name, needs }
   })
 }

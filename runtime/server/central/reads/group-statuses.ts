@@ -19,7 +19,7 @@ import { isWaitPaused } from '../../../core/leader/stalled-waits.ts'
 import { lastChange } from '../../../core/leader/suspected-change.ts'
 import { frozenJob } from './explain-rollout-wait.ts'
 import type { TimeReference } from './rollout-view.ts'
-import { holderBefore, waitRecordOf, waitView } from './wait-view.ts'
+import { carrierText, holderBefore, waitRecordOf, waitView } from './wait-view.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 
 /** Maximum changes per group that are listed before their rollout starts. */
@@ -82,7 +82,8 @@ function rolloutStatus(facts: GroupFacts): GroupStatus | undefined {
       resume: isStopped,
       promote: isOpen && !isStopped && phase !== 'frozen' && accepts(run, 'PROMOTE'),
       pause: isOpen && !isStopped && accepts(run, 'PAUSE'),
-      undo: canUndo(facts, job),
+      // The undo of one job would start the rest of its batch again.
+      undo: canUndo(facts, job) && contextOf(record).candidate?.carries === undefined,
       abort: isOpen,
     }),
   }
@@ -135,8 +136,10 @@ function pendingJobs({ view, group: { name, waiting, held, rollout } }: GroupFac
 
 function pendingStatus(facts: GroupFacts, job: string): GroupStatus {
   const { view, group, now } = facts
-  const { reason, until, needsPerson } = waitView(view, group.name, now, job) ?? {}
-  const phase = pendingPhase(view, group.name, job)
+  const shared = carrierText(view, job, group.name)
+  const { reason = shared, until, needsPerson } = waitView(view, group.name, now, job) ?? {}
+  const phase =
+    shared !== undefined && group.state === 'rolling' ? 'rolling' : pendingPhase(view, group.name, job)
   // `skip-wait` and `abort` name only the group, so they act on its first wait.
   const isFirst = group.waiting?.job === job
   return {
@@ -147,7 +150,7 @@ function pendingStatus(facts: GroupFacts, job: string): GroupStatus {
     ...(until && { until }),
     ...(needsPerson && { needsPerson }),
     actions: actionsOf({
-      'skip-wait': isFirst && phase !== 'queued' && phase !== 'frozen',
+      'skip-wait': isFirst && shared === undefined && phase !== 'queued' && phase !== 'frozen',
       undo: canUndo(facts, job),
       abort: isFirst && group.rollout === undefined,
     }),

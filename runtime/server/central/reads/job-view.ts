@@ -32,7 +32,7 @@ import { indexText } from './record-index.ts'
 import { frozenJob, explainRolloutWait } from './explain-rollout-wait.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { ModuleStep } from '../../../core/leader/module.ts'
-import { holderBefore, waitReason, waitRecordOf } from './wait-view.ts'
+import { carrierText, holderBefore, waitReason, waitRecordOf } from './wait-view.ts'
 import { successorOf } from '../../../core/leader/prepare/baseline.ts'
 import { isWaitPaused } from '../../../core/leader/stalled-waits.ts'
 import { undoOf } from '../../../core/leader/prepare/prepare-undo.ts'
@@ -197,7 +197,11 @@ function waitingText(view: StateView, { id, outcomes }: JobContext): string | un
       (isInState(wait, 'soaking') || isInState(wait, 'stalled') || holderBefore(view, wait) !== undefined)
     )
   })
-  return first && `${first.group} is next: the change is ${waitReason(view, id, first.group)}`
+  if (first === undefined) return undefined
+  return (
+    carrierText(view, id, first.group) ??
+    `${first.group} is next: the change is ${waitReason(view, id, first.group)}`
+  )
 }
 
 /** Whether a job needs manual action to progress, because all its rollouts are halted or the job ahead of it is. */
@@ -433,6 +437,7 @@ function jobNote(view: StateView, job: JobContext): string | undefined {
   const isUndo = job.finishedAtMs !== null && (job.kind === 'rollback' || job.immediate === 'undo')
   const notes = [
     replacedNote(view, job),
+    batchNote(view, job),
     alreadyFailingNote(view, job),
     uptimeNote(view, job),
     ...excuseNotes(view, job),
@@ -449,6 +454,19 @@ function replacedNote(view: StateView, { id, supersededBy, narrowedBy }: JobCont
   return (
     narrowedBy &&
     `job ${narrowedBy} replaced a value of this job, and this job delivers only its other changes`
+  )
+}
+
+/** Names the other jobs of the last rollout that this job shared. */
+function batchNote(view: StateView, { id, outcomes }: JobContext): string | undefined {
+  const batches = outcomes.flatMap(({ group, revision }) => {
+    const own = groupNamed(view, group)?.revisions.find(one => one.revision === revision)
+    return own?.carries === undefined ? [] : { group, atMs: own.atMs, jobs: [own.job, ...own.carries] }
+  })
+  const last = batches.sort((a, b) => a.atMs - b.atMs).at(-1)
+  return (
+    last &&
+    `its rollout in ${last.group} also has these jobs: ${keysText(last.jobs.filter(one => one !== id))}`
   )
 }
 

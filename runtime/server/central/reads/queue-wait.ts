@@ -12,7 +12,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { stateText } from './lookup.ts'
 import { frozenJob } from './explain-rollout-wait.ts'
 import { canUndo } from './group-statuses.ts'
-import { waitReason } from './wait-view.ts'
+import { carrierText, waitReason } from './wait-view.ts'
 import type { Cause } from '../../../core/contract/cause.ts'
 
 /** Maximum queued jobs followed to find the job at the front. */
@@ -56,6 +56,9 @@ export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWai
       const { activity, command } = activityOf(view, holder, group)
       const end = command === undefined ? 'the wait ends automatically' : `to end the wait, run ${command}`
       const blockedBy = { job: job.id, group, ...(command !== undefined && { command }) }
+      const shared = carrierText(view, contextOf(record).id, group)
+      if (shared !== undefined)
+        return { reason: `${shared}. That job ${activity}`, blockedBy: { job: job.id, group } }
       return { reason: `${reason}, which ${activity} (${end})`, blockedBy }
     }
     reason += `, which is waiting for the lock ${next.resource}`

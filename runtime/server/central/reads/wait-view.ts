@@ -62,11 +62,21 @@ export function holderBefore(
     .find(holder => holder.job !== job)
 }
 
+/** Describes the rollout of another job that is delivering this job's change to a group. */
+export function carrierText(view: StateView, job: string, group: string): string | undefined {
+  const candidate = groupNamed(view, group)?.candidate
+  return candidate?.carries?.includes(job)
+    ? `rolling out to ${group} together with job ${candidate.job}`
+    : undefined
+}
+
 function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   const { group, upstream, ready, untested: planned = [], blocker } = contextOf(record)
   if (blocker !== undefined) return blockedText(group, blocker)
   if (isWaitPaused(record)) return pausedWaitText(view, record)
   if (isInState(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
+  const carrier = carrierText(view, contextOf(record).job, group)
+  if (carrier !== undefined) return carrier
   const holder = holderBefore(view, record)
   if (holder !== undefined) return `waiting for job ${holder.job} to finish in ${holder.group}`
   if (isInState(record, 'due')) return 'waiting for the freeze to end'
