@@ -20,7 +20,7 @@ export function declareGet(program: CliCommand, parts: ProgramParts): void {
     .command('get')
     .summary('list resources, or show one')
     .description(
-      'List the resources of one kind, or show one by name. Tables show ages. Use -o wide for timestamps and more columns.',
+      'List the resources of one kind, or show one by name. Tables show ages. Use -o wide for timestamps and more columns. A job with more than four groups names the one with the worst outcome, and counts the rest. `konor describe job ID` and -o json list all of them.',
     )
     .argument('<kind>', names.join(' | '))
     .argument(

@@ -38,3 +38,17 @@ test('only a wide table shows a long summary in full', t => {
   t.regex(renderTable(long, jobColumns, false), / x{59}… /)
   t.regex(renderTable(long, jobColumns, true), / x{100} /)
 })
+
+test('a failed job of 60 groups has a short row that names the group that rolled back', t => {
+  const groups = Array.from({ length: 60 }, (_, at) => ({
+    group: `checkout-${at}`,
+    revision: 2,
+    outcome: at === 40 ? ('rolled-back' as const) : ('aborted' as const),
+  }))
+  const reason = 'the pool is too large; '.repeat(60)
+  const rows: JobView[] = [{ ...job, state: 'failed', summary: '/base: set pool', groups, reason }]
+  const table = renderTable(rows, jobColumns, false)
+  t.regex(table, / checkout-40:rolled-back,\+59 /)
+  t.notRegex(table, /.{100}/)
+  t.true(renderTable(rows, jobColumns, true).includes(`,checkout-18:aborted,+40`))
+})

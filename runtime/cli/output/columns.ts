@@ -81,7 +81,12 @@ export const jobColumns: readonly Column<JobView>[] = [
   { title: 'ID', cell: job => job.id },
   { title: 'KIND', cell: job => markUrgent(job.kind, job.urgent) },
   { title: 'STATE', cell: job => job.state },
-  { title: 'GROUPS', cell: job => outcomesText(job.groups), minor: true },
+  {
+    title: 'GROUPS',
+    cell: job => outcomesText(job.groups),
+    brief: job => briefOutcomesText(job.groups),
+    minor: true,
+  },
   {
     title: 'DEPLOYMENTS',
     cell: ({ deployments }) => deployments && outcomesText(deployments),
@@ -211,15 +216,29 @@ function platformText({ os, arch }: Readonly<Record<string, string>>): string {
 /** Maximum number of groups in a job's cell. Otherwise one large job would widen every row of the table. */
 const OUTCOMES_NAMED_MAX = 20
 
+/** Without `-o wide`, a job with more groups than this names only the first. */
+const BRIEF_OUTCOMES_MAX = 4
+
 type Outcome = GroupOutcome | DeploymentOutcome
 
-/** Formats outcomes as `web:committed,db:failed`. If the list is truncated, groups that did not commit come first. */
-function outcomesText(groups: readonly Outcome[]): string {
-  const more = groups.length - OUTCOMES_NAMED_MAX
-  const isSuccess = ({ outcome }: Outcome): number =>
-    Number(outcome === 'committed' || outcome === 'unchanged' || outcome === 'succeeded')
-  const named =
-    more <= 0 ? groups : groups.toSorted((a, b) => isSuccess(a) - isSuccess(b)).slice(0, OUTCOMES_NAMED_MAX)
+/** Failures have rank 0. An aborted group is often only the result of another group's failure. */
+const OUTCOME_RANKS: Readonly<Record<string, number>> = {
+  aborted: 1,
+  pending: 2,
+  committed: 3,
+  succeeded: 3,
+  unchanged: 4,
+}
+
+function briefOutcomesText(groups: readonly Outcome[]): string {
+  return outcomesText(groups, groups.length > BRIEF_OUTCOMES_MAX ? 1 : BRIEF_OUTCOMES_MAX)
+}
+
+/** Formats outcomes as `web:committed,db:failed`. If the list is truncated, the worst outcomes come first. */
+function outcomesText(groups: readonly Outcome[], namedMax = OUTCOMES_NAMED_MAX): string {
+  const more = groups.length - namedMax
+  const rank = ({ outcome }: Outcome): number => OUTCOME_RANKS[outcome] ?? 0
+  const named = more <= 0 ? groups : groups.toSorted((a, b) => rank(a) - rank(b)).slice(0, namedMax)
   const text = named.map(one => `${'group' in one ? one.group : one.path}:${one.outcome}`).join(',')
   return more <= 0 ? text : `${text},+${more}`
 }

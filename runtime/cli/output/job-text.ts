@@ -1,5 +1,6 @@
 import { firstLineOf } from '../../core/contract/change-message.ts'
 import type { JobDiff, JobView, PublishedRequest } from '../../core/contract/views.ts'
+import { outputWidth, wrapLine } from '../cli-io.ts'
 import { singleLine } from '../client/free-text.ts'
 import { formatChanges, linesOf } from './change-text.ts'
 
@@ -12,11 +13,15 @@ export function requestLines(request: PublishedRequest | undefined): readonly st
   )
 }
 
+const INDENT = '    '
+
 /** Returns the lines under a job's row: its message, its request and its diff. */
 export function jobDetailLines({ message, request, diff }: JobView, isRedacted: boolean): readonly string[] {
   const { sets = [], moreSets = 0, groups = [], incomplete = false } = diff ?? {}
   return [
-    ...(message === undefined ? [] : [`message: ${firstLineOf(message)}`]),
+    ...(message === undefined
+      ? []
+      : wrapLine(`message: ${firstLineOf(message)}`, Math.max(20, outputWidth() - INDENT.length))),
     ...requestLines(request),
     ...sets.flatMap(set => [set.path, ...changeLines(set, isRedacted, `: konor config history ${set.path}`)]),
     ...(moreSets > 0 ? [`and ${moreSets} more ConfigSets: select some with --path`] : []),
@@ -25,7 +30,7 @@ export function jobDetailLines({ message, request, diff }: JobView, isRedacted: 
       ...changeLines(one, isRedacted),
     ]),
     ...(incomplete ? ['this diff reached a limit: narrow the list with --group or --path'] : []),
-  ].map(line => `    ${line}`)
+  ].map(line => INDENT + line)
 }
 
 function changeLines(

@@ -111,13 +111,20 @@ export function renderTable<Row>(
 }
 
 /** Returns a column as it appears without `-o wide`. */
-function compact<Row>({ title, cell, age, lengthMax = Infinity, minor = false }: Column<Row>): Column<Row> {
+function compact<Row>({
+  title,
+  cell,
+  brief,
+  age,
+  lengthMax = Infinity,
+  minor = false,
+}: Column<Row>): Column<Row> {
   const nowMs = nodeClock.wallMs()
   return {
     title: age ?? title,
     minor,
     cell(row) {
-      const text = String(cell(row) ?? '')
+      const text = String((brief ?? cell)(row) ?? '')
       if (age !== undefined) return ageText(text, nowMs)
       return text.length > lengthMax ? `${text.slice(0, lengthMax - 1).toWellFormed()}…` : text
     },

@@ -2,6 +2,8 @@
 export interface Column<Row> {
   readonly title: string
   readonly cell: (row: Row) => string | number | boolean | null | undefined
+  /** Replaces `cell` without `-o wide`. */
+  readonly brief?: (row: Row) => string
   /** Marks a column of timestamps. Without `-o wide` the table shows their ages, under this title. */
   readonly age?: string
   /** Without `-o wide` the table truncates longer cells. */
