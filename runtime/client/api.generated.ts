@@ -1957,6 +1957,30 @@ export interface GetOverviewAnswer {
       readonly since: string
     }>
   }
+  readonly jobs?: {
+    /** the number of jobs that are rolling out or waiting for a rollout */
+    readonly moving: number
+    /** the first few, each with its status in its most relevant group */
+    readonly items: ReadonlyArray<{
+      readonly id: string
+      readonly group: Group
+      readonly status: {
+        /** rollout, failure, pending, held, committed */
+        readonly subject: string
+        /** rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady */
+        readonly phase: string
+        /** what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group */
+        readonly actions: ReadonlyArray<string>
+        readonly job?: string
+        /** what a pending change is waiting for */
+        readonly reason?: string
+        /** the end of the soak, or the next deadline of the rollout */
+        readonly until?: string
+        /** true if the change continues only after an action in this group */
+        readonly needsPerson?: boolean
+      }
+    }>
+  }
 }
 
 export interface GetSearchAnswer {
@@ -5278,7 +5302,7 @@ export interface Operations {
   getOpenapiJson(parameters?: GetOpenapiJsonParameters, options?: CallOptions): Promise<{ readonly [key: string]: unknown }>
   /** `GET /api/v1/needs`: List the problems that need attention, most severe first, with one item per cause */
   getNeeds(parameters?: GetNeedsParameters, options?: CallOptions): Promise<GetNeedsAnswer>
-  /** `GET /api/v1/overview`: List the rollouts and deployments in progress, with counts for the rest */
+  /** `GET /api/v1/overview`: List the jobs, rollouts and deployments in progress, with counts for the rest */
   getOverview(parameters?: GetOverviewParameters, options?: CallOptions): Promise<GetOverviewAnswer>
   /** `GET /api/v1/search`: Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded */
   getSearch(parameters?: GetSearchParameters, options?: CallOptions): Promise<GetSearchAnswer>

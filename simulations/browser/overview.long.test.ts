@@ -1,5 +1,5 @@
 import type { NeedsView } from '../../runtime/core/contract/overview-views.ts'
-import { startTestCentral } from '../kit/central.test.kit.ts'
+import { manifests, startTestCentral } from '../kit/central.test.kit.ts'
 import { CrashCluster, manifest } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { testWith } from '../kit/test-with.test.kit.ts'
@@ -103,3 +103,48 @@ testInBrowser(
     await person.page.getByRole('link', { name: 'g5', exact: true }).waitFor()
   },
 )
+
+testInBrowser('on a busy day, the overview has one card for each job', async (t, chromium) => {
+  t.timeout(5 * 60_000)
+  const cluster = await CrashCluster.start(t, { groups: [GROUPS[0]], nodes: 2, processesPerNode: 0 })
+  const { control } = cluster
+  const downstream = (name: string, set: string, upstream = `${set}-staging`): string =>
+    `Group ${name} { sets: [/${set}], policy: eventual, after: { groups: [${upstream}], soak: 1h } }`
+  const body = manifests(
+    ...['shop', 'shared'].flatMap(name => [
+      `ConfigSet /${name} { entries: { pool: 1 } }`,
+      `Group ${name}-staging { sets: [/${name}], policy: eventual }`,
+    ]),
+    downstream('shop-prod', 'shop'),
+    downstream('web-prod', 'web', 'web'),
+    ...Array.from({ length: 59 }, (_, at) => downstream(`service-${at}-prod`, 'shared')),
+  )
+  await control.run({ method: 'POST', path: '/api/v1/apply', body })
+  for (const key of [
+    ...Array.from({ length: 12 }, (_, at) => `shop/limit-${at}`),
+    'shared/pool',
+    'web/limit',
+  ])
+    await control.send('PUT', `/api/v1/config/${key}`, { value: 2 })
+  await pollUntil('web is paused', async () => (await cluster.konor('rollout', 'pause', 'web')).code === 0)
+  const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
+  const { page } = person
+  await person.waitForText('1 item needs attention')
+  const cards = page.getByRole('article')
+  await cards
+    .first()
+    .filter({ hasText: /\/web.*paused/s })
+    .waitFor()
+  await cards.filter({ hasText: /\/shared.*soaking.*1 of 60 groups done.*58 more groups/s }).waitFor()
+  await cards
+    .filter({ hasText: /limit-\d.*shop-prod.*The soak ends at.*Undo/s })
+    .nth(3)
+    .waitFor()
+  t.is(await cards.count(), 6)
+  t.deepEqual(await person.accessibilityViolations(), [])
+  await page.setViewportSize({ width: 375, height: 667 })
+  t.is(await page.evaluate('document.documentElement.scrollWidth'), 375)
+  await page.getByRole('link', { name: 'and 8 more jobs' }).click()
+  await page.getByRole('link', { name: 'in progress 14' }).waitFor()
+  t.deepEqual(person.pageErrors, [])
+})

@@ -163,7 +163,7 @@ export const groupActions = {
     'what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group',
 }
 
-const status = object(
+export const groupStatusSchema = object(
   {
     subject: narrow<StatusSubject>(text(STATUS_SUBJECTS.join(', '))),
     phase: narrow<GroupPhase>(text(GROUP_PHASES.join(', '))),
@@ -177,7 +177,7 @@ const status = object(
   },
 )
 /** The status of one change in a group. */
-export interface GroupStatus extends Infer<typeof status> {}
+export interface GroupStatus extends Infer<typeof groupStatusSchema> {}
 
 export const groupSchema = object(
   {
@@ -213,7 +213,7 @@ export const groupSchema = object(
     namespace: owningNamespace,
     specDigest,
     statuses: {
-      ...array(status),
+      ...array(groupStatusSchema),
       description:
         'the rollout, a failure, the first pending changes and a held change; or else the last committed change',
     },

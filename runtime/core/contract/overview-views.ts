@@ -14,7 +14,7 @@ import {
 } from '../manifest/json-schema.ts'
 import type { DeploymentState } from './deployment-states.ts'
 import type { DeploymentView } from './deployment-views.ts'
-import { groupActions, type GroupView, heldSchema } from './group-views.ts'
+import { groupActions, groupStatusSchema, type GroupView, heldSchema } from './group-views.ts'
 import { NEED_TONES, type NeedKind } from './need-kinds.ts'
 import type { Liveness } from './node-views.ts'
 import type { PublishedRequest } from './job-views.ts'
@@ -67,28 +67,48 @@ export interface NeedView extends Infer<typeof need> {}
 export const needsSchema = object({ items: array(need), unseen: omissionNotes })
 export interface NeedsView extends Infer<typeof needsSchema> {}
 
-export const overviewSchema = object({
-  groups: object({
-    all: integer,
-    /** Groups that are steady and need no attention. */
-    steady: integer,
-    moving: integer,
-    /** The first few groups with a rollout or a pending change. */
-    items: array(ref<GroupView>('Group')),
-  }),
-  deployments: object({
-    counts: narrow<Readonly<Record<DeploymentState, number>>>(mapOf(integer)),
-    /** The number of held deployments among the `ready` ones. */
-    held: integer,
-    /** The first few that are changing or being deleted. */
-    items: array(ref<DeploymentView>('Deployment')),
-  }),
-  nodes: object({
-    counts: narrow<Readonly<Record<Liveness, number>>>(mapOf(integer)),
-    /** The first few suspect or offline nodes, most recent first. */
-    away: array(object({ name: text(), liveness, since: time })),
-  }),
+const jobProgress = object({
+  id: text(),
+  /** The job's most relevant group: one that needs a decision, or else one that rolls out, or else the next. */
+  group: ref<GroupView>('Group'),
+  status: groupStatusSchema,
 })
+/** A job, and its status in one of its groups. */
+export interface JobProgress extends Infer<typeof jobProgress> {}
+
+export const overviewSchema = object(
+  {
+    groups: object({
+      all: integer,
+      /** Groups that are steady and need no attention. */
+      steady: integer,
+      moving: integer,
+      /** The first few groups with a rollout or a pending change. */
+      items: array(ref<GroupView>('Group')),
+    }),
+    deployments: object({
+      counts: narrow<Readonly<Record<DeploymentState, number>>>(mapOf(integer)),
+      /** The number of held deployments among the `ready` ones. */
+      held: integer,
+      /** The first few that are changing or being deleted. */
+      items: array(ref<DeploymentView>('Deployment')),
+    }),
+    nodes: object({
+      counts: narrow<Readonly<Record<Liveness, number>>>(mapOf(integer)),
+      /** The first few suspect or offline nodes, most recent first. */
+      away: array(object({ name: text(), liveness, since: time })),
+    }),
+  },
+  {
+    jobs: object({
+      moving: { ...integer, description: 'the number of jobs that are rolling out or waiting for a rollout' },
+      items: {
+        ...array(jobProgress),
+        description: 'the first few, each with its status in its most relevant group',
+      },
+    }),
+  },
+)
 /** Changes in progress, and counts of everything else. */
 export interface OverviewView extends Infer<typeof overviewSchema> {}
 

@@ -15,7 +15,9 @@ test('a group and a job offer only the actions that the caller may take', async 
   const foreign = await statusFor(bank.admin)
   t.deepEqual([foreign.phase, foreign.actions], ['soaking', []])
   t.notRegex(foreign.reason, /staging/)
-  t.deepEqual((await bank.admin.ask('GET', 'overview')).body.groups.items[0].statuses, [foreign])
+  const { body: overview } = await bank.admin.ask('GET', 'overview')
+  t.deepEqual(overview.groups.items[0].statuses, [foreign])
+  t.deepEqual(overview.jobs.items, [{ id: job.id, group: overview.groups.items[0], status: foreign }])
   for (const member of [shop.editor, shop.publisher, bank.admin]) {
     const expected = (await statusFor(member)).actions.includes('undo') ? 'ok' : DENIED
     t.is(outcome(await member.ask('POST', `jobs/${job.id}/undo?dryRun=true`)), expected)

@@ -4294,6 +4294,36 @@ type GetOverviewAnswer struct {
 		Moving int64   `json:"moving"`
 		Steady int64   `json:"steady"`
 	} `json:"groups"`
+	Jobs *struct {
+		// Items the first few, each with its status in its most relevant group
+		Items []struct {
+			Group  Group  `json:"group"`
+			ID     string `json:"id"`
+			Status struct {
+				// Actions what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group
+				Actions []string `json:"actions"`
+				Job     *string  `json:"job,omitempty"`
+
+				// NeedsPerson true if the change continues only after an action in this group
+				NeedsPerson *bool `json:"needsPerson,omitempty"`
+
+				// Phase rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady
+				Phase string `json:"phase"`
+
+				// Reason what a pending change is waiting for
+				Reason *string `json:"reason,omitempty"`
+
+				// Subject rollout, failure, pending, held, committed
+				Subject string `json:"subject"`
+
+				// Until the end of the soak, or the next deadline of the rollout
+				Until *time.Time `json:"until,omitempty"`
+			} `json:"status"`
+		} `json:"items"`
+
+		// Moving the number of jobs that are rolling out or waiting for a rollout
+		Moving int64 `json:"moving"`
+	} `json:"jobs,omitempty"`
 	Nodes struct {
 		Away []struct {
 			Liveness GetOverviewAnswerNodesAwayLiveness `json:"liveness"`
@@ -13057,7 +13087,7 @@ type ClientInterface interface {
 	// Corresponds with GET /api/v1/openapi.json (the `GetOpenapiJSON` operationId).
 	GetOpenapiJSON(ctx context.Context, params *GetOpenapiJSONParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetOverview List the rollouts and deployments in progress, with counts for the rest
+	// GetOverview List the jobs, rollouts and deployments in progress, with counts for the rest
 	//
 	// Corresponds with GET /api/v1/overview (the `GetOverview` operationId).
 	GetOverview(ctx context.Context, params *GetOverviewParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -16012,7 +16042,7 @@ func (c *Client) GetOpenapiJSON(ctx context.Context, params *GetOpenapiJSONParam
 	return c.Client.Do(req)
 }
 
-// GetOverview List the rollouts and deployments in progress, with counts for the rest
+// GetOverview List the jobs, rollouts and deployments in progress, with counts for the rest
 //
 // Corresponds with GET /api/v1/overview (the `GetOverview` operationId).
 func (c *Client) GetOverview(ctx context.Context, params *GetOverviewParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -39280,7 +39310,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /api/v1/openapi.json (the `GetOpenapiJSON` operationId).
 	GetOpenapiJSONWithResponse(ctx context.Context, params *GetOpenapiJSONParams, reqEditors ...RequestEditorFn) (*GetOpenapiJSONResponse, error)
 
-	// GetOverviewWithResponse List the rollouts and deployments in progress, with counts for the rest
+	// GetOverviewWithResponse List the jobs, rollouts and deployments in progress, with counts for the rest
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -50348,7 +50378,7 @@ func (c *ClientWithResponses) GetOpenapiJSONWithResponse(ctx context.Context, pa
 	return ParseGetOpenapiJSONResponse(rsp)
 }
 
-// GetOverviewWithResponse List the rollouts and deployments in progress, with counts for the rest
+// GetOverviewWithResponse List the jobs, rollouts and deployments in progress, with counts for the rest
 //
 // Returns a wrapper object for the known response body format(s).
 //

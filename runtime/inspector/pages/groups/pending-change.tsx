@@ -7,16 +7,18 @@ import { Age, Time } from '../../parts/time.tsx'
 import { SetDiffs } from '../jobs/job-diff.tsx'
 
 /** A change that has no revision in the group yet: its diff, what it waits for, and until when. */
-export function PendingChange({
-  group,
-  of: { job, reason, until },
-}: {
-  readonly group: GroupView
-  readonly of: GroupStatus
-}) {
+export function PendingChange({ group, of }: { readonly group: GroupView; readonly of: GroupStatus }) {
   return (
     <>
-      {job !== undefined && <ChangeOrigin job={job} diffFor={group} />}
+      {of.job !== undefined && <ChangeOrigin job={of.job} diffFor={group} />}
+      <PendingWait of={of} />
+    </>
+  )
+}
+
+export function PendingWait({ of: { reason, until } }: { readonly of: GroupStatus }) {
+  return (
+    <>
       {reason !== undefined && (
         <p class="why">
           <Reason text={`The change is ${reason}.`} />

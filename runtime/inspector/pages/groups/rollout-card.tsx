@@ -15,19 +15,13 @@ interface RolloutCardProps {
   readonly group: GroupView
   /** Omits the heading and buttons, which the group's own page already has, and adds the policy's steps. */
   readonly hidesHeader?: boolean
-  readonly children?: ComponentChildren
 }
 
 /** Summarizes a rollout: its progress, what it waits for, and its next deadline. */
-export function RolloutCard({ group, hidesHeader = false, children }: RolloutCardProps) {
-  const { name, rollout, counts } = group
+export function RolloutCard({ group, hidesHeader = false }: RolloutCardProps) {
+  const { name, rollout } = group
   if (rollout === undefined) return null
-  const { wave, policy, waitsFor, until, reason, revision } = rollout
-  const { done, of, words } = revisionProgressOf(group)
-  const applied = (words === 'applied' ? wave?.applied : wave?.has) ?? done
-  const counted = countedNodes(counts)
-  const reached = wave?.nodes ?? counted
-  const failed = wave?.failed ?? rollout.counts['rejected'] ?? 0
+  const { policy, revision } = rollout
   return (
     <article class="card">
       {!hidesHeader && (
@@ -47,6 +41,28 @@ export function RolloutCard({ group, hidesHeader = false, children }: RolloutCar
           }
         />
       )}
+      <RolloutProgress group={group} action={!hidesHeader && <ContinueRollout group={group} />} />
+    </article>
+  )
+}
+
+interface RolloutProgressProps {
+  readonly group: GroupView
+  /** Appears after the reason for which the rollout waits. */
+  readonly action?: ComponentChildren
+}
+
+export function RolloutProgress({ group, action }: RolloutProgressProps) {
+  const { name, rollout, counts } = group
+  if (rollout === undefined) return null
+  const { wave, waitsFor, until, reason, revision } = rollout
+  const { done, of, words } = revisionProgressOf(group)
+  const applied = (words === 'applied' ? wave?.applied : wave?.has) ?? done
+  const counted = countedNodes(counts)
+  const reached = wave?.nodes ?? counted
+  const failed = wave?.failed ?? rollout.counts['rejected'] ?? 0
+  return (
+    <>
       <Progress applied={applied} reached={reached} all={counted} failed={failed} />
       <p class="wave-progress">
         {wave !== undefined && (
@@ -67,7 +83,7 @@ export function RolloutCard({ group, hidesHeader = false, children }: RolloutCar
       {(reason ?? waitsFor) !== undefined && (
         <p class="why">
           <Reason text={reason ?? waitsFor} />
-          {!hidesHeader && <ContinueRollout group={group} />}
+          {action}
         </p>
       )}
       {rollout.requestFinding !== undefined && (
@@ -76,8 +92,7 @@ export function RolloutCard({ group, hidesHeader = false, children }: RolloutCar
         </p>
       )}
       {until !== undefined && <Countdown at={until} />}
-      {children}
-    </article>
+    </>
   )
 }
 

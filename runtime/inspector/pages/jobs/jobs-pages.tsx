@@ -114,7 +114,7 @@ function PendingGroup({ name }: { readonly name: string }) {
 }
 
 function statesOf({ state, needsPerson }: JobView): readonly string[] {
-  return needsPerson ? [state, 'waits for a person'] : [state]
+  return [state, ...(ENDED.has(state) ? [] : ['in progress']), ...(needsPerson ? ['waits for a person'] : [])]
 }
 
 function searchTextOf(job: JobView): string {

@@ -1,5 +1,5 @@
 import type { OverviewView } from '../../../core/contract/overview-views.ts'
-import type { GroupView, JobView } from '../../../core/contract/views.ts'
+import type { JobView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { useNeeds } from '../../data/needs.ts'
 import { useResource } from '../../data/resource.ts'
@@ -9,22 +9,19 @@ import { Reason, Status, toneOf } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { deploymentHref, plural } from '../../parts/format-text.ts'
 import { DeploymentStatus, nextStepText } from '../deployments/deployment-status.tsx'
-import { RolloutCard } from '../groups/rollout-card.tsx'
 import { JobChange } from '../jobs/job-change.tsx'
 import { Freeze } from './freeze.tsx'
 import { NeedList } from './needs.tsx'
-import { GroupLink, NodeLink } from '../../parts/links.tsx'
+import { NodeLink } from '../../parts/links.tsx'
 import { Authors } from '../jobs/authors.tsx'
-import { isInProgress, REVERSALS } from '../../../core/contract/group-status.ts'
-import { GroupActions } from '../groups/group-actions.tsx'
-import { PendingChange } from '../groups/pending-change.tsx'
+import { JobCard } from './job-card.tsx'
 import { isRolling } from '../groups/is-open.ts'
 
 /** Shows items that need attention, then work in progress, then healthy resources. */
 export function OverviewPage() {
   const needs = useNeeds()
   const overview = useResource<OverviewView>('/overview', {
-    changesContinuously: ({ groups }) => groups.items.some(isRolling),
+    changesContinuously: ({ jobs }) => jobs?.items.some(({ group }) => isRolling(group)) === true,
     isOpen: () => true,
   })
   const mayFreeze = needs.data?.items.every(({ kind }) => kind !== 'frozen') === true
@@ -72,15 +69,15 @@ function GetStarted() {
   )
 }
 
-function InProgress({ groups, deployments }: OverviewView) {
-  const moreGroups = groups.moving - groups.items.length
+function InProgress({ jobs = { moving: 0, items: [] }, deployments }: OverviewView) {
+  const moreJobs = jobs.moving - jobs.items.length
   const moreDeployments = deployments.counts.changing + deployments.counts.deleting - deployments.items.length
-  if (groups.items.length + deployments.items.length === 0) return null
+  if (jobs.moving + deployments.items.length === 0) return null
   return (
     <Panel title="In progress">
       <div class="cards">
-        {groups.items.map(group => (
-          <GroupCards key={group.name} group={group} />
+        {jobs.items.map(job => (
+          <JobCard key={job.id} of={job} />
         ))}
         {deployments.items.map(one => (
           <article class="card" key={one.path}>
@@ -96,9 +93,9 @@ function InProgress({ groups, deployments }: OverviewView) {
           </article>
         ))}
       </div>
-      {moreGroups > 0 && (
+      {moreJobs > 0 && (
         <p>
-          <a href="/groups?state=in+progress">and {plural(moreGroups, 'more group')}</a>
+          <a href="/jobs?state=in+progress">and {plural(moreJobs, 'more job')}</a>
         </p>
       )}
       {moreDeployments > 0 && (
@@ -108,34 +105,6 @@ function InProgress({ groups, deployments }: OverviewView) {
       )}
     </Panel>
   )
-}
-
-/** One card for each change. A change that needs no decision offers only to remove it. */
-function GroupCards({ group }: { readonly group: GroupView }) {
-  const shown = group.statuses?.filter(
-    one => isInProgress(one) || (one.subject === 'rollout' && !group.candidate),
-  )
-  return shown?.map(status => {
-    const actions = status.actions.filter(action => REVERSALS.includes(action))
-    const buttons = actions.length > 0 && (
-      <div class="actions">
-        <GroupActions group={group.name} of={{ ...status, actions }} />
-      </div>
-    )
-    return status.subject === 'rollout' ? (
-      <RolloutCard key="rollout" group={group}>
-        {buttons}
-      </RolloutCard>
-    ) : (
-      <article class="card" key={status.job}>
-        <header>
-          <GroupLink name={group.name} /> <Status is={status.phase} />
-        </header>
-        <PendingChange group={group} of={status} />
-        {buttons}
-      </article>
-    )
-  })
 }
 
 /** Reports only what was counted, and never claims that everything else is healthy. */

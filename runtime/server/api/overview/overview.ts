@@ -3,8 +3,9 @@ import type { StateReads } from '../../../core/contract/reads.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { ALL, groupCase } from './group-cases.ts'
 import { isInProgress } from '../../../core/contract/group-status.ts'
+import { jobsInProgress } from './jobs-in-progress.ts'
 
-/** Maximum rollouts, and deployments, listed individually. */
+/** Maximum jobs, groups and deployments listed individually. */
 const IN_PROGRESS_MAX = 6
 const UNREACHABLE_MAX = 5
 
@@ -22,6 +23,7 @@ export async function buildOverview(reads: StateReads): Promise<OverviewView> {
       ),
     )
     .sort((one, other) => Number(one.rollout === undefined) - Number(other.rollout === undefined))
+  const jobs = jobsInProgress(reads, all)
   const nodes = reads.nodeBriefs()
   const counts = { alive: 0, suspect: 0, offline: 0, left: 0 }
   for (const { liveness } of nodes) counts[liveness]++
@@ -41,6 +43,7 @@ export async function buildOverview(reads: StateReads): Promise<OverviewView> {
       moving: moving.length,
       items: moving.slice(0, IN_PROGRESS_MAX),
     },
+    jobs: { ...jobs, items: jobs.items.slice(0, IN_PROGRESS_MAX) },
     deployments,
     nodes: { counts, away: unreachable },
   }

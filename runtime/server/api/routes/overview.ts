@@ -36,7 +36,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
   addRoute(app, 'GET', '/api/v1/overview', {
     access: 'filtered',
     tag,
-    summary: 'List the rollouts and deployments in progress, with counts for the rest',
+    summary: 'List the jobs, rollouts and deployments in progress, with counts for the rest',
     query: query(atQuery),
     answers: { 200: overviewSchema },
     handler: async (request, reply) => buildOverview(await readsAt(context, request, reply)),

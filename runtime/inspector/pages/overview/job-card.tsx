@@ -1,0 +1,72 @@
+import { REVERSALS } from '../../../core/contract/group-status.ts'
+import type { JobProgress } from '../../../core/contract/overview-views.ts'
+import type { JobView } from '../../../core/contract/views.ts'
+import { useResource } from '../../data/resource.ts'
+import { plural } from '../../parts/format-text.ts'
+import { GroupLink } from '../../parts/links.tsx'
+import { Reason, Status } from '../../parts/status.tsx'
+import { Age } from '../../parts/time.tsx'
+import { GroupActions } from '../groups/group-actions.tsx'
+import { PendingWait } from '../groups/pending-change.tsx'
+import { RolloutProgress } from '../groups/rollout-card.tsx'
+import { Authors } from '../jobs/authors.tsx'
+import { titleOf, Urgent } from '../jobs/job-change.tsx'
+import { SetDiffs } from '../jobs/job-diff.tsx'
+
+/**
+ * A job's change, and its progress in its most relevant group. The card offers only to remove the change. If the job
+ * needs a decision, its buttons are in the list above. A job that is hidden from the user shows only the group.
+ */
+export function JobCard({ of: { id, group, status } }: { readonly of: JobProgress }) {
+  const { data: job } = useResource<JobView>(`/jobs/${id}?diff=true`)
+  const actions = status.needsPerson ? [] : status.actions.filter(action => REVERSALS.includes(action))
+  const others = job?.groups.filter(one => one.outcome === 'pending' && one.group !== group.name).length ?? 0
+  return (
+    <article class="card job-card">
+      <header>
+        {job === undefined ? (
+          <span>Change of {group.name}</span>
+        ) : (
+          <a class="reason" href={`/jobs/${id}`}>
+            {titleOf(job)}
+          </a>
+        )}{' '}
+        {job?.urgent === true && <Urgent />}
+        <Status is={status.phase} />
+      </header>
+      {job !== undefined && (
+        <p class="quiet reason">
+          By <Authors {...job} />, <Age at={job.createdAt} />
+          {job.groups.length > 1 && <GroupCounts job={job} />}
+        </p>
+      )}
+      <SetDiffs of={job?.diff} isBrief />
+      <p>
+        {status.subject === 'rollout' ? 'Now in' : 'Next:'} <GroupLink name={group.name} />
+        {others > 0 && <span class="quiet"> · {plural(others, 'more group')} pending</span>}
+      </p>
+      {status.subject === 'rollout' ? <RolloutProgress group={group} /> : <PendingWait of={status} />}
+      {status.subject === 'pending' && status.reason === undefined && (
+        <p class="why">
+          <Reason text={job?.reason} />
+        </p>
+      )}
+      {actions.length > 0 && (
+        <div class="actions">
+          <GroupActions group={group.name} of={{ ...status, actions }} />
+        </div>
+      )}
+    </article>
+  )
+}
+
+function GroupCounts({ job: { groups } }: { readonly job: JobView }) {
+  const ended = groups.filter(({ outcome }) => outcome !== 'pending')
+  const done = ended.filter(({ outcome }) => outcome === 'committed' || outcome === 'unchanged').length
+  return (
+    <>
+      {` · ${done.toLocaleString()} of ${plural(groups.length, 'group')} done`}
+      {ended.length > done && <strong class="bad">, {(ended.length - done).toLocaleString()} stopped</strong>}
+    </>
+  )
+}
