@@ -83,7 +83,8 @@ function progressRules(
       !needsPerson ||
       lost !== undefined ||
       isPaused ||
-      needsPromotion(step) ||
+      // The nodes of later waves may have gone offline only after this view.
+      needsPromotion({ ...step, skipsRest: false }) ||
       step.policy.with.checks !== undefined,
     'has a deadline while it waits for nodes': !isWaitingForNodes || until !== undefined,
     'explains what it waits for':

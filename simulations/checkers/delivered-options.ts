@@ -86,10 +86,12 @@ function selectionRules(
   }
   if (!history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs: atMs })) return always
   const reach = reachOf(step)
+  const excusable = history.excusableNodes(step)
   const readers = history.readersOf(step)
   const nodes = history.evidence.topology.nodes.filter(({ name }) => readers.includes(name))
   const isCovered = (node: (typeof nodes)[number]): boolean => {
     if (typeof reach !== 'object' || 'step' in reach || 'each' in reach) return true
+    if (excusable.includes(node.name)) return true
     const where = 'where' in reach ? reach.where : { [reach.perLabel]: node.labels?.[reach.perLabel] ?? '' }
     const peers = reach.count === undefined ? [node] : nodes.filter(one => hasLabels(one, where))
     return !hasLabels(node, where) || peers.some(({ name }) => members.includes(name))

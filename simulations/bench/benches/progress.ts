@@ -1,3 +1,4 @@
+import { type BusyDay, runBusyDay } from '../progress/busy-day.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
 import type { Bench } from '../bench.ts'
 import type { Figure } from '../figure.ts'
@@ -10,6 +11,19 @@ const SIZES = [
   { nodes: 15, seeds: 1, situations: SITUATION_NAMES },
   { nodes: 200, seeds: 1, situations: ['all-on-hosts', 'all-on-pods'] },
 ] as const
+
+const BUSY_DAYS: readonly (BusyDay & { readonly name: string; readonly goal: number })[] = [
+  { name: '100 changes', changes: 100, hours: 8, configSets: 1, goal: 1.5 },
+  { name: '1,000 changes over ten ConfigSets', changes: 1_000, hours: 8, configSets: 10, goal: 1.5 },
+  {
+    name: '100 changes, of which staging rejects 5',
+    changes: 100,
+    hours: 8,
+    configSets: 1,
+    harms: ['reject', 'reject', 'reject', 'crash-loop', 'unhealthy'],
+    goal: 2,
+  },
+]
 
 interface Result extends FleetOptions {
   /** The time divided by the nominal time. Undefined if the change did not finish. */
@@ -34,7 +48,20 @@ export const progressBench: Bench = {
         }
     const row = (name: string, isIn: (result: Result) => boolean): Figure =>
       shareOf(name, results.filter(isIn))
+    const leadTimes: Figure[] = []
+    for (const { name, goal, ...day } of BUSY_DAYS) {
+      const { ratios, problems } = await runBusyDay(day)
+      for (const problem of problems) context.log(`${name}: ${problem}`)
+      leadTimes.push({
+        name: `slowest good change of ${name}`,
+        unit: '×',
+        ours: { value: Math.max(...ratios) },
+        note: `median ${quantile(ratios, 0.5).toFixed(2)}×`,
+        goals: [{ of: 'value', atMost: goal }],
+      })
+    }
     return [
+      ...leadTimes,
       ...SITUATION_NAMES.map(name => row(name, ({ situation }) => situation === name)),
       ...SIZES.map(size => row(`${size.nodes} nodes`, ({ nodes }) => nodes === size.nodes)),
       { ...shareOf('changes that finish without a person', results), goals: [{ of: 'value', atLeast: 97 }] },

@@ -161,9 +161,10 @@ function inheritsStoppedValue(evidence: Evidence, { owner, family, until }: Job)
     Object.entries(other.changes).some(([key, value]) =>
       family.some(({ operation, changes, repeats, behind }) => {
         if (operation.do === 'revert') return has(changes, key, value)
+        const wasRejected = evidence.history.groups.some(group => evidence.isBad(value, group))
         const wasCanceledInQueue = other.behind && other.end?.state === 'cancelled' && endOf(other) < owner.at
         return (
-          (behind && has(repeats, key, value)) ||
+          ((behind || wasRejected) && has(repeats, key, value)) ||
           (wasCanceledInQueue && key in changes && !(key in owner.changes) && owner.declared[key] === value)
         )
       }),
@@ -242,7 +243,9 @@ function isDisturbed(evidence: Evidence, until: number): boolean {
 function mayViolateSchema(evidence: Evidence, write: Request): boolean {
   const { changes, declared, at } = write
   if (!evidence.history.hasSchema || changes['cert'] !== undefined) return false
-  if (!evidence.reachOf(write).some(key => SCHEMA_KEYS.includes(key))) return false
+  // A cancellation can remove the key on which another open job depends.
+  const hasCancellation = evidence.between(0, at, 'cancel', 'cancel --abort').length > 0
+  if (!hasCancellation && !evidence.reachOf(write).some(key => SCHEMA_KEYS.includes(key))) return false
   if (invalidKeys({ ...declared, ...changes }).length > 0) return true
   const removes = ({ changes: own }: Request) => SCHEMA_KEYS.some(key => key in own && own[key] === undefined)
   if (evidence.between(0, at, 'write').some(removes)) return true
