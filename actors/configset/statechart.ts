@@ -44,6 +44,8 @@ export interface ConfigSetContext {
   readonly versions: readonly VersionEntry[]
   /** The last evicted version of each day, newest first. Absent until the first eviction. */
   readonly times?: readonly VersionTime[]
+  /** The entries that a manifest last submitted. They are empty after a prune. Absent before fold version 27. */
+  readonly manifest?: Digest
 }
 
 interface Declared {
@@ -61,6 +63,7 @@ interface Declared {
 type ConfigSetEvent =
   | ({ readonly type: 'DECLARE' } & Declared)
   | ({ readonly type: 'DELETE' } & Pick<Declared, 'by' | 'job' | 'message'>)
+  | { readonly type: 'RECORD_MANIFEST'; readonly digest: Digest }
 
 declare module '../domain/instruction.ts' {
   interface Events {
@@ -83,6 +86,7 @@ export const configSetStatechart = defineStatechart<ConfigSetContext>()({
   config: {
     initial: 'declared',
     entry: 'announceVersion',
+    on: { RECORD_MANIFEST: { actions: 'recordManifest' } },
     states: {
       declared: {
         on: {
@@ -97,6 +101,7 @@ export const configSetStatechart = defineStatechart<ConfigSetContext>()({
   },
   guards: {},
   updates: {
+    recordManifest: (_, { digest }: On<ConfigSetEvent, 'RECORD_MANIFEST'>) => ({ manifest: digest }),
     addVersion: (context, event: On<ConfigSetEvent, 'DECLARE'>) => ({
       labels: event.labels,
       ...pushVersion(context, versionEntryOf(context.head.version + 1, event, event.at.wallMs), event.at),

@@ -9,6 +9,9 @@ import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
 import { CONFIG_MAPS, CONSUL_EXPORT } from './formats/exports.test.kit.ts'
 import type { RunResult } from '../../simulations/kit/spawn-konor.test.kit.ts'
+import { CrashCluster } from '../../simulations/crash/crash-cluster.ts'
+import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import type { EffectiveView } from '../core/contract/diff-views.ts'
 
 const GUIDE = readFileSync(
   new URL('../../../docs/guides/operate/configuration-from-git.md', import.meta.url),
@@ -21,9 +24,13 @@ function blockWith(text: string): string {
   return blocks.find(block => block.includes(text)) ?? `echo the guide has no block with ${text}; exit 1`
 }
 
-/** Starts a central, and creates the guide's repository. `sh` runs a script there. */
 async function checkout(t: ExecutionContext) {
   const central = await startTestCentral(t)
+  return { ...central, ...repository(t, central) }
+}
+
+/** Creates the guide's repository. `sh` runs a script there. */
+function repository(t: ExecutionContext, central: { readonly url: string; readonly rootKey: string }) {
   const cwd = tempDir(t)
   mkdirSync(join(cwd, 'config'))
   const write = (file: string, text: string): void => writeFileSync(join(cwd, file), text)
@@ -43,22 +50,26 @@ async function checkout(t: ExecutionContext) {
     t.is(code, 0, `${script}\n${err}`)
     return out
   }
-  return { ...central, cwd, write, sh, ok }
+  return { cwd, write, sh, ok }
 }
 
 type Job = { readonly steps?: readonly { readonly run?: string }[]; readonly script?: readonly string[] }
 
-function scriptsOf(file: string): Readonly<Record<'diff' | 'apply', string>> {
+function scriptsOf(file: string): Readonly<Record<'diff' | 'apply' | 'wait', string>> {
   const pipeline = parse(blockWith(file))
-  const { diff, apply }: Record<'diff' | 'apply', Job> = pipeline.jobs ?? pipeline
+  const { diff, apply, wait }: Record<'diff' | 'apply' | 'wait', Job> = pipeline.jobs ?? pipeline
   const textOf = ({ steps = [], script = steps.flatMap(({ run }) => run ?? []) }: Job) => script.join('\n')
-  return { diff: textOf(diff), apply: textOf(apply) }
+  return {
+    diff: textOf(diff),
+    apply: textOf(apply).trim().replace('"$GITHUB_OUTPUT"', 'job.env'),
+    wait: textOf(wait),
+  }
 }
 
 test("the guide's pipelines diff with a read-only key, and apply and prune on merge", async t => {
   const { root, cwd, write, sh, ok } = await checkout(t)
-  const { diff, apply } = scriptsOf('# .github/workflows')
-  t.deepEqual(scriptsOf('# .gitlab-ci.yml'), { diff, apply }, 'both pipelines run the same commands')
+  const { diff, apply, wait } = scriptsOf('# .github/workflows')
+  t.deepEqual(scriptsOf('# .gitlab-ci.yml'), { diff, apply, wait }, 'both pipelines run the same commands')
   await root('POST', 'apply', manifests('Namespace /shop { roles: { admin: [shop-ci] }, approvals: 0 }'))
   const [diffKey = '', applyKey = ''] = (await ok(blockWith('key create ci-diff'))).trim().split('\n')
   write('password.txt', 'correct horse battery')
@@ -94,6 +105,56 @@ test("the guide's pipelines diff with a read-only key, and apply and prune on me
   await ok(apply, applyKey)
   t.is((await root('GET', 'config/shop/old/a')).status, 404)
   t.is((await root('GET', 'history/shop/prod')).body.items.length, 1)
+})
+
+test("the guide's commands keep a kill switch and an undo, and a revert passes a soaking merge", async t => {
+  t.timeout(5 * 60_000)
+  const cluster = await CrashCluster.start(t, {
+    groups: [{ name: 'staging', uses: 'eventual' }],
+    nodes: 1,
+    processesPerNode: 1,
+  })
+  const { write, sh, ok } = repository(t, { url: cluster.control.url, rootKey: cluster.control.apiKey() })
+  const { diff, apply, wait } = scriptsOf('# .github/workflows')
+  const [diffKey, applyKey] = (await ok(blockWith('key create ci-diff'))).trim().split('\n')
+  const merge = async (change: string) => {
+    const { code, out, err } = await sh(
+      `${change}\ngit add config\ngit commit -qm Merge\n${apply}\ntail -1 job.env`,
+      applyKey,
+    )
+    t.is(code, 0, err)
+    return { err, id: out.trim().replace('job=job/', ''), wait: () => ok(out + wait, diffKey) }
+  }
+  const replace = (from: string, to: string) => merge(`sed -i 's/${from}/${to}/' config/shop.*`)
+  const running = async (group: string) =>
+    (await cluster.control.send<EffectiveView>('GET', `/api/v1/groups/${group}/effective`)).body.entries
+  write('config/staging.yaml', manifests('Group staging { sets: [/shop/prod], policy: eventual }'))
+  await (await merge('git init -q; git config user.name a; git config user.email a@example.com')).wait()
+
+  await ok(blockWith('checkout=false'))
+  t.is(await ok(diff, diffKey), 'no changes\n')
+  const bad = await replace('limit: 1000', 'limit: 5')
+  t.regex(bad.err, /keeping the edit of checkout \(job \w+ by /)
+  await bad.wait()
+  t.like(await running('shop-prod'), { checkout: false, 'rate-limit': 5 })
+
+  await ok(`id=${bad.id}\n${blockWith('job undo')}`)
+  await (await replace('8080', '9090')).wait()
+  t.like(await running('shop-prod'), { checkout: false, 'rate-limit': 1000, PORT: 9090 })
+  t.notRegex((await merge('git revert -n HEAD~')).err, /rate-limit/)
+  t.regex(await ok(blockWith('diff -f config/ ||')), /^-checkout: false$/m)
+  t.notRegex((await replace('checkout: true', 'checkout: false')).err, /edit/)
+
+  await (await replace('policy: eventual', '&, after: { groups: [staging], soak: 1h }')).wait()
+  const { committed } = await cluster.control.group('shop-prod')
+  await replace('limit: 1000', 'limit: 7')
+  await pollUntil(
+    'staging runs the value',
+    async () => (await running('staging'))['rate-limit'] === 7 || undefined,
+  )
+  await (await merge('git revert -n HEAD')).wait()
+  t.like(await running('staging'), { 'rate-limit': 1000 })
+  t.is((await cluster.control.group('shop-prod')).committed?.revision, committed?.revision)
 })
 
 test("the guide's imports are one job each, and their export applies without a change", async t => {

@@ -12,7 +12,7 @@ import type { Body } from './client/client.ts'
 import type { CliIo } from './cli-io.ts'
 import type { ExpandedSource } from './entries-from.ts'
 import { reachesOutOfRepository, repositoryGuard } from './manifest-folders.ts'
-import type { PruneFlags } from './prune-options.ts'
+import type { ManifestFlags } from './manifest-options.ts'
 import { readText, decodeFileText } from './text-file.ts'
 import { isWithin } from '../platform/sources/disk/is-within.ts'
 import { usageError, repeated } from './arguments.ts'
@@ -86,7 +86,7 @@ export async function readManifests(
  * file and line.
  */
 export async function manifestBody(
-  { file: named = [], prune }: PruneFlags,
+  { file: named = [], prune }: ManifestFlags,
   io: Pick<CliIo, 'note'>,
 ): Promise<Body> {
   const note = (text: string): void => io.note(`warning: ${text}`)

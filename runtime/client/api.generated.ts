@@ -3419,6 +3419,7 @@ export interface GetSearchParameters {
 }
 
 export interface PostApplyParameters {
+  readonly keepEdits?: boolean | undefined
   /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
   /** perform a linearizable read */

@@ -72,7 +72,8 @@ export interface Client extends Operations {
   /** Calls `postApply` without a dry run, so it always returns a job. */
   apply(
     manifests: ApplyParameters['body'],
-    options?: WriteOptions & Pick<ApplyParameters, 'plan' | 'onFailure' | 'supersede' | 'urgent'>,
+    options?: WriteOptions &
+      Pick<ApplyParameters, 'plan' | 'onFailure' | 'supersede' | 'urgent' | 'keepEdits'>,
   ): Promise<Job>
   /**
    * Returns the job after it succeeds, including the rollouts of its deployments' outputs. Throws

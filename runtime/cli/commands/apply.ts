@@ -9,11 +9,11 @@ import { renderDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
 import { findHeld, refuseHeld, printHeld, warnOfMissingValues } from '../output/held-text.ts'
 import { printWarnings } from '../cli-io.ts'
-import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
+import { type ManifestFlags, manifestQuery, addManifestOptions } from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { type QueueFlags, supersedeOption, urgentOption, urgentQuery } from '../queue-options.ts'
 
-interface ApplyOptions extends PruneFlags, QueueFlags {
+interface ApplyOptions extends ManifestFlags, QueueFlags {
   readonly file: readonly string[]
   readonly wait?: boolean
   readonly dryRun?: boolean
@@ -44,6 +44,7 @@ export function declareApply(program: CliCommand): void {
     .example('konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout')
     .example('konor apply -f manifests/ --dry-run', 'Preview the changes in a directory')
     .example('konor apply -f shop/ --prune /shop --wait', 'Also delete the ConfigSets whose files are gone')
+    .example('konor apply -f config/ --keep-edits', 'Apply a merge without reverting a hotfix')
     .example('cat group.yaml | konor apply -f -', 'Apply from standard input')
     .next('konor rollout status GROUP, or konor get jobs.')
     .run(async (session, options: ApplyOptions) => {
@@ -55,7 +56,7 @@ export function declareApply(program: CliCommand): void {
         onFailure: options.onFailure,
         supersede: options.supersede,
         ...urgent,
-        ...pruneQuery(options),
+        ...manifestQuery(options),
       }
       if (options.dryRun === true) {
         await dryRun(session, body, { ...query, dryRun: true })
@@ -66,16 +67,17 @@ export function declareApply(program: CliCommand): void {
       const job = await client.write<JobView>('POST', '/api/v1/apply', { body, query })
       printWarnings(session.io, job)
       const isQuiet = session.settings.isOn('quiet') && options.wait !== true
-      const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, body)
+      const applied = { body, query: { keepEdits: options.keepEdits } }
+      const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, applied)
       if (options.wait !== true) printHeld(session, held)
       const ended = await finishWrite(session, client, job, options)
       if (options.wait !== true) return
       // An urgent change waits for no other job.
       const awaited = job.urgent === true ? held.filter(one => one.job === undefined) : held
       await refuseHeld(session, client, awaited)
-      await warnOfMissingValues(session, session.client(body), ended, body)
+      await warnOfMissingValues(session, session.client(body), ended, applied)
     })
-  addPruneOptions(subcommand)
+  addManifestOptions(subcommand)
 }
 
 /** Prints what an apply of `body` would change. Throws the error that the apply would get. */

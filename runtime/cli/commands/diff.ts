@@ -10,7 +10,7 @@ import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
 import { printWarnings } from '../cli-io.ts'
-import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
+import { type ManifestFlags, manifestQuery, addManifestOptions } from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 import { jsonBody } from '../client/client.ts'
@@ -31,8 +31,8 @@ export function declareDiff(program: CliCommand): void {
     .example('konor diff', 'Preview a takeover after a restore')
     .example('konor diff -f manifests/ && echo up to date', 'Check for changes in a script')
     .next('konor apply -f FILE --wait.')
-    .run(async (session, kind: string | undefined, path: string | undefined, options: PruneFlags) => {
-      const query = pruneQuery(options)
+    .run(async (session, kind: string | undefined, path: string | undefined, options: ManifestFlags) => {
+      const query = manifestQuery(options)
       if (kind !== undefined) {
         if (kind === 'deployment' && path !== undefined && options.file === undefined)
           return diffDeployment(session, path)
@@ -55,7 +55,7 @@ export function declareDiff(program: CliCommand): void {
       printWarnings(session.io, diff)
       if (diff.changed) throw new ExitWith(1)
     })
-  addPruneOptions(subcommand)
+  addManifestOptions(subcommand)
 }
 
 async function diffDeployment(session: Session, path: string): Promise<void> {

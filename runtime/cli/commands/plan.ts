@@ -2,7 +2,7 @@ import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderPlan, printPlanEffects } from '../output/plan-text.ts'
 import { printWarnings } from '../cli-io.ts'
-import { type PruneFlags, pruneQuery, addPruneOptions } from '../prune-options.ts'
+import { type ManifestFlags, manifestQuery, addManifestOptions } from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 
 export function declarePlan(program: CliCommand): void {
@@ -17,9 +17,9 @@ export function declarePlan(program: CliCommand): void {
     .example('konor plan -f payments.yaml -o yaml', 'Print the full plan')
     .example('konor plan -f payments.yaml -o name', 'Print only plan/DIGEST')
     .next('konor apply -f FILE --plan DIGEST applies the plan only if it has not changed.')
-    .run(async (session, options: PruneFlags) => {
+    .run(async (session, options: ManifestFlags) => {
       const body = await manifestBody(options, session.io)
-      const query = pruneQuery(options)
+      const query = manifestQuery(options)
       const client = session.client(body)
       const plan = await client.write<PlanView>('POST', '/api/v1/plan', { body, query })
       const isQuiet = session.settings.isOn('quiet')
@@ -38,5 +38,5 @@ export function declarePlan(program: CliCommand): void {
       await printPlanEffects(session, client, diff)
       printWarnings(session.io, diff)
     })
-  addPruneOptions(subcommand)
+  addManifestOptions(subcommand)
 }

@@ -15,6 +15,7 @@ import { renderEvidence } from '../output/evidence-text.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { type QueueFlags, urgentOption, urgentQuery } from '../queue-options.ts'
 import { repeated, usageError } from '../arguments.ts'
+import { keepEditsOption, manifestQuery } from '../manifest-options.ts'
 
 interface CreateOptions {
   readonly file?: readonly string[]
@@ -23,6 +24,7 @@ interface CreateOptions {
   readonly string?: boolean
   readonly seal?: boolean
   readonly from?: string
+  readonly keepEdits?: boolean
   readonly submit?: boolean
 }
 
@@ -56,6 +58,7 @@ function declareCreate(request: CliCommand): void {
     .option('--string', 'treat every value as a literal string')
     .option('--seal', 'seal these values, including in the draft')
     .option('--from <version>', 'base the change on this version when groups run different versions')
+    .addOption(keepEditsOption())
     .option('--title <text>', 'title of the request')
     .option('--submit', 'submit the request for review immediately')
     .example(
@@ -66,8 +69,11 @@ function declareCreate(request: CliCommand): void {
     .next('konor request submit ID.')
     .run(async (session, path: string | undefined, entries: readonly string[], options: CreateOptions) => {
       const { title, submit } = options
+      const query = manifestQuery(options)
       const body = { title, submit, ...(await contentOf(path, entries, options)) }
-      const made = await session.client().post<RequestView>('/api/v1/requests', body)
+      const made = await session
+        .client()
+        .write<RequestView>('POST', '/api/v1/requests', { body: jsonBody(body), query })
       await session.print(printableItem(made, requestColumns, `request/${made.id}`))
       printWarnings(session.io, made)
       printNextStep(session, made)

@@ -31,7 +31,7 @@ async function finalNotes(pipeline: Pipeline, group: string, job: string, path: 
   } as unknown as Client
   const notes: string[] = [pipeline.view(job).state]
   const io = { note: (text: string) => void notes.push(text) } as Session['io']
-  await warnOfMissingValues({ io }, client, pipeline.view(job), {} as Body)
+  await warnOfMissingValues({ io }, client, pipeline.view(job), { body: {} as Body })
   return notes.join('; ')
 }
 

@@ -34,6 +34,12 @@ export function discardCommand(group: GroupView): string | undefined {
   return commandOf(group.name, statusOf(group, 'held'), ...REVERSALS)
 }
 
+/** The manifests of an apply, and how central merged them. */
+interface Applied {
+  readonly body: Body
+  readonly query?: { readonly keepEdits: boolean | undefined }
+}
+
 /** A ConfigSet that was just applied but that a group does not run. */
 interface HeldPath extends HeldView {
   readonly group: string
@@ -46,13 +52,13 @@ interface HeldPath extends HeldView {
  * Finds applied ConfigSets that a group has rolled back or not yet committed. Applying an unchanged manifest
  * does nothing, but the user expects it to run.
  */
-export async function findHeld(client: Client, job: JobView, body: Body): Promise<readonly HeldPath[]> {
+export async function findHeld(client: Client, job: JobView, applied: Applied): Promise<readonly HeldPath[]> {
   const rolling = new Set(
     job.groups.filter(({ outcome }) => outcome !== 'unchanged').map(({ group }) => group),
   )
   const groups = await client.list<GroupView>('/api/v1/groups')
   const holding = groups.filter(({ name }) => !rolling.has(name)).flatMap(heldPathsOf)
-  const declared = await declaredSets(client, holding, body)
+  const declared = await declaredSets(client, holding, applied)
   return holding.filter(({ path }) => declared.has(path))
 }
 
@@ -61,13 +67,13 @@ export async function warnOfMissingValues(
   { io }: Pick<Session, 'io'>,
   client: Client,
   ended: JobView,
-  body: Body,
+  applied: Applied,
 ): Promise<void> {
   if (ended.groups.length === 0) return
   const outcomes = new Map(ended.groups.map(({ group, outcome }) => [group, outcome]))
   const groups = await client.list<GroupView>('/api/v1/groups')
   const holding = groups.flatMap(heldPathsOf).filter(({ job }) => job === undefined)
-  const declared = await declaredSets(client, holding, body)
+  const declared = await declaredSets(client, holding, applied)
   // If the job committed a whole version and the head differs from the manifest, the group holds a later write.
   const missing = holding.filter(({ group, path, plus }) => {
     const set = declared.get(path)
@@ -77,15 +83,15 @@ export async function warnOfMissingValues(
     io.note(`warning: ${one.group} does not run all applied values: ${heldText(one)}`)
 }
 
-/** Compares the manifests with the heads, but only if a path is held. */
+/** Compares the manifests with the heads, but only if a path is held. Omits a path that only kept edits hold. */
 async function declaredSets(
   client: Client,
   holding: readonly HeldPath[],
-  body: Body,
+  applied: Applied,
 ): Promise<ReadonlyMap<string, DiffView['sets'][number]>> {
   if (holding.length === 0) return new Map()
-  const { sets } = await client.write<DiffView>('POST', '/api/v1/diff', { body })
-  return new Map(sets.map(one => [one.path, one]))
+  const { sets } = await client.write<DiffView>('POST', '/api/v1/diff', applied)
+  return new Map(sets.filter(one => one.restCommitted !== true).map(one => [one.path, one]))
 }
 
 function heldPathsOf(group: GroupView): readonly HeldPath[] {

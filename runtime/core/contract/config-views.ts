@@ -10,6 +10,7 @@ import {
   narrow,
   nullable,
   object,
+  oneOf,
   opaque,
   ref,
   text,
@@ -69,6 +70,11 @@ export const pathPageSchema = object(
       { approvals: integer },
       { schema: text('the path of the schema that validates this ConfigSet') },
     ),
+    /** Omitted if empty, and for an earlier version. */
+    edited: {
+      ...array(object({ key: text(), op: oneOf('added', 'changed', 'removed') })),
+      description: 'the first 1,000 keys that differ from the last manifest',
+    },
     /** Omitted if empty. */
     warnings: { ...mapOf(text()), description: 'warnings by key, for values that should be changed' },
   },

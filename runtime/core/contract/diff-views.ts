@@ -57,7 +57,18 @@ export const diffSchema = object(
         },
       ),
     ),
-    sets: array(object({ path: text(), changes: entriesDiff })),
+    sets: array(
+      object(
+        { path: text(), changes: entriesDiff },
+        {
+          kept: array(text('with `keepEdits`, a key whose edit or rollback stays')),
+          restCommitted: {
+            ...boolean,
+            description: 'with `kept`, whether every group has committed the other keys',
+          },
+        },
+      ),
+    ),
   },
   {
     pruned: array(text('a ConfigSet that `prune` deletes')),

@@ -62,6 +62,7 @@ export const requestSchema = object(
       ),
     ),
     documents: text('the manifests. List responses omit manifests over 1 MiB'),
+    keepEdits: { ...boolean, description: 'whether the manifests keep edits' },
     evidence: {
       ...evidenceSchema,
       description: 'for a promotion, where its values ran. Editing the request removes it',

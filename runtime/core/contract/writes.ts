@@ -26,7 +26,7 @@ export interface DeclarationWrites {
   preview(
     sources: readonly ManifestSource[],
     caller: Caller,
-    options?: Pick<ApplyOptions, 'prune'>,
+    options?: Pick<ApplyOptions, 'prune' | 'keepEdits'>,
   ): Promise<DryRunView>
   changeEntries(change: EntryChange, caller: Caller): Promise<JobView>
   /** Returns what `changeEntries` would change now, or throws the same errors. Writes nothing. */
@@ -276,6 +276,8 @@ export interface ApplyOptions {
   /** Passes order, soak, windows and waves. Needs a message, and the right to control each group. */
   readonly urgent?: boolean
   readonly prune?: PruneOptions
+  /** Keeps each edited key that a manifest has not changed since it was last submitted. */
+  readonly keepEdits?: boolean
 }
 
 /** Deletes the ConfigSets at or below `prefix` that the manifests do not declare. */
@@ -313,6 +315,8 @@ export interface EntryChange {
 export interface RequestContent {
   readonly changes: readonly Pick<EntryChange, 'path' | 'set' | 'remove' | 'from' | 'seal' | 'unseal'>[]
   readonly sources: readonly ManifestSource[]
+  /** As in `ApplyOptions`. */
+  readonly keepEdits?: boolean
   /** Set by a promotion, for its only change. No route accepts it, so an edit removes it. */
   readonly evidence?: EvidenceView
 }

@@ -75,8 +75,10 @@ export class ReferenceFinder {
   }
 
   #digestsOf(actor: ActorRecord): readonly (Digest | undefined)[] {
-    if (isKind(actor, 'configset'))
-      return this.#unvisited(contextOf(actor).versions).flatMap(one => [one.digest, one.versions])
+    if (isKind(actor, 'configset')) {
+      const { versions, manifest } = contextOf(actor)
+      return [...this.#unvisited(versions).flatMap(one => [one.digest, one.versions]), manifest]
+    }
     if (isKind(actor, 'group')) {
       const { committed, previous, candidate, lastRun, restoreTo, revisions } = contextOf(actor)
       return this.#ofRevisions([committed, previous, candidate, lastRun, restoreTo, ...revisions])

@@ -47,6 +47,12 @@ export interface SetChange {
   } | null
 }
 
+/** The entries that a manifest submitted for a path. */
+export interface ManifestRecord {
+  readonly path: string
+  readonly digest: Digest
+}
+
 /** The action of a declaration that copies committed values from another path. */
 export const PROMOTE_ACTION = 'config.promote'
 
@@ -115,6 +121,8 @@ export interface AddedReference extends Reference {
 export interface DeclareBody {
   readonly job: JobInput
   readonly sets: readonly SetChange[]
+  /** The records that change, with or without a new version. Omitted if empty, and before fold version 27. */
+  readonly manifests?: readonly ManifestRecord[]
   readonly groups: readonly GroupChange[]
   readonly policies: readonly PolicyChange[]
   /** Omitted if the job adds none, and before fold version 12. */

@@ -72,6 +72,9 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler<Decl
         ...body.sets.map(change =>
           declareSet(view, change, authorOf(input.by, body.job, position.foldVersion)),
         ),
+        ...(body.manifests ?? []).map(({ path, digest }) =>
+          send(configSetAddress(path), { type: 'RECORD_MANIFEST', digest }),
+        ),
         ...body.groups.map(group => declareGroup(view, group, at, position.foldVersion)),
         ...recordClaims(view, input.by, body.groups, position.foldVersion),
         ...moveNodes(view, moves),

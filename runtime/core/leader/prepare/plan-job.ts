@@ -60,19 +60,28 @@ export interface PlannedJob {
   readonly body: Pick<DeclareBody, 'undone' | 'replans' | 'joins' | 'ahead'>
 }
 
-/** Compares the documents with the heads. `removed` lists the paths that the job deletes. */
+interface IntentOptions {
+  readonly pathRequests?: readonly PathRequest[]
+  /** The paths that the job deletes. */
+  readonly removed?: readonly string[]
+  /** For documents with kept edits, the entries that the job may deliver. */
+  readonly ownEntries?: ReadonlyMap<string, Entries>
+}
+
+/** Compares the documents with the heads. */
 export function intentOf(
   preparation: Preparation,
   request: JobRequest,
   documents: readonly ManifestDocument[],
-  { pathRequests = [], removed = [] }: { pathRequests?: readonly PathRequest[]; removed?: readonly string[] },
+  { pathRequests = [], removed = [], ownEntries }: IntentOptions,
 ): JobIntent {
   refuseUnexplainedUrgency(request)
   const asked = new Map(pathRequests.map(one => [one.path, one]))
   const sets = documents.filter(document => document.kind === 'ConfigSet')
   const changes = new Map<string, OwnChange>([
     ...sets.map(
-      ({ path, entries }) => [path, ownChange(preparation, path, entries, asked.get(path))] as const,
+      ({ path, entries }) =>
+        [path, ownChange(preparation, path, entries, asked.get(path), ownEntries?.get(path))] as const,
     ),
     ...removed.map(
       path =>
@@ -103,7 +112,13 @@ export function intentOf(
   return isUndo ? { ...intent, changes: exact, immediate: 'undo' } : intent
 }
 
-function ownChange(preparation: Preparation, path: string, entries: Entries, asked?: PathRequest): OwnChange {
+function ownChange(
+  preparation: Preparation,
+  path: string,
+  entries: Entries,
+  asked?: PathRequest,
+  own: Entries = entries,
+): OwnChange {
   const head = declaredSet(preparation, path).entries
   const isSame = sameAt(preparation.seals, path)
   const differing = changedKeys(head, entries)
@@ -114,7 +129,7 @@ function ownChange(preparation: Preparation, path: string, entries: Entries, ask
   )
   const change = { entries, replaced: new Set(replaced) }
   if (named !== undefined) return { ...change, keys: named }
-  return { ...change, keys: differing, whole: { digest: canonicalForm(entries).digest, entries } }
+  return { ...change, keys: differing, whole: { digest: canonicalForm(own).digest, entries: own } }
 }
 
 /**
@@ -129,7 +144,7 @@ function exactChanges(
 ): ReadonlyMap<string, OwnChange> {
   const { view } = preparation
   const isRepeat = mayRepeat && [...changes.values()].every(({ keys }) => keys?.size === 0)
-  const exact = [...changes].map(([path, { entries, keys: own, replaced }]): [string, OwnChange] => {
+  const exact = [...changes].map(([path, { entries, keys: own, replaced, whole }]): [string, OwnChange] => {
     const keys = new Set(own ?? replaced)
     const undelivered = undeliveredKeys(preparation, path, entries)
     if (asked.get(path)?.broughtBack !== undefined) {
@@ -138,7 +153,9 @@ function exactChanges(
     } else if (isRepeat && undelivered.size > 0) {
       // The same manifests again, now urgent: the change is that of the head.
       const before = entriesOfVersion(preparation, versionsAt(view, path)[1])
-      for (const key of changedKeys(before, entries)) if (undelivered.has(key)) keys.add(key)
+      const kept = changedKeys(whole?.entries ?? entries, entries)
+      for (const key of changedKeys(before, entries))
+        if (undelivered.has(key) && !kept.has(key)) keys.add(key)
     }
     return [path, { entries, keys, replaced: keys }]
   })
@@ -185,8 +202,11 @@ export function* planJob(
   }
   // This plan includes the jobs ahead, so that its digest does not depend on the caller. A queued job compiles another.
   const compiled = yield* compileWith(preparation, { id: request.id, ...fields }, replacement, compile, own)
+  // A version with a kept edit does not show what its job delivers.
   const hasVersions = [...own.changes].every(
-    ([path, { keys }]) => keys?.size !== 0 || intent.edits.some(one => one.path === path),
+    ([path, { keys, entries, whole }]) =>
+      (keys?.size !== 0 || intent.edits.some(one => one.path === path)) &&
+      (whole?.entries ?? entries) === entries,
   )
   const replacesKeys = ended.length > 0 || [...replans.values()].some(({ scope }) => scope !== undefined)
   const isRegular = immediate === undefined && !replacesKeys && hasVersions && !repeatsWaiting && !queues

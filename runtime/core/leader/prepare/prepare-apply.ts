@@ -2,9 +2,9 @@ import type { JobDocument, JobKind } from '../../../../actors/job/context.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { EntryChange } from '../../contract/writes.ts'
 import { isUser } from '../../governance/user.ts'
-import { firstHiddenSet } from '../../governance/reader.ts'
+import { firstHiddenSet, readerOf } from '../../governance/reader.ts'
 import type { SealEntriesOptions } from '../../governance/seal-entries.ts'
-import type { ManifestDocument } from '../../manifest/manifest-document.ts'
+import type { Entries, ManifestDocument } from '../../manifest/manifest-document.ts'
 import type { Compiled } from '../../planner/planning.ts'
 import { addedReferences, refuseHidden } from './added-references.ts'
 import { baselineOf, groupsToRetry } from './baseline.ts'
@@ -38,7 +38,7 @@ import type { Preparation, Prepared, PreparedOrder, JobRequest } from '../prepar
 import { gateWarnings, refuseDependentUrgency } from './gate.ts'
 import { refuseBadOrder } from './group-order.ts'
 import { refuseChangedSpec } from './declared-spec.ts'
-import { prunedSets } from './pruned-sets.ts'
+import { prunedManifests, prunedSets, refuseEditedPrune } from './pruned-sets.ts'
 import { declareInput } from '../input-of.ts'
 import { validateValues } from './validate-values.ts'
 import { runAtOnce, type Sliced } from '../../kernel/slices.ts'
@@ -48,6 +48,18 @@ import { weakerPolicyWarnings } from './weaker-policies.ts'
 import { refuseTooManyWaves, unmatchedWaveWarnings, untestedOverrideWarnings } from './preview-waves.ts'
 import { jobOf, prepareDenied } from './job-input.ts'
 import { type NewVersions, newVersions, pathsToRedeclare, refuseChangedVersion } from './new-versions.ts'
+import { canonicalForm } from '../../manifest/canonical-entries.ts'
+import { type PathEntries, recordChanges, recordSealedLike } from './manifest-records.ts'
+import {
+  manifestsAmong,
+  mergeManifests,
+  type Merges,
+  ownEntriesOf,
+  refuseUnkeptEdits,
+  refuseUnrecorded,
+  submittedEntries,
+  withKeptEdits,
+} from './merge-edits.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -57,6 +69,7 @@ export interface PreparedApply extends Prepared {
     readonly orders?: readonly PreparedOrder[]
     /** The paths that `prune` deletes. */
     readonly removed?: readonly string[]
+    readonly merges?: Merges
     /** Schema violations that do not block the job, and warnings about its pace. */
     readonly warnings?: readonly string[]
   }
@@ -69,12 +82,15 @@ const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
   [UNDO_ACTION]: 'keep',
 }
 
+/** The actions whose whole ConfigSets come from a user's manifests. Every other write is an edit. */
+const MANIFEST_ACTIONS = new Set(['apply', DRAFT_ACTION, 'request.publish', 'request.break-glass'])
+
 /**
  * Turns manifests into one input: new ConfigSet versions, groups, policies, the job and its plan. The plan is compiled
  * against the state that the input folds on, so a change whose locks are free reaches agents after one durable record.
  *
- * The order is authorization, sealing, new versions, then the plan. `pathRequests` lists the keys or versions that the
- * caller named, if the manifests came from an edit.
+ * The order is authorization, merging, sealing, new versions, then the plan. `pathRequests` lists the keys or versions
+ * that the caller named, if the manifests came from an edit.
  */
 export function prepareApply(
   preparation: Preparation,
@@ -97,10 +113,10 @@ export function* prepareApplySliced(
   const plan = yield* planWholeJobs(preparation, apply)
   const warnings = checkPlan(preparation, apply, plan)
   refuseChangedPlan(preparation, apply, plan)
-  const { declared, orders, removed } = apply
+  const { declared, orders, removed, merges } = apply
   return {
     ...declarationOf(preparation, apply, plan, references),
-    from: { declared, compiled: plan.compiled.compiled, orders, removed, warnings },
+    from: { declared, compiled: plan.compiled.compiled, orders, removed, merges, warnings },
   }
 }
 
@@ -118,6 +134,8 @@ interface Apply {
   readonly pruned: readonly SetChange[]
   /** The paths of `pruned`. */
   readonly removed: readonly string[]
+  readonly merges: Merges
+  readonly ownEntries: ReadonlyMap<string, Entries>
   /** The changes of the kinds that central only stores, and those of them that the plan's digest covers. */
   readonly plain: ReturnType<typeof documentChanges>
   readonly planned: readonly JobDocument[]
@@ -143,7 +161,12 @@ function validatedApply(
   if (ifSpec !== undefined) refuseChangedSpec(view, request.caller.principal, given, ifSpec)
   refuseFailedChecks(preparation.evaluate, given)
   refuseBadOrder(view, given)
-  const declared = documentsToDeclare(preparation, request, given, pathRequests)
+  const pruned = prunedSets(view, request, given)
+  const removed = pruned.map(({ path }) => path)
+  const merges = mergesOf(preparation, request, given, pathRequests, removed)
+  const merged = withKeptEdits(preparation, given, merges)
+  const declared = documentsToDeclare(preparation, request, merged, pathRequests)
+  const ownEntries = ownEntriesOf(preparation, declared, merges)
   const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
   const orders = registry.applyHooks.flatMap(
     hook => hook.validate?.(preparation, request, declared, edits) ?? [],
@@ -151,12 +174,55 @@ function validatedApply(
   const adopted = adoptedGroups(view, declared, edits.length > 0)
   // Reapplying a manifest must not reintroduce a rejected version, but setting a key again is an explicit retry.
   const retry = [...new Set(pathRequests.flatMap(one => groupsToRetry(preparation, one)))]
-  const pruned = prunedSets(view, request, declared)
-  const removed = pruned.map(({ path }) => path)
   const plain = documentChanges(view, declared)
   const planned = plannedDocuments(view, plain, declared)
   const kind = orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply'
-  return { request, kind, pathRequests, declared, orders, adopted, retry, pruned, removed, plain, planned }
+  return {
+    request,
+    kind,
+    pathRequests,
+    declared,
+    orders,
+    adopted,
+    retry,
+    pruned,
+    removed,
+    merges,
+    ownEntries,
+    plain,
+    planned,
+  }
+}
+
+function mergesOf(
+  preparation: Preparation,
+  request: JobRequest,
+  given: readonly ManifestDocument[],
+  pathRequests: readonly PathRequest[],
+  removed: readonly string[],
+): Merges {
+  if (!MANIFEST_ACTIONS.has(request.action)) return new Map()
+  const { keepEdits = false } = request.options
+  const manifests = manifestsAmong(given, pathRequests)
+  if (keepEdits) {
+    refuseUnrecorded(preparation, manifests)
+    refuseEditedPrune(preparation, removed)
+  }
+  const all = [...manifests, ...prunedManifests(preparation.view, request, given, removed)]
+  return mergeManifests(preparation, request.caller.principal, all, keepEdits)
+}
+
+function recordsOf(preparation: Preparation, { request, declared, merges }: Apply): readonly PathEntries[] {
+  const sets = declared.filter(one => one.kind === 'ConfigSet')
+  const resealed = sets.flatMap(one => (merges.has(one.path) ? [] : recordSealedLike(preparation, one)))
+  if (merges.size === 0) return resealed
+  const heads = new Map(sets.map(({ path, entries }) => [path, entries]))
+  const reader = readerOf(preparation.view, request.caller.principal)
+  // A viewer may apply the declared values. That must not end an edit, which the next merge would then revert.
+  const submitted = [...merges]
+    .filter(([path]) => reader.may('editor', path))
+    .map(([path, merge]) => ({ path, entries: submittedEntries(preparation, merge, heads.get(path) ?? {}) }))
+  return [...resealed, ...submitted]
 }
 
 /** The correction of a rejected job must also deliver that job's unchanged manifests. The first plan finds them. */
@@ -168,8 +234,8 @@ function* planWholeJobs(preparation: Preparation, apply: Apply): Sliced<ApplyPla
 }
 
 function* planApply(preparation: Preparation, apply: Apply, repeated: readonly string[]): Sliced<ApplyPlan> {
-  const { request, pathRequests, declared, adopted, retry, removed, planned } = apply
-  const intent = intentOf(preparation, request, declared, { pathRequests, removed })
+  const { request, pathRequests, declared, adopted, retry, removed, planned, ownEntries } = apply
+  const intent = intentOf(preparation, request, declared, { pathRequests, removed, ownEntries })
   const redeclared = [...pathsToRedeclare(preparation.view, intent, request), ...repeated]
   const versions = newVersions(preparation, declared, redeclared)
   const documents = retry.length > 0 ? declared : declared.filter(one => !versions.unchanged.has(one))
@@ -202,6 +268,7 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): rea
   const violations = validateValues(preparation, request, { declared, compiled, pathRequests, isUndo }, paths)
   // No policy judges an undo, and an urgent change has no waves.
   const inWaves = job.immediate === undefined ? compiled.groupPlans : []
+  refuseUnkeptEdits(preparation, apply.merges, job.scope, request.options.supersede === true)
   refuseTooManyWaves(view, principal, inWaves)
   if (job.immediate === 'urgent')
     refuseDependentUrgency(preparation, refusals, body.replans?.find(one => one.scope)?.job)
@@ -238,6 +305,7 @@ function declarationOf(
 ): Prepared {
   const { request, kind, pathRequests, declared, orders, retry, pruned, removed, plain, planned } = apply
   const earlier = recordEarlierSpecs(preparation.view, declared)
+  const records = recordChanges(preparation.view, recordsOf(preparation, apply))
   const input = declareInput(request, {
     ...body,
     job: jobOf(request, kind, compiled, {
@@ -250,6 +318,7 @@ function declarationOf(
       ...job,
     }),
     sets: [...withOrigin(request, versions.changes), ...pruned],
+    ...records.field,
     groups: declaredGroups(documents),
     policies: declaredPolicies(preparation, documents),
     ...(references.length > 0 && { references }),
@@ -260,6 +329,16 @@ function declarationOf(
   })
   const states = orders.flatMap(({ blob }) => blob ?? [])
   const blobs = [versions.blobs, offerBlobs(declared, plain), compiled.blobs, states, earlier.blobs].flat()
+  const own = (job.scope?.paths ?? [])
+    .map(({ path }) => apply.ownEntries.get(path))
+    .filter(one => one !== undefined)
+    .map(one => canonicalForm(one))
+  // Without kept edits, a record has the entries of its version.
+  const stored = new Set(blobs.map(({ digest }) => digest))
+  for (const blob of [...records.blobs, ...own]) {
+    if (!stored.has(blob.digest)) blobs.push(blob)
+    stored.add(blob.digest)
+  }
   return { input, blobs }
 }
 

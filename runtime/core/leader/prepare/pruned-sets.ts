@@ -10,8 +10,12 @@ import { DOCUMENTS_MAX } from '../../manifest/manifest-bounds.ts'
 import type { ManifestDocument } from '../../manifest/manifest-document.ts'
 import type { SetChange } from '../commands/declare-body.ts'
 import { formatNames, groupsListing } from '../commands/in-use.ts'
-import type { JobRequest } from '../preparation.ts'
+import type { JobRequest, Preparation } from '../preparation.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
+import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../planner/observed.ts'
+import { keysText } from '../committed-values.ts'
+import { declaredSet } from './documents-to-changes.ts'
+import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
 
 /**
  * Returns the deletions of an apply with `prune`: the ConfigSets at or below the prefix that the documents do not
@@ -25,8 +29,7 @@ export function prunedSets(
 ): readonly SetChange[] {
   if (prune === undefined) return []
   const reader = readerOf(view, caller.principal)
-  const folder = prune.prefix.replace(/\/?$/, '/')
-  const isBelow = (path: string): boolean => `${path}/`.startsWith(folder)
+  const isBelow = (path: string): boolean => isInScope(prune, path)
   const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])))
   if (![...declared].some(isBelow))
     throw new KonorError('KONOR_ENGINE_INVALID', `the manifests declare no ConfigSet below ${prune.prefix}`, {
@@ -42,6 +45,44 @@ export function prunedSets(
   refuseTooMany(prune, paths, present.length)
   refuseSetsInUse(view, paths, documents, group => reader.mayList(groupAddress(group)))
   return gone.map(({ path, head }) => ({ path, base: head.version, declare: null }))
+}
+
+function isInScope({ prefix }: PruneOptions, path: string): boolean {
+  return `${path}/`.startsWith(prefix.replace(/\/?$/, '/'))
+}
+
+/**
+ * Returns the empty manifests that `prune` implies. An undo of a deletion is then an edit. A ConfigSet that was already
+ * deleted gets one too, so that its file counts as new if it returns.
+ */
+export function prunedManifests(
+  view: StateView,
+  { options: { prune } }: JobRequest,
+  documents: readonly ManifestDocument[],
+  removed: readonly string[],
+): readonly PathEntries[] {
+  if (prune === undefined) return []
+  const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])))
+  const deleted = view
+    .list('configset')
+    .map(record => contextOf(record))
+    .filter(({ head, manifest = NO_ENTRIES_DIGEST }) => head.deleted && manifest !== NO_ENTRIES_DIGEST)
+    .map(({ path }) => path)
+    .filter(path => isInScope(prune, path) && !declared.has(path))
+  return [...removed, ...deleted.slice(0, DOCUMENTS_MAX)].map(path => ({ path, entries: NO_ENTRIES }))
+}
+
+/** In a ConfigSet without a recorded manifest, every key may be an edit. */
+export function refuseEditedPrune(preparation: Preparation, removed: readonly string[]): void {
+  const edited = removed.flatMap(path => {
+    const entries = recordedEntries(preparation, path) ?? NO_ENTRIES
+    const keys = keysEditedSince(preparation, { path, entries }, declaredSet(preparation, path).entries)
+    return keys.length === 0 ? [] : `${path} (${keysText(keys)})`
+  })
+  if (edited.length === 0) return
+  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot prune edited ConfigSets: ${keysText(edited)}`, {
+    help: 'Nothing was changed. Add a manifest for each, or delete it with `konor delete configset PATH`.',
+  })
 }
 
 function isOfDeployment(view: StateView, path: string): boolean {

@@ -9,7 +9,7 @@ import { Panel, useAttempt } from '../../parts/panel.tsx'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { getJson } from '../../data/api.ts'
-import { byName, keyHref, namesText, valueText } from '../../parts/format-text.ts'
+import { byName, keyHref, namesText, plural, valueText } from '../../parts/format-text.ts'
 import type { SetPage } from './set-page.ts'
 import { DiscardedEdits } from './discarded-edits.tsx'
 import { effectiveEdits, initialText } from './edits.ts'
@@ -36,6 +36,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   ]
   const canEdit = useCanEdit()
   const isReader = useStore(session)?.role === 'viewer'
+  const edited = new Set(declared.edited?.map(({ key }) => key))
   const made = effectiveEdits(edits, set.items)
   useUnsavedInput(Object.keys(made).length > 0)
   return (
@@ -51,6 +52,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
           )}
         </p>
       )}
+      {declared.edited && <ManifestDifference edited={declared.edited} />}
       <BaseVersionChoice start={start} declared={declared.version} />
       <ul class="entries">
         {rows.map(({ key, value }) => (
@@ -61,6 +63,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
             name={key}
             value={value}
             text={Object.hasOwn(edits, key) ? edits[key] : undefined}
+            isEdited={edited.has(key)}
             canEdit={canEdit}
             isSecret={isSecret}
             edit={edit}
@@ -84,6 +87,30 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   )
 }
 
+/** A removed key has no row, so this note names it. */
+function ManifestDifference({ edited }: Required<Pick<SetPage, 'edited'>>) {
+  const removed = edited.filter(({ op }) => op === 'removed').map(({ key }) => key)
+  return (
+    <p class="note">
+      This ConfigSet differs from its last manifest in {plural(edited.length, 'key')}.{' '}
+      {removed.length > 0 && `Removed: ${namesText(removed)}. `}
+      An apply without <code>--keep-edits</code> reverts the edits.
+    </p>
+  )
+}
+
+function EntryName({ name, isEdited }: EntryProps) {
+  if (!isEdited) return <code>{name}</code>
+  return (
+    <span>
+      <code>{name}</code>{' '}
+      <span class="tag" title="Differs from the last manifest">
+        edited
+      </span>
+    </span>
+  )
+}
+
 function useCanEdit(): boolean {
   const { seq } = usePointInTime()
   return useStore(session)?.role === 'admin' && seq === undefined
@@ -95,6 +122,8 @@ interface EntryProps {
   readonly name: string
   readonly value: unknown
   readonly text: TypedText | null | undefined
+  /** Whether the declared value differs from the last manifest. */
+  readonly isEdited: boolean
   readonly canEdit: boolean
   readonly isSecret: IsSecret
   readonly edit: (key: string, text: TypedText | null | undefined) => void
@@ -124,7 +153,7 @@ function Entry(props: EntryProps) {
   }
   return (
     <li>
-      <code>{name}</code>
+      <EntryName {...props} />
       <FlagCard name={name} flag={flag} change={canEdit ? change : undefined} />
       <EntryActions {...props} open={openJson} />
     </li>
@@ -170,7 +199,7 @@ function PlainEntry(props: EntryProps) {
   if (text === undefined || text === null)
     return (
       <li class={text === null ? 'removed' : undefined}>
-        <code>{name}</code>
+        <EntryName {...props} />
         {isSealed(value) ? (
           // New ciphertext is a new secret, so the key discards the revealed value.
           <SealedEntry key={value.$sealed} path={path} name={name} version={version} />
@@ -190,7 +219,7 @@ function PlainEntry(props: EntryProps) {
     )
   return (
     <li>
-      <code>{name}</code>
+      <EntryName {...props} />
       <ValueField
         name={name}
         text={text}

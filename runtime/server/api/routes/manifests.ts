@@ -15,7 +15,14 @@ import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
 import { requireFullAccess, shownDiff, shownPlan } from '../guard-reads.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
-import { jobResponses, query, supersedeQuery, urgentQuery, addRoute } from '../schemas/route-schema.ts'
+import {
+  jobResponses,
+  keepEditsQuery,
+  query,
+  supersedeQuery,
+  urgentQuery,
+  addRoute,
+} from '../schemas/route-schema.ts'
 import type { ApplyOptions } from '../../../core/contract/writes.ts'
 import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { ifSpec } from '../../../core/contract/document-views.ts'
@@ -24,9 +31,10 @@ import { fileModeSchema } from '../../../core/manifest/schema-parts.ts'
 import { isPath } from '../../../../actors/domain/names.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 
-interface PruneQuery {
+interface ManifestQuery {
   readonly prune?: string
   readonly forcePrune?: boolean
+  readonly keepEdits?: boolean
 }
 
 /** The shape that the body parsers produce from manifests in any accepted media type. */
@@ -49,14 +57,20 @@ const body = closed({
 })
 const tag = 'manifests'
 
-const pruneQuery = {
+const manifestQuery = {
   prune: text('also delete the ConfigSets at or below this path that the manifests do not declare'),
   forcePrune: { ...boolean, description: 'prune even if more than half of these ConfigSets are deleted' },
+  ...keepEditsQuery,
 }
 
-function pruneOptions({ prune: prefix, forcePrune = false }: PruneQuery): Pick<ApplyOptions, 'prune'> {
-  if (prefix === undefined) return {}
-  if (prefix === '/' || isPath(prefix.replace(/\/$/, ''))) return { prune: { prefix, isForced: forcePrune } }
+function manifestOptions({
+  prune: prefix,
+  forcePrune = false,
+  keepEdits = false,
+}: ManifestQuery): Pick<ApplyOptions, 'prune' | 'keepEdits'> {
+  if (prefix === undefined) return { keepEdits }
+  if (prefix === '/' || isPath(prefix.replace(/\/$/, '')))
+    return { keepEdits, prune: { prefix, isForced: forcePrune } }
   throw new KonorError('KONOR_API_INVALID_REQUEST', 'prune: expected a path prefix, such as /teams/shop')
 }
 
@@ -74,7 +88,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
       ifSpec,
       onFailure: oneOf('keep', 'rollback-all'),
       ...supersedeQuery,
-      ...pruneQuery,
+      ...manifestQuery,
       ...urgentQuery,
     }),
     body,
@@ -90,7 +104,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
         ...(onFailure === undefined ? {} : { onFailure }),
         ...(supersede === undefined ? {} : { supersede }),
         ...(urgent === undefined ? {} : { urgent }),
-        ...pruneOptions(request.query),
+        ...manifestOptions(request.query),
       }
       if (dryRun === true) return dryRunResponse(context, request, sources, options)
       return respondWithJob(context, request, reply, await control.apply(sources, options, caller))
@@ -140,12 +154,12 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
   const common = {
     access: 'filtered-command',
     tag,
-    query: query(pruneQuery),
+    query: query(manifestQuery),
     body,
     config: { takesManifests: true, isPreview: true },
   } as const
-  const preview = (request: FastifyRequest<{ Body: ManifestBody; Querystring: PruneQuery }>) =>
-    control.preview(request.body.sources, callerOf(request), pruneOptions(request.query))
+  const preview = (request: FastifyRequest<{ Body: ManifestBody; Querystring: ManifestQuery }>) =>
+    control.preview(request.body.sources, callerOf(request), manifestOptions(request.query))
 
   addRoute(app, 'POST', '/api/v1/plan', {
     ...common,

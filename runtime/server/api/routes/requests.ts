@@ -29,7 +29,7 @@ import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { pageQuery, query, urgentQuery, addRoute } from '../schemas/route-schema.ts'
+import { keepEditsQuery, pageQuery, query, urgentQuery, addRoute } from '../schemas/route-schema.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { invalidRequest } from '../error-handler.ts'
 import { previewResponse } from '../respond-with-job.ts'
@@ -66,13 +66,17 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     access: 'command',
     tag,
     summary: 'Create a change request. With `submit`, also submit it for review',
+    query: query(keepEditsQuery),
     body: closed({}, { ...fields, ifSpec }),
     answers: { 201: ref('Request') },
     bodyLimit,
     async handler(request, reply) {
       const caller = callerOf(request)
       const condition = request.body.ifSpec && { ifSpec: request.body.ifSpec }
-      const made = await control.createRequest({ ...contentOf(request.body), ...condition }, caller)
+      const made = await control.createRequest(
+        { ...contentOf(request.body), ...request.query, ...condition },
+        caller,
+      )
       return respondWithRequest(
         reply,
         made,
@@ -88,13 +92,14 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: 'Replace the content of a change request. This clears its approvals',
     params,
+    query: query(keepEditsQuery),
     body,
     answers: { 200: ref('Request') },
     bodyLimit,
     async handler(request) {
       const { id } = request.params
       const caller = callerOf(request)
-      const found = await control.editRequest(id, contentOf(request.body), caller)
+      const found = await control.editRequest(id, { ...contentOf(request.body), ...request.query }, caller)
       return request.body.submit === true && found.state !== 'pending-review'
         ? control.stepRequest(id, 'submit', {}, callerForSecondWrite(caller))
         : found
@@ -130,12 +135,16 @@ function previewRoute(app: FastifyInstance, context: ApiContext): void {
     access: 'filtered-command',
     tag,
     summary: 'Show what a change request with this content would change, without creating it',
+    query: query(keepEditsQuery),
     body: closed({}, { changes: fields.changes, documents: fields.documents }),
     answers: { 200: ref('Preview') },
     config: { isPreview: true },
     bodyLimit,
     async handler(request) {
-      const diff = await context.control.previewRequest(contentOf(request.body), callerOf(request))
+      const diff = await context.control.previewRequest(
+        { ...contentOf(request.body), ...request.query },
+        callerOf(request),
+      )
       return previewResponse(context, request, diff)
     },
   })

@@ -184,3 +184,10 @@ export const supersedeQuery = {
 export function pageQuery<Own extends Members = {}>(own?: Own): Schema<QueryOf<Own> & PageQuery> {
   return { type: 'object', properties: { ...consistency, ...paging, ...own }, additionalProperties: false }
 }
+
+export const keepEditsQuery = {
+  keepEdits: {
+    ...boolean,
+    description: 'keep each edited key that its manifest has not changed since the last apply',
+  },
+}

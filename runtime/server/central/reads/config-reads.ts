@@ -29,9 +29,13 @@ import { violationWarnings, type SchemaReading, valueWarnings, type Warnings } f
 import { versionEffectsOf } from './overridden-versions.ts'
 import { requestField } from './published-request.ts'
 import { plusField } from '../../../core/leader/committed-values.ts'
+import { keysEditedSince } from '../../../core/leader/prepare/manifest-records.ts'
 
 /** Maximum versions per page of changes. The entries of each version must be read. */
 const CHANGES_PAGE_MAX = 20
+
+/** Maximum edited keys that the view of a path names. */
+const EDITED_MAX = 1_000
 
 export type ConfigReads = Pick<Control, 'key' | 'path' | 'paths' | 'history' | 'changes'>
 
@@ -84,6 +88,7 @@ export function createConfigReads(
         ...pathView(set, entry, entries),
         ...warned,
         ...(version === undefined && rulesAt(leader.view, path)),
+        ...(version === undefined && (await editedField(reading, set, entries))),
       }
       if (running.length === 0) return view
       return {
@@ -115,6 +120,21 @@ export function createConfigReads(
       }
     },
   }
+}
+
+async function editedField(
+  reading: SchemaReading,
+  { path, head, manifest }: ConfigSetContext,
+  entries: PathView['entries'],
+): Promise<Pick<PathView, 'edited'>> {
+  if (manifest === undefined || manifest === head.digest) return {}
+  const last = await reading.blobs.get(manifest)
+  const opOf = (key: string): 'added' | 'changed' | 'removed' => {
+    if (!Object.hasOwn(entries, key)) return 'removed'
+    return Object.hasOwn(last, key) ? 'changed' : 'added'
+  }
+  const keys = keysEditedSince(reading, { path, entries: last }, entries).slice(0, EDITED_MAX)
+  return keys.length === 0 ? {} : { edited: keys.map(key => ({ key, op: opOf(key) })) }
 }
 
 /** Most schemas have no annotations that can produce a warning. No further blob is read for them. */

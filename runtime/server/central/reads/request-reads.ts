@@ -47,7 +47,7 @@ function listed({ documents, ...view }: RequestView): RequestView {
 async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs): Promise<RequestView> {
   const context = contextOf(record)
   const { id, title, authors, content, base, plan, needed, approvals, problems, reason, job } = context
-  const { changes, sources, evidence } = (await blobs.get(content)) as unknown as RequestContent
+  const { changes, sources, evidence, keepEdits } = (await blobs.get(content)) as unknown as RequestContent
   return {
     id,
     title,
@@ -55,6 +55,7 @@ async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs)
     author: authors[0] ?? '',
     authors,
     changes,
+    ...(keepEdits === true && { keepEdits }),
     ...(evidence && { evidence }),
     ...(sources.length === 0 ? {} : { documents: sources.map(({ text }) => text).join('\n---\n') }),
     plan: { digest: plan },

@@ -55,7 +55,23 @@ export async function sealedInUse(
       requests.set(secret, new Set([...(requests.get(secret) ?? []), ...holding]))
     }
   }
+  for (const secret of await keysOfManifests(leader, seals)) if (!byKey.has(secret)) count(secret)
   return { byKey, requests, lost }
+}
+
+/** A merge decrypts the last manifest of a ConfigSet, so its keys are in use even if no other value needs them. */
+async function keysOfManifests(
+  leader: Pick<Leader, 'view' | 'getBlob'>,
+  seals: Seals,
+): Promise<ReadonlySet<string>> {
+  const secrets = new Set<string>()
+  for (const { path, head, manifest } of leader.view.list('configset').map(contextOf)) {
+    if (manifest === undefined || (manifest === head.digest && !head.deleted)) continue
+    const ids = keyIdsIn((await leader.getBlob(manifest)) ?? new Uint8Array(0))
+    for (const { id, from } of ids.length === 0 ? [] : seals.keysOf(path))
+      if (ids.includes(id)) secrets.add(from.id)
+  }
+  return secrets
 }
 
 /** Returns the sealed webhook URLs of all Namespaces. */

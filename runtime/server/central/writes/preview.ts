@@ -43,6 +43,14 @@ import { overridingPaths } from '../../../core/planner/overriding-paths.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'
 import { returningValueWarnings } from './returning-values.ts'
 import { canonicalForm } from '../../../core/manifest/canonical-entries.ts'
+import { undeliveredKeys } from '../../../core/leader/job-scope.ts'
+import {
+  type Merge,
+  type Merges,
+  withheldKeys,
+  withKeptEdits,
+} from '../../../core/leader/prepare/merge-edits.ts'
+import { editWarnings } from './edit-warnings.ts'
 
 /**
  * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid
@@ -52,19 +60,25 @@ export async function previewDiff(
   leader: SealingLeader,
   given: readonly ManifestDocument[],
   principal = 'system',
+  {
+    merges = new Map(),
+    compiled,
+  }: { readonly merges?: Merges; readonly compiled?: Compiled | undefined } = {},
 ): Promise<DiffView> {
   const made = await withBlobs(leader, preparation => {
-    const declared = sealedDocuments(preparation, given)
-    const from = { declared, compiled: compileDocuments(preparation, declared) }
+    const declared = sealedDocuments(preparation, withKeptEdits(preparation, given, merges))
+    const from = { declared, merges, compiled: compiled ?? compileDocuments(preparation, declared) }
     const diff = diffOf(preparation, given, from)
     const warnings = [
       ...(diff.warnings ?? []),
       ...weakerPolicyWarnings(preparation, principal, declared, from.compiled),
       ...layerWarnings(from, preparation, principal),
     ]
-    return { diff, warnings, sets: declared.filter(document => document.kind === 'ConfigSet') }
+    const sets = declared.filter(document => document.kind === 'ConfigSet')
+    return { diff, warnings, sets: sets.map(one => ({ ...one, merge: merges.get(one.path) })) }
   })
   const warnings = [
+    ...(await editWarnings(leader, principal, merges)),
     ...(await returningValueWarnings(leader.view, principal, made.sets)(leader)),
     ...made.warnings,
   ]
@@ -117,12 +131,14 @@ export function jobDiffOf(preparation: Preparation, from: NonNullable<PreparedAp
 function diffOf(
   preparation: Preparation,
   given: readonly ManifestDocument[],
-  { declared, compiled, removed = [] }: NonNullable<PreparedApply['from']>,
+  { declared, compiled, removed = [], merges }: NonNullable<PreparedApply['from']>,
 ): DiffView {
   const sets = [...declared, ...removed.map(path => documentAt(path, {}, {}))].flatMap(document => {
     if (document.kind !== 'ConfigSet') return []
     const before = declaredSet(preparation, document.path)
-    return [{ path: document.path, changes: changesIn(document.path, before.entries, document.entries) }]
+    const { path, entries } = document
+    const kept = keptFields(preparation, merges?.get(path), entries)
+    return [{ path, changes: changesIn(path, before.entries, entries), ...kept }]
   })
   const plain = documentChanges(preparation.view, declared).map(({ kind, name, declare }) => {
     const address = addressNamed(kind, name)
@@ -154,6 +170,17 @@ function diffOf(
     ...(nodes.length === 0 ? {} : { nodes }),
     ...(warnings.length === 0 ? {} : { warnings }),
   }
+}
+
+function keptFields(
+  preparation: Preparation,
+  merge: Merge | undefined,
+  entries: Entries,
+): Pick<DiffView['sets'][number], 'kept' | 'restCommitted'> {
+  const kept = new Set(merge && withheldKeys(merge))
+  if (merge === undefined || kept.size === 0) return {}
+  const undelivered = undeliveredKeys(preparation, merge.path, entries)
+  return { kept: [...kept], restCommitted: [...undelivered].every(key => kept.has(key)) }
 }
 
 function groupEffects({

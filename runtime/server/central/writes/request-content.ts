@@ -10,7 +10,7 @@ import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { headOf } from '../../../core/leader/prepare/compile-job.ts'
 import { editedSet, pathRequestOf, withSealed } from '../../../core/leader/prepare/edited-set.ts'
-import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { affectedBy } from '../../../core/leader/commands/approvals.ts'
 import { type DeclareBody, DRAFT_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { type ActorRecord, contextOf } from '../../../core/kernel/actor-record.ts'
@@ -31,6 +31,7 @@ import { yamlText } from '../../../lib/text/yaml-text.ts'
 import { holdsSealed } from '../../../lib/sealing/sealed-value.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
 import { baseWarnings } from './base-warnings.ts'
+import { manifestsAmong, mergeManifests, type Merges } from '../../../core/leader/prepare/merge-edits.ts'
 
 /** Maximum problems stored per draft. */
 const PROBLEMS_MAX = 20
@@ -85,7 +86,12 @@ export function compileDraft(
   const blobs = [{ digest, bytes }]
   try {
     const { job, ...declared } = compiled(preparation, read, caller, content)
-    const base = basesOf(preparation, { ...declared, sets: [...content.changes, ...declared.sets] })
+    // A manifest that only ends an edit changes what later merges keep, so its publishers review it too.
+    const recorded = content.keepEdits === true ? (declared.manifests ?? []) : []
+    const base = basesOf(preparation, {
+      ...declared,
+      sets: [...content.changes, ...declared.sets, ...recorded],
+    })
     const affects = [...affectedBy(preparation.view, declared).keys()].sort()
     const plan = job.plan?.digest ?? null
     return {
@@ -124,7 +130,12 @@ export function refuseChangedRequestPlan(
   const content = contentOf(preparation, request)
   // The plan must not depend on which paths the approver may see.
   const caller = { principal: 'system', scopes: [] }
-  const submission = { id: '', caller, action: 'request.publish', options: { planDigest: plan } }
+  const submission = {
+    id: '',
+    caller,
+    action: 'request.publish',
+    options: { ...optionsOf(content), planDigest: plan },
+  }
   prepareApply(
     preparation,
     submission,
@@ -138,17 +149,47 @@ export function draftWarnings(
   preparation: Preparation,
   principal: string,
   documents: readonly ManifestDocument[],
-  { changes }: RequestContent,
+  content: RequestContent,
 ): readonly string[] {
-  const submission = { id: '', caller: { principal, scopes: [] }, action: DRAFT_ACTION, options: {} }
+  const from = draftJob(preparation, principal, documents, content)
+  if (from === undefined) return []
+  return [
+    ...(from.warnings ?? []),
+    ...content.changes.flatMap(change => baseWarnings(change, from, preparation, principal)),
+  ]
+}
+
+export function optionsOf({ keepEdits }: RequestContent): Pick<RequestContent, 'keepEdits'> {
+  return keepEdits === true ? { keepEdits } : {}
+}
+
+/** Returns what the content's manifests do to edits. Unlike the job, this also exists for an invalid draft. */
+export function draftMerges(
+  preparation: Preparation,
+  principal: string,
+  documents: readonly ManifestDocument[],
+  { changes, keepEdits = false }: RequestContent,
+): Merges {
+  return mergeManifests(preparation, principal, manifestsAmong(documents, changes), keepEdits)
+}
+
+/** Returns the job that would publish the content, or undefined for an invalid draft. */
+export function draftJob(
+  preparation: Preparation,
+  principal: string,
+  documents: readonly ManifestDocument[],
+  content: RequestContent,
+): PreparedApply['from'] {
+  const submission = {
+    id: '',
+    caller: { principal, scopes: [] },
+    action: DRAFT_ACTION,
+    options: optionsOf(content),
+  }
   try {
-    const { from } = prepareApply(preparation, submission, documents, changes.map(pathRequestOf))
-    return [
-      ...(from?.warnings ?? []),
-      ...changes.flatMap(change => baseWarnings(change, from, preparation, principal)),
-    ]
+    return prepareApply(preparation, submission, documents, content.changes.map(pathRequestOf)).from
   } catch (thrown) {
-    if (thrown instanceof KonorError) return []
+    if (thrown instanceof KonorError) return undefined
     throw thrown
   }
 }
@@ -160,7 +201,7 @@ function compiled(
   content: RequestContent,
 ): DeclareBody {
   const documents = documentsOf(preparation, read, content)
-  const submission = { id: '', caller, action: DRAFT_ACTION, options: {} }
+  const submission = { id: '', caller, action: DRAFT_ACTION, options: optionsOf(content) }
   const { input, blobs = [] } = prepareApply(
     preparation,
     submission,
@@ -221,7 +262,7 @@ function problemsOf({ message, errors }: KonorError): readonly DraftProblem[] {
 function sealedContent(
   preparation: Preparation,
   read: ReadSources,
-  { changes, sources, evidence }: RequestContent,
+  { changes, sources, evidence, keepEdits }: RequestContent,
 ): RequestContent {
   return {
     changes: changes.map(change => {
@@ -230,6 +271,7 @@ function sealedContent(
       return { ...change, set: sealAt(preparation, path, given, { ...(unseal && { unseal }) }) }
     }),
     sources: sealedSources(preparation, read, sources),
+    ...(keepEdits === true && { keepEdits }),
     ...(evidence && { evidence }),
   }
 }

@@ -30,7 +30,10 @@ import { previewDiff, withBlobs } from './preview.ts'
 import {
   contentOf,
   documentsOf,
+  draftJob,
+  draftMerges,
   draftWarnings,
+  optionsOf,
   refuseChangedRequestPlan,
   requestNamed,
   compileDraft,
@@ -40,6 +43,7 @@ import type { Preparation, Prepared, JobRequest } from '../../../core/leader/pre
 import { outdatedEvidenceWarnings } from './promotion-evidence.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
+import { editWarnings } from './edit-warnings.ts'
 
 type RequestWrites = Pick<
   ControlWrites,
@@ -55,23 +59,21 @@ export function requestWrites(context: WritesContext): RequestWrites {
     async createRequest({ title = '', ifSpec, ...content }, caller) {
       const create = { step: 'create', id: newId(clock, random), title } as const
       const read = await parseAhead(context, content.sources)
-      return withSecretWarnings(
-        await propose(context, caller, preparation => {
-          if (ifSpec !== undefined)
-            refuseChangedSpec(preparation.view, caller.principal, read(content.sources), ifSpec)
-          return { ...create, ...compileDraft(preparation, read, caller, content) }
-        }),
-      )
+      const draft = await propose(context, caller, preparation => {
+        if (ifSpec !== undefined)
+          refuseChangedSpec(preparation.view, caller.principal, read(content.sources), ifSpec)
+        return { ...create, ...compileDraft(preparation, read, caller, content) }
+      })
+      return withDraftWarnings(context, read, content, caller, draft)
     },
     async editRequest(id, { title, ...content }, caller) {
       const read = await parseAhead(context, content.sources)
       const edit = { step: 'edit', id, ...(title === undefined ? {} : { title }) } as const
-      return withSecretWarnings(
-        await propose(context, caller, preparation => ({
-          ...edit,
-          ...compileDraft(preparation, read, caller, content),
-        })),
-      )
+      const draft = await propose(context, caller, preparation => ({
+        ...edit,
+        ...compileDraft(preparation, read, caller, content),
+      }))
+      return withDraftWarnings(context, read, content, caller, draft)
     },
     async stepRequest(id, step, stepFields, caller) {
       const isCompiled = step === 'submit' || step === 'approve'
@@ -143,7 +145,19 @@ async function contentDiff(
   isOpen: boolean,
 ): Promise<DiffView> {
   const documents = await withBlobs(leader, preparation => documentsOf(preparation, read, content))
-  const diff = await withPlainSecrets(await previewDiff(leader, documents, principal))
+  const merged = await withBlobs(
+    leader,
+    preparation => ({
+      merges: draftMerges(preparation, principal, documents, content),
+      // Only the job's own plan leaves out a kept edit that was rolled back.
+      compiled:
+        content.keepEdits === true
+          ? draftJob(preparation, principal, documents, content)?.compiled
+          : undefined,
+    }),
+    principal,
+  )
+  const diff = await withPlainSecrets(await previewDiff(leader, documents, principal, merged))
   if (!isOpen) return diff
   const warnings = await withBlobs(
     leader,
@@ -177,6 +191,19 @@ async function previewRequest(
     diff,
     problems.map(({ pointer = '', message }) => `${pointer} ${message}`.trim()),
   )
+}
+
+async function withDraftWarnings(
+  { leader }: WritesContext,
+  read: ReadSources,
+  content: RequestContent,
+  { principal }: Caller,
+  draft: RequestView,
+): Promise<RequestView> {
+  const warned = await withSecretWarnings(draft)
+  if (content.sources.length === 0 || draft.problems.length > 0) return warned
+  const merges = await withBlobs(leader, one => draftMerges(one, principal, read(content.sources), content))
+  return withWarnings(warned, await editWarnings(leader, principal, merges))
 }
 
 const IN_MANIFESTS =
@@ -292,7 +319,11 @@ function preparePublish(
     const documents = documentsOf(preparation, read, content)
     return prepareApply(
       preparation,
-      { ...submission, options, ...(content.evidence && { promotedFrom: content.evidence.from }) },
+      {
+        ...submission,
+        options: { ...options, ...optionsOf(content) },
+        ...(content.evidence && { promotedFrom: content.evidence.from }),
+      },
       documents,
       content.changes.map(pathRequestOf),
     )

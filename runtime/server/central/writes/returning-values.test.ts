@@ -93,6 +93,7 @@ test("a warning shows no secret and no other team's path, and confirms no guess 
   await root('PUT', 'config/shop/app/pin', { value: 'hunter1', seal: true })
   const { id } = (await root('POST', 'apply', manifests(shop('hunter2'), bank(2)))).body
   await root('POST', `jobs/${id}/undo`)
+  await root('POST', 'apply', manifests(shop('hunter1')))
   t.is(returning((await editor('POST', 'diff', manifests(shop('hunter3')))).body), '')
   t.is(returning((await viewer('POST', 'diff', manifests(shop('hunter2')))).body), '')
   const warning = returning((await editor('POST', 'apply', manifests(shop('hunter2')))).body)

@@ -1,4 +1,4 @@
-// Warns about a write that declares an undone or rolled-back value again.
+// Warns about a write that declares an undone or rolled-back value again. `edit-warnings.ts` covers outdated manifests.
 
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
@@ -14,6 +14,7 @@ import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { entriesDigest, type Reversal, reversalsOf } from './reversals.ts'
+import { type Merge, withheldKeys } from '../../../core/leader/prepare/merge-edits.ts'
 
 const WARNINGS_MAX = 20
 /** Maximum bytes of earlier entries that one write reads. It skips the remaining reversals. */
@@ -25,6 +26,8 @@ export interface WrittenSet {
   readonly entries: Entries | Digest
   /** The keys of an edit. A whole document declares every key. */
   readonly keys?: ReadonlySet<string> | undefined
+  /** The keys that this merge reports are skipped. */
+  readonly merge?: Merge | undefined
   /** The entries that these replace. A key that keeps its value does not return. */
   readonly running?: Digest | undefined
   /** The only group that receives the entries. */
@@ -85,7 +88,7 @@ class ReturnSearch {
       const other = keys.length === 0 ? undefined : await this.#entries(digest)
       return new Set(other && keys.filter(key => isSame(key, valueIn(entries, key), valueIn(other, key))))
     }
-    const named = new Set<string>()
+    const named = new Set(set.merge && [...set.merge.reverted, ...withheldKeys(set.merge)])
     const warnings: string[] = []
     for (const reversal of reversals) {
       const suspects = (await this.#suspects(set, entries, reversal)).filter(key => !named.has(key))
@@ -108,7 +111,6 @@ class ReturnSearch {
 
   /** Returns the reversed keys that may have their discarded value. It compares bytes, because decoding is slow. */
   async #suspects({ path, keys }: WrittenSet, entries: Entries, reversal: Reversal): Promise<string[]> {
-    if (reversal.isDeletion && Object.keys(entries).length > 0) return []
     const [discarded, restored] = [await this.#read(reversal.discarded), await this.#read(reversal.restored)]
     if (discarded === undefined || restored === undefined) return []
     const reversed = [...keysBetween(discarded, restored)].filter(key => keys?.has(key) ?? true)

@@ -22,7 +22,6 @@ export interface Reversal {
   readonly by: { readonly job: string } | { readonly group: string }
   /** The job that delivered the discarded entries. Earlier jobs may have set some of them. */
   readonly job: string
-  readonly isDeletion: boolean
   /** The versions that may have set the discarded values, newest first. */
   readonly origins: readonly VersionEntry[]
   /** The entries that were committed afterwards. A value in one of them has returned successfully. */
@@ -63,7 +62,7 @@ function undoneVersions(
   return versions.flatMap((version, index) => {
     const before = versions[index + 1]
     const job = contextAt(view, jobAddress(version.job))
-    if (before === undefined || job === undefined) return []
+    if (before === undefined || before.deleted || job === undefined) return []
     if (job.immediate !== 'undo' && job.undoes === undefined && job.broughtBack === undefined) return []
     const committedDigests = (): readonly Digest[] =>
       groups.flatMap(({ revisions }) =>
@@ -76,7 +75,6 @@ function undoneVersions(
       restored: entriesDigest(version),
       by: { job: job.id },
       job: job.undoes ?? before.job,
-      isDeletion: before.deleted,
       origins: versions.slice(index + 1),
       committedSince: [
         ...new Set(groups.length === 0 ? versions.slice(0, index).map(entriesDigest) : committedDigests()),
@@ -99,6 +97,7 @@ function rolledBackRevisions(
     const [discarded, restored] = hasFailed ? [one, earlier] : [earlier, one]
     const [pin, kept] = [discarded?.pins[path], restored?.pins[path]]
     if (discarded === undefined || pin === undefined || pin.digest === kept?.digest) return []
+    if (versions.some(({ version, deleted }) => deleted && version === pin.version)) return []
     // The rollback of a new layer is no evidence against the values that the path already had.
     if (kept === undefined && versions.find(({ version }) => version === 1)?.job !== discarded.job) return []
     const build = (): Reversal => ({
@@ -106,7 +105,6 @@ function rolledBackRevisions(
       restored: kept?.digest ?? NO_ENTRIES_DIGEST,
       by: one.kind === 'rollback' && !hasFailed ? { job: one.job } : { group: name },
       job: discarded.job,
-      isDeletion: versions.some(({ version, deleted }) => deleted && version === pin.version),
       origins: versions.filter(({ version }) => version <= newestIn(pin)),
       committedSince: revisions
         .slice(0, index)

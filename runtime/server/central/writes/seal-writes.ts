@@ -13,13 +13,18 @@ import type { KeyRing } from '../../../lib/sealing/key-ring.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { sealedInUse } from '../reads/sealed-in-use.ts'
 import type { SealWrites } from '../../../core/contract/writes.ts'
-import { idempotencyOf } from '../../../core/leader/input-of.ts'
+import { declarationOf, idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext } from './writes-context.ts'
-import type { Preparation } from '../../../core/leader/preparation.ts'
+import type { JobRequest, Preparation, Prepared } from '../../../core/leader/preparation.ts'
 import { refuseInvalidEntries } from './refusals.ts'
 import { setNewest } from '../../../lib/collections/bounded-map.ts'
 import { declaredDocument } from '../../../core/leader/state-queries.ts'
+import {
+  type PathEntries,
+  recordChanges,
+  renewedRecord,
+} from '../../../core/leader/prepare/manifest-records.ts'
 
 /** Maximum keys named per record. Matches the largest page of entries. */
 const KEYS_NAMED_MAX = 1_000
@@ -75,11 +80,13 @@ export function sealWrites(context: WritesContext): SealWrites {
       const skipped = new Map<string, string>()
       const found = (preparation: Preparation): readonly ManifestDocument[] =>
         next.flatMap(one => renewable(preparation, one, reason => skipped.set(one.path, reason)))
-      const isAny = (await withBlobs(leader, found)).length > 0
+      const records = (preparation: Preparation): readonly PathEntries[] =>
+        next.flatMap(({ path }) => renewedRecord(preparation, path))
+      const isAny = await withBlobs(leader, one => found(one).length + records(one).length > 0)
       const submission = jobRequest(context, caller, SEAL_ACTION)
       const job = isAny
         ? await submitJob(context, submission, preparation =>
-            prepareApply(preparation, submission, found(preparation)),
+            prepareRenewal(preparation, submission, found(preparation), records(preparation)),
           )
         : null
       const reasons = [...skipped].map(([path, reason]) => ({ path, reason }))
@@ -87,6 +94,20 @@ export function sealWrites(context: WritesContext): SealWrites {
       if (job !== null) return { job, skipped: reasons, left }
       return { job, skipped: reasons, left, requests: await requestsWithOldSeals(context) }
     },
+  }
+}
+
+function prepareRenewal(
+  preparation: Preparation,
+  submission: JobRequest,
+  documents: readonly ManifestDocument[],
+  records: readonly PathEntries[],
+): Prepared {
+  const { input, blobs = [] } = prepareApply(preparation, submission, documents)
+  const renewed = recordChanges(preparation.view, records)
+  return {
+    input: inputOf(submission.caller, 'declare', { ...declarationOf(input), ...renewed.field }),
+    blobs: [...blobs, ...renewed.blobs],
   }
 }
 
@@ -152,7 +173,22 @@ async function renewalTargets(context: WritesContext): Promise<readonly RenewalT
   return [
     ...namespaces.map(path => ({ path, find: namespaceAt })),
     ...sets.map(path => ({ path, find: runningSet })),
+    ...(await recordsNeedingRenewal(context, new Set(sets))).map(path => ({ path, find: () => [] })),
   ]
+}
+
+/** Returns the other ConfigSets, of which only the last manifest needs a renewal. */
+async function recordsNeedingRenewal(
+  { leader }: WritesContext,
+  known: ReadonlySet<string>,
+): Promise<readonly string[]> {
+  const behind: string[] = []
+  for (const { path, head, manifest } of leader.view.list('configset').map(contextOf)) {
+    if (known.has(path) || (manifest === head.digest && !head.deleted)) continue
+    if ((await withBlobs(leader, preparation => renewedRecord(preparation, path))).length > 0)
+      behind.push(path)
+  }
+  return behind
 }
 
 /**

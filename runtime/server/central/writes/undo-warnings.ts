@@ -4,13 +4,13 @@ import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
-import { NO_ENTRIES } from '../../../core/planner/observed.ts'
+import { editWarnings } from './edit-warnings.ts'
 import { restartWarnings, rollbackRestartWarnings } from './restart-warnings.ts'
 import { type DeferredWarnings, returningValueWarnings, type WrittenSet } from './returning-values.ts'
 import { entriesDigest } from './reversals.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 
-/** Returns the warnings about a job that is an undo, or that reverses one. `view` is the state before the job. */
+/** Returns the warnings about a job that is an undo, or meets an undo or an edit. `view` is the state before the job. */
 export function undoWarnings(
   view: StateView,
   principal: string,
@@ -26,7 +26,11 @@ export function undoWarnings(
     principal,
     action === SEAL_ACTION ? [] : writtenSets(view, job, from),
   )
-  return async leader => [...restarts, ...(await returning(leader))]
+  return async leader => [
+    ...restarts,
+    ...(await editWarnings(leader, principal, from?.merges)),
+    ...(await returning(leader)),
+  ]
 }
 
 /** Returns the warnings about a group's undo. A null `to` means the default target. */
@@ -54,10 +58,7 @@ function writtenSets(view: StateView, job: JobInput, from: PreparedApply['from']
       return head ? { path, entries: entriesDigest(head), group: job.groups[0] } : []
     })
   const edited = new Map(job.edits?.map(({ path, set, remove }) => [path, new Set([...set, ...remove])]))
-  return [
-    ...(from?.declared ?? [])
-      .filter(document => document.kind === 'ConfigSet')
-      .map(({ path, entries }) => ({ path, entries, keys: edited.get(path) })),
-    ...(from?.removed ?? []).map(path => ({ path, entries: NO_ENTRIES })),
-  ]
+  return (from?.declared ?? [])
+    .filter(document => document.kind === 'ConfigSet')
+    .map(({ path, entries }) => ({ path, entries, keys: edited.get(path), merge: from?.merges?.get(path) }))
 }

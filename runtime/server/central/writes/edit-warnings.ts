@@ -1,0 +1,94 @@
+// Names the edits that manifests keep or overwrite, with their jobs and authors.
+
+import type { VersionEntry } from '../../../../actors/configset/statechart.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import { valueInMap } from '../../../../actors/domain/canonical/canonical-map.ts'
+import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
+import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { groupLabel, keysText } from '../../../core/leader/committed-values.ts'
+import { versionsAt } from '../../../core/leader/job-scope.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
+import type { Merge, Merges } from '../../../core/leader/prepare/merge-edits.ts'
+
+const WARNINGS_MAX = 50
+
+type Reading = Pick<Leader, 'view' | 'getBlob'>
+
+/** Lost edits come first, so that the limit hides the least important warnings. */
+const OUTCOMES = [
+  ['reverted', 'the manifest reverts', '. To keep edits, add --keep-edits'],
+  ['overwritten', 'the changed manifest overwrites', ''],
+  ['kept', 'keeping', '. To end the edit, copy it into the manifest'],
+] as const
+
+export async function editWarnings(
+  leader: Reading,
+  principal: string,
+  merges: Merges | undefined,
+): Promise<readonly string[]> {
+  if (merges === undefined || merges.size === 0) return []
+  const warnings: string[] = []
+  for await (const warning of allWarnings(leader, principal, merges)) {
+    if (warnings.length === WARNINGS_MAX)
+      return [...warnings, 'there are more edits than these warnings name']
+    warnings.push(warning)
+  }
+  return warnings
+}
+
+async function* allWarnings(leader: Reading, principal: string, merges: Merges): AsyncGenerator<string> {
+  const reader = readerOf(leader.view, principal)
+  const visible = [...merges.values()].filter(({ path }) => reader.may('viewer', path))
+  for (const [outcome, verb, advice] of OUTCOMES)
+    for (const merge of visible.filter(one => one[outcome].length > 0)) {
+      const writers = await writersOf(leader, merge, merge[outcome])
+      for (const writer of new Set(merge[outcome].map(key => writers.get(key)))) {
+        const keys = merge[outcome].filter(key => writers.get(key) === writer)
+        yield `${merge.path}: ${verb} the edit of ${keysText(keys)} (${originOf(leader.view, writer)})${advice}`
+      }
+    }
+  for (const { path, rollbacks } of visible)
+    for (const { group, keys } of rollbacks)
+      yield `${path}: keeping a user's rollback of ${keysText(keys)} in ${groupLabel(reader, group)}. To deliver the declared values, run konor rollout retry GROUP`
+}
+
+/** The history of a path shows these jobs and authors to each of its viewers. */
+function originOf(view: StateView, writer: VersionEntry | undefined): string {
+  if (writer === undefined) return 'the audit log has its job and author'
+  const undone = contextAt(view, jobAddress(writer.job))?.undoes
+  return `job ${writer.job} by ${writer.by}${undone === undefined ? '' : `, which undid job ${undone}`}`
+}
+
+/** Returns the version that last set or removed each key, if it is retained. It reads no values. */
+async function writersOf(
+  leader: Reading,
+  { path, base }: Merge,
+  keys: readonly string[],
+): Promise<ReadonlyMap<string, VersionEntry | undefined>> {
+  const versions = versionsAt(leader.view, path).filter(({ version }) => version <= base)
+  const writers = new Map<string, VersionEntry | undefined>()
+  for (const [index, one] of versions.entries()) {
+    if (writers.size === keys.length) break
+    if (one.deleted) continue
+    const changedAt = await leader.getBlob(one.versions).catch((thrown: unknown) => {
+      // The write may already be durable, so it must not fail here.
+      if (isKonorError(thrown)) return undefined
+      throw thrown
+    })
+    if (changedAt === undefined) break
+    for (const key of keys) {
+      const found = writers.has(key) ? undefined : valueInMap(changedAt, key)
+      if (found === undefined) continue
+      // A key that the head lacks was removed by the version after the last one that has it.
+      const written = index === 0 ? Number(decodeCanonical(found)) : one.version + 1
+      writers.set(
+        key,
+        versions.find(({ version }) => version === written),
+      )
+    }
+  }
+  return writers
+}
