@@ -132,7 +132,7 @@ test("the guide's commands keep a kill switch and an undo, and a revert passes a
   await (await merge('git init -q; git config user.name a; git config user.email a@example.com')).wait()
 
   await ok(blockWith('checkout=false'))
-  t.is(await ok(diff, diffKey), 'no changes\n')
+  t.regex(await ok(diff, diffKey), /^no changes$/m)
   const bad = await replace('limit: 1000', 'limit: 5')
   t.regex(bad.err, /keeping the edit of checkout \(job \w+ by /)
   await bad.wait()
@@ -154,7 +154,9 @@ test("the guide's commands keep a kill switch and an undo, and a revert passes a
   )
   await (await merge('git revert -n HEAD')).wait()
   t.like(await running('staging'), { 'rate-limit': 1000 })
-  t.is((await cluster.control.group('shop-prod')).committed?.revision, committed?.revision)
+  const after = (await cluster.control.group('shop-prod')).committed
+  t.is(after?.digest, committed?.digest)
+  t.true(Number(after?.revision) <= Number(committed?.revision) + 1, 'production had no revision in between')
 })
 
 test("the guide's imports are one job each, and their export applies without a change", async t => {

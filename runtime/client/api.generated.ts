@@ -376,6 +376,9 @@ export interface Diff {
   readonly sets: ReadonlyArray<{
     readonly path: string
     readonly changes: ReadonlyArray<EntryDiff>
+    readonly kept?: ReadonlyArray<string>
+    /** with `kept`, whether every group has committed the other keys */
+    readonly restCommitted?: boolean
   }>
   readonly pruned?: ReadonlyArray<string>
   readonly documents?: ReadonlyArray<{
@@ -1119,6 +1122,11 @@ export interface Path {
     /** the path of the schema that validates this ConfigSet */
     readonly schema?: string
   }
+  /** the first 1,000 keys that differ from the last manifest */
+  readonly edited?: ReadonlyArray<{
+    readonly key: string
+    readonly op: "added" | "changed" | "removed"
+  }>
   /** warnings by key, for values that should be changed */
   readonly warnings?: { readonly [key: string]: string }
 }
@@ -1362,6 +1370,8 @@ export interface Request {
   readonly affects?: ReadonlyArray<string>
   /** the manifests. List responses omit manifests over 1 MiB */
   readonly documents?: string
+  /** whether the manifests keep edits */
+  readonly keepEdits?: boolean
   /** for a promotion, where its values ran. Editing the request removes it */
   readonly evidence?: {
     readonly from: {
@@ -3419,7 +3429,6 @@ export interface GetSearchParameters {
 }
 
 export interface PostApplyParameters {
-  readonly keepEdits?: boolean | undefined
   /** wait until this central has applied the journal up to this TIMELINE-SEQ */
   readonly index?: string | undefined
   /** perform a linearizable read */
@@ -3436,6 +3445,8 @@ export interface PostApplyParameters {
   readonly prune?: string | undefined
   /** prune even if more than half of these ConfigSets are deleted */
   readonly forcePrune?: boolean | undefined
+  /** keep each edited key that its manifest has not changed since the last apply */
+  readonly keepEdits?: boolean | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
@@ -3465,6 +3476,8 @@ export interface PostPlanParameters {
   readonly prune?: string | undefined
   /** prune even if more than half of these ConfigSets are deleted */
   readonly forcePrune?: boolean | undefined
+  /** keep each edited key that its manifest has not changed since the last apply */
+  readonly keepEdits?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3477,6 +3490,8 @@ export interface PostDiffParameters {
   readonly prune?: string | undefined
   /** prune even if more than half of these ConfigSets are deleted */
   readonly forcePrune?: boolean | undefined
+  /** keep each edited key that its manifest has not changed since the last apply */
+  readonly keepEdits?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -4316,6 +4331,8 @@ export interface PostRequestsParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** keep each edited key that its manifest has not changed since the last apply */
+  readonly keepEdits?: boolean | undefined
   readonly body: PostRequestsBody
 }
 
@@ -4348,6 +4365,8 @@ export interface PutRequestsIdParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** keep each edited key that its manifest has not changed since the last apply */
+  readonly keepEdits?: boolean | undefined
   readonly id: string
   readonly body: PutRequestsIdBody
 }
@@ -4412,6 +4431,8 @@ export interface PostRequestsPreviewParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** keep each edited key that its manifest has not changed since the last apply */
+  readonly keepEdits?: boolean | undefined
   readonly body: PostRequestsPreviewBody
 }
 

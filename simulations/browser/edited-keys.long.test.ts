@@ -18,7 +18,6 @@ testInBrowser("a ConfigSet's page marks the keys that differ from its last manif
   await user.waitForText('differs from its last manifest in 2 keys. Removed: banner.')
   const marked = user.page.locator('.entries li > :has(> .tag)')
   t.deepEqual(await marked.allInnerTexts(), ['checkout edited'])
-  await user.page.screenshot({ path: '/tmp/a-shot.png' })
   t.deepEqual(await user.accessibilityViolations(), [])
   await apply({ checkout: 'closed', limit: 10 })
   await marked.waitFor({ state: 'detached' })

@@ -87,7 +87,7 @@ export function mergeManifests(
   )
 }
 
-/** Returns the documents with the kept edits. A deleted ConfigSet stays deleted, unless its manifest has a new value. */
+/** Adds the kept edits. A deleted ConfigSet stays deleted, unless its manifest has a new value. */
 export function withKeptEdits(
   preparation: Preparation,
   documents: readonly ManifestDocument[],

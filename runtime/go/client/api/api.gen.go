@@ -1867,6 +1867,27 @@ func (e OfferEnginesBinary) Valid() bool {
 	}
 }
 
+// Defines values for PathEditedOp.
+const (
+	PathEditedOpAdded   PathEditedOp = "added"
+	PathEditedOpChanged PathEditedOp = "changed"
+	PathEditedOpRemoved PathEditedOp = "removed"
+)
+
+// Valid indicates whether the value is a known member of the PathEditedOp enum.
+func (e PathEditedOp) Valid() bool {
+	switch e {
+	case PathEditedOpAdded:
+		return true
+	case PathEditedOpChanged:
+		return true
+	case PathEditedOpRemoved:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for PolicyVerdictPoliciesPromisesScenesNodesIs.
 const (
 	PolicyVerdictPoliciesPromisesScenesNodesIsApplied  PolicyVerdictPoliciesPromisesScenesNodesIs = "applied"
@@ -3557,7 +3578,11 @@ type Diff struct {
 	Pruned []string `json:"pruned,omitempty"`
 	Sets   []struct {
 		Changes []EntryDiff `json:"changes"`
+		Kept    []string    `json:"kept,omitempty"`
 		Path    string      `json:"path"`
+
+		// RestCommitted with `kept`, whether every group has committed the other keys
+		RestCommitted *bool `json:"restCommitted,omitempty"`
 	} `json:"sets"`
 	Warnings []string `json:"warnings,omitempty"`
 
@@ -5558,7 +5583,13 @@ type PatchConfigPathListBody struct {
 
 // Path defines model for Path.
 type Path struct {
-	By    string `json:"by"`
+	By string `json:"by"`
+
+	// Edited the first 1,000 keys that differ from the last manifest
+	Edited []struct {
+		Key string       `json:"key"`
+		Op  PathEditedOp `json:"op"`
+	} `json:"edited,omitempty"`
 	Items []struct {
 		Key string `json:"key"`
 
@@ -5600,6 +5631,9 @@ type Path struct {
 	// Warnings warnings by key, for values that should be changed
 	Warnings map[string]string `json:"warnings,omitempty"`
 }
+
+// PathEditedOp defines model for Path.Edited.Op.
+type PathEditedOp string
 
 // PathUsage defines model for PathUsage.
 type PathUsage struct {
@@ -6829,10 +6863,13 @@ type Request struct {
 			Keys []string `json:"keys"`
 		} `json:"items"`
 	} `json:"evidence,omitempty"`
-	ID     string  `json:"id"`
-	Job    *string `json:"job,omitempty"`
-	Needed int64   `json:"needed"`
-	Plan   struct {
+	ID  string  `json:"id"`
+	Job *string `json:"job,omitempty"`
+
+	// KeepEdits whether the manifests keep edits
+	KeepEdits *bool `json:"keepEdits,omitempty"`
+	Needed    int64 `json:"needed"`
+	Plan      struct {
 		// Digest SHA-256
 		Digest *string `json:"digest"`
 	} `json:"plan"`
@@ -7669,6 +7706,9 @@ type PostApplyParams struct {
 
 	// ForcePrune prune even if more than half of these ConfigSets are deleted
 	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
+
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
@@ -8597,6 +8637,9 @@ type PostDiffParams struct {
 
 	// ForcePrune prune even if more than half of these ConfigSets are deleted
 	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
+
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -9738,6 +9781,9 @@ type PostPlanParams struct {
 	// ForcePrune prune even if more than half of these ConfigSets are deleted
 	ForcePrune *bool `form:"forcePrune,omitempty" json:"forcePrune,omitempty"`
 
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
+
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
@@ -10014,6 +10060,9 @@ type PostRequestsParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
+
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
@@ -10031,6 +10080,9 @@ type PostRequestsPreviewParams struct {
 
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -10061,6 +10113,9 @@ type PutRequestsIDParams struct {
 
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// KeepEdits keep each edited key that its manifest has not changed since the last apply
+	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -18868,6 +18923,18 @@ func NewPostApplyRequestWithBody(server string, params *PostApplyParams, content
 
 		}
 
+		if params.KeepEdits != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepEdits", *params.KeepEdits, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Urgent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -24394,6 +24461,18 @@ func NewPostDiffRequestWithBody(server string, params *PostDiffParams, contentTy
 		if params.ForcePrune != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "forcePrune", *params.ForcePrune, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeepEdits != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepEdits", *params.KeepEdits, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -31415,6 +31494,18 @@ func NewPostPlanRequestWithBody(server string, params *PostPlanParams, contentTy
 
 		}
 
+		if params.KeepEdits != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepEdits", *params.KeepEdits, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -33146,6 +33237,18 @@ func NewPostRequestsRequestWithBody(server string, params *PostRequestsParams, c
 
 		}
 
+		if params.KeepEdits != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepEdits", *params.KeepEdits, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -33253,6 +33356,18 @@ func NewPostRequestsPreviewRequestWithBody(server string, params *PostRequestsPr
 		if params.Fresh != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeepEdits != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepEdits", *params.KeepEdits, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -33461,6 +33576,18 @@ func NewPutRequestsIDRequestWithBody(server string, id string, params *PutReques
 		if params.Fresh != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.KeepEdits != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepEdits", *params.KeepEdits, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

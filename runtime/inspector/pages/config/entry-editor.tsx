@@ -91,7 +91,7 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
 function ManifestDifference({ edited }: Required<Pick<SetPage, 'edited'>>) {
   const removed = edited.filter(({ op }) => op === 'removed').map(({ key }) => key)
   return (
-    <p class="note">
+    <p class="quiet">
       This ConfigSet differs from its last manifest in {plural(edited.length, 'key')}.{' '}
       {removed.length > 0 && `Removed: ${namesText(removed)}. `}
       An apply without <code>--keep-edits</code> reverts the edits.

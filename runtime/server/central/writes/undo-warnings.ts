@@ -10,7 +10,7 @@ import { type DeferredWarnings, returningValueWarnings, type WrittenSet } from '
 import { entriesDigest } from './reversals.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 
-/** Returns the warnings about a job that is an undo, or meets an undo or an edit. `view` is the state before the job. */
+/** Returns the warnings about undos and edits for a job. `view` is the state before the job. */
 export function undoWarnings(
   view: StateView,
   principal: string,
