@@ -637,6 +637,7 @@ export interface Group {
     readonly revision?: number
     /** ISO 8601, UTC */
     readonly committedAt?: string
+    readonly otherJobs?: ReadonlyArray<string>
     /** the command that undoes the job; omitted if the job is an undo or cannot be undone */
     readonly undo?: string
   }

@@ -86,7 +86,9 @@ function stepRules(
   const first = history
     .eventsOf({ id: job }, 'rollout.waiting', 'rollout.started')
     .find(one => one.group === group && one.seq === seq)
-  const isNew = plan.groups.some(one => one.group === group && one.base === null)
+  const needsNoSoak = plan.groups.some(
+    one => one.group === group && (one.base === null || one.base.digest === one.generation.digest),
+  )
   const { soak = '0s' } = topology.groups.find(({ name }) => name === group)?.after ?? {}
   return {
     'names the groups that the job waits for':
@@ -98,7 +100,7 @@ function stepRules(
       plan.steps.flatMap(step => (upstream.some(one => step.target === `group/${one}`) ? step.id : [])),
     ),
     'has the declared soak time':
-      after === undefined || after.soakMs === durationMs(soak) || (isNew && after.soakMs === 0),
+      after === undefined || after.soakMs === durationMs(soak) || (needsNoSoak && after.soakMs === 0),
   }
 }
 

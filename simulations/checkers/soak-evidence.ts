@@ -70,8 +70,19 @@ function ignoredCrashes(history: SoakHistory, downstream: DownstreamRollout, com
   const untilMs = Math.min(start.atMs, soaking.atMs + downstream.soakMs * CLOCK_TOLERANCE) - NOTICE_MS
   const options = topology.groups.find(({ name }) => name === commit.group)?.policy.with
   const allowed = options?.maxRestarts ?? MAX_RESTARTS_DEFAULT
+  // A crash on a later candidate counts only once that candidate commits.
+  const committed = history
+    .ofType('group.committed')
+    .filter(
+      one =>
+        one.group === commit.group &&
+        one.atMs < untilMs &&
+        one.data['kind'] !== 'restore' &&
+        one.data['kind'] !== 'rollback',
+    )
   const crashes = runsOfChange(history, downstream, commit).filter(
-    ({ node, lifetime, toMs }) =>
+    ({ node, lifetime, toMs, snapshot }) =>
+      committed.some(({ revision }) => revision === snapshot.revision) &&
       lifetime.end === 'crash' &&
       lifetime.toMs === toMs &&
       toMs > fromMs &&

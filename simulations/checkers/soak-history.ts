@@ -1,3 +1,4 @@
+import { hasSameBundle } from './same-bundle.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 import type { GroupPlan } from '../cluster/topology.ts'
 import { type AcceptedJob, ChangeHistory, type JournalEvent } from './change-history.ts'
@@ -26,7 +27,7 @@ export interface DownstreamRollout {
 /** Adds what processes ran, and how jobs passed from group to group, to the history of changes. */
 export class SoakHistory extends ChangeHistory {
   readonly runs: readonly ProcessRun[]
-  /** Omits undos, urgent changes, rollbacks and a group's first revision. */
+  /** Omits undos, urgent changes, rollbacks, unchanged bundles and a group's first revision. */
   readonly downstreamRollouts: readonly DownstreamRollout[]
 
   constructor(evidence: Evidence) {
@@ -68,6 +69,7 @@ export class SoakHistory extends ChangeHistory {
     if (after === undefined || start === undefined || start.data['policy'] === '') return []
     const created = this.ofType('group.deleted').findLast(one => one.group === name && one.seq < start.seq)
     if ((this.commitBefore(name, start.seq)?.seq ?? 0) <= (created?.seq ?? 0)) return []
+    if (hasSameBundle(this.evidence, name, start.revision)) return []
     const commits = after.groups.flatMap(
       upstream =>
         this.eventsOf(job, 'group.committed').find(one => one.group === upstream && one.seq <= start.seq) ??

@@ -1,3 +1,4 @@
+import { hasSameBundle } from './same-bundle.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 import type { Evidence, Violation } from './evidence.ts'
 
@@ -8,7 +9,8 @@ const CLOCK_TOLERANCE = 0.9
  * Guarantee 16: if a job starts a rollout in a group and in a group before it, the earlier group committed that job's
  * change at least the soak time before. Rollbacks, skipped waits and a group's first revision are exempt.
  */
-export function upstreamFirst({ topology, records }: Evidence): Violation[] {
+export function upstreamFirst(evidence: Evidence): Violation[] {
+  const { topology, records } = evidence
   const events = records.flatMap(({ outputs, atMs }) => outputs.map(one => ({ ...one, atMs })))
   const starts = events.filter(({ type, data }) => type === 'rollout.started' && data['policy'] !== '')
   const exempt = new Set(
@@ -45,6 +47,7 @@ export function upstreamFirst({ topology, records }: Evidence): Violation[] {
             ({ data, atMs }) => data['job'] === job && data['group'] === upstream && atMs <= latestMs,
           ),
       )
+      .filter(() => !hasSameBundle(evidence, group, Number(start.data['revision'])))
       .map(upstream => ({
         promise: 16,
         what: `job ${job} started in ${group} before ${upstream} had run its change for the soak time`,

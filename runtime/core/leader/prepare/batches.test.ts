@@ -169,3 +169,15 @@ test('downstream groups wait for the retry of a rejected batch', async t => {
   t.deepEqual(statesOf(fleet, [job, bad]), ['succeeded', 'failed'])
   t.deepEqual(await fleet.valuesOf('pool'), [2, 2, 2])
 })
+
+test('a batch that failed requests stop is retried', async t => {
+  const fleet = await busy(t)
+  await fleet.core.apply(manifests('Policy mine { uses: guarded, with: { waves: [100%], bake: 1m } }'))
+  const jobs = await startBatch(fleet, 'edits', 'b')
+  for (let round = 0; round < 20; round++) {
+    fleet.core.verdict = (await fleet.values('web'))['b'] === 'bad' ? 'failed' : 'passed'
+    await fleet.accept(...GROUPS)
+    await fleet.wait(MINUTE / 2)
+  }
+  t.deepEqual(statesOf(fleet, jobs), ['succeeded', 'failed', 'succeeded'])
+})
