@@ -24,6 +24,7 @@ export type PolicyOptions = {
   readonly failureBudget?: Amount
   readonly quorum?: Amount
   readonly floor?: number | 'third'
+  readonly onRefusals?: 'warn' | 'rollback'
   readonly watchRequests?: boolean
   readonly checks?: readonly CborValue[]
   readonly checkEvery?: Duration

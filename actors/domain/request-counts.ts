@@ -15,6 +15,8 @@ export interface RequestCount {
   readonly total: number
   /** At most `total`. */
   readonly failed: number
+  /** The answers that neither succeeded nor failed, such as status 401. Older SDKs count them as successes. */
+  readonly refused?: number
 }
 
 /** The answer to the socket's `count` event: an instance's requests since its last answer. */
@@ -51,13 +53,23 @@ export interface RequestComparison {
 
 export const NO_REQUESTS: RequestCount = { total: 0, failed: 0 }
 
+/** Omits `refused` if it is zero, as the counts that older versions stored do. */
+export function requestCountOf(total: number, failed: number, refused: number): RequestCount {
+  return refused === 0 ? { total, failed } : { total, failed, refused }
+}
+
 export function sumOfRequests(counts: readonly RequestCount[]): RequestCount {
-  const sum = { total: 0, failed: 0 }
-  for (const { total, failed } of counts) {
-    sum.total += total
-    sum.failed += failed
+  let [total, failed, refused] = [0, 0, 0]
+  for (const one of counts) {
+    total += one.total
+    failed += one.failed
+    refused += one.refused ?? 0
   }
-  return sum
+  return requestCountOf(total, failed, refused)
+}
+
+export function successesOf({ total, failed, refused = 0 }: RequestCount): number {
+  return total - failed - refused
 }
 
 export function failureRateOf({ total, failed }: RequestCount): number {

@@ -2,6 +2,7 @@ import {
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
   type RequestCount,
+  requestCountOf,
   REQUESTS_PER_SLOT_MAX,
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
@@ -14,6 +15,7 @@ interface Bucket {
   readonly second: number
   total: number
   failed: number
+  refused: number
 }
 
 /**
@@ -34,7 +36,7 @@ export class RequestHistory {
   advanceTo(now: number): void {
     const buckets = this.#candidate ?? this.#committed
     for (let second = Math.max(this.#second, now - BUCKETS_MAX) + 1; second <= now; second++)
-      buckets.push({ second, total: 0, failed: 0 })
+      buckets.push({ second, total: 0, failed: 0, refused: 0 })
     buckets.splice(0, buckets.length - BUCKETS_MAX)
     this.#second = Math.max(this.#second, now)
   }
@@ -42,7 +44,7 @@ export class RequestHistory {
   startCandidate(second: number): void {
     this.advanceTo(second)
     this.#committed = this.#committed.filter(one => one.second < this.#second)
-    this.#candidate = [{ second: this.#second, total: 0, failed: 0 }]
+    this.#candidate = [{ second: this.#second, total: 0, failed: 0, refused: 0 }]
   }
 
   endCandidate(second: number, isCommitted: boolean): void {
@@ -52,14 +54,15 @@ export class RequestHistory {
   }
 
   /** Spreads a count evenly over the seconds from `since` to the last complete one. */
-  add({ total, failed }: RequestCount, since: number, isCandidate: boolean): void {
+  add({ total, failed, refused = 0 }: RequestCount, since: number, isCandidate: boolean): void {
     const seconds = Math.max(1, this.#second - since)
     for (const bucket of (isCandidate ? this.#candidate : this.#committed) ?? []) {
       const index = bucket.second - since
       if (index < 0 || index >= seconds) continue
       const share = (count: number): number =>
         Math.floor((count * (index + 1)) / seconds) - Math.floor((count * index) / seconds)
-      bucket.total += share(total - failed) + share(failed)
+      bucket.total += share(total - failed - refused) + share(failed) + share(refused)
+      bucket.refused += share(refused)
       bucket.failed += share(failed)
     }
   }
@@ -79,7 +82,9 @@ function slotsOf(buckets: readonly Bucket[]): readonly RequestCount[] {
   const newestFirst = buckets.toReversed()
   const length = Math.min(REQUEST_SLOTS_MAX, Math.ceil(buckets.length / SLOT_SECONDS))
   return Array.from({ length }, (_, slot) => {
-    const { total, failed } = sumOfRequests(newestFirst.slice(slot * SLOT_SECONDS, (slot + 1) * SLOT_SECONDS))
-    return { total: Math.min(total, REQUESTS_PER_SLOT_MAX), failed: Math.min(failed, REQUESTS_PER_SLOT_MAX) }
+    const sum = sumOfRequests(newestFirst.slice(slot * SLOT_SECONDS, (slot + 1) * SLOT_SECONDS))
+    const total = Math.min(sum.total, REQUESTS_PER_SLOT_MAX)
+    const failed = Math.min(sum.failed, total)
+    return requestCountOf(total, failed, Math.min(sum.refused ?? 0, total - failed))
   })
 }

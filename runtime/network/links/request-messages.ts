@@ -4,6 +4,7 @@ import {
   REQUEST_PROCESSES_MAX,
   REQUEST_SLOTS_MAX,
   type RequestCount,
+  requestCountOf,
   REQUESTS_PER_SLOT_MAX,
 } from '../../../actors/domain/request-counts.ts'
 import { LINK_TEXT_LENGTH_MAX } from './message-bounds.ts'
@@ -34,5 +35,10 @@ export function decodeRequestsAnswer(fields: MessageFields): RequestsAnswer {
 
 function decodeCount(fields: MessageFields): RequestCount {
   const total = fields.integer('total', 0, REQUESTS_PER_SLOT_MAX)
-  return { total, failed: fields.integer('failed', 0, total) }
+  const failed = fields.integer('failed', 0, total)
+  return requestCountOf(
+    total,
+    failed,
+    fields.has('refused') ? fields.integer('refused', 0, total - failed) : 0,
+  )
 }

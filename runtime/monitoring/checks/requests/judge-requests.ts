@@ -20,7 +20,7 @@ import {
   sumOfRequests,
 } from '../../../../actors/domain/request-counts.ts'
 import { type CheckResult, type Finding, worstOf } from '../evaluate-checks.ts'
-import { isElevated, isWorse } from './compare-rates.ts'
+import { isElevated, isWorse } from '../../../../actors/domain/compare-rates.ts'
 
 /** `unsupported` is an older agent. `silent` is a node that did not answer. */
 export type NodeAnswer = NodeRequests | 'unsupported' | 'silent'

@@ -1,6 +1,6 @@
 // Compares two failure rates. A difference counts only if it is both large and unlikely to be chance.
 
-import { failureRateOf, type RequestCount, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
+import { failureRateOf, type RequestCount, sumOfRequests } from './request-counts.ts'
 
 const RATE_FACTOR = 2
 const RATE_MARGIN = 0.01
