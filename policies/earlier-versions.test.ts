@@ -14,6 +14,7 @@ const RELEASED = {
   'gradual@3': '6ac2b510e72e8127',
   'gradual@4': '6071eaaf6268767d',
   'gradual@5': '1f5576603a6c4efa',
+  'gradual@6': 'e93b5ed534174c05',
 }
 
 test('released statecharts are unchanged, apart from their descriptions', t => {

@@ -65,8 +65,14 @@ const canary3 = withStates(withTimeout(canary, 3, timeoutWithoutHangs), 3, {
 
 const applied = { guard: 'offered-applied', target: 'applied' } as const
 
+/** This version pauses for unclear requests only at its timeout, and ignores a suspicion from a wait. */
+const gradual6 = withStates(gradual, 6, {
+  confirming: withoutFirstTransition('confirming'),
+  due: withoutFirstTransition('due'),
+})
+
 /** In this version, the nodes that no wave names get the candidate only at the commit. */
-const gradual5 = withStates(gradual, 5, {
+const gradual5 = withStates(gradual6, 5, {
   offering: { entry: [{ type: 'offer', params: { to: { nextOf: 'waves' } } }, 'activate'] },
   applied: withoutFirstTransition('applied'),
   promoting: withoutFirstTransition('promoting'),
@@ -192,4 +198,5 @@ export const earlierPolicies: readonly PolicyDefinition[] = [
   gradual3,
   gradual4,
   gradual5,
+  gradual6,
 ]

@@ -42,6 +42,7 @@ const LATER_DEFAULTS = {
   silenceTimeout: NO_SILENCE,
   maxRestarts: MAX_RESTARTS_DEFAULT,
   watchRequests: false,
+  onRefusals: 'warn' as const,
   skipEmptyWaves: false,
 }
 const observes = { actions: 'observe' } as const
@@ -74,7 +75,7 @@ function controlComparisonProblems(checks: CborValue): readonly OptionProblem[] 
  */
 export const gradual: PolicyDefinition = {
   name: 'gradual',
-  version: 6,
+  version: 7,
   agreedAs: { version: 1, defaults: { onTimeout: 'rollback' }, without: Object.keys(LATER_DEFAULTS) },
   summary: 'rolls out in waves, and commits when the last wave has stayed up for its bake time',
   options: {
@@ -91,6 +92,11 @@ export const gradual: PolicyDefinition = {
         type: 'boolean',
         description:
           'whether processes count their requests, and a wave in which more of them fail rolls back',
+      },
+      onRefusals: {
+        enum: ['warn', 'rollback'],
+        description:
+          'what happens if refusals, such as status 401, halve the share of successes. It needs `watchRequests`',
       },
       skipEmptyWaves: { type: 'boolean', description: 'whether a wave that adds no node is skipped' },
       ...checkOptions,
@@ -201,7 +207,9 @@ export const gradual: PolicyDefinition = {
       rebaking: rebaking('up', PROMOTE),
       up: { always: [{ guard: watchesRequests, target: 'confirming' }, { target: 'baked' }] },
       confirming: {
-        ...judgingRequests(PROMOTE, { passed: { target: 'baked' } }),
+        ...judgingRequests(PROMOTE, { passed: { target: 'baked' } }, [
+          { guard: 'requests-unclear', ...pauseAsUnclear },
+        ]),
         description: 'the bake continues until the requests of this wave show that it is no worse',
         after: { progressTimeout: 'overtime' },
       },
@@ -253,6 +261,7 @@ export const gradual: PolicyDefinition = {
       },
       due: {
         always: [
+          { guard: 'requests-suspect', target: 'confirming' },
           { guard: verdictIs('inconclusive'), target: 'undecided' },
           { guard: verdictIs('unknown'), target: 'undecided' },
           // A process may have restarted during the checks, or while the calendar was closed.

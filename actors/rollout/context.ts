@@ -112,7 +112,7 @@ export type RolloutEvent =
   /** A user resumes a rollout that started paused. */
   | { readonly type: 'START' }
   | { readonly type: 'FINISH' }
-  | { readonly type: 'UNDO'; readonly reason: string }
+  | { readonly type: 'UNDO'; readonly reason: string; readonly isVerdict?: true }
   /** Ends the rollout for a later job: a candidate is rolled back, and a committed revision stays. */
   | { readonly type: 'WITHDRAW'; readonly reason: string }
   | { readonly type: 'SUPERSEDED' }

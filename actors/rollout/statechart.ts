@@ -370,7 +370,8 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         activated: activate || committed || ran,
         committed,
         reason: reason ?? '',
-        ...(event.type === 'ROLL_BACK' && isRejection(context, event.reason) && { isRejected: true }),
+        ...((event.type === 'ROLL_BACK' || (event.type === 'UNDO' && event.isVerdict)) &&
+          isRejection(context, event.reason) && { isRejected: true }),
         ...(exposed && { exposed }),
         // An undo that a user requested must reach every node.
         ...(context.excused && reason !== 'rolled-back' && { excused: excusesForRestore(context.excused) }),

@@ -4,15 +4,21 @@ import {
   defineStatechart,
   type Stamped,
   type StateConfig,
+  type StepControl,
 } from '../../actors/domain/statechart.ts'
 import type { PolicyContext, PolicyEvent } from '../vocabulary/context.ts'
 import { durationMs, isDuration } from '../../actors/domain/duration.ts'
 import { SINCE } from '../../actors/domain/fold-version.ts'
-import type { Stamp } from '../../actors/domain/instruction.ts'
+import type { ActorEvent, Stamp } from '../../actors/domain/instruction.ts'
 import { policyGuards, progressSteps } from '../vocabulary/guards.ts'
 import { type OfferTo, plannedListOf, policyIntents } from '../vocabulary/intents.ts'
 import { statechartNameOf, type PolicyDefinition } from '../vocabulary/policy-definition.ts'
-import { withRequestResult } from '../vocabulary/request-record.ts'
+import {
+  type WatchResult,
+  withoutStatus,
+  withRequestResult,
+  withWatchResult,
+} from '../vocabulary/request-record.ts'
 import { BAKE_TIMEOUT_PARTS } from './bake-options.ts'
 import { withObserving } from './check-machine.ts'
 import { passLossGate } from './loss-gate.ts'
@@ -38,7 +44,8 @@ function statechartOfMachine(
     initialContext: input => input,
     // `check-machine.ts` validates the names in a custom policy.
     config: machine as never,
-    intercept: passLossGate,
+    intercept: (run, event) =>
+      event.type === 'REQUESTS_WATCHED' ? recordWatchResult(run, event) : passLossGate(run, event),
     guards: policyGuards,
     updates: {
       observe,
@@ -72,13 +79,23 @@ function statechartOfMachine(
   })
 }
 
+function recordWatchResult(run: StepControl<PolicyContext>, event: ActorEvent): void {
+  const { requests } = run.context
+  if (requests) run.update({ requests: withWatchResult(requests, event['result'] as unknown as WatchResult) })
+}
+
 function startRequestCheck(
-  { options, checksDueMs = 0 }: PolicyContext,
+  { options, requests, checksDueMs = 0 }: PolicyContext,
   { at }: Stamped,
 ): Partial<PolicyContext> {
   const every = String(options['checkEvery'])
   const isDue = isDuration(every) && at.timeMs >= checksDueMs
-  return { verdict: null, requestsSeq: at.seq, ...(isDue && { checksDueMs: at.timeMs + durationMs(every) }) }
+  return {
+    verdict: null,
+    requestsSeq: at.seq,
+    ...(requests?.status && { requests: withoutStatus(requests) }),
+    ...(isDue && { checksDueMs: at.timeMs + durationMs(every) }),
+  }
 }
 
 function markProgress({ counts }: PolicyContext): Partial<PolicyContext> {

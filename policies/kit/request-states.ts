@@ -17,6 +17,7 @@ export const pauseAsUnclear: Transition = {
 export function judgingRequests(
   PROMOTE: Transitions<PolicyNames>,
   exits: Partial<Record<ChecksVerdict, Transition>>,
+  first: readonly Transition[] = [],
 ): StateConfig<PolicyNames> {
   const leaving = OTHER_VERDICTS.filter(one => one in exits).map(one => ({
     guard: verdictIs(one),
@@ -25,7 +26,7 @@ export function judgingRequests(
   const guards = OTHER_VERDICTS.filter(one => !(one in exits)).map(verdictIs)
   return {
     initial: 'checking',
-    always: [tooManyFailed, checkFailed, ...leaving],
+    always: [...first, tooManyFailed, checkFailed, ...leaving],
     on: { FACTS: { actions: 'observe' }, CHECKED: { actions: 'observe' }, PAUSE, ABORT, PROMOTE },
     states: {
       checking: {

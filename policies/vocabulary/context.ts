@@ -5,7 +5,7 @@ import type { Counts } from '../../actors/domain/counts.ts'
 import type { ActorEvent } from '../../actors/domain/instruction.ts'
 import type { Losses } from '../../actors/domain/places.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
-import type { RequestRecord, RequestResult } from './request-record.ts'
+import type { RequestRecord, RequestResult, WatchResult } from './request-record.ts'
 
 /** The inputs of a policy's decisions: its options, the latest counts and the results of its requests. */
 export interface PolicyContext {
@@ -120,7 +120,7 @@ export type PolicyEvent =
 
 declare module '../../actors/domain/instruction.ts' {
   interface Events {
-    readonly 'policy-run': PolicyEvent
+    readonly 'policy-run': PolicyEvent | { readonly type: 'REQUESTS_WATCHED'; readonly result: WatchResult }
   }
   interface Inputs {
     readonly 'policy-run': Pick<

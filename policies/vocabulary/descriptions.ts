@@ -49,6 +49,8 @@ export const GUARD_DESCRIPTIONS: Readonly<Record<keyof typeof policyGuards, Desc
       'a node has staged, applied or rejected the candidate since the last `mark-progress`. A reconnect does not count',
   },
   'heard-news': { means: 'the old name of `made-progress`', isDeprecated: true },
+  'requests-unclear': { means: 'the last `check-requests` found failures that more time will not explain' },
+  'requests-suspect': { means: 'the requests may have got worse since the last `check-requests`' },
   'verdict-is': {
     means: 'the last `check` returned this verdict',
     params: { is: '`passed`, `failed`, `inconclusive` or `unknown`' },

@@ -74,6 +74,8 @@ export const policyGuards = {
   /** The last `check` returned this verdict. */
   'verdict-is': ({ verdict }: PolicyContext, _: unknown, { is }: { readonly is: ChecksVerdict }) =>
     verdict === is,
+  'requests-unclear': ({ requests }: PolicyContext) => requests?.status === 'unclear',
+  'requests-suspect': ({ requests }: PolicyContext) => requests?.status === 'suspect',
   /** The last calendar check allows a rollout to start. */
   'calendar-open': ({ calendar }: PolicyContext) => calendar?.open === true,
   'calendar-closed': ({ calendar }: PolicyContext) => calendar?.open === false,

@@ -5,12 +5,47 @@ import { type RequestComparison, sumOfRequests } from '../../actors/domain/reque
 /** Above this number of samples, neighbours within a wave are merged. */
 const SAMPLES_MAX = 120
 
-/** The result of one request check. */
+/** What the judge knows about a process beyond the three minutes that agents retain. */
+export interface ProcessMemory {
+  readonly process: string
+  /** Its good responses with the candidate, up to the required number. */
+  readonly answers: number
+  readonly hasFailed: boolean
+  /** Its successes per slot before failures from which it has not recovered. */
+  readonly lostPace?: number
+}
+
+export type RequestMemory = Readonly<Record<'wave' | 'earlier', readonly ProcessMemory[]>>
+
+/**
+ * - `pending`: the wave needs more time or requests, and nothing is suspect.
+ * - `unclear`: more time will not help, so a person must decide.
+ * - `suspect`: the requests got worse while the rollout waited.
+ */
+export type RequestStatus = 'pending' | 'unclear' | 'suspect'
+
+export interface UnjudgedProcess {
+  readonly process: string
+  /** False if it has never counted a request. */
+  readonly hasCounts: boolean
+}
+
+/** The result of one request check. Its optional fields exist since fold version 27. */
 export interface RequestResult {
   readonly latest: RequestComparison
   readonly finding: string
   /** The wave had too few requests, so only its uptime is evidence. */
   readonly isUnjudged: boolean
+  readonly unjudged?: readonly UnjudgedProcess[]
+  readonly status?: RequestStatus | undefined
+  /** Describes refusals that did not stop the change. */
+  readonly warning?: string
+  readonly memory?: RequestMemory
+}
+
+/** A changed verdict on a rollout that waits. */
+export interface WatchResult extends Pick<RequestResult, 'finding' | 'warning' | 'memory'> {
+  readonly isSuspect: boolean
 }
 
 export interface RequestSample extends RequestComparison {
@@ -19,23 +54,33 @@ export interface RequestSample extends RequestComparison {
   readonly wave: number
 }
 
-export interface RequestRecord {
+export interface RequestRecord extends Pick<RequestResult, 'status' | 'warning' | 'memory'> {
   /** Oldest first. */
   readonly samples: readonly RequestSample[]
   /** The worst finding of the last check. */
   readonly finding: string
   /** The waves whose last check was unjudged. */
   readonly unjudgedWaves: readonly number[]
+  /** The processes that the last check of each wave could not judge. */
+  readonly unjudged?: readonly (UnjudgedProcess & { readonly wave: number })[]
 }
 
 export function withRequestResult(
   record: RequestRecord | undefined,
-  { latest, finding, isUnjudged }: RequestResult,
+  { latest, finding, isUnjudged, unjudged, ...rest }: RequestResult,
   wave: number,
   atMs: number,
 ): RequestRecord {
   const { samples = [], unjudgedWaves = [] } = record ?? {}
+  const earlier = record?.unjudged?.filter(one => one.wave !== wave) ?? []
   return {
+    ...(record?.warning !== undefined && { warning: record.warning }),
+    ...rest,
+    // A verdict that the loss gate deferred is older than a suspicion.
+    ...(record?.status === 'suspect' && { status: record.status }),
+    ...(unjudged && {
+      unjudged: [...earlier, ...unjudged.map(one => ({ ...one, wave }))].slice(0, SAMPLES_MAX),
+    }),
     samples: [
       ...(samples.length < SAMPLES_MAX ? samples : withClosestMerged(samples)),
       { ...latest, wave, atMs },
@@ -45,6 +90,14 @@ export function withRequestResult(
       -SAMPLES_MAX,
     ),
   }
+}
+
+export function withWatchResult(record: RequestRecord, { isSuspect, ...result }: WatchResult): RequestRecord {
+  return { ...withoutStatus(record), ...result, ...(isSuspect && { status: 'suspect' }) }
+}
+
+export function withoutStatus({ status: _, ...record }: RequestRecord): RequestRecord {
+  return record
 }
 
 /** Merges the two neighbours of one wave that cover the least time. Without such a pair, drops the oldest sample. */

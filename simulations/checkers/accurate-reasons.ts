@@ -92,10 +92,14 @@ function rejectionRules(
     .filter(one => one.group === group && one.revision === revision && one.seq <= seq)
   const isNamed = ({ data }: JournalEvent): boolean =>
     reason.includes(`${String(data['node'])}: ${String(data['reason'])}`)
+  const step = history.stepAt(group, seq - 1)
+  const excusable = step ? history.excusableNodes(step) : []
   const earlier = rejections.filter(one => one.seq < seq).slice(0, NAMED_MAX)
   const named = history.evidence.topology.nodes.filter(({ name }) => reason.includes(` ${name}: `))
   return {
-    'quotes the first rejections': rejections.some(isNamed) && earlier.every(isNamed),
+    'quotes the first rejections':
+      rejections.some(isNamed) &&
+      earlier.every(one => isNamed(one) || excusable.includes(String(one.data['node']))),
     'names only nodes that rejected, and at most three':
       named.length <= NAMED_MAX &&
       named.every(({ name }) => rejections.some(({ data }) => data['node'] === name)),

@@ -78,7 +78,7 @@ export class SimulatedProcess {
   readonly options: ProcessOptions
   /** The revision with which many requests fail. */
   failingRevision: number | undefined
-  readonly traffic: { perSecond: number; failureRate: number }
+  readonly traffic: { perSecond: number; failureRate: number; refusalRate?: number }
   #passesProbe = true
   #isHung = false
   #runs = 0

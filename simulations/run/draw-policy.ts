@@ -127,6 +127,7 @@ function drawPacing(random: SeededRandom, has: HasFeature): Options {
     ...someOf(random, {
       silenceTimeout: ['9s', '0s'],
       watchRequests: [true, false],
+      onRefusals: ['warn', 'rollback'],
       skipEmptyWaves: [true, false],
       promote: has('promotion') ? ['manual', 'manual', 'once', 'once'] : ['automatic'],
     }),

@@ -68,7 +68,7 @@ export interface TimelinePhase extends Infer<typeof phase> {}
 const check = object({ ...recorded, verdict: text(), findings: array(text()) })
 export interface TimelineCheck extends Infer<typeof check> {}
 
-const requestCount = object({ total: integer, failed: integer })
+const requestCount = object({ total: integer, failed: integer }, { refused: integer })
 const requestSample = object({
   ...recorded,
   wave: integer,

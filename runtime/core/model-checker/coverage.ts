@@ -32,8 +32,8 @@ interface WatchedGuard {
 type Transitions = NonNullable<StateConfig['always']>
 type Guard = (context: never, event: never, params: unknown) => boolean
 
-/** These guards have the same result in every run by design. */
-const CONSTANT_GUARDS = ['option-is', 'option-given']
+/** These guards have the same result in every run by design. The model has no request counts. */
+const CONSTANT_GUARDS = ['option-is', 'option-given', 'requests-unclear', 'requests-suspect']
 
 /** Instruments a policy's statechart to record entered states and guard results, without changing its behavior. */
 export class Coverage {

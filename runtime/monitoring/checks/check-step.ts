@@ -31,9 +31,8 @@ import { resolveNamedCheck } from './named-checks.ts'
 import type { RunProbe, ProbeResult } from './probes/probe.ts'
 import { gatherEvidence } from './prometheus/gather-evidence.ts'
 import type { QueryPrometheus } from './prometheus/prometheus.ts'
-import { judgeRequests } from './requests/judge-requests.ts'
+import { judgeRollout } from './requests/judge-rollout.ts'
 import type { RequestPoll } from './requests/request-poll.ts'
-import { sampleNodes } from './requests/sample-nodes.ts'
 
 export interface CheckStepOptions {
   readonly view: StateView
@@ -112,15 +111,14 @@ function checkedEvent({ verdict, findings, requests }: StepResult) {
 }
 
 async function checkRequests(options: CheckStepOptions, effect: CheckEffect): Promise<StepResult> {
-  const { group, revision, lastMs: bakeMs = 0 } = effect
-  const nodes = sampleNodes(options.view, group, revision)
-  const [wave, controls] = await Promise.all([
-    options.requests.ask(group, revision, nodes.wave),
-    options.requests.ask(group, revision, nodes.controls),
-  ])
-  const { latest, isUnjudged, ...own } = judgeRequests({ bakeMs, wave, controls })
-  const other = own.verdict === 'failed' ? own : await runChecks(options, effect)
-  const requests = { latest, isUnjudged, finding: own.findings[0] ?? '' }
+  const { verdict, findings, status, ...result } = await judgeRollout(options, effect)
+  const own = { verdict, findings }
+  const other = verdict === 'failed' ? own : await runChecks(options, effect)
+  const requests = {
+    ...result,
+    ...(status && other.verdict !== 'failed' && { status }),
+    finding: findings[0] ?? '',
+  }
   return { ...(other.verdict === 'failed' ? other : own), requests }
 }
 

@@ -14,6 +14,7 @@ import { parseCause } from '../../core/leader/parse-cause.ts'
 import {
   alreadyFailingText,
   type GroupFailure,
+  isReverted,
   lastChange,
   suspectOf,
   withSuspect,
@@ -21,6 +22,7 @@ import {
 
 /** Maximum length of a reason in an alert. Reasons contain text from processes and are sent to webhooks. */
 const ALERT_REASON_LENGTH_MAX = 500
+const REFUSALS_ALERT_MS = 3_600_000
 
 /**
  * Derives rollout alerts from the state: a group's last change was rolled back or needs manual action, or the group is
@@ -36,6 +38,7 @@ export function watchRollouts(
   const ofGroups = groups.flatMap(record => [
     ...failedRollout(view, record, open, failures.get(contextOf(record).name)),
     ...waitingRollout(view, record),
+    ...refusedRequests(view, record, wallMs),
     ...degradedGroup(view, record, failures.get(contextOf(record).name), wallMs),
   ])
   return [...ofGroups, ...pausedWaits(view)]
@@ -93,6 +96,27 @@ function failedRollout(
       },
     },
   ]
+}
+
+/** Central does not know when the refusals end, so the alert lasts for a fixed time after the commit. */
+function refusedRequests(view: StateView, record: ActorRecord<'group'>, wallMs: number): Anomaly[] {
+  const group = contextOf(record)
+  const recent = group.revisions.filter(
+    ({ outcome, atMs }) =>
+      outcome === 'pending' || (outcome === 'committed' && wallMs - atMs < REFUSALS_ALERT_MS),
+  )
+  return recent.flatMap(change => {
+    const [{ name }, { revision, job }] = [group, change]
+    const warning = contextAt(view, policyRunAddress(name, revision))?.requests?.warning
+    if (warning === undefined || isReverted(view, group, { job, revision })) return []
+    return {
+      kind: 'refused-requests',
+      subject: rolloutAddress(name, revision),
+      severity: 'warning',
+      summary: `revision ${revision} of ${name} refuses requests: ${bounded(warning)}. If that is not intended, run ${stopCommand(view, name, change)}`,
+      evidence: { group: name, revision, job, reasons: [bounded(warning)] },
+    } as const
+  })
 }
 
 function waitingRollout(view: StateView, record: ActorRecord<'group'>): Anomaly[] {

@@ -1,3 +1,4 @@
+import { watchWaitingRollouts } from '../../monitoring/checks/requests/watch-waiting.ts'
 import { versionSkewCondition } from '../../monitoring/health/version-skew.ts'
 import type { Control } from '../../core/contract/control.ts'
 import type { RunningLeader } from '../../core/leader/leader.ts'
@@ -63,6 +64,8 @@ export async function composeLeader(
   const gossip =
     member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
   if (gossip !== undefined) closers.push(() => gossip.stop())
+  if (history.recoveryControl === undefined)
+    closers.push(watchWaitingRollouts({ leader, requests: checks.requests, clock, logger }))
   const appsRegistry = new AppsRegistry({ clock, view: () => leader.view })
   const term = { leader, options, closers, isRecoveryMode: history.recoveryControl !== undefined }
   const leading = registry.modules.flatMap(module => module.lead?.(term) ?? [])

@@ -34,6 +34,7 @@ const PRODUCTION_POLICY: PolicyPlan = {
     failureBudget: '5%',
     progressTimeout: '15m',
     onTimeout: 'rollback',
+    onRefusals: 'rollback',
   },
 }
 const STAGING_POLICY: PolicyPlan = {

@@ -1,3 +1,4 @@
+import { SUCCESS_BOUNDARIES } from './success-boundaries.ts'
 import type { SeededRandom } from '../../../runtime/lib/ports/seeded-random.ts'
 import type { GroupPlan, NodePlan, PolicyPlan, Topology } from '../../cluster/topology.ts'
 import { SERVICE, WORKER } from '../platforms.ts'
@@ -11,9 +12,13 @@ import { REQUEST_BOUNDARIES } from './request-boundaries.ts'
 export type Boundaries = ReadonlyMap<string, Boundary>
 
 export const BOUNDARIES: Boundaries = new Map(
-  [...POLICY_BOUNDARIES, ...PROCESS_BOUNDARIES, ...REQUEST_BOUNDARIES, ...NODE_BOUNDARIES].map(
-    (boundary, index) => [`b${index + 1}`, boundary],
-  ),
+  [
+    ...POLICY_BOUNDARIES,
+    ...PROCESS_BOUNDARIES,
+    ...REQUEST_BOUNDARIES,
+    ...SUCCESS_BOUNDARIES,
+    ...NODE_BOUNDARIES,
+  ].map((boundary, index) => [`b${index + 1}`, boundary]),
 )
 
 const PARTS = 5

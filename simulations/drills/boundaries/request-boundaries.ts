@@ -11,10 +11,10 @@ const fail = ({ traffic }: SimulatedProcess) => (traffic.failureRate = 0.3)
 const idle = ({ traffic }: SimulatedProcess) => (traffic.perSecond = 0)
 const onLoad = onFirst(1, [0], fail)
 
-function already(act: (service: SimulatedProcess) => unknown) {
+function already(act: (service: SimulatedProcess) => unknown, seconds = 35) {
   return ({ services, wait }: Stage) => {
     services.forEach(act)
-    return wait(35)
+    return wait(seconds)
   }
 }
 
@@ -65,7 +65,12 @@ export const REQUEST_BOUNDARIES: readonly Boundary[] = [
     ...expect('commits', 0, 1),
   },
   { ...GUARDED, title: 'requests fail as before', before: already(fail), ...expect('commits', 20, 32) },
-  { ...GUARDED, title: 'a service is idle as before', before: already(idle), ...expect('commits', 20, 32) },
+  {
+    ...GUARDED,
+    title: 'a service is idle as before',
+    before: already(idle, 185),
+    ...expect('commits', 20, 32),
+  },
   {
     ...GUARDED,
     title: 'requests also fail on the other nodes',

@@ -101,6 +101,11 @@ export const controlCommand: CommandHandler<ControlBody> = (view, input, at, pos
     const message = `cannot ${action}: the rollout of group ${group} is paused. To start it, run konor rollout resume ${group}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group, state: 'paused' }, audit)
   }
+  const { requests, pauseReason } = contextAt(view, run) ?? {}
+  if (action === 'promote' && requests?.status === 'suspect' && pauseReason === undefined) {
+    const message = `cannot promote the rollout of group ${group} while its requests may be worse: konor rollout status ${group} has the rates. To continue anyway, pause and resume it first`
+    return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group }, audit)
+  }
   if (action === 'resume' && waitsForNodes(contextAt(view, rollout))) {
     const instructions = [send(rollout, { type: 'REFILL' }), send(run, { type: 'RESUME' })]
     return { audit, reply: null, instructions, whenAccepted }

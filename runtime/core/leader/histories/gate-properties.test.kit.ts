@@ -34,6 +34,11 @@ export function* wholeJobs(evidence: Evidence): Iterable<string> {
       const writer = evidence.numbered(value)
       // A value that a later request repeats also belongs to that request.
       if (writer === undefined || evidence.isRequested(key, value, writer.at, at)) continue
+      // After `rollout undo` has brought an undone job back, the values of its undo are the newer ones.
+      const [undone] = evidence
+        .between(writer.at, at, 'job undo')
+        .filter(one => evidence.targetOf(one) === writer)
+      if (undone !== undefined && evidence.between(undone.at, at, 'rollout undo').length > 0) continue
       // `config undo` asks for one path only, so it is a newer change than a job of several paths.
       const restored = evidence
         .between(writer.at, at, 'config undo')

@@ -158,7 +158,9 @@ export function* takeover(evidence: Evidence): Iterable<string> {
         .some(stop => evidence.family(evidence.targetOf(stop)).includes(one))
     )
       yield `${nameOf(one)} ${one.end?.state}, but its successor ${nameOf(owner)} ${owner.end?.state}`
-    if (taken.length > 0 && !one.behind && !taken.some(other => evidence.sharesKey(one, other)))
+    // A queued job is tied to the job ahead of it.
+    const tied = [...taken, ...taken.flatMap(({ behind = '' }) => evidence.requestOf(behind) ?? [])]
+    if (taken.length > 0 && !one.behind && !tied.some(other => evidence.sharesKey(one, other)))
       yield `${nameOf(one)} takes over a job of other keys`
   }
 }

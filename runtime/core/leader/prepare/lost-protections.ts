@@ -37,6 +37,7 @@ const MACHINE_OPTIONS: ReadonlySet<string> = new Set<PolicyOptionName>([
   'maxRestarts',
   'checks',
   'watchRequests',
+  'onRefusals',
   'quorum',
   'floor',
   'every',
@@ -63,6 +64,7 @@ const OPTIONS: readonly (readonly [option: PolicyOptionName, loss: string, isWea
       ),
   ],
   ['watchRequests', 'no check of failed requests', (before, after) => before === true && after !== true],
+  ['onRefusals', 'no rollback on refusals', (before, after) => before === 'rollback' && after === 'warn'],
   ['maxRestarts', 'a larger maxRestarts', isLarger],
   [
     'checks',

@@ -17,8 +17,29 @@ interface FailureRatesProps {
   readonly x: (at: string) => number
 }
 
-/** Plots the failure rates of the nodes with and without the change, on the time axis of the rollout. */
+/** Plots the failures and refusals of the nodes with and without the change, on the time axis of the rollout. */
 export function FailureRates({ timeline, x }: FailureRatesProps) {
+  const asFailures = ({ total, refused = 0 }: RequestCount): RequestCount => ({ total, failed: refused })
+  const refusals = (timeline.requests ?? []).map(one => ({
+    ...one,
+    changed: asFailures(one.changed),
+    unchanged: asFailures(one.unchanged),
+  }))
+  return (
+    <>
+      <Rates timeline={timeline} x={x} verb="Failed" />
+      {refusals.some(({ changed, unchanged }) => changed.failed + unchanged.failed > 0) && (
+        <Rates timeline={{ ...timeline, requests: refusals }} x={x} verb="Refused" />
+      )}
+    </>
+  )
+}
+
+interface RatesProps extends FailureRatesProps {
+  readonly verb: 'Failed' | 'Refused'
+}
+
+function Rates({ timeline, x, verb }: RatesProps) {
   const { requests = [] } = timeline
   const counts = requests.flatMap(({ changed, unchanged }) => [changed, unchanged])
   if (counts.every(({ total }) => total === 0)) return null
@@ -27,14 +48,14 @@ export function FailureRates({ timeline, x }: FailureRatesProps) {
   const summaries = starts.map(({ wave }) => {
     const own = requests.filter(one => one.wave === wave)
     const rates = SIDES.map(
-      ([side, label]) => `${rateText(sumOfRequests(own.map(one => one[side])))} ${label}`,
+      ([side, label]) => `${rateText(sumOfRequests(own.map(one => one[side])), verb)} ${label}`,
     )
     return `Wave ${wave}: ${rates.join(', ')}.`
   })
   return (
-    <div class="course-row rates" role="img" aria-label={`Failed requests. ${summaries.join(' ')}`}>
+    <div class="course-row rates" role="img" aria-label={`${verb} requests. ${summaries.join(' ')}`}>
       <div class="row-label">
-        <strong>Failed requests</strong>
+        <strong>{verb} requests</strong>
         {SIDES.map(([side, label]) => (
           <span key={side} class={side}>
             <svg width="22" height="8">
@@ -64,7 +85,7 @@ export function FailureRates({ timeline, x }: FailureRatesProps) {
           </g>
         ))}
         {SIDES.toReversed().map(([side]) => (
-          <Series key={side} timeline={timeline} x={x} side={side} top={top} />
+          <Series key={side} timeline={timeline} x={x} side={side} top={top} verb={verb} />
         ))}
       </svg>
     </div>
@@ -77,7 +98,8 @@ function Series({
   x,
   side,
   top,
-}: FailureRatesProps & { readonly side: Side; readonly top: number }) {
+  verb,
+}: RatesProps & { readonly side: Side; readonly top: number }) {
   const y = (count: RequestCount): string => `${100 - (10_000 * failureRateOf(count)) / top}%`
   return (
     <g class={side}>
@@ -90,7 +112,7 @@ function Series({
           !phases.some(one => one.waitsFor === 'person' && one.seq >= last.seq && one.seq < seq)
         return (
           <g key={index}>
-            <title>{rateText(count)}</title>
+            <title>{rateText(count, verb)}</title>
             {isJoined && <line x1={`${x(last.at)}%`} y1={y(last[side])} x2={`${x(at)}%`} y2={y(count)} />}
             <circle cx={`${x(at)}%`} cy={y(count)} r={side === 'changed' ? 2 : 3.5} />
           </g>
@@ -100,7 +122,7 @@ function Series({
   )
 }
 
-function rateText(count: RequestCount): string {
+function rateText(count: RequestCount, verb: string): string {
   if (count.total === 0) return 'no requests'
-  return `${Number((100 * failureRateOf(count)).toFixed(1))}% of ${plural(count.total, 'request')} failed`
+  return `${Number((100 * failureRateOf(count)).toFixed(1))}% of ${plural(count.total, 'request')} ${verb.toLowerCase()}`
 }

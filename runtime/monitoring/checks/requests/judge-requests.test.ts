@@ -24,6 +24,11 @@ const failing = changed(slots(30, 5))
 const flapping = [...slots(10, 0), ...slots(10, 50), ...slots(10, 0)]
 const outage = { controls: [unchanged(slots(180, 50))] }
 
+const ejected = (seconds: number) => changed([...slots(seconds - 5, 0, 10), ...slots(5, 3, 13)])
+const refusing = (refused: number, total = 50) =>
+  changed(slots(30, 0, total).map(one => ({ ...one, refused })))
+const strict = { onRefusals: 'rollback' } as const
+
 const CASES: readonly (readonly [string, string, ...Parameters<typeof judge>])[] = [
   ['a wave that is no worse', 'passed', changed(slots(30, 0))],
   ['the fix for an outage', 'passed', changed(slots(30, 0), slots(180, 50)), outage],
@@ -57,6 +62,22 @@ const CASES: readonly (readonly [string, string, ...Parameters<typeof judge>])[]
   ['a shared outage', 'unknown', changed(slots(60, 50)), outage],
   ['requests that stopped', 'unknown', changed(slots(30, 0, 0))],
   ['requests that stopped after a while', 'unknown', changed([...slots(10, 0, 0), ...slots(20, 0)])],
+  ['55 s after an ejection', 'inconclusive', ejected(55)],
+  ['60 s after an ejection', 'failed', ejected(60)],
+  ['an ejection in the last wave', 'unknown', ejected(60), { controls: [] }],
+  ['less traffic without failures', 'passed', changed(slots(60, 0, 10))],
+  ['refusals by default', 'passed', refusing(50)],
+  ['refusals that halve the successes', 'failed', refusing(25), strict],
+  ['fewer refusals', 'passed', refusing(24), strict],
+  ['refusals without other nodes', 'passed', refusing(40), { ...strict, controls: [] }],
+  ['a crawler beside the usual successes', 'passed', refusing(450, 500), strict],
+  ['failures of an earlier wave', 'failed', changed(slots(30, 0)), { earlier: [failing] }],
+  [
+    'an earlier wave that became idle',
+    'passed',
+    changed(slots(30, 0)),
+    { earlier: [changed(slots(60, 0, 0)), 'silent'] },
+  ],
   ['a silent canary', 'unknown', 'silent'],
   ['mostly failures, with nothing to compare', 'unknown', changed(slots(30, 50), []), { controls: [] }],
 ]
@@ -65,20 +86,13 @@ for (const [situation, verdict, ...evidence] of CASES)
   test(`the verdict on ${situation} is ${verdict}`, t =>
     t.like(judge(...evidence), { verdict, isUnjudged: false }))
 
-test('the reason for a rollback has the rates, and names --urgent', t => {
-  t.regex(
-    judge(failing).findings.join(),
-    /^web failed 10% of 300 .* 0% on nodes without it and 0% before.*--urgent$/,
-  )
+test('the reason for a rollback has the rates', t => {
+  t.regex(judge(failing).findings.join(), /^web failed 10% of 300 .* 0% on nodes without it and 0% before$/)
 })
 
-test('uptime decides for an older agent, an idle process, and one whose batch has ended', t => {
+test('uptime decides for an older agent and an idle process', t => {
   const idle = slots(30, 0, 0)
-  for (const node of [
-    'unsupported',
-    changed(idle, idle),
-    changed(idle, [...slots(5, 0, 900), ...slots(175, 0, 0)]),
-  ] as const) {
+  for (const node of ['unsupported', changed(idle, idle)] as const) {
     t.like(judge(node), { verdict: 'passed', isUnjudged: true })
     t.regex(judge(node).findings.join(), /uptime decides/)
   }
@@ -106,4 +120,28 @@ test('a canary that goes offline in an extended bake is asked until its place is
   }
   t.deepEqual([waveOf('left'), waveOf('lost')], [['n1'], ['n1']])
   t.deepEqual([waveOf('vacant'), waveOf('lost', ['n1'])], [[], []])
+})
+
+test('a quiet wave waits three minutes for its answers, and remembers older ones', t => {
+  const baseline = [...slots(60, 0, 0), ...slots(20, 0, 1)]
+  const after = (seconds: number, first: RequestCount[]) => {
+    const { memory } = judge(changed(first, baseline))
+    const idle = { process: 'web', recent: slots(180, 0, 0), baseline }
+    const { verdict, status } = judge({ candidateMs: seconds * 1_000, processes: [idle] }, { memory })
+    return status ?? verdict
+  }
+  t.deepEqual(
+    [after(205, slots(10, 0, 1)), after(205, slots(15, 0, 1)), after(210, []), after(210, slots(5, 1, 1))],
+    ['pending', 'passed', 'passed', 'unclear'],
+  )
+})
+
+test('an ejection stays suspect after its failures have aged out, until the pace returns', t => {
+  const { memory } = judge(ejected(30))
+  t.is(judge(changed(slots(180, 0, 24)), { memory }).status, 'unclear')
+  t.is(judge(changed(slots(180, 0, 25)), { memory }).verdict, 'passed')
+})
+
+test('a healthy wave is pending at first, which is no suspicion', t => {
+  t.like(judge(changed(slots(10, 0))), { verdict: 'inconclusive', status: 'pending' })
 })

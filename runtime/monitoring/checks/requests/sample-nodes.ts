@@ -14,13 +14,16 @@ export const SAMPLED_NODES_MAX = 100
 
 export interface SampledNodes {
   readonly wave: readonly string[]
+  readonly earlier: readonly string[]
   readonly controls: readonly string[]
+  /** The names of the processes that run on the wave's nodes. */
+  readonly processes: readonly string[]
 }
 
-/** Earlier waves would dilute the failures of this one. They stand in only if it added no node with a process. */
+/** Earlier waves are a separate pool, so that neither dilutes the other. They stand in for a wave without a process. */
 export function sampleNodes(view: StateView, group: string, revision: Revision): SampledNodes {
   const rollout = contextAt(view, rolloutAddress(group, revision))
-  if (rollout === undefined) return { wave: [], controls: [] }
+  if (rollout === undefined) return { wave: [], earlier: [], controls: [], processes: [] }
   const nodes = view
     .listBelow(`sub/${group}/`)
     .filter(one => isInState(one, 'following'))
@@ -40,9 +43,15 @@ export function sampleNodes(view: StateView, group: string, revision: Revision):
     )
     .map(({ node }) => node)
     .filter(node => rollout.roster?.passed !== null && !includesSorted(passed, node))
-  const standIns = (): readonly string[] =>
-    absent.length > 0 ? absent.slice(0, SAMPLED_NODES_MAX) : sampleOf(changed)
-  return { wave: added.length > 0 ? sampleOf(added) : standIns(), controls: sampleOf(unchanged) }
+  const standsIn = added.length + absent.length === 0
+  const judged = standsIn ? changed : added
+  const running = judged.flatMap(({ known = [] }) => known).filter(({ state }) => state === 'running')
+  return {
+    wave: judged.length > 0 ? sampleOf(judged) : absent.slice(0, SAMPLED_NODES_MAX),
+    earlier: standsIn ? [] : sampleOf(changed.filter(({ node }) => includesSorted(passed, node))),
+    controls: sampleOf(unchanged),
+    processes: [...new Set(running.map(({ process }) => process))].sort(),
+  }
 }
 
 /** Spreads the sample evenly over the nodes of each process name, so that a rare process is not left out. */

@@ -98,6 +98,10 @@ const KINDS: Readonly<Record<string, KindText>> = {
   },
   'old-backup': { title: 'backup is overdue' },
   'other-versions': { title: 'agent versions differ from central', advice: 'Upgrade the agents.' },
+  'refused-requests': {
+    title: 'change refuses requests',
+    advice: 'To stop such changes automatically, set onRefusals: rollback in the policy.',
+  },
   'rising-round-trip': {
     title: 'node latency is high',
     advice: "Check the node's network and load. Run konor node health NAME to see its measurements.",

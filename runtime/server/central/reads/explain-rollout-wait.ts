@@ -43,6 +43,8 @@ function explainState(
 ): Explanation | undefined {
   const context = contextOf(run)
   if (context.pauseReason === REQUESTS_UNCLEAR) return { text: unclearRequestsAdvice(context.group) }
+  if (context.requests?.status === 'suspect' && awaitsPromotion(run))
+    return { text: 'its requests may be worse, so it cannot be promoted until they recover' }
   const states = activeStates(run)
   const { need, isBakeOver } = waitOf(run)
   const blockers = rolloutBlockers(view, run)

@@ -40,7 +40,7 @@ import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause, parseRejections } from '../../../core/leader/parse-cause.ts'
 import { alertedFailure, alreadyFailingText } from '../../../core/leader/suspected-change.ts'
 import { excuseNotes } from './excuse-notes.ts'
-import { uptimeNote } from './request-evidence.ts'
+import { requestNotes } from './request-evidence.ts'
 import { revisionCause } from './rollout-view.ts'
 import { requestField } from './published-request.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
@@ -439,7 +439,7 @@ function jobNote(view: StateView, job: JobContext): string | undefined {
     replacedNote(view, job),
     batchNote(view, job),
     alreadyFailingNote(view, job),
-    uptimeNote(view, job),
+    ...requestNotes(view, job),
     ...excuseNotes(view, job),
     ...(isUndo ? [candidateNote(view, job), laggingNote(view, job)] : []),
   ]

@@ -1,5 +1,7 @@
 // What views report about the request checks of a policy run.
 
+import type { RequestRecord } from '../../../../policies/vocabulary/request-record.ts'
+import { groupBy } from '../../../lib/collections/group-by.ts'
 import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
@@ -8,26 +10,53 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 
-/** Returns the last finding of the current wave. A paused policy does not count, so it has none. */
+/** Returns the last finding of the current wave. A paused policy has none, unless its requests are suspect. */
 export function requestFindingField({
   requests,
   wave = 1,
   pauseReason,
 }: PolicyContext): Pick<RolloutView, 'requestFinding'> {
+  if (requests?.status === 'suspect') return { requestFinding: requests.finding }
   if (requests === undefined || pauseReason !== undefined) return {}
   // The first check runs as the bake starts, when even a busy wave has served no requests.
   const isKnown = requests.samples.at(-2)?.wave === wave
   return isKnown ? { requestFinding: requests.finding } : {}
 }
 
-/** Names the waves that passed without a verdict on their requests. */
-export function uptimeNote(view: StateView, { outcomes }: JobContext): string | undefined {
-  const groups = outcomes.flatMap(({ group, revision, outcome }) => {
+/** Names the processes that passed a wave without a verdict on their requests, and refusals that stopped nothing. */
+export function requestNotes(view: StateView, { outcomes }: JobContext): readonly string[] {
+  const runs = outcomes.flatMap(({ group, revision, outcome }) => {
     const { requests, wave = 1 } = contextAt(view, policyRunAddress(group, revision ?? 0)) ?? {}
-    const waves = requests?.unjudgedWaves.filter(one => outcome === 'committed' || one < wave) ?? []
-    return waves.length === 0 ? [] : `${group} (${waves.length === 1 ? 'wave' : 'waves'} ${waves.join(', ')})`
+    return requests === undefined
+      ? []
+      : { group, requests, passed: outcome === 'committed' ? wave : wave - 1 }
   })
-  return groups.length === 0
-    ? undefined
-    : `uptime decided in ${keysText(groups)}, because too few requests were counted for a comparison`
+  const unjudged = (hasCounts: boolean): readonly string[] =>
+    runs.flatMap(({ group, requests, passed }) => {
+      const all = unjudgedIn(requests).filter(one => one.hasCounts === hasCounts && one.wave <= passed)
+      return [...groupBy(all, ({ process }) => process)].map(([process, own]) => {
+        const waves = `${own.length === 1 ? 'wave' : 'waves'} ${own.map(({ wave }) => wave).join(', ')}`
+        return `${process && `for ${process} `}in ${group} (${waves})`
+      })
+    })
+  const note = (parts: readonly string[], text: (list: string) => string) =>
+    parts.length === 0 ? [] : [text(keysText(parts))]
+  return [
+    ...note(
+      runs.flatMap(({ group, requests }) => (requests.warning === undefined ? [] : group)),
+      list =>
+        `refusals, such as status 401 or a redirect, halved the share of successful requests in ${list}`,
+    ),
+    ...note(unjudged(false), list => `uptime decided ${list}, because no requests were counted`),
+    ...note(
+      unjudged(true),
+      list => `uptime decided ${list}, because too few requests were counted for a comparison`,
+    ),
+  ]
+}
+
+/** An older record names no process. Neither does a wave without any. */
+function unjudgedIn({ unjudged = [], unjudgedWaves }: RequestRecord): NonNullable<RequestRecord['unjudged']> {
+  const unnamed = unjudgedWaves.filter(wave => !unjudged.some(one => one.wave === wave))
+  return [...unjudged, ...unnamed.map(wave => ({ wave, process: '', hasCounts: true }))]
 }

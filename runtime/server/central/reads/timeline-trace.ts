@@ -232,6 +232,7 @@ export class TimelineTrace {
   #admitRequestVerdict(run: ActorRecord<'policy-run'>, verdict: string): boolean {
     if (!isCountingRequests(stateText(run))) return true
     if (requestFindingField(contextOf(run)).requestFinding === undefined) return false
+    if (contextOf(run).requests?.status === 'pending') return false
     const key = `${contextOf(run).wave} ${verdict}`
     const isNew = verdict !== 'passed' && !this.#listedVerdicts.has(key)
     this.#listedVerdicts.add(key)
@@ -305,6 +306,9 @@ export class TimelineTrace {
       isFrozen || awaitsUser(run)
         ? { waitsFor: 'person' }
         : { ...(bake && { waitsFor: 'bake', until: isoTime(wallMs + bake.dueMs - timeMs) }) }
+    // Processes finish their bakes just after the policy's timer, so every healthy wave passes this state.
+    if (state === 'rebaking' && waits.waitsFor === undefined && this.phases.at(-1)?.waitsFor === 'bake')
+      return
     const phase = `${state} ${waits.waitsFor} ${contextOf(run).offers}`
     if (phase !== this.#phase) this.#keep(this.phases, { seq, at: isoTime(wallMs), state, ...waits })
     this.#phase = phase

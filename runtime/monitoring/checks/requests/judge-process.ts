@@ -1,0 +1,138 @@
+// Applies the rules to one process name in one pool of nodes. The first rule that matches decides.
+
+import { failureRateOf, successesOf, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
+import type { ProcessMemory } from '../../../../policies/vocabulary/request-record.ts'
+import type { Finding } from '../evaluate-checks.ts'
+import { provenWindows, suspectWindow } from './failure-rates.ts'
+import { ejectionOf, hasRegained, haveOthersKeptPace, haveStopped } from './lost-traffic.ts'
+import {
+  isShared,
+  JUDGED_REQUESTS_MIN,
+  judgedWindow,
+  last,
+  MINUTE,
+  type ProcessEvidence,
+  ratesText,
+  referencesOf,
+  usualOf,
+} from './process-evidence.ts'
+import { type Refusals, refusalsOf } from './refusals.ts'
+
+const ANSWERS_MIN = 3
+const HEALTHY_RATE_MAX = 0.5
+
+export interface Rules {
+  /** The number of slots for which a rise must last. */
+  readonly shortest: number
+  /** The slot at which a wave stops waiting for its answers. */
+  readonly answersDue: number
+  readonly stopsRefusals: boolean
+  /** The nodes have passed their bake, so only harm counts, and missing requests do not. */
+  readonly hasPassed: boolean
+}
+
+export interface ProcessFinding extends Finding {
+  /** `pending` waits without a suspicion, `unclear` needs a person, and `unjudged` passes on uptime. */
+  readonly status?: 'pending' | 'unclear' | 'unjudged'
+}
+
+export interface ProcessVerdict extends ProcessFinding {
+  readonly memory: ProcessMemory
+  /** Clear refusals that stop nothing. */
+  readonly warning?: string
+}
+
+export function judgeProcess(process: ProcessEvidence, rules: Rules, known?: ProcessMemory): ProcessVerdict {
+  const refusals = refusalsOf(process, rules.shortest)
+  const stopping = rules.stopsRefusals && refusals?.verdict !== 'passed' ? refusals : undefined
+  const ejection = ejectionFinding(process, known?.lostPace)
+  const sum = sumOfRequests(process.recent)
+  const answers = rules.stopsRefusals ? successesOf(sum) : sum.total - sum.failed
+  const memory: ProcessMemory = {
+    process: process.name,
+    answers: Math.min(ANSWERS_MIN, Math.max(answers, known?.answers ?? 0)),
+    hasFailed: sum.failed > 0 || known?.hasFailed === true,
+    ...(ejection && { lostPace: ejection.pace }),
+  }
+  const suspicion = suspicionOf(process) ?? stopping
+  const finding =
+    failureOf(process, rules, stopping) ??
+    ejection ??
+    (rules.hasPassed ? suspicion : blockerOf(process, rules, memory, suspicion)) ??
+    passOf(process, rules)
+  return { ...finding, memory, ...(refusals?.isClear && !stopping && { warning: refusals.text }) }
+}
+
+function failureOf(process: ProcessEvidence, { shortest }: Rules, refusals?: Refusals): Finding | undefined {
+  const [window] = provenWindows(process, shortest)
+  if (window !== undefined) return { verdict: 'failed', text: ratesText(process, window) }
+  return refusals?.verdict === 'failed' ? refusals : undefined
+}
+
+/** `lostPace` continues a suspicion whose failures are older than the slots. */
+function ejectionFinding(
+  process: ProcessEvidence,
+  lostPace: number | undefined,
+): (ProcessFinding & { readonly pace: number }) | undefined {
+  const unclear = { verdict: 'unknown', status: 'unclear' } as const
+  const lost = 'Its successes have not regained half their pace'
+  const ejection = ejectionOf(process)
+  if (ejection === undefined) {
+    if (lostPace === undefined || hasRegained(process.recent, lostPace) || isShared(process, MINUTE))
+      return undefined
+    return { ...unclear, pace: lostPace, text: `${process.name} failed requests with the change. ${lost}` }
+  }
+  const found = { pace: ejection.pace, text: `${ratesText(process, ejection.age)}. ${lost}` }
+  if (Math.min(ejection.age, process.slotCount) < MINUTE) return { ...found, verdict: 'inconclusive' }
+  return haveOthersKeptPace(process, ejection) ? { ...found, verdict: 'failed' } : { ...found, ...unclear }
+}
+
+function suspicionOf(process: ProcessEvidence): Finding | undefined {
+  const window = suspectWindow(process, judgedWindow(process))
+  if (window === undefined) return undefined
+  const rates = ratesText(process, window)
+  return isShared(process, Math.min(window, process.recent.length))
+    ? { verdict: 'unknown', text: `${rates}, so the cause may be shared` }
+    : { verdict: 'inconclusive', text: rates }
+}
+
+/** Returns what keeps a bake from ending. */
+function blockerOf(
+  process: ProcessEvidence,
+  { answersDue }: Rules,
+  { answers, hasFailed }: ProcessMemory,
+  suspicion: Finding | undefined,
+): ProcessFinding | undefined {
+  const { name, baseline, slotCount } = process
+  if (suspicion?.verdict === 'unknown') return suspicion
+  if (haveStopped(process))
+    return (
+      suspicion ?? {
+        verdict: 'unknown',
+        text: `${name} was busy before the change, and its requests have stopped`,
+      }
+    )
+  const usual = usualOf(baseline)
+  if (answers >= ANSWERS_MIN || successesOf(usual) === 0 || failureRateOf(usual) >= HEALTHY_RATE_MAX)
+    return suspicion
+  const text = `${name} has served ${answers} of the ${ANSWERS_MIN} good responses that it needs${hasFailed ? ', and failed other requests' : ''}`
+  if (slotCount < answersDue) return suspicion ?? { verdict: 'inconclusive', status: 'pending', text }
+  return hasFailed ? { verdict: 'unknown', status: 'unclear', text } : suspicion
+}
+
+function passOf(process: ProcessEvidence, { hasPassed }: Rules): ProcessFinding {
+  const window = judgedWindow(process)
+  const { total, failed, refused = 0 } = last(process.recent, window)
+  const unjudged = (cause: string): ProcessFinding => ({
+    verdict: 'passed',
+    text: `${cause}, so uptime decides`,
+    status: 'unjudged',
+  })
+  if (total < JUDGED_REQUESTS_MIN) return unjudged(`${process.name} served too few requests (${total})`)
+  const rates = ratesText(process, window)
+  const share = Math.round((100 * refused) / total)
+  if (referencesOf(process, window).length > 0)
+    return { verdict: 'passed', text: share === 0 ? rates : `${rates}. It refused ${share}%` }
+  const text = `${rates}, and there are no other requests to compare with`
+  return failed * 2 > total && !hasPassed ? { verdict: 'unknown', text } : unjudged(text)
+}

@@ -1,0 +1,43 @@
+import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
+import { durationMs, isDuration } from '../../../../actors/domain/duration.ts'
+import { REQUEST_PROCESSES_MAX } from '../../../../actors/domain/request-counts.ts'
+import type { Revision } from '../../../../actors/domain/revision.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { judgeRequests, type RequestVerdict } from './judge-requests.ts'
+import type { RequestPoll } from './request-poll.ts'
+import { sampleNodes } from './sample-nodes.ts'
+
+/** Asks a rollout's nodes for their requests, and judges them with the options of its policy. */
+export async function judgeRollout(
+  { view, requests: poll }: { readonly view: StateView; readonly requests: RequestPoll },
+  { group, revision }: { readonly group: string; readonly revision: Revision },
+  isWaiting = false,
+): Promise<RequestVerdict> {
+  const { options = {}, requests, wave: index = 1 } = contextAt(view, policyRunAddress(group, revision)) ?? {}
+  const nodes = sampleNodes(view, group, revision)
+  const ask = (names: readonly string[]) => poll.ask(group, revision, names)
+  const [wave, earlier, controls] = await Promise.all([
+    ask(nodes.wave),
+    ask(nodes.earlier),
+    ask(nodes.controls),
+  ])
+  const verdict = judgeRequests({
+    wave,
+    earlier,
+    controls,
+    isWaiting,
+    bakeMs: msOf(options.bake) ?? 0,
+    progressTimeoutMs: msOf(options.progressTimeout),
+    onRefusals: options.onRefusals,
+    memory: requests?.samples.at(-1)?.wave === index ? requests.memory : undefined,
+  })
+  const uncounted = nodes.processes
+    .filter(name => !verdict.memory.wave.some(({ process }) => process === name))
+    .map(process => ({ process, hasCounts: false }))
+  return { ...verdict, unjudged: [...uncounted, ...(verdict.unjudged ?? [])].slice(0, REQUEST_PROCESSES_MAX) }
+}
+
+function msOf(option: unknown): number | undefined {
+  return typeof option === 'string' && isDuration(option) ? durationMs(option) : undefined
+}

@@ -1,0 +1,133 @@
+// The pooled requests of one process name, and the comparisons that the judge's rules share.
+
+import { isElevated, isWorse } from '../../../../actors/domain/compare-rates.ts'
+import {
+  failureRateOf,
+  NO_REQUESTS,
+  type NodeRequests,
+  REQUEST_SLOT_MS,
+  REQUEST_SLOTS_MAX,
+  type RequestCount,
+  successesOf,
+  sumOfRequests,
+} from '../../../../actors/domain/request-counts.ts'
+
+/** Newest first. */
+export type Slots = readonly RequestCount[]
+
+export interface ProcessEvidence {
+  readonly name: string
+  readonly recent: Slots
+  readonly baseline: Slots
+  /** The baseline without its bursts and past outages. Undefined if it has too few requests. */
+  readonly usual: RequestCount | undefined
+  readonly controls: Slots
+  /** The number of slots that the wave has completed. */
+  readonly slotCount: number
+}
+
+export const TEN_SECONDS = 10_000 / REQUEST_SLOT_MS
+export const HALF_MINUTE = 3 * TEN_SECONDS
+export const MINUTE = 2 * HALF_MINUTE
+/** A process with little traffic needs a longer window to show the same evidence. */
+export const WINDOWS = [HALF_MINUTE, MINUTE, 2 * MINUTE, REQUEST_SLOTS_MAX]
+
+/** The evidence for a rollback, and the weaker evidence that extends a bake. */
+export const PROOF = { z: 3, failures: 5 }
+export const SUSPICION = { z: 2, failures: 2 }
+
+const REFERENCE_REQUESTS_MIN = 5
+export const JUDGED_REQUESTS_MIN = 10
+
+export function evidenceOf(
+  name: string,
+  changed: readonly NodeRequests[],
+  unchanged: readonly NodeRequests[],
+): ProcessEvidence {
+  const pooled = (nodes: readonly NodeRequests[], list: 'recent' | 'baseline'): Slots => {
+    const lists = nodes.map(({ processes }) => processes.find(one => one.process === name)?.[list] ?? [])
+    const length = Math.max(0, ...lists.map(one => one.length))
+    return Array.from({ length }, (_, slot) => sumOfRequests(lists.map(one => one[slot] ?? NO_REQUESTS)))
+  }
+  const baseline = pooled(changed, 'baseline')
+  return {
+    name,
+    recent: pooled(changed, 'recent'),
+    baseline,
+    usual: asReference(usualOf(baseline)),
+    controls: pooled(unchanged, 'recent'),
+    slotCount: Math.floor(Math.max(...changed.map(({ candidateMs }) => candidateMs ?? 0)) / REQUEST_SLOT_MS),
+  }
+}
+
+/** Keeps the intervals that resemble the last half minute. An outage that has ended must not excuse the next one. */
+export function usualOf(baseline: Slots): RequestCount {
+  const intervals = intervalsOf(baseline, TEN_SECONDS).filter(({ total }) => total > 0)
+  const newest = intervals.slice(0, 3).sort((a, b) => failureRateOf(a) - failureRateOf(b))
+  const median = newest[Math.floor(newest.length / 2)] ?? NO_REQUESTS
+  return sumOfRequests(
+    intervals.filter(one => !isWorse(one, median, PROOF.z) && !isWorse(median, one, PROOF.z)),
+  )
+}
+
+/** Whether the other nodes fail more than the wave did before, and not clearly less than it does now. */
+export function isShared({ recent, controls, usual }: ProcessEvidence, window: number): boolean {
+  const others = last(controls, window)
+  return (
+    usual !== undefined &&
+    isWorse(others, usual, SUSPICION.z) &&
+    !isWorse(last(recent, window), others, PROOF.z)
+  )
+}
+
+/** The references are pooled for the test, so that a small one does not hide what a large one shows. */
+export function isWorseThan(references: Slots, count: RequestCount, { z, failures }: typeof PROOF): boolean {
+  return (
+    count.failed >= failures &&
+    references.every(one => isElevated(count, one)) &&
+    isWorse(count, sumOfRequests(references), z)
+  )
+}
+
+export function referencesOf({ usual, controls, recent }: ProcessEvidence, window: number): Slots {
+  return [usual, asReference(last(controls, Math.min(window, recent.length)))].filter(
+    one => one !== undefined,
+  )
+}
+
+export function asReference(count: RequestCount): RequestCount | undefined {
+  return count.total >= REFERENCE_REQUESTS_MIN ? count : undefined
+}
+
+/** Returns the shortest window with enough requests, or else the longest. */
+export function judgedWindow({ recent }: ProcessEvidence): number {
+  return WINDOWS.find(one => last(recent, one).total >= JUDGED_REQUESTS_MIN) ?? REQUEST_SLOTS_MAX
+}
+
+/** Returns the successes per slot. */
+export function paceOf(slots: Slots): number {
+  return successesOf(sumOfRequests(slots)) / Math.max(1, slots.length)
+}
+
+export function last(slots: Slots, window: number): RequestCount {
+  return sumOfRequests(slots.slice(0, window))
+}
+
+export function intervalsOf(slots: Slots, size: number): Slots {
+  return Array.from({ length: Math.ceil(slots.length / size) }, (_, index) =>
+    last(slots.slice(index * size), size),
+  )
+}
+
+export function ratesText(
+  { name, recent, controls, usual }: ProcessEvidence,
+  window: number,
+  verb = 'failed',
+): string {
+  const percent = (count: RequestCount): string => `${Number((100 * failureRateOf(count)).toFixed(1))}%`
+  const own = last(recent, window)
+  const others = asReference(last(controls, Math.min(window, recent.length)))
+  const references = [others && `${percent(others)} on nodes without it`, usual && `${percent(usual)} before`]
+  const against = references.filter(Boolean).join(' and ')
+  return `${name} ${verb} ${percent(own)} of ${own.total} requests with the change${against && `, against ${against}`}`
+}

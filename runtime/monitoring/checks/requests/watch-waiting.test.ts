@@ -1,0 +1,68 @@
+import test, { type ExecutionContext } from 'ava'
+import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
+import { isInState } from '../../../core/kernel/actor-record.ts'
+import { TestFleet } from '../../../core/leader/scenarios/lost-nodes.test.kit.ts'
+import { watchWaitingRollouts } from './watch-waiting.ts'
+
+const slots = (count: number, failed = 0, refused = 0) =>
+  Array.from({ length: count }, () => ({ total: 50, failed, refused }))
+
+/** The first wave has passed. `serve` sets its newest slots, and lets 20 seconds pass. */
+async function waiting(t: ExecutionContext, options: object = { promote: 'manual' }) {
+  const fleet = await TestFleet.start({
+    uses: 'guarded',
+    with: { waves: [1, '100%'], bake: '1m', ...options },
+  })
+  const { core } = fleet
+  const [count] = slots(1)
+  core.checkFields = {
+    requests: { latest: { changed: count!, unchanged: count! }, finding: '', isUnjudged: false },
+  }
+  await fleet.load(await fleet.write())
+  await fleet.bake()
+  let recent = slots(36)
+  const ask = async () => [
+    { candidateMs: 600_000, processes: [{ process: 'app', recent, baseline: slots(36) }] },
+  ]
+  const stop = watchWaitingRollouts({ ...core, requests: { ask }, logger: { warn: t.fail } } as never)
+  t.teardown(() => (stop(), core.stop()))
+  const serve = async (newest: typeof recent): Promise<number> => {
+    const { seq } = core.leader.position
+    recent = [...newest, ...slots(36 - newest.length)]
+    for (let poll = 0; poll < 4; poll++) await fleet.wait(5_000)
+    return core.leader.position.seq - seq
+  }
+  return { fleet, core, serve }
+}
+
+test('only a changed verdict is journaled, and a suspicion refuses a promotion', async t => {
+  const { fleet, serve } = await waiting(t)
+  t.deepEqual([await serve([]), await serve(slots(2, 10))], [0, 1])
+  await t.throwsAsync(fleet.control('promote'), { message: /requests may be worse/ })
+  t.is(await serve([]), 1)
+  await t.notThrowsAsync(fleet.control('promote'))
+})
+
+test('lasting failures roll a waiting rollout back, unless a user has paused it', async t => {
+  for (const isPaused of [false, true]) {
+    const { fleet, core, serve } = await waiting(t)
+    if (isPaused) await fleet.control('pause')
+    await serve(slots(6, 10))
+    t.is(core.group('fleet').attempt?.outcome, isPaused ? 'pending' : 'rolled-back')
+  }
+})
+
+test('a window that opens during a suspicion starts no wave', async t => {
+  const freezes = [{ from: '2025-01-01T00:00', to: '2025-01-01T00:10', zone: 'UTC' }]
+  const { fleet, core, serve } = await waiting(t, { freezes })
+  await serve(slots(2, 10))
+  core.verdict = 'inconclusive'
+  await fleet.wait(600_000)
+  t.true(isInState(core.record(policyRunAddress('fleet', 2)), 'confirming'))
+})
+
+test('refusals that stop nothing raise an alert', async t => {
+  const { fleet, serve } = await waiting(t)
+  await serve(slots(6, 0, 50))
+  t.regex(fleet.alerts, /refuses requests: app refused 100% of 300 .* konor job undo/)
+})
