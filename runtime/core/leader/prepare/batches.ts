@@ -71,9 +71,17 @@ function isFailedBatch({ batch }: GroupRevision): boolean {
 /** Returns a job's outcomes in the groups in which a batch has committed all its values. */
 export function carriedOutcomes(preparation: Preparation, job: JobContext): readonly JobOutcome[] {
   return job.groups.flatMap((group): JobOutcome[] => {
-    const { revision, outcome } = batchWith(preparation.view, job.id, group) ?? {}
-    if (outcome !== 'committed' || missingValues(preparation, job, group).length > 0) return []
-    return [{ group, revision: revision ?? null, outcome, reason: null }]
+    const { revision = 0, outcome } = batchWith(preparation.view, job.id, group) ?? {}
+    if (outcome !== 'committed') return []
+    if (missingValues(preparation, job, group).length === 0)
+      return [{ group, revision, outcome, reason: null }]
+    // A user can roll the batch back before the job gets its locks. The job must not deliver its values again.
+    const rollback = groupNamed(preparation.view, group)?.revisions.find(
+      one => one.kind === 'rollback' && one.revision > revision && (one.restores ?? Infinity) < revision,
+    )
+    return rollback
+      ? [{ group, revision: rollback.revision, outcome: 'rolled-back', reason: 'rolled-back' }]
+      : []
   })
 }
 

@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import { versionOutcomes } from '../../../server/central/reads/path-changes.ts'
 import { ADMIN } from '../core.test.kit.ts'
 import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
 import { lastChange } from '../suspected-change.ts'
@@ -23,10 +24,10 @@ async function start(t: ExecutionContext): Promise<Pipeline> {
 async function soak(fleet: Pipeline, keys: string): Promise<string[]> {
   const jobs: string[] = []
   for (const key of keys) {
-jobs.push(await fleet.set('/base', { [key]: 1 }))
-// Soaks that end together queue in the order of their IDs, which have the time.
-await fleet.wait(1)
-}
+    jobs.push(await fleet.set('/base', { [key]: 1 }))
+    // Soaks that end together queue in the order of their IDs, which have the time.
+    await fleet.wait(1)
+  }
   await fleet.accept('dev', 'dev', 'staging', 'staging')
   return jobs
 }
@@ -46,13 +47,48 @@ async function batch(t: ExecutionContext, beforeStart?: (fleet: Pipeline) => Pro
 test('soaked jobs share a rollout and its outcome, and soaking jobs stay out', async t => {
   const { fleet, jobs } = await batch(t)
   t.is(await keysIn(fleet), 'abc')
-  t.is(fleet.view(jobs[2]!).reason, `rolling out to prod together with job ${jobs[0]}`)
+  t.is(fleet.view(jobs[2] ?? '').reason, `rolling out to prod together with job ${jobs[0]}`)
   await fleet.accept('prod')
   t.deepEqual(
-    fleet.view(jobs[2]!).groups.map(({ outcome, revision }) => `${outcome} ${revision}`),
+    fleet.view(jobs[2] ?? '').groups.map(({ outcome, revision }) => `${outcome} ${revision}`),
     Array(3).fill('committed 3'),
   )
   t.like(lastChange(fleet.core.leader.view, fleet.core.group('prod')), { otherJobs: jobs.slice(1) })
+})
+
+test('a carried job shows the state of its batch', async t => {
+  const { fleet, jobs } = await batch(t)
+  const step = () => fleet.view(jobs[1] ?? '').plan.steps.find(({ id }) => id === 'rollout-prod')?.state
+  t.is(step(), 'running')
+  await fleet.writes.rollout('prod', 'pause', ADMIN)
+  t.is(step(), 'paused')
+  t.like(fleet.view(jobs[1] ?? ''), { state: 'paused', needsPerson: true })
+})
+
+test('the history has the outcome of each version in a batch', async t => {
+  const fleet = await start(t)
+  await soak(fleet, 'abcd')
+  for (const version of [3, 4, 5])
+    t.deepEqual(
+      versionOutcomes(fleet.core.leader.view, '/base', version, []),
+      ['dev', 'staging'].map(group => ({ group, revision: 3, outcome: 'committed' })),
+    )
+})
+
+test('a carried job that starts after the rollback of its batch delivers nothing', async t => {
+  const fleet = await start(t)
+  await fleet.set('/dev', { busy: 1 })
+  await fleet.set('/dev', { a: 1 })
+  const job = await fleet.set('/base', { b: 1 })
+  await fleet.accept('dev')
+  await fleet.core.submit(ADMIN, 'freeze', {})
+  await fleet.accept('dev')
+  await fleet.writes.rollback('dev', undefined, ADMIN)
+  await fleet.accept('dev')
+  await fleet.core.submit(ADMIN, 'thaw', {})
+  await fleet.finish()
+  t.deepEqual(await fleet.valuesOf('b'), [undefined, undefined, undefined])
+  t.is(fleet.view(job).state, 'failed')
 })
 
 test('a batch carries jobs of other ConfigSets', async t => {

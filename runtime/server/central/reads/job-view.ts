@@ -220,12 +220,13 @@ function needsManualAction(at: PositionedState, record: ActorRecord<'job'>): boo
         (wait === undefined || !isInState(wait, 'waiting') || holderBefore(view, wait) !== undefined)
       )
     })
-    const behindHalted = open.filter(({ group }) => {
+    const isHalted = ({ group }: JobOutcome): boolean => {
+      if (haltedGroup(view, job.id, group) !== undefined) return true
       const wait = waitRecordOf(view, job.id, group)
       const holder = wait && holderBefore(view, wait)
       return holder !== undefined && isHaltedUpTo(view, holder.job, holder.group)
-    })
-    return open.length > 0 && haltedGroups(view, job).length + behindHalted.length === open.length
+    }
+    return open.length > 0 && open.every(isHalted)
   }
   const ahead = isInState(record, 'locking') ? lockHolderOf(view, job) : job.behind?.[0]
   const holder = ahead === undefined ? undefined : view.get(jobAddress(ahead))
@@ -312,7 +313,8 @@ function stepViews(view: StateView, job: JobContext, state: JobState): readonly 
   const paused = new Set(halted.filter(({ isPaused }) => isPaused).map(({ group }) => group))
   return groups.map(group => {
     const outcome = outcomeIn(job.outcomes, group)
-    const stepState = stateOf(job, state, paused.has(group), outcome)
+    const isStarted = hasStarted(job, outcome) || carrierText(view, job.id, group) !== undefined
+    const stepState = stateOf(isStarted, state, paused.has(group), outcome)
     const error = errorOf(job, stepState, outcome)
     const order = orderOfGroup(job, group)
     return {
@@ -320,7 +322,7 @@ function stepViews(view: StateView, job: JobContext, state: JobState): readonly 
       kind: 'rollout',
       target: groupAddress(group),
       state: stepState,
-      attempts: hasStarted(job, outcome) ? 1 : 0,
+      attempts: isStarted ? 1 : 0,
       ...(error === undefined ? {} : { error }),
       ...(order && { after: { groups: order.upstream.map(one => one.group), soakMs: order.soakMs } }),
     }
@@ -328,7 +330,7 @@ function stepViews(view: StateView, job: JobContext, state: JobState): readonly 
 }
 
 function stateOf(
-  job: JobContext,
+  isStarted: boolean,
   state: JobState,
   isPaused: boolean,
   outcome: JobOutcome | undefined,
@@ -345,7 +347,7 @@ function stateOf(
     default:
       // The job ended before this group had an outcome.
       if (state === 'failed' || state === 'cancelled') return 'cancelled'
-      if (!hasStarted(job, outcome)) return 'pending'
+      if (!isStarted) return 'pending'
       return isPaused ? 'paused' : 'running'
   }
 }
@@ -399,7 +401,7 @@ function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | 
   const record = view.get(groupAddress(name))
   if (record === undefined || !isInState(record, 'rolling')) return undefined
   const { holder, candidate, reason } = contextOf(record)
-  if (holder !== job || candidate === null) return undefined
+  if (candidate === null || (holder !== job && !candidate.carries?.includes(job))) return undefined
   if (stateText(record) === 'rolling.paused')
     return { group: name, isPaused: true, reason: reason ?? undefined }
   const run = view.get(policyRunAddress(name, candidate.revision))

@@ -1,5 +1,7 @@
 import type { ConfigSetContext, VersionEntry } from '../../../../actors/configset/statechart.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import { includesVersion } from '../../../../actors/domain/revision.ts'
+import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { EntryDiff, GroupOutcome, HistoryView } from '../../../core/contract/views.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
@@ -154,11 +156,15 @@ export function versionOutcomes(
   // A job that changes several paths also reports groups that never layered this one.
   const former = groupsThatLayered(view, path).filter(({ name }) => jobOutcomes.has(name))
   const names = new Set([...groups, ...former].map(({ name }) => name))
+  const writer = versionsAt(view, path).find(one => one.version === version)?.job ?? ''
   return [...names].flatMap(group => {
     const reported = jobOutcomes.get(group)
     const revisions = groupNamed(view, group)?.revisions ?? []
-    const having = revisions.filter(
-      ({ pins }) => pins[path]?.version === version || pins[path]?.plus?.includes(version),
+    const having = revisions.filter(({ job, carries, pins: { [path]: pin } }) =>
+      // A batch pins only the newest version of its jobs.
+      carries !== undefined && (job === writer || carries.includes(writer))
+        ? includesVersion(pin, version)
+        : pin?.version === version || pin?.plus?.includes(version),
     )
     const one = having.find(({ outcome }) => outcome === 'committed') ?? having[0]
     if (one === undefined) {
