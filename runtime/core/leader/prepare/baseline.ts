@@ -188,7 +188,7 @@ export function successorOf(view: StateView, id: string): JobContext | undefined
   return record && contextOf(record)
 }
 
-function isUnderWay(view: StateView, id: string, group: string): boolean {
+export function isUnderWay(view: StateView, id: string, group: string): boolean {
   const job = successorOf(view, id)
   return job !== undefined && mayStillDeliver(view, job, group)
 }

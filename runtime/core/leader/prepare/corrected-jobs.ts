@@ -8,10 +8,11 @@ import type { Entries } from '../../manifest/manifest-document.ts'
 import { versionsAt } from '../job-scope.ts'
 import type { Preparation } from '../preparation.ts'
 import { groupsLayering } from '../state-queries.ts'
-import { groupsBehindHead, runningGroups } from './baseline.ts'
+import { groupsBehindHead, heldChange, isUnderWay, jobDeliveringHead, runningGroups } from './baseline.ts'
 import type { GateRefusal } from './gate.ts'
 import { agreeAt, patchOf } from './patches.ts'
 import type { JobIntent } from './plan-job.ts'
+import { memoized } from './schema-check.ts'
 
 /**
  * Returns the unchanged paths that are the rest of a corrected job, or its correction. Only the groups that the apply
@@ -31,10 +32,27 @@ export function restOfCorrectedJobs(
       replaced.size === 0 ? [] : groupsLayering(view, path).map(({ name }) => name),
     ),
   ])
+  // A later job can be delivering the head without the stopped values, or repeating the value that is now corrected.
+  const holding = memoized(path => [
+    ...groupsBehindHead(view, path),
+    ...groupsLayering(view, path)
+      .filter(group => jobDeliveringHead(view, path, group.name) !== undefined)
+      .filter(
+        group => changes.get(path)?.keys?.size !== 0 || heldChange(preparation, group, path).keys?.size !== 0,
+      )
+      .map(({ name }) => name),
+  ])
   const stoppedVersions = (path: string) => {
-    const behind = groupsBehindHead(view, path).filter(group => concerned.has(group))
-    const running = runningGroups(view, path, behind)
-    return versionsAt(view, path).filter(one => running.some(({ pin }) => !includesVersion(pin, one.version)))
+    const running = runningGroups(
+      view,
+      path,
+      holding(path).filter(group => concerned.has(group)),
+    )
+    return versionsAt(view, path).filter(one =>
+      running.some(
+        ({ group, pin }) => !includesVersion(pin, one.version) && !isUnderWay(view, one.job, group),
+      ),
+    )
   }
   const corrected = new Set(
     [...changes].flatMap(([path, { replaced }]) =>
@@ -58,7 +76,7 @@ export function restOfCorrectedJobs(
       .some(patch => patch.keys.some(key => !agreeAt(preparation, path)(key, patch.entries, entries)))
   // A shared path returns to all its groups. Unless the gate needs it, it stays away from one that rejected it.
   const reachesRejection = (path: string): boolean =>
-    groupsBehindHead(view, path).some(
+    holding(path).some(
       group =>
         !concerned.has(group) &&
         [...corrected].some(

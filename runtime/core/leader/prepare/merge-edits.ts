@@ -15,12 +15,21 @@ import { changedKeys } from '../../manifest/edit-entries.ts'
 import type { Entries, ManifestDocument } from '../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../planner/observed.ts'
 import { keysText } from '../committed-values.ts'
-import { changeOfJob, jobsChanging, names, undeliveredKeys, withValuesOf } from '../job-scope.ts'
+import {
+  changeOfJob,
+  jobsChanging,
+  names,
+  undeliveredKeys,
+  versionOfJob,
+  withValuesOf,
+} from '../job-scope.ts'
 import type { Preparation } from '../preparation.ts'
 import { declaredSet } from './documents-to-changes.ts'
 import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
-import { agreeAt } from './patches.ts'
-import { type UserRollback, userRollbacks } from './user-rollbacks.ts'
+import { droppedValues } from './dropped-values.ts'
+import { agreeAt, patchOf } from './patches.ts'
+import { memoized } from './schema-check.ts'
+import { type UserRollback, userRollbacks, wasRejected } from './user-rollbacks.ts'
 
 /** What a manifest does to the edits of its ConfigSet. */
 export interface Merge {
@@ -56,35 +65,72 @@ export function mergeManifests(
 ): Merges {
   if (manifests.length === 0) return new Map()
   const reader = readerOf(preparation.view, principal)
+  const all = manifests.map(one => compare(preparation, one, reader.may('editor', one.path)))
+  const hasKey = (job: string, test: (one: Comparison, key: string) => boolean): boolean =>
+    all.some(one => {
+      const own = versionOfJob(preparation.view, job, one.path)
+      return own !== undefined && patchOf(preparation, one.path, own).keys.some(key => test(one, key))
+    })
+  const rollbacks = new Map(all.map(({ path }) => [path, keepEdits ? userRollbacks(preparation, path) : []]))
   // A manifest that changes one value of a rolled-back job corrects that job, and needs its other values.
-  const corrected = new Set<string>()
-  const merges = manifests.map(({ path, entries }): Merge => {
-    const [head, agree] = [declaredSet(preparation, path), agreeAt(preparation, path)]
-    const last = recordedEntries(preparation, path) ?? head.entries
-    const differs = (key: string): boolean => !agree(key, entries, head.entries)
-    const edited = keysEditedSince(preparation, { path, entries: last }, head.entries).filter(differs)
-    // A comparison by plaintext would confirm a viewer's guess about an earlier secret.
-    const comparesSealed = reader.may('editor', path)
-    const isUnchanged = (key: string): boolean =>
-      comparesSealed ? agree(key, last, entries) : !changedKeys(last, entries).has(key)
-    const rollbacks = keepEdits ? userRollbacks(preparation, path) : []
-    for (const { job, keys } of rollbacks)
-      if (keys.some(key => differs(key) && !isUnchanged(key))) corrected.add(job)
-    return {
-      path,
-      base: head.version,
-      kept: keepEdits ? edited.filter(isUnchanged) : [],
-      reverted: keepEdits ? [] : edited.filter(isUnchanged),
-      overwritten: edited.filter(key => !isUnchanged(key)),
-      rollbacks,
-    }
-  })
-  return new Map(
-    merges.map(one => [
-      one.path,
-      { ...one, rollbacks: one.rollbacks.filter(({ job }) => !corrected.has(job)) },
+  const corrected = new Set(
+    all.flatMap(({ path, dropped, isNew }) => [
+      ...(rollbacks.get(path) ?? []).flatMap(({ job, keys }) => (keys.some(isNew) ? job : [])),
+      ...[...dropped].flatMap(([key, job]) => (isNew(key) ? job : [])),
     ]),
   )
+  // Dropped values count as edits only while a user's decision against their job stands.
+  const staysDropped = memoized(job => {
+    if (hasKey(job, (one, key) => one.isNew(key))) return false
+    return (
+      !wasRejected(preparation.view, job) ||
+      hasKey(job, (one, key) => !one.dropped.has(key) && one.edited.includes(key))
+    )
+  })
+  const merges = all.map(({ path, base, edited, dropped, isUnchanged }): Merge => {
+    const unchanged = edited.filter(isUnchanged).filter(key => {
+      const job = dropped.get(key)
+      return job === undefined || staysDropped(job)
+    })
+    return {
+      path,
+      base,
+      kept: keepEdits ? unchanged : [],
+      reverted: keepEdits ? [] : unchanged,
+      overwritten: edited.filter(key => !isUnchanged(key) && !dropped.has(key)),
+      rollbacks: (rollbacks.get(path) ?? []).filter(({ job }) => !corrected.has(job)),
+    }
+  })
+  return new Map(merges.map(one => [one.path, one]))
+}
+
+interface Comparison extends Pick<Merge, 'path' | 'base'> {
+  /** The keys in which the head differs from both manifests. */
+  readonly edited: readonly string[]
+  /** The `droppedValues` among those keys. */
+  readonly dropped: ReadonlyMap<string, string>
+  readonly isUnchanged: (key: string) => boolean
+  /** Whether the manifest differs from both the last one and the head. */
+  readonly isNew: (key: string) => boolean
+}
+
+function compare(preparation: Preparation, { path, entries }: PathEntries, isEditor: boolean): Comparison {
+  const [head, agree] = [declaredSet(preparation, path), agreeAt(preparation, path)]
+  const last = { path, entries: recordedEntries(preparation, path) ?? head.entries }
+  const differs = (key: string): boolean => !agree(key, entries, head.entries)
+  const edited = keysEditedSince(preparation, last, head.entries).filter(differs)
+  // A comparison by plaintext would confirm a viewer's guess about an earlier secret.
+  const isUnchanged = (key: string): boolean =>
+    isEditor ? agree(key, last.entries, entries) : !changedKeys(last.entries, entries).has(key)
+  const dropped = droppedValues(preparation, last, edited)
+  return {
+    path,
+    base: head.version,
+    edited,
+    dropped,
+    isUnchanged,
+    isNew: key => differs(key) && !isUnchanged(key),
+  }
 }
 
 /** Adds the kept edits. A deleted ConfigSet stays deleted, unless its manifest has a new value. */

@@ -71,6 +71,25 @@ export function writerOf(
   })
 }
 
+/** Returns the job of `writerOf` for each key, in one pass. */
+export function writersByKey(
+  preparation: Preparation,
+  path: string,
+  keys: Iterable<string>,
+  entries: Entries,
+): ReadonlyMap<string, string> {
+  const [open, agree] = [new Set(keys), agreeAt(preparation, path)]
+  const writers = new Map<string, string>()
+  for (const own of open.size === 0 ? [] : changeVersions(preparation.view, path)) {
+    if (open.size === 0 || own.version === 1) break
+    if (editedKeys(preparation.view, own.job, path)?.every(key => !open.has(key))) continue
+    const patch = patchOf(preparation, path, own)
+    for (const key of patch.keys)
+      if (agree(key, entries, patch.entries) && open.delete(key)) writers.set(key, own.job)
+  }
+  return writers
+}
+
 /** Returns a job and the retained jobs that it took over, directly or through others, oldest first. */
 export function withTakenOver(
   view: StateView,

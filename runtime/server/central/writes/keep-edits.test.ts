@@ -206,3 +206,87 @@ test('a ConfigSet from release 0.5.0 has no record, so only an equal manifest ca
   await merge(pipeline, files(set('/old', 'a: 2, b: 1')))
   t.deepEqual(await pipeline.declared('/old'), { a: 2, b: 5 })
 })
+
+const STOPS: Record<string, (pipeline: Pipeline) => Promise<unknown>> = {
+  ...ROLLBACKS,
+  'a rejection': one => one.reject('dev'),
+}
+
+for (const [name, stop] of Object.entries(STOPS))
+  test(`after ${name} and an edit of another key, a correction delivers the whole merge`, async t => {
+    const pipeline = await Pipeline.start(t)
+    await merge(pipeline, dev('name: bad, port: 2'))
+    await stop(pipeline)
+    await pipeline.accept('dev')
+    await pipeline.set('/dev', { off: 1 }, { urgent: true })
+    await pipeline.accept('dev')
+    const { diff } = await pipeline.writes.preview(dev('name: bad, port: 2'), ADMIN, KEEP)
+    t.deepEqual(diff.sets[0]?.kept, name in ROLLBACKS ? ['name', 'off', 'port'] : ['off'])
+    t.notRegex((await merge(pipeline, dev('name: good, port: 2'))).warnings, /overwrites/)
+    t.like(await pipeline.values('dev'), { name: 'good', port: 2, off: 1 })
+  })
+
+for (const verb of ['undoes', 'edits'])
+  test(`the dropped values of a rejected merge stay out if a user ${verb} it`, async t => {
+    const pipeline = await Pipeline.start(t)
+    const { id } = await merge(pipeline, dev('name: bad, port: 2'))
+    await pipeline.reject('dev')
+    await pipeline.accept('dev')
+    await (verb === 'undoes' ? pipeline.undo(id) : pipeline.set('/dev', { name: 'fixed' }))
+    await pipeline.set('/dev', { off: 1 })
+    await merge(pipeline, dev('name: bad, port: 2, log: 1'))
+    t.like(await pipeline.declared('/dev'), { port: undefined, log: 1 })
+  })
+
+for (const verb of ['abort', 'cancel'])
+  test(`a merge does not deliver a change after its ${verb} during the soak`, async t => {
+    const pipeline = await Pipeline.start(t)
+    const { writes } = pipeline
+    const { id } = await merge(pipeline, files(set('/base', 'pool: 9, color: red')))
+    await pipeline.accept('dev', 'staging')
+    await (verb === 'abort'
+      ? writes.rollout('prod', verb, ADMIN)
+      : writes.cancelJob(id, 'stop-after-current', ADMIN))
+    const { warnings } = await merge(pipeline, files(set('/base', 'pool: 9, color: blue')))
+    t.regex(warnings, /rollback of pool in group prod/)
+    await pipeline.finish()
+    t.like(await pipeline.committed('prod'), { pool: 1, color: 'blue' })
+  })
+
+/** The candidate has a merge of a and b, and a merge of c. */
+async function batchOfMerges(pipeline: Pipeline): Promise<void> {
+  for (const entries of ['z: 1', 'z: 1, a: 1, b: 1', 'z: 1, a: 1, b: 1, c: 1'])
+    await merge(pipeline, dev(entries))
+  await pipeline.accept('dev')
+}
+
+test('a correction of one merge of an aborted batch does not deliver the others', async t => {
+  const pipeline = await Pipeline.start(t)
+  await batchOfMerges(pipeline)
+  await pipeline.writes.rollout('dev', 'abort', ADMIN)
+  await pipeline.accept('dev')
+  await merge(pipeline, dev('z: 1, a: 2, b: 1, c: 1'))
+  t.like(await pipeline.values('dev'), { a: 2, b: 1, c: undefined })
+})
+
+test('no warning blames the merges of a rejected batch before they have run alone', async t => {
+  const pipeline = await Pipeline.start(t)
+  await batchOfMerges(pipeline)
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  t.is((await merge(pipeline, dev('z: 1, a: 1, b: 1, c: 1, d: 1'))).warnings, '')
+})
+
+for (const when of ['before', 'after'])
+  test(`a correction delivers both files, although a merge from ${when} the rejection is open`, async t => {
+    const pipeline = await Pipeline.start(t)
+    const both = (entries: string) => merge(pipeline, files(set('/base', entries), set('/prod', 'name: new')))
+    await both('pool: 99, port: 2')
+    if (when === 'before') await both('pool: 99, port: 2, log: 1')
+    await pipeline.reject('dev')
+    await pipeline.accept('dev')
+    if (when === 'after') await both('pool: 99, port: 2, log: 1')
+    await both('pool: 2, port: 2, log: 1')
+    await pipeline.finish()
+    t.deepEqual(await pipeline.committed('prod'), { name: 'new', pool: 2, port: 2, log: 1 })
+  })

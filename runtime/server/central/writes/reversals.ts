@@ -90,6 +90,8 @@ function rolledBackRevisions(
   versions: readonly VersionEntry[],
 ): readonly Found[] {
   return revisions.flatMap((one, index) => {
+    // The jobs of a rejected batch run again alone, which shows the one at fault.
+    if (one.batch === 'split') return []
     // Nothing is known against a withdrawn candidate.
     const hasFailed = (one.outcome === 'rolled-back' || one.outcome === 'aborted') && one.isWithdrawn !== true
     if (!hasFailed && one.kind !== 'rollback' && one.kind !== 'restore') return []
