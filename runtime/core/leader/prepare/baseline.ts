@@ -215,7 +215,10 @@ export function jobDeliveringHead(view: StateView, path: string, group: string):
   if (coming.some(({ id }) => id === own?.id)) return own?.id
   // A retry delivers a version that another job declared. So does a job that an immediate one has passed.
   const isPassed = includesVersion(groupNamed(view, group)?.committed?.pins[path], head.version)
-  return coming.findLast(({ kind }) => isPassed || kind === 'retry')?.id
+  // The revert of a value that never reached the group ends before the jobs ahead of it.
+  const { outcomes = [] } = contextAt(view, jobAddress(head.job)) ?? {}
+  const isRevert = outcomeIn(outcomes, group)?.outcome === 'unchanged'
+  return coming.findLast(({ kind }) => isPassed || isRevert || kind === 'retry')?.id
 }
 
 /** Returns the groups that run other entries than a path's head, and will not receive it. */

@@ -4,6 +4,7 @@ import { versionOutcomes } from '../../../server/central/reads/path-changes.ts'
 import { ADMIN } from '../core.test.kit.ts'
 import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
 import { lastChange } from '../suspected-change.ts'
+import { jobDeliveringHead } from './baseline.ts'
 
 const PATIENT = 'Policy patient { uses: eventual, with: { progressTimeout: 5h } }'
 const prod = (more = '') =>
@@ -201,3 +202,12 @@ for (const [entries, soaks] of [
     await fleet.accept('dev', 'staging', 'prod')
     t.is(fleet.core.job(job).state, soaks ? 'rolling.running' : 'succeeded')
   })
+
+test('a revert that ends before a soaking job does not make the path look held', async t => {
+  const fleet = await start(t)
+  const [job] = await soak(fleet, 'a')
+  await fleet.set('/base', { pool: 666 })
+  await fleet.set('/base', { pool: 1 })
+  await fleet.accept('dev', 'staging')
+  t.is(jobDeliveringHead(fleet.core.leader.view, '/base', 'prod'), job)
+})

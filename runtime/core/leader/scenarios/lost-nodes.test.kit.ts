@@ -79,7 +79,9 @@ export class TestFleet {
 
   get alerts(): string {
     return watchRollouts(this.core.leader.view, [], new Map(), 0)
-      .flatMap(({ kind, summary }) => (kind === 'waiting-rollout' ? summary : []))
+      .flatMap(({ kind, summary }) =>
+        kind === 'waiting-rollout' || kind === 'refused-requests' ? summary : [],
+      )
       .join('\n')
   }
 
