@@ -24,6 +24,8 @@ export interface CountedRequests {
   readonly counts: readonly (RequestCount & { readonly revision: Revision })[]
   /** The instance counts for another program, and cannot reach it. That program may be starting. */
   readonly unreachable?: true
+  /** The instance counts for another program, and did not ask it this time. A later answer has these requests. */
+  readonly deferred?: true
 }
 
 /** The requests of all instances of one process name on one node. Both lists have their newest slot first. */

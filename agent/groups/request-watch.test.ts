@@ -103,6 +103,24 @@ test('a baseline has a committed candidate, but neither the requests nor the tim
   t.is(slots(4, 'baseline'), '0/100 0/40 0/50')
 })
 
+test('deferred counts leave no slot empty, and the bake ends at the next answer with counts', t => {
+  const { clock, runtime, shop, offer, slots, status } = startNode()
+  const defer = (expected: RegExp): void => {
+    for (let poll = 0; poll < 4; poll++) {
+      clock.advanceBy(1_000)
+      runtime.requests.record(shop.registration, { counts: [], deferred: true })
+      t.regex(`${status()} ${slots(2, 'recent')}`, expected)
+    }
+  }
+  shop.serve(5)
+  offer(2, { bakeMs: 5_000 })
+  shop.serve(1, 0)
+  shop.serve(1, 10)
+  defer(/^baking 0\/10/)
+  shop.serve(1, 50)
+  defer(/^baked 0\/50/)
+})
+
 test('an open poll does not shorten the newest slot, and a late answer is spread over its gap', t => {
   const { clock, shop, slots } = startNode()
   shop.serve(5)

@@ -82,7 +82,7 @@ export class RequestWatch {
   }
 
   /** Records an answer, or the last counts of a process that leaves. Only an answer proves liveness. */
-  record(registration: Registration, { counts, unreachable }: CountedRequests): void {
+  record(registration: Registration, { counts, unreachable, deferred }: CountedRequests): void {
     const key = instanceKey(registration)
     const [instance, askedMs] = [this.#instances.get(key), this.#askedMs.get(key)]
     if (instance === undefined) return
@@ -93,7 +93,7 @@ export class RequestWatch {
     instance.isHung = false
     if (unreachable !== true) {
       instance.nextSecond = this.#second
-      instance.aliveMs = askedMs
+      if (deferred !== true) instance.aliveMs = askedMs
       instance.pollsWithoutCounts = 0
       instance.isExcused = false
     }

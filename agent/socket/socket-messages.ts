@@ -7,7 +7,11 @@ import {
   RESTART_KEY_LENGTH_MAX,
   RESTART_KEYS_MAX,
 } from '../../actors/domain/report.ts'
-import { type CountedRequests, REQUESTS_PER_SLOT_MAX } from '../../actors/domain/request-counts.ts'
+import {
+  type CountedRequests,
+  requestCountOf,
+  REQUESTS_PER_SLOT_MAX,
+} from '../../actors/domain/request-counts.ts'
 import type { ProgramStatus } from '../groups/group-service.ts'
 import { COUNTED_REVISIONS_MAX, REASON_LENGTH_MAX } from './socket-limits.ts'
 
@@ -166,6 +170,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         group: readName(fields, 'group'),
         counts: countsOf(fields['counts'] ?? []),
         ...(optional(fields, 'unreachable', readFlag) ? { unreachable: true } : {}),
+        ...(optional(fields, 'deferred', readFlag) ? { deferred: true } : {}),
       }
     case 'hello':
       return helloOf(fields, id)
@@ -199,9 +204,10 @@ function countsOf(value: CborValue): CountedRequests['counts'] {
   return value.map((item: CborValue) => {
     const fields = fieldsOf(item, 'an item of "counts"')
     const [total, failed] = [readCount(fields, 'total'), readCount(fields, 'failed')]
-    if (failed > total || total > REQUESTS_PER_SLOT_MAX)
-      throw malformed('"total" must fit in 32 bits, and "failed" must not exceed it')
-    return { revision: readCount(fields, 'revision'), total, failed }
+    const refused = optional(fields, 'refused', readCount) ?? 0
+    if (failed + refused > total || total > REQUESTS_PER_SLOT_MAX)
+      throw malformed('"total" must fit in 32 bits, and "failed" plus "refused" must not exceed it')
+    return { revision: readCount(fields, 'revision'), ...requestCountOf(total, failed, refused) }
   })
 }
 
