@@ -1,54 +1,170 @@
-// Reads a program's request counter from the Prometheus text format, or from OpenMetrics.
+// Finds a program's request counters among its metrics.
 
-/** In order of preference. Several of them often count the same requests. */
-const FAMILIES = [
-  // Micrometer
-  /^http_server_requests_seconds_count$/,
-  // OpenTelemetry's stable and earlier conventions. Some exporters omit the unit.
-  /^http_server_request_duration(?:_seconds)?_count$/,
-  /^http_server_duration(?:_milliseconds|_seconds)?_count$/,
-  // With promhttp and similar middleware, the application chooses the name, and may add a namespace.
-  /^http_requests?_total$/,
-  /^http_request_duration_seconds_count$/,
-  /^(?!.*(?:client|outgoing|outbound|upstream))\w+_http_requests?_(?:total|duration_seconds_count)$/,
-]
-const STATUS_LABELS = ['http_response_status_code', 'http_status_code', 'status_code', 'code', 'status']
-const ROUTE_LABELS = ['uri', 'http_route', 'http_target', 'route', 'path', 'handler', 'endpoint', 'url']
+import { type RequestCount, sumOfRequests } from '../../actors/domain/request-counts.ts'
+import { countOf, grpcOutcome, httpOutcome, type RequestOutcome } from '../sdk/request-outcome.ts'
+import { increasesOf, readSamples, type Sample, type Samples } from './metric-samples.ts'
+import {
+  CADDY_RESPONSES,
+  caddyRequests,
+  HAPROXY_RESPONSES,
+  haproxyRequests,
+  traefikRequests,
+} from './proxy-metrics.ts'
 
-const LINE_LENGTH_MAX = 16_384
-const SAMPLE = /^(\w+_(?:count|total)) *\{((?:[^"}]|"(?:[^"\\]|\\.)*")*)\}\s*(\S+)/
-const LABEL = /\b(\w+) *= *"((?:[^"\\]|\\.)*)"/g
-
-/** The sums of one metric since the program started. */
-export interface RequestTotals {
-  readonly metric: string
-  succeeded: number
-  failed: number
+interface Family {
+  readonly pattern: RegExp
+  /** The main metric, if all that match are read together. Otherwise only the first match counts. */
+  readonly main?: string
+  readonly requestsOf?: (increases: readonly Sample[]) => readonly Sample[]
 }
 
-/** Returns the totals of the preferred counter that has a status label, or undefined if there is none. */
-export function readRequestTotals(text: string, ignoredPaths: RegExp): RequestTotals | undefined {
-  let totals: RequestTotals | undefined
-  let bestRank = Infinity
-  for (const line of text.split('\n')) {
-    const sample = line.length > LINE_LENGTH_MAX ? null : SAMPLE.exec(line)
-    if (sample === null) continue
-    const [, metric = '', labelText = '', valueText] = sample
-    const rank = FAMILIES.findIndex(family => family.test(metric))
-    const value = Math.floor(Number(valueText))
-    if (rank < 0 || !Number.isSafeInteger(value) || value < 0) continue
-    const labels = new Map([...labelText.matchAll(LABEL)].map(([, name, label]) => [name, label]))
-    const status = STATUS_LABELS.map(name => labels.get(name)).find(label =>
-      /^\d(?:\d\d|xx)$/i.test(label ?? ''),
-    )
-    // OpenTelemetry records an error without a response in `error_type`.
-    if (status === undefined && !labels.get('error_type')) continue
-    if (rank < bestRank) [bestRank, totals] = [rank, { metric, succeeded: 0, failed: 0 }]
-    if (totals?.metric !== metric) continue
-    // A handler's name, such as `healthz`, has no slash.
-    const routes = ROUTE_LABELS.flatMap(name => labels.get(name)?.replace(/^(?:GET )?\/?/, '/') ?? [])
-    if (routes.some(route => ignoredPaths.test(route))) continue
-    totals[status === undefined || status >= '5' ? 'failed' : 'succeeded'] += value
+/** In order of preference. Several of them often count the same requests. */
+const HTTP_FAMILIES: readonly Family[] = [
+  {
+    pattern: /^haproxy_(?:front|back)end_http_responses_total$/,
+    main: HAPROXY_RESPONSES,
+    requestsOf: haproxyRequests,
+  },
+  {
+    pattern: /^caddy_http_request(?:s_total|_errors_total|_duration_seconds_count)$/,
+    main: CADDY_RESPONSES,
+    requestsOf: caddyRequests,
+  },
+  ...['entrypoint', 'router', 'service'].map(level => ({
+    pattern: new RegExp(`^traefik_${level}_requests_total$`),
+    requestsOf: traefikRequests,
+  })),
+  // Micrometer
+  { pattern: /^http_server_requests_seconds_count$/ },
+  // OpenTelemetry's stable and earlier conventions. Some exporters omit the unit.
+  { pattern: /^http_server_request_duration(?:_seconds)?_count$/ },
+  { pattern: /^http_server_duration(?:_milliseconds|_seconds)?_count$/ },
+  // With promhttp and similar middleware, the application chooses the name, and may add a namespace.
+  { pattern: /^http_requests?_total$/ },
+  { pattern: /^http_request_duration_seconds_count$/ },
+  {
+    pattern:
+      /^(?!caddy_|haproxy_|.*(?:client|outgoing|outbound|upstream))\w+_http_requests?_(?:total|duration_seconds_count)$/,
+  },
+  { pattern: /django_http_responses_total_by_status_view_method_total$/ },
+  { pattern: /django_http_responses_total_by_status_total$/ },
+]
+const GRPC_FAMILIES: readonly Family[] = [
+  { pattern: /^grpc_server_handled_total$/ },
+  { pattern: /^grpc_server_(?:call_duration_|processing_duration_)?seconds_count$/ },
+  { pattern: /^rpc_server_duration(?:_milliseconds)?_count$/ },
+]
+
+const STATUS_LABELS = [
+  'http_response_status_code',
+  'http_status_code',
+  'status_code',
+  'code',
+  'status',
+  'http_status',
+  'response_code',
+  'statusCode',
+]
+const GRPC_STATUS_LABELS = ['grpc_code', 'grpc_status', 'grpc_status_code', 'rpc_grpc_status_code']
+const ROUTE_LABELS = ['uri', 'http_route', 'http_target', 'route', 'path', 'handler', 'endpoint', 'url']
+/** The index is the code. Libraries differ in case and underscores, and Go writes `Canceled`. */
+const GRPC_CODES =
+  `ok cancelled unknown invalidargument deadlineexceeded notfound alreadyexists permissiondenied
+  resourceexhausted failedprecondition aborted outofrange unimplemented internal unavailable dataloss
+  unauthenticated`.split(/\s+/)
+/** For example `/shop.v1.Cart/Add`. An HTTP counter has status 200 for its failed calls too. */
+const GRPC_ROUTE = /^\/(?:\w+\.)+[A-Z]\w*\/[A-Z]\w*$/
+const DJANGO_PROBE_VIEW = /^prometheus-django-metrics$|health[-_]?check/i
+
+export interface RequestReading {
+  /** The names of the counters in use: at most one for HTTP, and one for gRPC. */
+  readonly metrics: readonly string[]
+  /** The requests since the previous text. Undefined after a reset. */
+  readonly count: RequestCount | undefined
+}
+
+/** Reads the successive scrapes of one program. */
+export class RequestMetrics {
+  readonly #ignoredPaths: RegExp
+  /** One family of each list counts. */
+  readonly #choices: readonly (readonly Family[])[]
+  #samples: Samples = new Map()
+
+  /** `metric` is a valid metric name that replaces the known counters. It may omit `_total` or `_count`. */
+  constructor(ignoredPaths: RegExp, metric?: string) {
+    this.#ignoredPaths = ignoredPaths
+    this.#choices = metric === undefined ? [HTTP_FAMILIES, GRPC_FAMILIES] : [[namedFamily(metric)]]
   }
-  return totals
+
+  read(text: string): RequestReading {
+    const families = this.#choices.flat()
+    const samples = readSamples(text, metric => families.some(({ pattern }) => pattern.test(metric)))
+    const counters = this.#choices.flatMap(one => preferredCounter(one, [...samples.values()]) ?? [])
+    // Only a counter in use can show a reset.
+    const before = new Map([...this.#samples].filter(([, one]) => counters.some(({ has }) => has(one))))
+    const increases = increasesOf(before, samples)
+    this.#samples = samples
+    const requests = counters.flatMap(({ has, requestsOf }) => requestsOf(increases?.filter(has) ?? []))
+    const counts = requests.flatMap(one => {
+      const outcome = outcomeOf(one)
+      return outcome === undefined || this.#isProbe(one) ? [] : countOf(outcome, one.value)
+    })
+    return { metrics: counters.map(({ name }) => name), count: increases && sumOfRequests(counts) }
+  }
+
+  #isProbe(sample: Sample): boolean {
+    // A Django view has a name, such as `shop:health`, or a module path.
+    const view = sample.labels.get('view') ?? ''
+    return (
+      DJANGO_PROBE_VIEW.test(view) ||
+      [...routesOf(sample), `/${view.split(/[.:]/).at(-1)}`].some(route => this.#ignoredPaths.test(route)) ||
+      [...sample.labels.values()].some(label => label.startsWith('grpc.health.v1.Health'))
+    )
+  }
+}
+
+function namedFamily(metric: string): Family {
+  const known = HTTP_FAMILIES.find(({ main }) => main === metric)
+  return known ?? { pattern: new RegExp(`^${metric}(?:_total|_count)?$`) }
+}
+
+interface Counter extends Required<Pick<Family, 'requestsOf'>> {
+  readonly name: string
+  readonly has: (sample: Sample) => boolean
+}
+
+function preferredCounter(families: readonly Family[], samples: readonly Sample[]): Counter | undefined {
+  for (const { pattern, main, requestsOf = (all: readonly Sample[]) => all } of families) {
+    const first = samples.find(one => pattern.test(one.metric) && (main ?? outcomeOf(one)) !== undefined)
+    if (first === undefined) continue
+    const has = (one: Sample): boolean =>
+      main === undefined
+        ? one.metric === first.metric && outcomeOf(one) !== undefined
+        : pattern.test(one.metric)
+    return { name: main ?? first.metric, has, requestsOf }
+  }
+  return undefined
+}
+
+/** Returns undefined if the sample has no usable status. */
+function outcomeOf(sample: Sample): RequestOutcome | undefined {
+  const { metric, labels } = sample
+  const valuesOf = (names: readonly string[]): string[] => names.flatMap(name => labels.get(name) || [])
+  const statuses = valuesOf(STATUS_LABELS)
+  const status = statuses.find(label => /^\d(?:\d\d|xx)$/i.test(label))
+  const isGrpc = status === undefined && metric.includes('grpc')
+  const code = valuesOf(GRPC_STATUS_LABELS)[0] ?? (isGrpc ? statuses[0] : undefined)
+  if (code !== undefined) {
+    const name = code.toLowerCase().replaceAll('_', '').replace('canceled', 'cancelled')
+    return grpcOutcome(/^\d+$/.test(code) ? Number(code) : GRPC_CODES.indexOf(name))
+  }
+  if (routesOf(sample).some(route => GRPC_ROUTE.test(route))) return undefined
+  if (status !== undefined) return httpOutcome(Number(status.replace(/xx/i, '00')))
+  // OpenTelemetry records an error without a response in `error_type`.
+  return labels.get('error_type') ? 'failed' : undefined
+}
+
+/** A handler's name, such as `healthz`, has no slash. */
+function routesOf({ labels }: Sample): readonly string[] {
+  return ROUTE_LABELS.flatMap(name => labels.get(name)?.replace(/^(?:GET )?\/?/, '/') ?? [])
 }

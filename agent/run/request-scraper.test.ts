@@ -3,43 +3,21 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import test, { type ExecutionContext } from 'ava'
 import { VirtualClock } from '../../runtime/lib/ports/virtual-clock.ts'
-import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
 import { RequestCounter } from '../sdk/request-counter.ts'
-import { readRequestTotals } from './request-metrics.ts'
 import {
   SCRAPE_BYTES_MAX,
   SCRAPE_TIMEOUT_MS,
   scrapedRequests,
   STARTING_TIMEOUTS_MAX,
 } from './request-scraper.ts'
-import { loopbackUrlOf } from './run-command-options.ts'
-
-for (const [metric, status, route] of [
-  ['http_server_requests_seconds_count', 'status', 'uri'],
-  ['http_server_request_duration_seconds_count', 'http_response_status_code', 'http_route'],
-  ['http_server_duration_count', 'http_status_code', 'http_route'],
-  ['http_requests_total', 'code', 'handler'],
-  ['http_request_duration_seconds_count', 'status_code', 'path'],
-])
-  test(`${metric} is the only family that counts, without its health routes`, t => {
-    const text = [
-      'promhttp_metric_handler_requests_total{code="200"} 99',
-      'shop_http_requests_total{code="200"} 99',
-      `${metric}{${route}="/a/{id}\\"",${status}="404",} 1.2E1 1700000000`,
-      `${metric}{${status}="5xx"} 3.0 # {trace_id="a"} 1`,
-      `${metric}{${status}="500"} NaN`,
-      `${metric}{${route}="/actuator/health",${status}="503"} 99`,
-      'shop_http_requests_total{code="500"} 99',
-    ].join('\n')
-    t.deepEqual(readRequestTotals(text, ignoredPathPattern()), { metric, succeeded: 12, failed: 3 })
-  })
+import { loopbackUrlOf, scrapeMetricOf } from './run-command-options.ts'
 
 const counters = (succeeded: number, failed: number): string =>
   `http_requests_total{code="200"} ${succeeded}\nhttp_requests_total{code="500"} ${failed}\n`
 
 /** A program without a `body` hangs. */
 async function startProgram(t: ExecutionContext) {
-  const program: { revision: number; body?: string | undefined } = { revision: 1 }
+  const program: { revision: number; offered?: number; body?: string | undefined } = { revision: 1 }
   const server = createServer(
     (_, response) => void (program.body !== undefined && response.end(program.body)),
   )
@@ -52,14 +30,18 @@ async function startProgram(t: ExecutionContext) {
     warn: note => void notes.push(note),
   })
   const counter = new RequestCounter(
-    () => 0,
+    () => program.offered ?? program.revision,
     self => open?.(self),
   )
   t.teardown(() => server.close().closeAllConnections())
-  const ask = (body?: string) => {
+  const ask = (body?: string, afterMs = 5_000) => {
+    clock.advanceBy(afterMs)
     program.body = body
     return new Promise(
-      resolve => void counter.answer(one => resolve(one.unreachable ? 'unreachable' : one.counts)),
+      resolve =>
+        void counter.answer(one =>
+          resolve(one.unreachable ? 'unreachable' : one.deferred ? 'deferred' : one.counts),
+        ),
     )
   }
   return { program, server, clock, notes, ask }
@@ -73,6 +55,33 @@ test('--scrape counts increases, and skips the interval of a reset or a change',
   program.revision = 2
   t.deepEqual(await ask(counters(3, 0)), [])
   t.deepEqual(await ask(counters(3, 4)), [{ revision: 2, total: 4, failed: 4 }])
+})
+
+test('--scrape answers every poll, and scrapes at every fifth, and twice after a change', async t => {
+  const { ask, program, server } = await startProgram(t)
+  let [served, scrapes] = [0, 0]
+  server.on('request', () => scrapes++)
+  const poll = async (times: number): Promise<unknown[]> => {
+    const answers = []
+    while (answers.length < times) answers.push(await ask(counters(++served, 0), 999))
+    return answers
+  }
+  const count = (revision: number, total: number) => [{ revision, total, failed: 0 }]
+  t.deepEqual(await poll(8), [[], count(1, 1), ...Array(4).fill('deferred'), count(1, 5), 'deferred'])
+  program.revision = 2
+  t.deepEqual(await poll(3), [[], count(2, 1), 'deferred'])
+  t.is(scrapes, 5)
+})
+
+test('the old revision gets no failures of a rejected change, or of a change during the scrape', async t => {
+  const { ask, program, server } = await startProgram(t)
+  await ask(counters(1, 0))
+  program.offered = 2
+  t.deepEqual(await ask(counters(1, 5)), [])
+  program.offered = 1
+  t.deepEqual(await ask(counters(1, 9)), [])
+  server.once('request', () => (program.revision = 3))
+  t.deepEqual(await ask(counters(1, 12)), [])
 })
 
 test('--scrape names a missing counter once, and counts it from zero when it appears', async t => {
@@ -105,4 +114,9 @@ test('--scrape gives a restarted program time, and then does not answer while it
 test('--scrape accepts only a URL of this machine', t => {
   for (const text of ['http://shop.invalid/metrics', 'localhost:8080', ''])
     t.throws(() => loopbackUrlOf('--scrape', text), { message: /^--scrape accepts only/ })
+})
+
+test('--scrape-metric accepts only a metric name', t => {
+  for (const scrapeMetric of ['', 'a{code="200"}', 'a.*', 'a'.repeat(257)])
+    t.throws(() => scrapeMetricOf({ scrapeMetric }), { message: /^--scrape-metric: expected/ })
 })

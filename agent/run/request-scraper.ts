@@ -1,10 +1,13 @@
+import { REQUEST_SLOT_MS, type RequestCount } from '../../actors/domain/request-counts.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
-import type { OpenRequestSource, RequestCounter } from '../sdk/request-counter.ts'
+import type { CountGap, OpenRequestSource, RequestCounter } from '../sdk/request-counter.ts'
 import { failureText, getLoopback } from './loopback-get.ts'
-import { readRequestTotals, type RequestTotals } from './request-metrics.ts'
-import { loopbackUrlOf } from './run-command-options.ts'
+import { RequestMetrics } from './request-metrics.ts'
+import { loopbackUrlOf, scrapeMetricOf } from './run-command-options.ts'
 
+/** Every fifth poll scrapes, even if it is a little early. Each slot then has one scrape, wherever it begins. */
+const SCRAPE_AFTER_MS = REQUEST_SLOT_MS - 500
 export const SCRAPE_TIMEOUT_MS = 5_000
 export const SCRAPE_BYTES_MAX = 8 * 2 ** 20
 /** A starting program may listen before it can answer. This many timeouts do not yet count as a hang. */
@@ -13,12 +16,12 @@ export const STARTING_TIMEOUTS_MAX = 3
 const PROBLEMS_BEFORE_NOTE = 3
 
 const TIMED_OUT = `did not finish within ${SCRAPE_TIMEOUT_MS / 1_000} s`
-const NO_COUNTER =
-  'found no known request counter with a status label, such as http_requests_total. Some libraries add it at the first request'
 
 export interface ScraperOptions {
   /** The argument of `--scrape`. */
   readonly scrape?: string | undefined
+  /** The argument of `--scrape-metric`. */
+  readonly scrapeMetric?: string | undefined
   readonly clock: Clock
   /** Returns the revision that the program has loaded, or 0. It lags behind the node's during a restart. */
   readonly revision: () => number
@@ -33,13 +36,18 @@ export function scrapedRequests(options: ScraperOptions): OpenRequestSource | un
     : new RequestScraper(loopbackUrlOf('--scrape', scrape), options).open
 }
 
-/** Scrapes the program once for each poll of the agent, and counts the increase of its request counter. */
+/**
+ * Scrapes the program every 5 s, and counts the increase of its request counters. After a change it scrapes at the
+ * next two polls, so that a bake has requests from its start.
+ */
 class RequestScraper {
   readonly #url: URL
   readonly #options: ScraperOptions
-  readonly #ignoredPaths: RegExp
+  readonly #metrics: RequestMetrics
   /** The last successful scrape on this connection to the agent. */
-  #last: { readonly totals: RequestTotals | undefined; readonly revision: number } | undefined
+  #last: { readonly phase: string; readonly revision: number } | undefined
+  /** No scrape is due before this time, unless the phase changes. */
+  #pause: { readonly phase: string; readonly untilMs: number } | undefined
   /** Until the URL has worked once, its failures are no evidence about a change. */
   #hasWorked = false
   #timeouts = 0
@@ -49,30 +57,48 @@ class RequestScraper {
   constructor(url: URL, options: ScraperOptions) {
     this.#url = url
     this.#options = options
-    this.#ignoredPaths = ignoredPathPattern(url.pathname === '/' ? [] : [url.pathname])
+    const ignoredPaths = ignoredPathPattern(url.pathname === '/' ? [] : [url.pathname])
+    this.#metrics = new RequestMetrics(ignoredPaths, scrapeMetricOf(options))
   }
 
   readonly open: OpenRequestSource = counter => {
     const stopped = new AbortController()
-    this.#last = undefined
+    this.#last = this.#pause = undefined
     return { collect: () => this.#collect(counter, stopped.signal), stop: () => stopped.abort() }
   }
 
   /** Does not resolve while the program hangs, so the agent sees the same silence as from a hung SDK process. */
-  async #collect(counter: RequestCounter, stopped: AbortSignal): Promise<boolean> {
+  async #collect(counter: RequestCounter, stopped: AbortSignal): Promise<CountGap> {
+    const { clock, revision: loadedRevision } = this.#options
+    // The node's revision also reveals a change that the program tried, and then rejected.
+    const phaseNow = (): string => `${counter.revision()} ${loadedRevision()}`
+    if (this.#pause?.phase === phaseNow() && clock.monotonicMs() < this.#pause.untilMs)
+      return { deferred: true }
+    this.#pause = undefined
     for (;;) {
-      const revision = this.#options.revision()
+      const [phase, revision] = [phaseNow(), loadedRevision()]
+      const pause = { phase, untilMs: clock.monotonicMs() + SCRAPE_AFTER_MS }
       const result = await this.#scrape(stopped)
-      if (stopped.aborted) return false
+      if (stopped.aborted) return { unreachable: true }
       this.#timeouts = result === TIMED_OUT ? this.#timeouts + 1 : 0
       if (typeof result !== 'string') {
-        this.#record(counter, readRequestTotals(result.toString(), this.#ignoredPaths), revision)
-        return true
+        const count = this.#read(result.toString())
+        // An interval that spans a change or a reset mixes the requests of two runs, so it is skipped.
+        if (count !== undefined && this.#last?.phase === phase && phase === phaseNow()) {
+          if (count.total > 0) counter.add(count, revision)
+          this.#pause = pause
+        }
+        this.#last = { phase, revision }
+        return {}
       }
       this.#recordProblem(result)
-      if (!this.#hasWorked) return true
-      const isStarting = this.#last?.revision !== this.#options.revision()
-      if (result !== TIMED_OUT || (isStarting && this.#timeouts <= STARTING_TIMEOUTS_MAX)) return false
+      if (!this.#hasWorked) {
+        if (this.#problems >= PROBLEMS_BEFORE_NOTE) this.#pause = pause
+        return {}
+      }
+      const isStarting = this.#last?.revision !== loadedRevision()
+      if (result !== TIMED_OUT || (isStarting && this.#timeouts <= STARTING_TIMEOUTS_MAX))
+        return { unreachable: true }
     }
   }
 
@@ -88,19 +114,15 @@ class RequestScraper {
     return attempt.signal.aborted ? TIMED_OUT : result
   }
 
-  #record(counter: RequestCounter, totals: RequestTotals | undefined, revision: number): void {
-    const last = this.#last
-    this.#last = { totals, revision }
+  #read(text: string): RequestCount | undefined {
+    const { metrics, count } = this.#metrics.read(text)
     this.#hasWorked = true
-    if (totals === undefined) return this.#recordProblem(NO_COUNTER)
-    this.#problems = 0
-    this.#print(`counts requests from ${totals.metric}`)
-    // An interval that spans a change or a reset mixes the requests of two runs, so it is skipped.
-    if (last?.revision !== revision) return
-    const before = last.totals ?? { metric: totals.metric, succeeded: 0, failed: 0 }
-    const [succeeded, failed] = [totals.succeeded - before.succeeded, totals.failed - before.failed]
-    if (before.metric === totals.metric && succeeded >= 0 && failed >= 0)
-      counter.add(succeeded + failed, failed, revision)
+    if (metrics.length === 0) this.#recordProblem(noCounterText(this.#options.scrapeMetric))
+    else {
+      this.#problems = 0
+      this.#print(`counts requests from ${metrics.join(' and ')}`)
+    }
+    return count
   }
 
   #recordProblem(problem: string): void {
@@ -111,6 +133,14 @@ class RequestScraper {
     if (note !== this.#note) this.#options.warn(`--scrape ${note}`)
     this.#note = note
   }
+}
+
+function noCounterText(metric: string | undefined): string {
+  const problem =
+    metric === undefined
+      ? 'found no known request counter with a status label, such as http_requests_total. Name another with --scrape-metric'
+      : `found no counter ${metric} with a status label, such as code="200"`
+  return `${problem}. Some libraries add their counter at the first request`
 }
 
 async function readBody(url: URL, signal: AbortSignal): Promise<Buffer | string> {

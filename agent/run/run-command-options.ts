@@ -44,6 +44,8 @@ export interface RunCommandOptions {
   readonly health?: string
   /** The loopback URL of the program's Prometheus metrics, from which its requests are counted. */
   readonly scrape?: string
+  /** The counter to read there, instead of the known ones. */
+  readonly scrapeMetric?: string
   /** The signal that stops the command, such as `QUIT`. Default: SIGTERM, or the signal that `konor run` received. */
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */
@@ -260,4 +262,17 @@ function formatOf(path: string): EntriesFormat | undefined {
   // .env.local, .env.production
   if (basename(path).startsWith('.env.')) return 'env'
   return FORMATS[(extname(path) || basename(path)).toLowerCase()]
+}
+
+/** Returns the argument of `--scrape-metric`. Throws `KONOR_RUN_USAGE`. */
+export function scrapeMetricOf({
+  scrapeMetric,
+}: {
+  readonly scrapeMetric?: string | undefined
+}): string | undefined {
+  if (scrapeMetric === undefined || /^[a-z_:][\w:]{0,255}$/i.test(scrapeMetric)) return scrapeMetric
+  throw new KonorError(
+    'KONOR_RUN_USAGE',
+    '--scrape-metric: expected a metric name without labels and of at most 256 characters, such as shop_responses_total',
+  )
 }

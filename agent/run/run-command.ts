@@ -95,6 +95,7 @@ class CommandRun {
       this.#reports = openReportFile({ clock: this.#clock, report, warn: this.#print })
     this.#requests = scrapedRequests({
       scrape: options.scrape,
+      scrapeMetric: options.scrapeMetric,
       clock: this.#clock,
       revision: () => this.#delivered?.revision ?? 0,
       warn: this.#print,

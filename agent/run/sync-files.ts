@@ -28,7 +28,7 @@ type FileOptions = 'template' | 'fileMode' | 'fileOwner' | 'onDrift'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
-  Shared | FileOptions | 'health' | 'scrape' | 'environment' | 'clock' | SecretOptions
+  Shared | FileOptions | 'health' | 'scrape' | 'scrapeMetric' | 'environment' | 'clock' | SecretOptions
 > {
   /** The arguments of `--file`. */
   readonly files: readonly string[]
@@ -121,6 +121,7 @@ class FileSync {
       secrets,
       outputMask,
       scrape,
+      scrapeMetric,
       clock = nodeClock,
       process = 'files',
     } = this.#options
@@ -135,6 +136,7 @@ class FileSync {
         onStart: async next => this.#onRevision(await connecting, next),
         requests: scrapedRequests({
           scrape,
+          scrapeMetric,
           clock,
           revision: () => this.#appliedRevision,
           warn: this.#print,

@@ -210,7 +210,7 @@ export class GroupFeed {
   }
 
   countRequest(ok: boolean): void {
-    this.#counter?.add(1, ok ? 0 : 1)
+    this.#counter?.add({ total: 1, failed: ok ? 0 : 1 }, undefined, 'manual')
   }
 
   #answerCount(connection: AgentConnection): void {

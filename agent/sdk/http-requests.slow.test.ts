@@ -1,6 +1,7 @@
-import { hasSubscribers } from 'node:diagnostics_channel'
+import { channel, hasSubscribers } from 'node:diagnostics_channel'
 import { EventEmitter, once } from 'node:events'
-import { connect as connectHttp2 } from 'node:http2'
+import { connect as connectHttp2, constants, createServer } from 'node:http2'
+import type { AddressInfo } from 'node:net'
 import test, { type ExecutionContext } from 'ava'
 import Fastify from 'fastify'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
@@ -32,7 +33,7 @@ test.serial('the SDK counts the requests of a Fastify server, except probes', as
   await get('/throws', { headers: { 'user-agent': 'kube-probe/1.30' } })
   t.deepEqual(await ask(), [])
   for (const path of ['/throws', '/healthy-food', '/live/scores', '/axb']) await get(path)
-  t.deepEqual(await ask(), [{ revision: 1, total: 4, failed: 1 }])
+  t.deepEqual(await ask(), [{ revision: 1, total: 4, failed: 1, refused: 3 }])
 })
 
 for (const [name, isStreaming, isClientLeaving, failed] of [
@@ -65,7 +66,42 @@ test.serial('HTTP/2 requests count where Node.js publishes them', async t => {
     await once(session.request({ ':path': path }).resume(), 'close')
   session.close()
   await app.close()
-  t.deepEqual(await ask(), process.version.startsWith('v20.') ? [] : [{ revision: 1, total: 2, failed: 1 }])
+  t.deepEqual(
+    await ask(),
+    process.version.startsWith('v20.') ? [] : [{ revision: 1, total: 2, failed: 1, refused: 1 }],
+  )
+})
+
+test.serial('a gRPC call counts once by its status, also if the program calls countRequest', async t => {
+  const { ask, konor } = await startShop(t)
+  const server = createServer().on('stream', (stream, headers) => {
+    if (process.version.startsWith('v20.')) channel('http2.server.stream.start').publish({ stream, headers })
+    const [, place, code] = String(headers[':path']).split('/')
+    stream.resume().on('close', () => server.emit('ended'))
+    if (place === 'header') return stream.respond({ 'grpc-status': code }, { endStream: true })
+    stream.respond({}, { waitForTrailers: true })
+    if (place !== 'endless')
+      stream.on('wantTrailers', () => stream.sendTrailers({ 'grpc-status': code })).end()
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const session = connectHttp2(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)
+  t.teardown(() => session.close(() => server.close()))
+  const call = (path: string, type = 'application/grpc') => {
+    const request = session.request({ ':path': path, 'content-type': type }).resume()
+    if (path === '/endless') request.on('response', () => request.close(constants.NGHTTP2_CANCEL))
+    return once(server, 'ended')
+  }
+  for (const place of ['header', 'trailer']) {
+    for (let code = 0; code <= 16; code++) {
+      await call(`/${place}/${code}`)
+      if (place === 'trailer') konor.countRequest(code !== 13)
+    }
+    t.deepEqual(await ask(), [{ revision: 1, total: 17, failed: 6, refused: 10 }])
+  }
+  await call('/grpc.health.v1.Health/0')
+  await call('/header/0', 'application/grpc-web')
+  await call('/endless')
+  t.deepEqual(await ask(), [{ revision: 1, total: 1, failed: 0, refused: 1 }])
 })
 
 test.serial('countRequest works without automatic counting, and in a test client', async t => {

@@ -3,7 +3,8 @@
 export const PROBE_USER_AGENT =
   /^(?:kube-probe\/|ELB-HealthChecker\/|GoogleHC\/|Consul Health Check|Envoy\/HC|Prometheus\/|konor)/
 
-const PATHS_AND_BELOW = '/(?:health|healthz|healthcheck|livez|readyz|metrics|actuator|-/healthy|-/ready)'
+const PATHS_AND_BELOW =
+  '/(?:health|healthz|healthcheck|livez|readyz|metrics|actuator|-/healthy|-/ready|grpc\\.health\\.v1\\.Health)'
 /** Applications have real routes below these, such as `/live/scores`. */
 const EXACT_PATHS = '/(?:live|ready|ping)'
 

@@ -1,10 +1,23 @@
-import { type CountedRequests, REQUESTS_PER_SLOT_MAX } from '../../actors/domain/request-counts.ts'
+import {
+  type CountedRequests,
+  NO_REQUESTS,
+  type RequestCount,
+  requestCountOf,
+  REQUESTS_PER_SLOT_MAX,
+  sumOfRequests,
+} from '../../actors/domain/request-counts.ts'
 import { COUNTED_REVISIONS_MAX } from '../socket/socket-limits.ts'
+
+/** Why an answer lacks the newest requests. Empty if it has them. */
+export type CountGap = Omit<CountedRequests, 'counts'>
+
+/** `manual` is a call of `countRequest`, and `grpc` a call that the SDK observed. */
+type Origin = 'http' | 'grpc' | 'manual'
 
 /** Finds a process's requests, and adds them to its counter. */
 export interface RequestSource {
-  /** Called before each answer. Resolves with false if the program cannot be reached. */
-  collect?(): Promise<boolean>
+  /** Called before each answer. */
+  collect?(): Promise<CountGap>
   stop(): void
 }
 
@@ -15,7 +28,7 @@ export type OpenRequestSource = (counter: RequestCounter) => RequestSource | und
 export class RequestCounter {
   /** Returns the revision that the process runs. */
   readonly revision: () => number
-  readonly #counts = new Map<number, { revision: number; total: number; failed: number }>()
+  readonly #counts = new Map<number, Record<Origin, RequestCount>>()
   readonly #source: RequestSource | undefined
   #isStopped = false
 
@@ -24,22 +37,21 @@ export class RequestCounter {
     this.#source = open(this)
   }
 
-  add(total: number, failed: number, revision = this.revision()): void {
-    let count = this.#counts.get(revision)
-    if (count === undefined) {
-      count = { revision, total: 0, failed: 0 }
-      this.#counts.set(revision, count)
+  add(count: RequestCount, revision = this.revision(), origin: Origin = 'http'): void {
+    let counts = this.#counts.get(revision)
+    if (counts === undefined) {
+      counts = { http: NO_REQUESTS, grpc: NO_REQUESTS, manual: NO_REQUESTS }
+      this.#counts.set(revision, counts)
       if (this.#counts.size > COUNTED_REVISIONS_MAX) this.#counts.delete(Math.min(...this.#counts.keys()))
     }
-    count.total = Math.min(count.total + total, REQUESTS_PER_SLOT_MAX)
-    count.failed = Math.min(count.failed + failed, count.total)
+    counts[origin] = sumOfRequests([counts[origin], count])
   }
 
   /** Sends the counts since the last answer. */
   async answer(send: (answer: CountedRequests) => void): Promise<void> {
-    const isReachable = this.#source?.collect === undefined || (await this.#source.collect())
+    const gap = this.#source?.collect && (await this.#source.collect())
     if (this.#isStopped) return
-    send({ counts: [...this.#counts.values()], ...(!isReachable && { unreachable: true }) })
+    send({ counts: [...this.#counts].map(([revision, counts]) => ({ revision, ...merge(counts) })), ...gap })
     this.#counts.clear()
   }
 
@@ -47,4 +59,16 @@ export class RequestCounter {
     this.#isStopped = true
     this.#source?.stop()
   }
+}
+
+/**
+ * A program may call `countRequest` for its gRPC calls, or for other work. The larger of the two counts neither
+ * doubles a call nor hides the errors of either.
+ */
+function merge({ http, grpc, manual }: Record<Origin, RequestCount>): RequestCount {
+  const merged = (read: (count: RequestCount) => number): number =>
+    Math.min(read(http) + Math.max(read(grpc), read(manual)), REQUESTS_PER_SLOT_MAX)
+  const total = merged(one => one.total)
+  const failed = merged(one => one.failed)
+  return requestCountOf(total, failed, merged(one => one.failed + (one.refused ?? 0)) - failed)
 }

@@ -218,8 +218,8 @@ export class SimulatedProcess {
       collect: async () => {
         const { perSecond: total, failureRate } = this.traffic
         const rate = counter.revision() === this.failingRevision ? HARMED_FAILURE_RATE : failureRate
-        if (total > 0) counter.add(total, Math.floor(total * rate + random.fraction()))
-        return true
+        if (total > 0) counter.add({ total, failed: Math.floor(total * rate + random.fraction()) })
+        return {}
       },
       stop: () => {},
     }

@@ -3,7 +3,12 @@ import type { Command } from 'commander'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { parseDuration } from '../../../actors/domain/duration.ts'
 import { openSession } from '../session.ts'
-import { healthUrlOf, loopbackUrlOf, parseOnChange } from '../../../agent/run/run-command-options.ts'
+import {
+  healthUrlOf,
+  loopbackUrlOf,
+  parseOnChange,
+  scrapeMetricOf,
+} from '../../../agent/run/run-command-options.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, usageError } from '../arguments.ts'
@@ -29,6 +34,7 @@ interface RunOptions {
   readonly verify?: string
   readonly health?: string
   readonly scrape?: string
+  readonly scrapeMetric?: string
   readonly stopSignal?: string
   readonly report?: true
   readonly socket?: string
@@ -76,6 +82,7 @@ export function declareRun(program: CliCommand): void {
       '--scrape <url>',
       "localhost URL of the program's Prometheus metrics; a guarded policy judges changes by its failed requests",
     )
+    .option('--scrape-metric <name>', 'request counter with a status label, if --scrape does not know it')
     .option(
       '--settle <time>',
       'how long the process must stay up before a change counts as applied (default: 1s)',
@@ -178,6 +185,7 @@ function settingsOf(line: readonly string[], command: Command) {
   refuseUnusable(line, options, command)
   if (options.health !== undefined) healthUrlOf(options.health)
   if (options.scrape !== undefined) loopbackUrlOf('--scrape', options.scrape)
+  scrapeMetricOf(options)
   const { spread, settle, grace, cleanEnv } = options
   return {
     ...options,
@@ -224,6 +232,7 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
     if (options[hook]?.trim() === '') refuse([hook], 'is empty: specify a shell command')
   if (options.file === undefined && options.template === undefined)
     refuse(['fileMode', 'fileOwner', 'onDrift'], 'needs --file or --template')
+  if (options.scrape === undefined) refuse(['scrapeMetric'], 'needs --scrape')
   if (options.once) refuse(['onDrift'], 'cannot be combined with --once, which does not watch the files')
   if (options.once)
     refuse(['health', 'scrape'], 'cannot be combined with --once, which does not keep probing')

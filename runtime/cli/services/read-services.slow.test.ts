@@ -55,6 +55,7 @@ test('konor run --services rejects conflicts and unusable flags with their line'
     ['grace: soon\n    command: [x]', /:5: service b: --grace soon: expected a duration/],
     ['resolve: valut\n    reload: x', /:5: service b: --resolve accepts/],
     ['template: missing=out', /:5: service b: --template missing: cannot read/],
+    ['scrape-metric: a_total\n    reload: x', /:5: service b: --scrape-metric needs --scrape/],
     ['once: false', /:3: service b: expected a command/],
   ] as const
   for (const [fields, message] of cases) {

@@ -1,0 +1,36 @@
+// Reads counters from the Prometheus text format, or from OpenMetrics.
+
+const LINE_LENGTH_MAX = 16_384
+const METRIC = /^[\w:]+/
+const SAMPLE = /^[\w:]+ *\{((?:[^"}]|"(?:[^"\\]|\\.)*")*)\}\s*(\S+)/
+const LABEL = /\b(\w+) *= *"((?:[^"\\]|\\.)*)"/g
+
+export interface Sample {
+  readonly metric: string
+  readonly labels: ReadonlyMap<string, string>
+  readonly value: number
+}
+
+/** The samples of one scrape, by their series. */
+export type Samples = ReadonlyMap<string, Sample>
+
+/** Skips a sample without labels, or whose value is no count. */
+export function readSamples(text: string, isWanted: (metric: string) => boolean): Samples {
+  const samples = new Map<string, Sample>()
+  for (const line of text.split('\n')) {
+    const metric = line.length > LINE_LENGTH_MAX ? undefined : METRIC.exec(line)?.[0]
+    if (metric === undefined || !isWanted(metric)) continue
+    const [, labelText = '', valueText] = SAMPLE.exec(line) ?? []
+    const value = Math.floor(Number(valueText))
+    if (!Number.isSafeInteger(value) || value < 0) continue
+    const labels = new Map([...labelText.matchAll(LABEL)].map(([, name = '', label = '']) => [name, label]))
+    samples.set(`${metric} ${labelText}`, { metric, labels, value })
+  }
+  return samples
+}
+
+/** Returns each series with its increase, or undefined after a reset. A new series counts from zero. */
+export function increasesOf(before: Samples, after: Samples): readonly Sample[] | undefined {
+  for (const [series, { value }] of before) if ((after.get(series)?.value ?? 0) < value) return undefined
+  return [...after].map(([series, one]) => ({ ...one, value: one.value - (before.get(series)?.value ?? 0) }))
+}
