@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import type { AddressInfo } from 'node:net'
 import { createInterface } from 'node:readline'
 import { type Change, connect } from '../sdk/index.ts'
 
@@ -61,6 +63,7 @@ async function respondTo(command: string | undefined, argument: string): Promise
     konor.reportHealth(argument === 'ok', argument)
     return 'done'
   }
+  if (command === 'respond') return respond(Number(argument))
   if (command === 'request') {
     konor.countRequest(argument === 'ok')
     return 'done'
@@ -97,5 +100,18 @@ async function connectAndClose(count: number): Promise<string> {
     const other = await connect({ group, process: `${process_}-${run}` })
     await other.close()
   }
+  return 'done'
+}
+
+async function respond(status: number): Promise<string> {
+  const { createServer, get } = await import('node:http')
+  const server = createServer((_, response) => response.writeHead(status).end())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const { port } = server.address() as AddressInfo
+  await once(
+    get({ host: '127.0.0.1', port, agent: false }, response => response.resume()),
+    'close',
+  )
+  await once(server.close(), 'close')
   return 'done'
 }

@@ -160,6 +160,10 @@ async function countsRequests(t: ExecutionContext, language: Language): Promise<
   ])
   t.deepEqual(await counts(), [])
 
+  for (const status of [200, 299, 304, 300, 302, 401, 499, 500]) await program.request(`respond ${status}`)
+  await program.request('request failed')
+  t.deepEqual(await counts(), [{ revision: 4, total: 9, failed: 2, refused: 4 }])
+
   for (let revision = 5; revision <= 13; revision++) await serve(revision, 'ok')
   t.deepEqual(
     (await counts()).map(count => count['revision']),

@@ -29,7 +29,7 @@ type transport interface {
 	report(revision int64, metric string, value float64)
 	reportHealth(reason string)
 	isCounting() bool
-	countRequest(revision int64, ok bool)
+	countRequest(revision int64, origin requestOrigin, result requestResult)
 	// flush waits briefly until the agent has received every acknowledgement.
 	flush()
 	close()

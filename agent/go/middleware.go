@@ -2,6 +2,7 @@ package konorkestra
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"io"
 	"net"
@@ -19,13 +20,15 @@ var (
 	probePaths = []string{"/live", "/ready", "/ping"}
 	probeTrees = []string{
 		"/health", "/healthz", "/healthcheck", "/livez", "/readyz", "/metrics", "/actuator", "/-/healthy", "/-/ready",
+		"/grpc.health.v1.Health",
 	}
 )
 
 // Middleware counts the requests of a handler, for a policy that watches requests. A request fails if its status
-// is 500 or more, if the handler panics, or if the client leaves before the response starts.
+// is 500 or more, if the handler panics, or if the client leaves before the response starts. Another status of 300
+// or more is a refusal, except 304. A gRPC call counts by its gRPC status.
 //
-// It skips probes, the usual health and metrics paths, and ignorePaths with the paths below them.
+// It skips probes, gRPC-Web, the usual health and metrics paths, and ignorePaths with the paths below them.
 func (c *Client) Middleware(next http.Handler, ignorePaths ...string) http.Handler {
 	trees := slices.Clone(probeTrees)
 	for _, path := range ignorePaths {
@@ -39,14 +42,19 @@ func (c *Client) Middleware(next http.Handler, ignorePaths ...string) http.Handl
 		counted := &countingWriter{
 			ResponseWriter: w, ctx: r.Context(), transport: c.transport, revision: c.Snapshot().revision,
 		}
+		if strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
+			counted.origin = originGRPC
+		}
 		// A hung handler may never return.
 		stop := context.AfterFunc(counted.ctx, counted.finishAbandoned)
 		hasReturned := false
 		defer func() {
 			if stop(); counted.ctx.Err() != nil {
 				counted.finishAbandoned()
+			} else if hasReturned {
+				counted.finish(counted.finalResult())
 			} else {
-				counted.finish(hasReturned)
+				counted.finish(requestFailed)
 			}
 		}()
 		next.ServeHTTP(counted, r)
@@ -62,6 +70,8 @@ func isIgnored(r *http.Request, trees []string) bool {
 	}
 	agent := r.UserAgent()
 	return slices.Contains(probePaths, r.URL.Path) ||
+		// gRPC-Web has its status in the body.
+		strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc-web") ||
 		slices.ContainsFunc(probeAgents, func(prefix string) bool { return strings.HasPrefix(agent, prefix) })
 }
 
@@ -71,17 +81,55 @@ type countingWriter struct {
 	ctx                   context.Context
 	transport             transport
 	revision              int64
+	origin                requestOrigin
 	status                atomic.Int64
 	hasStarted, isCounted atomic.Bool
 }
 
-func (w *countingWriter) finish(hasResponded bool) {
+func (w *countingWriter) finish(result requestResult) {
 	if !w.isCounted.Swap(true) {
-		w.transport.countRequest(w.revision, hasResponded && w.status.Load() < http.StatusInternalServerError)
+		w.transport.countRequest(w.revision, w.origin, result)
 	}
 }
 
-func (w *countingWriter) finishAbandoned() { w.finish(w.hasStarted.Load()) }
+func (w *countingWriter) finishAbandoned() {
+	switch {
+	case !w.hasStarted.Load():
+		w.finish(requestFailed)
+	case w.origin == originGRPC:
+		// The call ends as CANCELLED.
+		w.finish(max(w.httpResult(), requestRefused))
+	default:
+		w.finish(w.httpResult())
+	}
+}
+
+func (w *countingWriter) httpResult() requestResult {
+	switch status := w.status.Load(); {
+	case status < http.StatusMultipleChoices || status == http.StatusNotModified:
+		return requestSucceeded
+	case status < http.StatusInternalServerError:
+		return requestRefused
+	}
+	return requestFailed
+}
+
+// finalResult reads the headers, which is safe only after the handler has returned.
+func (w *countingWriter) finalResult() requestResult {
+	if result := w.httpResult(); w.origin != originGRPC || result != requestSucceeded {
+		return result
+	}
+	// A key with the trailer prefix keeps its case.
+	get := w.Header().Get
+	switch cmp.Or(get("Grpc-Status"), get(http.TrailerPrefix+"Grpc-Status"), get(http.TrailerPrefix+"grpc-status")) {
+	case "0":
+		return requestSucceeded
+	case "1", "3", "5", "6", "7", "8", "9", "10", "11", "16":
+		return requestRefused
+	}
+	// UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE, DATA_LOSS, or no valid status.
+	return requestFailed
+}
 
 // start records that the response is on its way. WriteHeader alone sends nothing.
 func (w *countingWriter) start() {
@@ -123,7 +171,7 @@ func (w *countingWriter) FlushError() error {
 func (w *countingWriter) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	conn, buffer, err := http.NewResponseController(w.ResponseWriter).Hijack()
 	if err == nil {
-		w.finish(true)
+		w.finish(w.httpResult())
 	}
 	return conn, buffer, err
 }

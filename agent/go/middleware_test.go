@@ -22,7 +22,9 @@ type countSpy struct {
 	counted chan countedRequest
 }
 
-func (s *countSpy) countRequest(revision int64, ok bool) { s.counted <- countedRequest{revision, ok} }
+func (s *countSpy) countRequest(revision int64, _ requestOrigin, result requestResult) {
+	s.counted <- countedRequest{revision, result != requestFailed}
+}
 
 func TestMiddlewareCountsEachRequestOnceForTheRevisionAtItsStart(t *testing.T) {
 	type writer = http.ResponseWriter
@@ -89,5 +91,41 @@ func TestMiddlewareSkipsProbesAndIgnoredPaths(t *testing.T) {
 			t.Errorf("%s: counted %v", request, got)
 		}
 		konor.Close()
+	}
+}
+
+type countingTransport struct {
+	recorder
+	counts requestCounts
+}
+
+func (c *countingTransport) countRequest(revision int64, origin requestOrigin, result requestResult) {
+	c.counts.countRequest(revision, origin, result)
+}
+
+func TestMiddlewareCountsAGRPCCallOnceByItsStatus(t *testing.T) {
+	konor, counting := NewTestClient(nil), &countingTransport{}
+	defer konor.Close()
+	konor.transport = counting
+	counting.counts.takeCounts(true)
+	for _, trailer := range []string{"Grpc-Status", http.TrailerPrefix + "Grpc-Status"} {
+		for code, want := range map[string]requestCount{
+			"0": {1, 1, 0, 0}, "16": {1, 1, 0, 1}, "13": {1, 1, 1, 0}, "": {1, 1, 1, 0},
+		} {
+			for _, countsItself := range []bool{false, true} {
+				r := httptest.NewRequest("POST", "/shop.Cart/Add", nil)
+				r.Header.Set("Content-Type", "application/grpc+proto")
+				konor.Middleware(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+					w.(http.Flusher).Flush()
+					w.Header().Set(trailer, code)
+					if countsItself {
+						konor.CountRequest(want.Failed == 0)
+					}
+				})).ServeHTTP(httptest.NewRecorder(), r)
+				if got := counting.counts.takeCounts(true); !slices.Equal(got, []requestCount{want}) {
+					t.Errorf("%s %q, CountRequest %v: counted %v", trailer, code, countsItself, got)
+				}
+			}
+		}
 	}
 }

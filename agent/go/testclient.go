@@ -60,7 +60,7 @@ func (t *TestClient) Reported() []Measurement {
 	return slices.Clone(t.recorder.measurements)
 }
 
-// Requests returns whether each counted request succeeded, oldest first.
+// Requests returns whether each counted request succeeded or was refused, oldest first.
 func (t *TestClient) Requests() []bool {
 	t.recorder.mu.Lock()
 	defer t.recorder.mu.Unlock()
@@ -159,10 +159,10 @@ func (r *recorder) reportHealth(reason string) {
 
 func (*recorder) isCounting() bool { return true }
 
-func (r *recorder) countRequest(_ int64, ok bool) {
+func (r *recorder) countRequest(_ int64, _ requestOrigin, result requestResult) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.requests = append(r.requests, ok)
+	r.requests = append(r.requests, result != requestFailed)
 }
 
 func (*recorder) flush() {}

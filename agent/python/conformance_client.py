@@ -13,6 +13,7 @@ from typing import Any
 
 import konorkestra
 import konorkestra.sync
+import konorkestra.wsgi
 from konorkestra import Change, Refused
 
 heard: list[Change] = []
@@ -67,6 +68,10 @@ def answer(konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argu
         return "done"
     if command == "request":
         konor.count_request(argument == "ok")
+        return "done"
+    if command == "respond":
+        app = konorkestra.wsgi.Middleware(lambda _, start: start(f"{argument} Status", []) or [], konor)
+        app({"PATH_INFO": "/"}, lambda *_: None)
         return "done"
     if command == "add":
         if argument == "binding":

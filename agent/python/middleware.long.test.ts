@@ -3,6 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
 import type { ExecutionContext } from 'ava'
+import { requestCountOf } from '../../actors/domain/request-counts.ts'
 import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { testNeeding } from '../../simulations/kit/go-tool.test.kit.ts'
@@ -32,7 +33,7 @@ def shop(environ, start):
         raise RuntimeError
     if path in ("/stream", "/broken-stream", "/endless"):
         return stream(path, start)
-    start("500 Error" if path == "/500" else "404 Not Found", [])
+    start(f"{path[1:]} Error" if path[1:].isdigit() else "200 OK", [])
     return [b"a"]
 app = konorkestra.wsgi.Middleware(shop, konor, ignore_paths=["/internal/"])
 `
@@ -57,7 +58,7 @@ async def shop(scope, receive, send):
         await asyncio.sleep(0.005)
         message = await receive()
         body, more = body + message["body"], message["more_body"]
-    await send({"type": "http.response.start", "status": 500 if path == "/500" else 200})
+    await send({"type": "http.response.start", "status": int(path[1:]) if path[1:].isdigit() else 200})
     await send({"type": "http.response.body", "body": body, "more_body": True})
     if path == "/broken-stream":
         raise RuntimeError
@@ -101,6 +102,9 @@ testWithPython('uvicorn counts each request once, for the revision at its start'
 async function commonCases({ get, expect, url }: Awaited<ReturnType<typeof startShop>>): Promise<void> {
   for (const path of ['/healthz?full', '/ping', '/internal', '/internal/a']) await get(path)
   await get('/', { headers: { 'user-agent': 'kube-probe/1.34' } })
+  await get('/', { headers: { 'content-type': 'application/grpc-web+proto' } })
+  await get('/401')
+  await expect('/401', 0, 1)
   const cases = { '/500': 1, '/raise': 1, '/broken-stream': 1, '/stream': 0, '/internals': 0, '/ping/a': 0 }
   for (const [path, failed] of Object.entries(cases)) {
     await get(path)
@@ -143,12 +147,12 @@ async function startShop(t: ExecutionContext, source: string, port: number, name
     fetch(url + page, init)
       .then(response => response.text())
       .catch(String)
-  const expect = async (what: string, failed: number): Promise<void> => {
+  const expect = async (what: string, failed: number, refused = 0): Promise<void> => {
     await pollUntil(`${what} is counted`, () => {
       if (counted.length === 0) for (const poll of polls) poll()
       return counted.length > 0
     })
-    t.deepEqual(counted.splice(0), [{ revision: 1, total: 1, failed }], what)
+    t.deepEqual(counted.splice(0), [{ revision: 1, ...requestCountOf(1, failed, refused) }], what)
   }
   await server.waitUntil('the server responds', async () => (await get('/health')) === 'a')
   return { server, groups, url, get, expect }

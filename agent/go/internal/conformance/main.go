@@ -9,6 +9,8 @@ import (
 	"errors"
 	"fmt"
 	"log"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"strconv"
 	"strings"
@@ -132,6 +134,11 @@ func respond(konor *konorkestra.Client, command, argument string) any {
 		return "done"
 	case "request":
 		konor.CountRequest(argument == "ok")
+		return "done"
+	case "respond":
+		status, _ := strconv.Atoi(argument)
+		handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
+		konor.Middleware(handler).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil))
 		return "done"
 	case "add":
 		addValidator(konor, argument)

@@ -221,8 +221,8 @@ class Client:
             self._join()
         return self._snapshot.revision if self._requests.is_counting else None
 
-    def _count_request(self, revision: int, ok: bool) -> None:
-        self._requests.add(revision, ok)
+    def _count_request(self, revision: int, ok: bool, is_refused: bool = False) -> None:
+        self._requests.add(revision, ok, is_refused)
 
     def remove(self, listener: Callable[..., Any]) -> None:
         """Ends what `on_prepare`, `on_change` or `on_stale` began."""

@@ -18,7 +18,8 @@ class CountedRequest:
     """One request. Only the first `finish` counts."""
 
     def __init__(self, konor: Client, revision: int) -> None:
-        self.has_good_status = False
+        self.status = 500
+        """A request without a response fails."""
         self._konor = konor
         self._revision = revision
         self.is_counted = False
@@ -26,7 +27,8 @@ class CountedRequest:
     def finish(self, *, has_raised: bool = False) -> None:
         if not self.is_counted:
             self.is_counted = True
-            self._konor._count_request(self._revision, self.has_good_status and not has_raised)
+            ok = self.status < 500 and not has_raised
+            self._konor._count_request(self._revision, ok, is_refused=ok and self.status >= 300 and self.status != 304)
 
 
 class RequestCounter:
@@ -36,7 +38,7 @@ class RequestCounter:
         self._konor = konor
         self._has_warned = False
 
-    def start(self, path: str, user_agent: str) -> CountedRequest | None:
+    def start(self, path: str, user_agent: str, content_type: str) -> CountedRequest | None:
         """Returns None for a request that is not counted."""
         try:
             konor = self._konor if isinstance(self._konor, Client) else self._konor()
@@ -48,5 +50,8 @@ class RequestCounter:
                 log.exception("a request is not counted, because the middleware cannot get its client")
             return None
         if path in _PATHS or f"{path}/".startswith(self._trees) or user_agent.startswith(_AGENTS):
+            return None
+        # A failed gRPC call has HTTP status 200 too.
+        if content_type.startswith("application/grpc"):
             return None
         return CountedRequest(konor, revision)

@@ -16,15 +16,15 @@ class RequestCounts:
     def __init__(self, is_counting: bool = False) -> None:
         self.is_counting = is_counting
         self._lock = new_lock()
-        self._counts: dict[int, tuple[int, int]] = {}
+        self._counts: dict[int, tuple[int, int, int]] = {}
 
-    def add(self, revision: int, ok: bool) -> None:
+    def add(self, revision: int, ok: bool, is_refused: bool = False) -> None:
         if not self._lock.acquire(timeout=LOCK_TIMEOUT_S):
             return
         try:
-            total, failed = self._counts.get(revision, (0, 0))
+            total, failed, refused = self._counts.get(revision, (0, 0, 0))
             if self.is_counting and total < TOTAL_MAX:
-                self._counts[revision] = total + 1, failed + (not ok)
+                self._counts[revision] = total + 1, failed + (not ok), refused + is_refused
             if len(self._counts) > REVISIONS_MAX:
                 del self._counts[next(iter(self._counts))]
         finally:
@@ -39,4 +39,7 @@ class RequestCounts:
             counts, self._counts = self._counts, {}
         finally:
             self._lock.release()
-        return [{"revision": key, "total": total, "failed": failed} for key, (total, failed) in counts.items()]
+        return [
+            {"revision": key, "total": total, "failed": failed, **({"refused": refused} if refused else {})}
+            for key, (total, failed, refused) in counts.items()
+        ]

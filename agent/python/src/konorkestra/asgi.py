@@ -24,7 +24,7 @@ class Middleware:
     """
     A request fails if its status is 500 or more, if the application raises, or if the client leaves before the response
     starts. `konor` is a client, or a function that returns one. Probes, the usual health and metrics paths, and
-    `ignore_paths` with the paths below them are skipped.
+    `ignore_paths` with the paths below them are skipped, and so is gRPC. Status 3xx or 4xx is a refusal, except 304.
     """
 
     def __init__(
@@ -38,7 +38,9 @@ class Middleware:
             return await self.app(scope, receive, send)
         headers = dict(scope.get("headers", ()))
         path = scope["path"].removeprefix(scope.get("root_path", "").rstrip("/"))
-        request = self._counter.start(path, headers.get(b"user-agent", b"").decode("latin-1"))
+        user_agent = headers.get(b"user-agent", b"").decode("latin-1")
+        content_type = headers.get(b"content-type", b"").decode("latin-1")
+        request = self._counter.start(path, user_agent, content_type)
         if request is None:
             return await self.app(scope, receive, send)
         exchange = _Exchange(request, receive, send)
@@ -83,7 +85,7 @@ class _Exchange:
             self._request.finish()
             raise
         if message["type"] == "http.response.start":
-            self._request.has_good_status = message["status"] < 500
+            self._request.status = message["status"]
         elif message["type"] == "http.response.body" and not message.get("more_body"):
             self._request.finish()
 

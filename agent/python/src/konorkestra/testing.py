@@ -51,7 +51,7 @@ class TestKonor(sync.Konor):
         self.unhealthy: str | None = None
         """The reason of the last `report_health(False, …)`, or None while the program is healthy."""
         self.requests: list[bool] = []
-        """Whether each counted request succeeded, oldest first."""
+        """Whether each counted request succeeded or was refused, oldest first."""
 
     def push(self, values: Mapping[str, Any]) -> str | None:
         """Validates the values like `prepare`, then replaces all values. Returns the rejection reason, or None."""
@@ -77,7 +77,7 @@ class TestKonor(sync.Konor):
     def report_health(self, healthy: bool, reason: str = "") -> None:
         self.unhealthy = unhealthy_reason(healthy, reason)
 
-    def _count_request(self, revision: int, ok: bool) -> None:
+    def _count_request(self, revision: int, ok: bool, is_refused: bool = False) -> None:
         self.requests.append(ok)
 
     def set_stale(self, stale: bool) -> None:
@@ -104,7 +104,7 @@ class AsyncTestKonor(_aio.Konor):
         self.unhealthy: str | None = None
         """The reason of the last `report_health(False, …)`, or None while the program is healthy."""
         self.requests: list[bool] = []
-        """Whether each counted request succeeded, oldest first."""
+        """Whether each counted request succeeded or was refused, oldest first."""
         self._offering = asyncio.Lock()
 
     async def __aenter__(self) -> AsyncTestKonor:
@@ -141,7 +141,7 @@ class AsyncTestKonor(_aio.Konor):
     def report_health(self, healthy: bool, reason: str = "") -> None:
         self.unhealthy = unhealthy_reason(healthy, reason)
 
-    def _count_request(self, revision: int, ok: bool) -> None:
+    def _count_request(self, revision: int, ok: bool, is_refused: bool = False) -> None:
         self.requests.append(ok)
 
     def set_stale(self, stale: bool) -> None:

@@ -14,6 +14,7 @@ class Middleware:
     """
     A request fails if its status is 500 or more, or if the application raises. `konor` is a client, or a function that
     returns one. Probes, the usual health and metrics paths, and `ignore_paths` with the paths below them are skipped.
+    So is gRPC. Status 3xx or 4xx is a refusal, except 304.
     """
 
     def __init__(
@@ -23,13 +24,16 @@ class Middleware:
         self._counter = RequestCounter(konor, ignore_paths)
 
     def __call__(self, environ: dict[str, Any], start_response: Callable[..., Any]) -> Iterable[bytes]:
-        request = self._counter.start(environ.get("PATH_INFO", ""), environ.get("HTTP_USER_AGENT", ""))
+        request = self._counter.start(
+            environ.get("PATH_INFO", ""), environ.get("HTTP_USER_AGENT", ""), environ.get("CONTENT_TYPE") or ""
+        )
         if request is None:
             return self.app(environ, start_response)
 
         def start(status: str, *args: Any, **kwargs: Any) -> Any:
             write = start_response(status, *args, **kwargs)
-            request.has_good_status = str(status) < "500"
+            code = str(status)[:3]
+            request.status = int(code) if code.isdecimal() else 500
             return write
 
         try:

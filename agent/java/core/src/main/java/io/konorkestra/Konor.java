@@ -145,6 +145,28 @@ public interface Konor extends AutoCloseable {
    */
   default void countRequest(boolean ok, long revision) {}
 
+  /**
+   * Counts an HTTP request by its status. 500 or more fails, and 3xx or 4xx is a refusal, except 304.
+   *
+   * @param status the HTTP status, or 500 for a request without a complete response
+   * @param revision the {@link Snapshot#revision} at the start of the request
+   */
+  default void countResponse(int status, long revision) {
+    countRequest(RequestResult.ofHttp(status) != RequestResult.FAILED, revision);
+  }
+
+  /**
+   * Counts a gRPC call by its status. {@code UNKNOWN}, {@code DEADLINE_EXCEEDED}, {@code UNIMPLEMENTED}, {@code INTERNAL},
+   * {@code UNAVAILABLE} and {@code DATA_LOSS} fail, and other errors are refusals. The Spring Boot starter calls this for
+   * the calls that a servlet serves.
+   *
+   * @param code the number of the status code
+   * @param revision the {@link Snapshot#revision} at the start of the call
+   */
+  default void countGrpcCall(int code, long revision) {
+    countRequest(RequestResult.ofGrpc(code) != RequestResult.FAILED, revision);
+  }
+
   /** Notifies the agent of a graceful shutdown, and releases the threads and the socket. Values stay readable. */
   @Override
   void close();

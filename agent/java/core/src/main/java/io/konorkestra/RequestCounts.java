@@ -1,6 +1,7 @@
 package io.konorkestra;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -9,23 +10,42 @@ final class RequestCounts {
   private static final int REVISIONS_MAX = 8;
   private static final long TOTAL_MAX = 0xffff_ffffL;
 
+  enum Origin { HTTP, GRPC, MANUAL }
+
   private static final class Count {
     long revision;
-    long total;
-    long failed;
+    /** The number of requests with each result or a worse one, by origin. */
+    final long[][] atLeast = new long[RequestResult.values().length][Origin.values().length];
+
+    /**
+     * A program may call {@code countRequest} for its gRPC calls, or for other work. The larger of the two counts neither
+     * doubles a call nor hides the errors of either.
+     */
+    long merged(RequestResult result) {
+      long[] counts = atLeast[result.ordinal()];
+      long calls = Math.max(counts[Origin.GRPC.ordinal()], counts[Origin.MANUAL.ordinal()]);
+      return Math.min(counts[Origin.HTTP.ordinal()] + calls, TOTAL_MAX);
+    }
+
+    Map<String, Long> fields() {
+      long failed = merged(RequestResult.FAILED);
+      long refused = merged(RequestResult.REFUSED) - failed;
+      Map<String, Long> fields =
+          new HashMap<>(Map.of("revision", revision, "total", merged(RequestResult.SUCCEEDED), "failed", failed));
+      if (refused > 0) fields.put("refused", refused);
+      return fields;
+    }
   }
 
   private final List<Count> counts = new ArrayList<>();
   private volatile boolean isCounting;
 
-  void add(long revision, boolean ok) {
+  void add(long revision, Origin origin, RequestResult result) {
     if (!isCounting || revision < 0 || revision > CborWriter.SAFE_MAX) return;
     synchronized (this) {
       if (!isCounting) return;
       Count count = countOf(revision);
-      if (count.total == TOTAL_MAX) return;
-      count.total++;
-      if (!ok) count.failed++;
+      for (int level = 0; level <= result.ordinal(); level++) count.atLeast[level][origin.ordinal()]++;
     }
   }
 
@@ -33,7 +53,7 @@ final class RequestCounts {
   synchronized List<Map<String, Long>> take(boolean keepCounting) {
     isCounting = keepCounting;
     List<Map<String, Long>> taken = new ArrayList<>();
-    for (Count count : counts) taken.add(Map.of("revision", count.revision, "total", count.total, "failed", count.failed));
+    for (Count count : counts) taken.add(count.fields());
     counts.clear();
     return taken;
   }

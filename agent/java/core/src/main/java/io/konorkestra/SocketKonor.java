@@ -105,7 +105,17 @@ final class SocketKonor extends CoreKonor {
 
   @Override
   public void countRequest(boolean ok, long revision) {
-    feed.requests.add(revision, ok);
+    feed.requests.add(revision, RequestCounts.Origin.MANUAL, ok ? RequestResult.SUCCEEDED : RequestResult.FAILED);
+  }
+
+  @Override
+  public void countResponse(int status, long revision) {
+    feed.requests.add(revision, RequestCounts.Origin.HTTP, RequestResult.ofHttp(status));
+  }
+
+  @Override
+  public void countGrpcCall(int code, long revision) {
+    feed.requests.add(revision, RequestCounts.Origin.GRPC, RequestResult.ofGrpc(code));
   }
 
   @Override

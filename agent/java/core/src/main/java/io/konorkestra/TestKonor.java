@@ -41,7 +41,7 @@ public final class TestKonor extends CoreKonor {
   private volatile boolean isClosed;
   private volatile String unhealthy;
   private final List<Measurement> reported = new CopyOnWriteArrayList<>();
-  private final List<Boolean> requests = Collections.synchronizedList(new ArrayList<>());
+  private final List<RequestResult> requests = Collections.synchronizedList(new ArrayList<>());
   private final ClientCore core =
       new ClientCore(GROUP, Duration.ZERO, CompletableFuture.completedStage(null), this::answer);
 
@@ -125,17 +125,36 @@ public final class TestKonor extends CoreKonor {
   }
 
   /**
-   * The calls of {@link Konor#countRequest}, oldest first.
+   * The counted requests, oldest first.
    *
-   * @return whether each request succeeded
+   * @return false for each failed request, and true for a success or a refusal
    */
   public List<Boolean> requests() {
-    return List.copyOf(requests);
+    return List.copyOf(requests).stream().map(result -> result != RequestResult.FAILED).toList();
+  }
+
+  /**
+   * The refusals among {@link #requests}.
+   *
+   * @return their number
+   */
+  public int refusedRequests() {
+    return Collections.frequency(List.copyOf(requests), RequestResult.REFUSED);
   }
 
   @Override
   public void countRequest(boolean ok, long revision) {
-    requests.add(ok);
+    requests.add(ok ? RequestResult.SUCCEEDED : RequestResult.FAILED);
+  }
+
+  @Override
+  public void countResponse(int status, long revision) {
+    requests.add(RequestResult.ofHttp(status));
+  }
+
+  @Override
+  public void countGrpcCall(int code, long revision) {
+    requests.add(RequestResult.ofGrpc(code));
   }
 
   @Override

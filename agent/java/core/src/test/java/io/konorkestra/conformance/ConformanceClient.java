@@ -93,6 +93,10 @@ public final class ConformanceClient {
         konor.countRequest(command[1].equals("ok"));
         yield "done";
       }
+      case "respond" -> {
+        konor.countResponse(Integer.parseInt(command[1]), now.revision());
+        yield "done";
+      }
       case "add" -> {
         addValidator(konor, command[1]);
         yield "done";

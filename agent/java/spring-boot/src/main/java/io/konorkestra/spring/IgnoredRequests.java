@@ -13,7 +13,8 @@ final class IgnoredRequests {
   private static final Set<String> EXACT_PATHS = Set.of("/live", "/ready", "/ping");
 
   private final List<String> trees = new ArrayList<>(List.of(
-      "/health", "/healthz", "/healthcheck", "/livez", "/readyz", "/metrics", "/actuator", "/-/healthy", "/-/ready"));
+      "/health", "/healthz", "/healthcheck", "/livez", "/readyz", "/metrics", "/actuator", "/-/healthy", "/-/ready",
+      "/grpc.health.v1.Health"));
 
   IgnoredRequests(Environment environment) {
     for (String path : KonorProperties.of(environment).ignorePaths()) trees.add(path.equals("/") ? path : trimmed(path));

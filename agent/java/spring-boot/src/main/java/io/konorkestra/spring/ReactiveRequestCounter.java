@@ -1,7 +1,7 @@
 package io.konorkestra.spring;
 
 import io.konorkestra.Konor;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.server.reactive.HttpHandler;
 import org.springframework.http.server.reactive.HttpHandlerDecoratorFactory;
@@ -23,15 +23,17 @@ final class ReactiveRequestCounter implements HttpHandlerDecoratorFactory {
     return (request, response) -> {
       if (ignored.matches(request.getPath().pathWithinApplication().value(), request.getHeaders().getFirst("User-Agent")))
         return next.handle(request, response);
+      // WebFlux exposes no trailers.
+      if (GrpcCalls.isGrpc(request.getHeaders().getFirst("Content-Type"))) return next.handle(request, response);
       long revision = konor.snapshot().revision();
       // A servlet container recycles its response at the end, so the status is read at the commit.
-      AtomicBoolean ok = new AtomicBoolean();
+      AtomicInteger sent = new AtomicInteger(500);
       response.beforeCommit(() -> Mono.fromRunnable(() -> {
         HttpStatusCode status = response.getStatusCode();
-        ok.set(status == null || status.value() < 500);
+        sent.set(status == null ? 200 : status.value());
       }));
       return Mono.defer(() -> next.handle(request, response))
-          .doFinally(signal -> konor.countRequest(ok.get() && signal != SignalType.ON_ERROR, revision));
+          .doFinally(signal -> konor.countResponse(signal == SignalType.ON_ERROR ? 500 : sent.get(), revision));
     };
   }
 }

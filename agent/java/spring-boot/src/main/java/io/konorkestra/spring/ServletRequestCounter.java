@@ -9,7 +9,9 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.springframework.core.Ordered;
 import org.springframework.web.filter.OncePerRequestFilter;
 import org.springframework.web.util.DisconnectedClientHelper;
@@ -17,6 +19,8 @@ import org.springframework.web.util.DisconnectedClientHelper;
 /** Counts each servlet request once, however often the container dispatches it. */
 final class ServletRequestCounter extends OncePerRequestFilter implements Ordered {
   private static final String ATTRIBUTE = Exchange.class.getName();
+  private static final int GRPC_CANCELLED = 1;
+  private static final int GRPC_UNKNOWN = 2;
 
   private final Konor konor;
   private final IgnoredRequests ignored;
@@ -42,7 +46,7 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
       throws ServletException, IOException {
     Exchange started = null;
     if (request.getDispatcherType() == DispatcherType.REQUEST && !isIgnored(request)) {
-      started = new Exchange(response);
+      started = new Exchange(response, GrpcCalls.isGrpc(request.getContentType()));
       request.setAttribute(ATTRIBUTE, started);
     }
     RunningLoops.REQUESTS.put(Thread.currentThread(), new Object());
@@ -59,6 +63,7 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
   }
 
   private boolean isIgnored(HttpServletRequest request) {
+    if (GrpcCalls.isGrpcWeb(request.getContentType())) return true;
     String uri = request.getRequestURI();
     String context = request.getContextPath();
     return ignored.matches(uri.startsWith(context) ? uri.substring(context.length()) : uri, request.getHeader("User-Agent"));
@@ -68,8 +73,10 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
     private final long revision = konor.snapshot().revision();
     private final AtomicBoolean isCounted = new AtomicBoolean();
     private final HttpServletResponse response;
+    private final boolean isGrpc;
 
-    Exchange(HttpServletResponse response) {
+    Exchange(HttpServletResponse response, boolean isGrpc) {
+      this.isGrpc = isGrpc;
       this.response = response;
     }
 
@@ -83,7 +90,20 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
     }
 
     void finish(boolean hasResponded) {
-      if (!isCounted.getAndSet(true)) konor.countRequest(hasResponded && response.getStatus() < 500, revision);
+      if (isCounted.getAndSet(true)) return;
+      int status = hasResponded ? response.getStatus() : 500;
+      if (isGrpc) konor.countGrpcCall(status < 500 ? grpcCode() : GRPC_UNKNOWN, revision);
+      else konor.countResponse(status, revision);
+    }
+
+    /** A response without a gRPC status is a refusal: the client has left, or a filter has denied the call. */
+    private int grpcCode() {
+      Supplier<Map<String, String>> supplier = response.getTrailerFields();
+      Map<String, String> trailers = supplier == null ? null : supplier.get();
+      String code = response.getHeader("grpc-status");
+      if (code == null && trailers != null) code = trailers.get("grpc-status");
+      if (code == null) return GRPC_CANCELLED;
+      return code.matches("\\d{1,2}") ? Integer.parseInt(code) : GRPC_UNKNOWN;
     }
 
     @Override
@@ -96,10 +116,11 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
       finish(response.isCommitted() && event.getThrowable() instanceof IOException);
     }
 
-    /** A stream may end by its timeout. Any other request still gets a status. */
+    /** A gRPC call has exceeded its deadline. A stream may end by its timeout. Any other request still gets a status. */
     @Override
     public void onTimeout(AsyncEvent event) {
-      if (response.isCommitted()) finish(true);
+      if (isGrpc) finish(false);
+      else if (response.isCommitted()) finish(true);
     }
 
     @Override

@@ -4,12 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.konorkestra.TestKonor;
+import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,6 +42,12 @@ class RequestCountingTest {
       return Mono.fromSupplier(() -> status(code));
     }
 
+    @GetMapping("/grpc/{place}/{code}")
+    void grpc(@PathVariable("place") String place, @PathVariable("code") String code, HttpServletResponse response) {
+      if (place.equals("header")) response.setHeader("grpc-status", code);
+      else response.setTrailerFields(() -> Map.of("grpc-status", code));
+    }
+
     @GetMapping("/timeout")
     DeferredResult<String> timeout() {
       return new DeferredResult<>(1L);
@@ -63,6 +71,10 @@ class RequestCountingTest {
     try (ConfigurableApplicationContext context = start("--server.servlet.context-path=/shop")) {
       assertCounts(context, false, "/timeout");
       assertCommonCases(context);
+      get(context, "/grpc.health.v1.Health/Check", "test");
+      assertCounts(context, false, "/grpc/header/13", "/grpc/trailer/14");
+      assertCounts(context, true, "/grpc/trailer/0", "/grpc/header/16");
+      assertEquals(4, context.getBean(TestKonor.class).refusedRequests());
     }
   }
 
@@ -70,6 +82,7 @@ class RequestCountingTest {
   void webFluxCountsEachRequestOnce() throws Exception {
     try (ConfigurableApplicationContext context =
         start("--spring.main.web-application-type=reactive", "--spring.webflux.base-path=/shop")) {
+      get(context, "/grpc/header/13", "test");
       assertCommonCases(context);
     }
   }
@@ -87,6 +100,7 @@ class RequestCountingTest {
     // The status 0 makes the controller throw.
     assertCounts(context, false, "/status/500", "/status/0", "/async/503", "/async/0", "/broken-stream");
     assertCounts(context, true, "/stream", "/status/200", "/async/200", "/status/text", "/internals", "/ping/a");
+    assertEquals(3, context.getBean(TestKonor.class).refusedRequests());
   }
 
   private void assertCounts(ConfigurableApplicationContext context, boolean ok, String... paths) throws Exception {
@@ -103,7 +117,8 @@ class RequestCountingTest {
   private static void get(ConfigurableApplicationContext context, String path, String userAgent) throws IOException {
     int port = context.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
     try (Socket socket = new Socket("127.0.0.1", port)) {
-      String head = "GET /shop" + path + " HTTP/1.1\r\nHost: shop\r\nConnection: close\r\nUser-Agent: " + userAgent + "\r\n\r\n";
+      String head = "GET /shop" + path + " HTTP/1.1\r\nHost: shop\r\nConnection: close\r\nUser-Agent: " + userAgent
+          + (path.startsWith("/grpc") ? "\r\nContent-Type: application/grpc" : "") + "\r\n\r\n";
       socket.setSoTimeout(60_000);
       socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
       socket.getInputStream().readNBytes(path.equals("/stream") ? 1 : Integer.MAX_VALUE);
