@@ -289,7 +289,7 @@ export type JobEvent =
   | {
       readonly type: 'COMPILED'
       readonly plan: JobPlan
-      /** Per group, the job that already attempted the same content, and its outcome. A batch that committed names no job. */
+      /** The outcomes that come from other jobs. `job` has attempted the same content, and is absent for a batch. */
       readonly shared: readonly (JobOutcome & { readonly job?: string })[]
       readonly redeclared?: readonly Redeclared[]
     }

@@ -108,7 +108,7 @@ function keyLines(
   const isHidden = fromFile.has(key)
   const change = {
     key,
-    ...beforeOf(was),
+    ...beforeOf(was, is),
     ...afterOf(set, key, is),
     ...resealedField(was, is),
     ...(isHidden && { isHidden }),
@@ -118,9 +118,10 @@ function keyLines(
 }
 
 /** Returns the value that processes had. If groups run values other than the head's, returns the newest of them. */
-function beforeOf(view: KeyView | undefined): { readonly before?: unknown } {
+function beforeOf(view: KeyView | undefined, after: KeyView | undefined): { readonly before?: unknown } {
   if (view === undefined) return {}
-  const [running] = view.running ?? []
+  // A write that only some groups already run, such as a kill switch during a soak, is still a change.
+  const running = view.running?.find(({ value }) => JSON.stringify(value) !== JSON.stringify(after?.value))
   const value = running === undefined ? view.value : running.value
   return value === undefined ? {} : { before: value }
 }

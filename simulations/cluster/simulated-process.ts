@@ -216,9 +216,14 @@ export class SimulatedProcess {
     const random = program.random.fork('requests')
     return {
       collect: async () => {
-        const { perSecond: total, failureRate } = this.traffic
+        const { perSecond: total, failureRate, refusalRate = 0 } = this.traffic
         const rate = counter.revision() === this.failingRevision ? HARMED_FAILURE_RATE : failureRate
-        if (total > 0) counter.add({ total, failed: Math.floor(total * rate + random.fraction()) })
+        if (total > 0)
+          counter.add({
+            total,
+            failed: Math.floor(total * rate + random.fraction()),
+            refused: Math.floor(total * refusalRate),
+          })
         return {}
       },
       stop: () => {},

@@ -15,7 +15,7 @@ export interface RequestVerdictBody {
   readonly result: WatchResult
 }
 
-/** Records a changed verdict on the requests of a waiting rollout. A failure rolls it back, in any state of its policy. */
+/** Records a changed verdict on the requests of a waiting rollout. A failure rolls it back in any state. */
 export const requestVerdictCommand: CommandHandler<RequestVerdictBody> = (view, input) => {
   const { group, revision, requestsSeq, hasFailed, result } = input.body
   const address = policyRunAddress(group, revision)

@@ -1,4 +1,4 @@
-// `rollout undo`, an abort and a cancellation change no ConfigSet, so a comparison with the last manifest cannot find them.
+// `rollout undo`, an abort and a cancellation change no ConfigSet, so the last manifest cannot reveal them.
 
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'

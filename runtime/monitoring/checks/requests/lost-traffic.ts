@@ -48,7 +48,7 @@ export interface Ejection {
 /** Finds clear failures after which the successes have not regained half their pace. */
 export function ejectionOf(process: ProcessEvidence): Ejection | undefined {
   const { recent, baseline, slotCount } = process
-  // An older baseline says nothing about the present amount of traffic.
+  // An older baseline does not predict the present amount of traffic.
   const history = slotCount <= REQUEST_SLOTS_MAX ? [...recent, ...baseline] : recent
   for (let age = recent.length; age > 0; age--) {
     if (recent[age - 1]?.failed === 0) continue
