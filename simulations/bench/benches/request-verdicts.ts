@@ -2,7 +2,7 @@ import { SeededRandom } from '../../../runtime/lib/ports/seeded-random.ts'
 import { mean } from '../../kit/statistics.test.kit.ts'
 import type { Bench } from '../bench.ts'
 import type { Figure } from '../figure.ts'
-import { runWave, USUAL_RATE, type WaveOutcome } from '../programs/seeded-traffic.ts'
+import { runWave, type SeededNode, USUAL_RATE, type WaveOutcome } from '../programs/seeded-traffic.ts'
 
 const ROLLOUTS = 2_000
 /** The judge's constants were chosen on lower seeds. */
@@ -27,12 +27,14 @@ function goodChanges(nodes: number): Figure {
   const reached = [1, nodes / 2, nodes]
   const rollouts = Array.from({ length: ROLLOUTS }, (_, seed) => {
     const random = new SeededRandom(FIRST_SEED + seed)
+    const passed: SeededNode[] = []
     return reached.map((count, index) =>
       runWave(random, {
         added: count - (reached[index - 1] ?? 0),
         others: nodes - count,
         rate: USUAL_RATE,
         warmsUp: true,
+        passed,
       }),
     )
   })

@@ -28,6 +28,8 @@ export interface WaveTraffic {
   /** The failure rate with the change. */
   readonly rate: number
   readonly warmsUp: boolean
+  /** The nodes of earlier waves. The run adds this wave's nodes. */
+  readonly passed?: SeededNode[]
 }
 
 export interface WaveOutcome {
@@ -38,32 +40,45 @@ export interface WaveOutcome {
 /** Seconds since the activation. */
 type Burst = readonly [fromS: number, toS: number]
 
-export function runWave(random: Random, { added, others, rate, warmsUp }: WaveTraffic): WaveOutcome {
+export interface SeededNode {
+  bursts: readonly Burst[]
+  readonly recent: RequestCount[]
+  readonly baseline: RequestCount[]
+}
+
+export function runWave(
+  random: Random,
+  { added, others, rate, warmsUp, passed = [] }: WaveTraffic,
+): WaveOutcome {
   const shared = drawBursts(random)
-  const nodesOf = (count: number) =>
+  const nodesOf = (count: number): SeededNode[] =>
     Array.from({ length: Math.min(count, SAMPLED_NODES_MAX) }, () => ({
       bursts: [...shared, ...drawBursts(random)],
-      recent: [] as RequestCount[],
-      baseline: [] as RequestCount[],
+      recent: [],
+      baseline: [],
     }))
   const [wave, controls] = [nodesOf(added), nodesOf(others)]
   for (const { bursts, baseline } of wave)
     for (let atS = 0; atS > -BASELINE_S; atS -= SLOT_S)
       baseline.push(drawSlot(random, atS, USUAL_RATE, bursts))
+  const earlier = passed.slice(-SAMPLED_NODES_MAX)
+  for (const node of earlier) node.bursts = [...shared, ...drawBursts(random)]
+  passed.push(...wave)
   for (let atS = SLOT_S; atS < STALLED_S; atS += SLOT_S) {
     const warmUp = warmsUp ? WARM_UP.rate * Math.max(0, 1 - (atS - SLOT_S / 2) / WARM_UP.lengthS) : 0
-    const advance = (nodes: typeof wave, own: number, candidateMs: number | null): NodeRequests[] =>
+    const advance = (nodes: typeof wave, own: number, hasCandidate: boolean): NodeRequests[] =>
       nodes.map(({ bursts, recent, baseline }) => {
         recent.unshift(drawSlot(random, atS, own, bursts))
         return {
-          candidateMs,
+          candidateMs: hasCandidate ? recent.length * REQUEST_SLOT_MS : null,
           processes: [{ process: 'web', recent: recent.slice(0, REQUEST_SLOTS_MAX), baseline }],
         }
       })
     const { verdict } = judgeRequests({
       bakeMs: BAKE_S * 1_000,
-      wave: advance(wave, rate + warmUp, atS * 1_000),
-      controls: advance(controls, USUAL_RATE, null),
+      wave: advance(wave, rate + warmUp, true),
+      earlier: advance(earlier, rate, true),
+      controls: advance(controls, USUAL_RATE, false),
     })
     if (verdict === 'failed' || (verdict === 'passed' && atS >= BAKE_S))
       return { ending: verdict, afterS: atS }
