@@ -1,6 +1,6 @@
 // Compares two failure rates. A difference counts only if it is both large and unlikely to be chance.
 
-import { failureRateOf, type RequestCount, sumOfRequests } from './request-counts.ts'
+import { failureRateOf, NO_REQUESTS, type RequestCount, sumOfRequests } from './request-counts.ts'
 
 const RATE_FACTOR = 2
 const RATE_MARGIN = 0.01
@@ -24,4 +24,14 @@ function gStatistic(one: RequestCount, other: RequestCount): number {
 function logLikelihood({ total, failed }: RequestCount): number {
   const term = (count: number): number => (count === 0 ? 0 : count * Math.log(count / total))
   return term(failed) + term(total - failed)
+}
+
+/**
+ * Sums the intervals that resemble the newest three. An outage that has ended must not excuse the next one.
+ * @param intervals Newest first, and none is empty.
+ */
+export function usualCountOf(intervals: readonly RequestCount[], z: number): RequestCount {
+  const newest = intervals.slice(0, 3).sort((a, b) => failureRateOf(a) - failureRateOf(b))
+  const median = newest[Math.floor(newest.length / 2)] ?? NO_REQUESTS
+  return sumOfRequests(intervals.filter(one => !isWorse(one, median, z) && !isWorse(median, one, z)))
 }

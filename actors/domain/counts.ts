@@ -1,7 +1,7 @@
 import type { CborValue } from './canonical/cbor-value.ts'
 import type { Digest } from './canonical/digest.ts'
 import { isRetired, type NodeCondition } from './node-condition.ts'
-import type { GroupReport, Progress, ProgressPhase } from './report.ts'
+import type { GroupReport, ProcessReport, Progress, ProgressPhase } from './report.ts'
 import type { Revision } from './revision.ts'
 
 /**
@@ -65,6 +65,8 @@ export interface CountedNode {
   readonly runs?: Revision | undefined
   /** The last revision for which the agent reported a whole bake. A later restart does not clear it. */
   readonly baked?: Revision | undefined
+  /** The onset of the node's oldest flag, or `counted` if it serves requests and has no flag. */
+  readonly requests?: Revision | 'counted' | undefined
   /** Absent until the first report since fold version 26. */
   readonly condition?: NodeCondition | undefined
 }
@@ -86,6 +88,12 @@ export function runningRevision({
     one => (one.state === 'running' && one.unhealthy !== true) || isRetired(one, active),
   )
   return isUp && processes > 0 && programs.some(({ revision }) => revision === active) ? active : undefined
+}
+
+export function requestStatusOf(processes: readonly ProcessReport[] = []): CountedNode['requests'] {
+  const onsets = processes.flatMap(({ failingSince }) => failingSince ?? [])
+  if (onsets.length > 0) return Math.min(...onsets)
+  return processes.some(({ requests }) => requests === 'counted') ? 'counted' : undefined
 }
 
 export type Outstanding = 'acknowledgement' | 'uptime'

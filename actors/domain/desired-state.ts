@@ -1,4 +1,4 @@
-import type { Generation } from './revision.ts'
+import type { Generation, Revision } from './revision.ts'
 
 /**
  * The desired state of one group on one agent. It is level-triggered: central recomputes it whenever either side
@@ -21,12 +21,33 @@ export interface DesiredState {
   readonly processes?: readonly string[]
   /** The group's processes count their requests, also between rollouts, so that the agent has a baseline. */
   readonly watchRequests?: boolean
+  /** Set with `watchRequests`. Older centrals omit it, and the agent then flags no process. */
+  readonly afterCommit?: AfterCommit
   /** The node was broken before the offer of its newest revision. That fault must not reject the revision. */
   readonly excused?: true
   /** Increases when an admin retries. The agent then clears any quarantine or verdict for these revisions. */
   readonly retry: number
   /** True if the node has left the group. The agent deletes the group's generations and notifies its processes. */
   readonly removed: boolean
+}
+
+/** Maximum length of each list in `AfterCommit`. */
+export const AFTER_COMMIT_REVISIONS_MAX = 100
+
+/** What an agent needs to flag a process whose requests get worse after a commit. */
+export interface AfterCommit {
+  /** The last committed revision that changed the values. */
+  readonly revision: Revision
+  /** On central's wall clock. A node's clock error only shifts the age at which a stricter rule applies. */
+  readonly committedAtMs: number
+  /** Has `revision` or the candidate, if it raises no flag. */
+  readonly exempt: readonly Revision[]
+  /** The onsets of reported flags whose change was undone, or whose failures a user accepted. */
+  readonly cleared: readonly Revision[]
+  /** A change soaks in the group. */
+  readonly soaking?: true
+  /** The policy has `onRefusals: rollback`. */
+  readonly refusals?: true
 }
 
 export interface Candidate extends Generation {

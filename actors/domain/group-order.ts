@@ -54,7 +54,7 @@ export interface GroupStatus {
   readonly pins: Pins
   /** The `layersDigest` of the committed revision. */
   readonly layers: Digest | null
-  /** Whether the committed revision runs on some node. */
+  /** Whether the committed revision runs on some node, and the group does not fail requests. */
   readonly isRunning: boolean
   /** Set if a process of the group has ever named a key that needs a restart. */
   readonly mayNeedRestart?: true

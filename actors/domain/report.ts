@@ -36,6 +36,16 @@ export interface GroupReport {
  */
 export type ProcessState = 'running' | 'gone' | 'refused' | 'stale'
 
+/**
+ * Whether a process counts requests:
+ * - `counted`: it has counted some in the last hour.
+ * - `idle`: it has counted some, but only earlier.
+ * - `uncounted`: it answers polls, and has never counted one on this node.
+ * - `unsupported`: it takes no polls.
+ */
+export const REQUEST_COUNTING = ['counted', 'idle', 'uncounted', 'unsupported'] as const
+export type RequestCounting = (typeof REQUEST_COUNTING)[number]
+
 /** One process instance, as seen by its agent. */
 export interface ProcessReport {
   readonly process: string
@@ -73,6 +83,10 @@ export interface ProcessReport {
   readonly looping?: true
   /** The process is baking or served requests, and no longer answers its agent. Only `watchRequests` detects that. */
   readonly hung?: true
+  /** Set in a group with `watchRequests`. Every instance of the name has the same value. Older agents omit it. */
+  readonly requests?: RequestCounting
+  /** The agent has flagged the process name: since this change, its requests are clearly worse than before. */
+  readonly failingSince?: Revision
   /** The process needs minutes to apply a revision, so its node gets a longer apply timeout. */
   readonly slow?: true
   /** The process applies a revision by restarting. */

@@ -11,6 +11,7 @@ export interface StartOptions {
   readonly kind: 'apply' | 'retry'
   readonly passesFreeze?: true
   readonly isUrgent?: true
+  readonly ignoresRequests?: true
   /** The rollout was paused when another job interrupted it. */
   readonly isPaused?: true
   /** The plan commits at once, and the job receives this outcome when the nodes have applied it. */
@@ -19,7 +20,7 @@ export interface StartOptions {
 }
 
 export function startGroup(
-  { job, kind, passesFreeze, isPaused, isUrgent, restoresAs, settleMs }: StartOptions,
+  { job, kind, passesFreeze, isPaused, isUrgent, ignoresRequests, restoresAs, settleMs }: StartOptions,
   plan: GroupPlan,
 ): Instruction {
   return send(
@@ -33,6 +34,7 @@ export function startGroup(
           ...(passesFreeze && { passesFreeze }),
           ...(isPaused && { isPaused }),
           ...(isUrgent && { isUrgent }),
+          ...(ignoresRequests && { ignoresRequests }),
         }
       : { type: 'RESTORE', job, plan, outcome: restoresAs, ...(settleMs && { settleMs }) },
   )

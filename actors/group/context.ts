@@ -31,6 +31,7 @@ export interface GroupRevision extends RevisionContent {
   /** A later job ended its rollout. Nothing is known against its content, and its job may roll out again. */
   readonly isWithdrawn?: true
   readonly isUrgent?: true
+  readonly ignoresRequests?: true
   /** It carries queued jobs. A rejection makes it `split`, and each job runs alone. All fail if it is `stopped`. */
   readonly batch?: 'whole' | 'split' | 'stopped'
   /** The other jobs of the batch, if its plan listed them. */
@@ -48,7 +49,7 @@ export interface Pause {
   readonly endedSeq?: number
 }
 
-/** The journal time in which a group's committed revision, or a later one, ran on some node. */
+/** The journal time in which a group's committed revision, or a later one, ran on some node without `failsRequests`. */
 export interface RunTime {
   /** Excludes the current period. */
   readonly totalMs: number
@@ -148,6 +149,10 @@ export interface GroupContext {
   readonly programs?: { readonly nodes: number; readonly offline: number; readonly known: number }
   /** The number of online nodes on which each revision runs. */
   readonly running?: Readonly<Record<Revision, number>>
+  /** The number of online nodes that serve requests, and of the flagged ones among them by onset. */
+  readonly requests?: { readonly nodes: number; readonly flagged: Readonly<Record<Revision, number>> }
+  /** A user declared that the failed requests of the changes up to this revision are intended. */
+  readonly failuresAcceptedUpTo?: Revision
   /** Absent until a committed revision has run. */
   readonly runTime?: RunTime
   /** A node has gone silent for longer than `absentAfter`. */
@@ -225,6 +230,7 @@ export type GroupEvent =
       readonly passesFreeze?: true
       readonly isPaused?: true
       readonly isUrgent?: true
+      readonly ignoresRequests?: true
     }
   /** Commits a plan at once, like a rollback. */
   | {
@@ -248,7 +254,7 @@ export type GroupEvent =
   | { readonly type: 'REVERT'; readonly job: string; readonly revision: Revision }
   /** With `job`, rolls back only that job's rollout. */
   | { readonly type: 'UNDO'; readonly reason: string; readonly job?: string }
-  | { readonly type: 'RETRY' }
+  | { readonly type: 'RETRY'; readonly acceptsFailures?: true }
   /** In a takeover, a node reported the revisions that it has. */
   | { readonly type: 'SHOWN'; readonly highest: Revision; readonly shown: ReportedRevision }
   | { readonly type: 'DELETE' }

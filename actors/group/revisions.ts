@@ -32,6 +32,7 @@ export function createCandidate(context: GroupContext, event: On<GroupEvent, 'RO
     ...(plan.isBatch && { batch: 'whole' }),
     ...(plan.carries && { carries: plan.carries }),
     ...(event.isUrgent && { isUrgent: event.isUrgent }),
+    ...(event.ignoresRequests && { ignoresRequests: true }),
     ...decidedSeqField(event.at, event.at.seq),
   }
   return {

@@ -4,6 +4,7 @@ import type { CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import type { Stamp } from '../domain/instruction.ts'
 import type { GroupContext, GroupRevision } from './context.ts'
+import { failsRequests } from './request-flags.ts'
 
 /** Returns the group's total run time at a journal time. */
 export function runTimeMs({ runTime }: Pick<GroupContext, 'runTime'>, timeMs: number): number {
@@ -47,7 +48,8 @@ export function withRunTime(
   changes: Partial<GroupContext>,
   at: Stamp,
 ): Partial<GroupContext> {
-  const running = changes.running ?? context.running ?? {}
+  const isFlagged = failsRequests(changes.requests ? changes : context)
+  const running = isFlagged ? {} : (changes.running ?? context.running ?? {})
   const committed = (changes.committed ?? context.committed)?.revision ?? Infinity
   const [oldest] = Object.keys(running)
     .map(Number)

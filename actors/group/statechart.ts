@@ -43,6 +43,7 @@ import { crashGuards, crashInstructions, crashUpdates } from './crashes.ts'
 import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { trackSurvivors } from './lost-waves.ts'
 import { recountRunning, withRunTime } from './run-time.ts'
+import { acceptedFailures, recountRequests } from './request-flags.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
 const GROUPS_KEPT_MAX = 1_000
@@ -398,7 +399,10 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => groupSpecOf(event),
     recordNonOperatorChange: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     advanceKeyGeneration: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
-    advanceRetryNumber: ({ retry }) => ({ retry: retry + 1 }),
+    advanceRetryNumber: (context, event: On<GroupEvent, 'RETRY'>) => ({
+      retry: context.retry + 1,
+      ...acceptedFailures(context, event),
+    }),
     updateNodeCounts,
     raiseLastRevision: (context, event: SubscriptionChanged) =>
       isNodeAhead(context, event) ? { lastRevision: highestRevisionOnNode(event) } : {},
@@ -552,8 +556,9 @@ function updateNodeCounts(
     ...recountNodes(context, before, after),
     ...recountProcessNodes(context, before, after),
     ...recountRunning(context, before, after),
+    ...recountRequests(context, before, after),
     ...trackSilence(context, event),
     ...trackSurvivors(context, event),
   }
-  return counts.running === undefined ? counts : withRunTime(context, counts, at)
+  return (counts.running ?? counts.requests) === undefined ? counts : withRunTime(context, counts, at)
 }

@@ -188,6 +188,8 @@ export interface JobContext {
   readonly broughtBack?: readonly RestoredVersion[]
   /** The job ignores `spec.after`, because it is a rollback or a user chose to skip the wait. */
   readonly skipsWait?: true
+  /** The failed requests of this retry are intended. Since fold version 27. */
+  readonly ignoresRequests?: true
   /** An immediate job waits for no other job. An undo commits at once, and an urgent change rolls out in one wave. */
   readonly immediate?: 'undo' | 'urgent'
   readonly passesFreeze?: true
@@ -341,6 +343,7 @@ export interface JobInput extends Pick<
   | 'edits'
   | 'broughtBack'
   | 'skipsWait'
+  | 'ignoresRequests'
   | 'immediate'
   | 'passesFreeze'
   | 'passesSchemas'

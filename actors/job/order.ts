@@ -75,9 +75,16 @@ function upstreamEnded(
   return send(waitAddress(waitName(context, waiting)), event)
 }
 
-function startOptionsOf({ id, kind, immediate, passesFreeze, settleMs }: JobContext): StartOptions {
+function startOptionsOf({
+  id,
+  kind,
+  immediate,
+  passesFreeze,
+  ignoresRequests,
+  settleMs,
+}: JobContext): StartOptions {
   // A `deploy` or `delete-group` job has no rollouts.
-  const start = { job: id, kind: kind as StartOptions['kind'] }
+  const start = { job: id, kind: kind as StartOptions['kind'], ...(ignoresRequests && { ignoresRequests }) }
   if (immediate === 'undo') return { ...start, restoresAs: 'committed', ...(settleMs && { settleMs }) }
   return { ...start, ...(passesFreeze && { passesFreeze }), ...(immediate && { isUrgent: true }) }
 }

@@ -2,7 +2,13 @@ import { groupAddress, nodeAddress } from '../domain/addresses.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
 import { isSameData } from '../domain/canonical/same-data.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
-import { outstandingOf, processPresence, runningRevision, type CountedNode } from '../domain/counts.ts'
+import {
+  outstandingOf,
+  processPresence,
+  requestStatusOf,
+  runningRevision,
+  type CountedNode,
+} from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { emit, type Stamp, send } from '../domain/instruction.ts'
 import type { Fault } from '../domain/node-condition.ts'
@@ -11,7 +17,7 @@ import type { GroupReport, ProcessReport } from '../domain/report.ts'
 import { conditionOf, faultsAfter, isCrashLoop } from './derive-condition.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 
-export interface SubscriptionContext extends Omit<CountedNode, 'condition'> {
+export interface SubscriptionContext extends Omit<CountedNode, 'condition' | 'requests'> {
   readonly group: string
   readonly node: string
   /** Set while only the group's selector subscribes the node. Cleared once a token does. */
@@ -393,7 +399,7 @@ function report<Phase extends string>(phase: Phase) {
 }
 
 function currentStatus(context: SubscriptionContext): CountedNode {
-  const status = statusOf(context)
+  const status = statusOf({ ...context, requests: requestStatusOf(context.known) })
   return context.faults === undefined ? status : { ...status, condition: conditionOf(context) }
 }
 
@@ -406,6 +412,7 @@ function statusOf({
   owes,
   runs,
   baked,
+  requests,
   condition,
 }: CountedNode): CountedNode {
   return {
@@ -417,6 +424,7 @@ function statusOf({
     ...(owes && { owes }),
     ...(runs && { runs }),
     ...(baked && { baked }),
+    ...(requests && { requests }),
     ...(condition && { condition }),
   }
 }
@@ -429,6 +437,7 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
     a.programs === b.programs &&
     a.owes === b.owes &&
     a.runs === b.runs &&
+    a.requests === b.requests &&
     a.progress?.revision === b.progress?.revision &&
     a.progress?.phase === b.progress?.phase &&
     isSameData(a.condition, b.condition) &&

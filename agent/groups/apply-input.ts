@@ -110,6 +110,8 @@ export function applyInput(draft: Draft, input: GroupInput): void {
     case 'HUNG':
       draft.actions.push({ do: 'report', isDetail: true })
       return change(draft, { hung: input.processes })
+    case 'REQUESTS_JUDGED':
+      return change(draft, { requests: input.processes })
     case 'WOKEN':
       return eachRound(draft, round =>
         advanceRound(

@@ -39,6 +39,7 @@ import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './ack-round.ts'
 import { activeTimeoutMs, applyInput } from './apply-input.ts'
+import { hasRequestStatusChanged } from './request-status.ts'
 
 export interface GroupStep {
   readonly state: GroupState
@@ -69,7 +70,8 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   const isSignificant =
     hasReportChanged(state, draft.state) || isBaking(state.bake) !== isBaking(draft.state.bake)
   const { programs, bake, crashes } = draft.state
-  if (isSignificant || programs !== state.programs || bake !== state.bake || crashes !== state.crashes)
+  const hasNewDetail = programs !== state.programs || bake !== state.bake || crashes !== state.crashes
+  if (isSignificant || hasNewDetail || hasRequestStatusChanged(state, draft.state))
     draft.actions.push({ do: 'report', isDetail: !isSignificant })
   if (hasServedChanged(state, draft.state)) draft.actions.push({ do: 'announce' })
   return { state: draft.state, actions: draft.actions }

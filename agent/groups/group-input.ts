@@ -69,6 +69,8 @@ export type GroupInput =
   | { readonly type: 'DISK_RECOVERED' }
   /** The processes that served requests and no longer answer have changed. It also arrives outside a bake. */
   | { readonly type: 'HUNG'; readonly processes: readonly string[] }
+  /** The baseline or the flag of a process has changed. */
+  | { readonly type: 'REQUESTS_JUDGED'; readonly processes: GroupRecord['requests'] }
   /** The timer for `wakeAtMs` fired. It only makes the core check its deadlines, so it may be early or late. */
   | { readonly type: 'WOKEN' }
 

@@ -70,6 +70,8 @@ export interface GroupState {
   readonly crashes: CrashCounts
   /** From the last `HUNG`. */
   readonly hung: readonly string[]
+  /** From the last `REQUESTS_JUDGED`. Before that, from the record. */
+  readonly requests: GroupRecord['requests']
   /** When to persist the process names, in monotonic milliseconds, unless an earlier write includes them. */
   readonly namesDueMs: number
   /** Processes that disconnected without `bye` and may reconnect shortly. */
@@ -142,6 +144,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     programs: EMPTY_PROCESS_TABLE,
     crashes: new Map(),
     hung: [],
+    requests: record.requests,
     namesDueMs: Infinity,
     absences: [],
     preparing: null,
@@ -283,6 +286,7 @@ export function write(draft: Draft, record: GroupRecord, cause: WriteCause): voi
         ...honouredRetryCounter(state),
         programs,
         bake,
+        requests: state.requests,
         ...safeguards(state, record, cause),
       }
     : record

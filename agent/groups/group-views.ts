@@ -14,6 +14,7 @@ import { withExits } from './crash-counts.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
 import { awaitsReturningProcess, listProcesses, rejectionReason } from './process-table.ts'
+import { withRequestStatus } from './request-status.ts'
 
 /** Returns the active generation as processes see it, or undefined if none is readable. */
 export function servedState(state: GroupState): ServedState | undefined {
@@ -135,7 +136,7 @@ const MESSAGES_LENGTH_MAX = 16_384
  */
 function processesToReport(state: GroupState): readonly ProcessReport[] {
   const baking = withBakeStatus(listProcesses(state.programs), state)
-  const listed = withExits(baking, state.crashes).map((one): ProcessReport =>
+  const listed = withExits(withRequestStatus(baking, state), state.crashes).map((one): ProcessReport =>
     state.hung.includes(one.process) ? { ...one, hung: true } : one,
   )
   const reported =

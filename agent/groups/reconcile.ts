@@ -308,11 +308,11 @@ function persistProof(draft: Draft): void {
   if (record.member && !sameProof(proof, record.proof)) write(draft, record, 'proved')
 }
 
-/** Persists process names and safeguards, if no other write has included them in time. */
+/** Persists process names, baselines and safeguards, if no other write has included them in time. */
 function persistProcesses(draft: Draft): void {
-  const { record, namesDueMs } = draft.state
+  const { record, namesDueMs, requests } = draft.state
   const isDue = namesDueMs <= draft.now.monotonicMs || !areSafeguardsStored(draft.state)
-  if (record.member && isDue) write(draft, record, 'programs')
+  if (record.member && (isDue || requests !== record.requests)) write(draft, record, 'programs')
 }
 
 /** A candidate must be prepared first if any process requires that. A committed revision needs no preparation. */

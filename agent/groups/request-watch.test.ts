@@ -252,3 +252,53 @@ test('the requests of an unlisted process that ended cleanly are no evidence', t
     ['shop'],
   )
 })
+
+const AFTER_COMMIT = { revision: 2, committedAtMs: 0, exempt: [], cleared: [], soaking: true } as const
+const SOAKING = { committed: generation(2), afterCommit: AFTER_COMMIT }
+
+function flagOf({ runtime }: ReturnType<typeof startNode>) {
+  return reportOfGroup(runtime.state).programs?.[0]?.failingSince
+}
+
+test('a baseline and a flag survive restarts of the agent, and end with the watch', t => {
+  const first = startNode()
+  first.shop.serve(20)
+  first.want(SOAKING)
+  first.shop.acknowledge()
+  first.shop.serve(1)
+  const second = startNode(first.runtime.state.record)
+  second.want(SOAKING)
+  second.shop.serve(40, 10, 2)
+  const third = startNode(second.runtime.state.record)
+  t.is(flagOf(third), 2)
+  third.want({ committed: generation(2), watchRequests: false })
+  t.deepEqual([flagOf(third), third.runtime.state.record.requests], [undefined, []])
+})
+
+test('a candidate is flagged only during a soak, and nothing is flagged under an older central', t => {
+  const { soaking: _, ...settled } = AFTER_COMMIT
+  const flags = [AFTER_COMMIT, { ...AFTER_COMMIT, exempt: [3] }, settled, undefined].map(terms => {
+    const node = startNode()
+    const afterCommit = terms && {
+      afterCommit: { ...terms, revision: 1, committedAtMs: node.clock.wallMs() },
+    }
+    node.want({ ...afterCommit, candidate: candidate(generation(3), true) })
+    node.shop.acknowledge()
+    node.shop.serve(40, 10, 10)
+    return flagOf(node)
+  })
+  t.deepEqual(flags, [3, undefined, undefined, undefined])
+})
+
+test('the report distinguishes an idle process from one that counts nothing', t => {
+  const { runtime, shop, join } = startNode()
+  shop.serve(1)
+  shop.serve(3_600, 0)
+  join('django').serve(1, 0)
+  join('nginx', '1', false)
+  join('api').serve(2)
+  t.deepEqual(
+    Object.fromEntries(reportOfGroup(runtime.state).programs?.map(one => [one.process, one.requests]) ?? []),
+    { shop: 'idle', django: 'uncounted', nginx: 'unsupported', api: 'counted' },
+  )
+})

@@ -11,6 +11,7 @@ import type { GroupInput, Liveness } from './group-input.ts'
 import type { GroupEvent, Registration } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState, instanceKey, isUnlisted } from './group-state.ts'
 import { RequestHistory } from './request-history.ts'
+import { RegressionWatch } from './regression-watch.ts'
 
 const POLL_MS = 1_000
 /** An instance is silent after this many polls without counts. */
@@ -48,6 +49,7 @@ interface PolledInstance {
 export class RequestWatch {
   readonly #host: WatchedGroup
   readonly #clock: Clock
+  readonly #regressions: RegressionWatch
   readonly #instances = new Map<string, PolledInstance>()
   /** When each unanswered poll was sent. */
   readonly #askedMs = new Map<string, number>()
@@ -61,6 +63,7 @@ export class RequestWatch {
   constructor(host: WatchedGroup, clock: Clock) {
     this.#host = host
     this.#clock = clock
+    this.#regressions = new RegressionWatch(host, clock)
   }
 
   /** Called after each step of the group. */
@@ -70,10 +73,14 @@ export class RequestWatch {
     const wasOn = this.#status === 'on'
     // Only central knows the group's policy.
     const isWanted = desire === null || isFromPeer ? wasOn : desire.watchRequests === true
-    if (!record.member || (!isWanted && bake?.rules.watchRequests !== true))
+    if (!record.member || (!isWanted && bake?.rules.watchRequests !== true)) {
+      if (desire !== null && !isFromPeer) this.#regressions.clear()
       return wasOn ? this.#turnOff() : undefined
+    }
     this.#status = 'on'
+    if (!wasOn) this.#regressions.start()
     this.#followCandidate()
+    this.#regressions.follow()
     if (!wasOn) for (const registration of registrations.values()) this.#add(registration)
     else if (input.type === 'REGISTERED') this.#add(input.registration)
     else if (input.type === 'BYE' || input.type === 'DISCONNECTED') this.#remove(input.registration)
@@ -104,7 +111,9 @@ export class RequestWatch {
   evidenceFor(revision: Revision): NodeRequests {
     const [nowMs, second] = [this.#clock.monotonicMs(), this.#second]
     const sinceMs = this.#candidate?.generation.revision === revision ? this.#candidate.sinceMs : undefined
-    const processes = [...this.#served].flatMap(([process, { history, leftMs }]) => {
+    // A custom policy may ask even about a candidate whose failures are intended.
+    const isExempt = this.#host.state.desire?.afterCommit?.exempt.includes(revision) === true
+    const processes = (isExempt ? [] : [...this.#served]).flatMap(([process, { history, leftMs }]) => {
       const instances = this.#instancesOf(process)
       // The candidate did not stop the requests of a process that had already left.
       if (instances.length === 0 && sinceMs !== undefined && leftMs < sinceMs) return []
@@ -154,6 +163,7 @@ export class RequestWatch {
       const isCommitted = sameGeneration(generation, committed)
       if (!isCommitted && generation.activation === active?.activation) return
       for (const { history } of this.#served.values()) history.endCandidate(this.#second, isCommitted)
+      if (!isCommitted) this.#regressions.rollBack(generation.revision)
       if (!isCommitted) this.#rolledBack = [...this.#rolledBack, generation.revision].slice(-ROLLED_BACK_MAX)
       this.#candidate = undefined
     }
@@ -217,6 +227,7 @@ export class RequestWatch {
     }
     this.#reportHangs()
     this.#reportLiveness()
+    this.#regressions.judge()
     this.#ask([...this.#instances.keys()].filter(key => !this.#askedMs.has(key)))
   }
 
@@ -259,6 +270,7 @@ export class RequestWatch {
 
   #count(instance: PolledInstance, count: CountedRequests['counts'][number]): void {
     if (count.total === 0 || count.revision === 0 || this.#rolledBack.includes(count.revision)) return
+    this.#regressions.add(instance.process, count)
     const history = this.#served.get(instance.process)?.history ?? this.#openHistory(instance)
     history?.advanceTo(this.#second)
     if (count.revision === this.#candidate?.generation.revision)

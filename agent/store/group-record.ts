@@ -1,6 +1,7 @@
 import type { BakeRules } from '../../actors/domain/desired-state.ts'
 import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { Generation, Revision } from '../../actors/domain/revision.ts'
+import type { RequestCount } from '../../actors/domain/request-counts.ts'
 
 /**
  * A generation with the timeline that announced it. A restored central starts a new timeline and may reuse a revision
@@ -73,6 +74,35 @@ export interface StoredLease {
   readonly isolatedSinceWallMs: number | null
 }
 
+/** What counts as clearly worse. See `groups/regression-rule.ts`. */
+export interface RegressionRule {
+  readonly lastsMs: number
+  /** The least rise of the failure rate, in addition to that of `isElevated`. */
+  readonly margin: number
+  /** The least number of failed requests. */
+  readonly failures: number
+  /** Whether refusals that halve the share of successes count too. */
+  readonly refusals: boolean
+}
+
+/** Requests that were worse than `baseline`, beginning on the change `onset`. */
+export interface Regression {
+  readonly onset: Revision
+  readonly baseline: RequestCount
+  readonly rule: RegressionRule
+  readonly count: RequestCount
+}
+
+/** A process name that has counted requests. See `groups/regression-detector.ts`. */
+export interface StoredRequests {
+  readonly process: string
+  /** The change that `baseline` precedes. */
+  readonly revision: Revision
+  readonly baseline: RequestCount
+  readonly isIdle: boolean
+  readonly flag?: Regression
+}
+
 /**
  * Maximum number of processes whose pending acknowledgements survive a restart. The earliest registered are retained.
  * Bounds the record.
@@ -121,6 +151,7 @@ export interface GroupRecord {
   readonly bake: StoredBake | null
   readonly exposure: StoredExposure | null
   readonly lease: StoredLease | null
+  readonly requests: readonly StoredRequests[]
   /** The highest honored retry counter, and the timeline that it belongs to. */
   readonly retry: number
   readonly retryTimeline: number
@@ -147,6 +178,7 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
     bake: null,
     exposure: null,
     lease: null,
+    requests: [],
     retry: 0,
     retryTimeline: 0,
     fallback: null,

@@ -583,6 +583,14 @@ export interface Group {
   /** how long a node can be offline before rollouts stop waiting for it */
   readonly absentAfter?: string
   readonly processes?: ReadonlyArray<string>
+  /** with `watchRequests`, which processes count requests; at most 64 rows, problems first */
+  readonly requests?: ReadonlyArray<{
+    readonly process: string
+    /** failing, unsupported, uncounted, unknown, idle, counted */
+    readonly state: string
+    /** the number of online nodes on which the process has this state */
+    readonly nodes: number
+  }>
   readonly after?: {
     readonly groups: ReadonlyArray<string>
     readonly soak?: string
@@ -628,7 +636,7 @@ export interface Group {
     readonly reason?: string
     readonly cause?: Cause
   }
-  /** set while the group is degraded, or most nodes crash repeatedly or stay unhealthy */
+  /** set while the group is degraded, or most nodes crash repeatedly, stay unhealthy or fail requests */
   readonly failure?: {
     /** the problem, the suspected job with its age, and how to undo it */
     readonly summary: string
@@ -827,6 +835,8 @@ export interface Job {
   readonly summary?: string
   /** the ID of the job that replaced this one */
   readonly supersededBy?: string
+  /** true if the failed requests of this retry are intended */
+  readonly ignoreRequests?: boolean
   /** true if the job passes order, soak, windows and waves */
   readonly urgent?: boolean
   /** the ID of the job that this one undoes */
@@ -2422,11 +2432,13 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
     readonly changed: {
       readonly total: number
       readonly failed: number
+      readonly refused?: number
     }
     /** the requests of the nodes without the change */
     readonly unchanged: {
       readonly total: number
       readonly failed: number
+      readonly refused?: number
     }
   }>
   /** true if central is still reading the journal. Repeat the request for the rest */
@@ -2513,11 +2525,13 @@ export interface GetGroupsNameRevisionsRevisionCourseAnswer {
     readonly changed: {
       readonly total: number
       readonly failed: number
+      readonly refused?: number
     }
     /** the requests of the nodes without the change */
     readonly unchanged: {
       readonly total: number
       readonly failed: number
+      readonly refused?: number
     }
   }>
   /** true if central is still reading the journal. Repeat the request for the rest */
@@ -4173,6 +4187,8 @@ export interface PostGroupsNameRolloutRetryParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** the failed requests are intended: keep the waves, and neither judge nor flag requests */
+  readonly ignoreRequests?: boolean | undefined
   readonly name: string
 }
 

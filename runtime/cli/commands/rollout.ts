@@ -32,6 +32,7 @@ interface ControlOptions {
   readonly to?: string
   readonly policy?: string
   readonly wave?: number
+  readonly ignoreRequests?: true
 }
 
 export function declareRollout(program: CliCommand): void {
@@ -112,6 +113,8 @@ function declareAction(rollout: CliCommand, action: RolloutAction, summary: stri
     .next('konor rollout status GROUP.')
     .run(async (session, group: string, options: ControlOptions) => {
       const offer = offerNamed(group)
+      if (options.ignoreRequests && (offer !== undefined || isDeployment(group)))
+        throw usageError(`--ignore-requests requires a group name, got ${group}`)
       if (offer !== undefined) return controlUpgrade(session, offer, action, options)
       if (isDeployment(group)) return controlDeployment(session, group, action, options)
       if (options.plan !== undefined)
@@ -121,7 +124,14 @@ function declareAction(rollout: CliCommand, action: RolloutAction, summary: stri
       const awaitNodes = isRetried ? await watchRetry(session, client, group) : undefined
       const warning = action === 'promote' ? await skippedBakeWarning(client, group) : undefined
       const body = options.wave === undefined ? undefined : { wave: options.wave }
-      const job = await client.post<JobView>(`${groupRoute(group)}/rollout/${action}`, body)
+      const route = `${groupRoute(group)}/rollout/${action}`
+      const job = options.ignoreRequests
+        ? await client.write<JobView>('POST', route, { query: { ignoreRequests: true } })
+        : await client.post<JobView>(route, body)
+      if (options.ignoreRequests && job.ignoreRequests !== true)
+        session.io.note(
+          'warning: central is too old for --ignore-requests, so requests still judge this retry',
+        )
       if (warning !== undefined) session.io.note(warning)
       // An abort is expected to make its job fail.
       const acceptedOutcome = action === 'abort' ? 'any-end' : 'success'
@@ -129,6 +139,10 @@ function declareAction(rollout: CliCommand, action: RolloutAction, summary: stri
       await awaitNodes?.(ended)
       if (action === 'abort') refuseIfSucceeded(ended)
     })
+  if (action === 'retry')
+    subcommand
+      .option('--ignore-requests', 'deliver a change whose failed requests are intended, and keep its waves')
+      .example('konor rollout retry shop-prod --ignore-requests', 'Roll out a maintenance page')
   if (action === 'promote')
     subcommand
       .option('--plan <digest>', "approve a deployment's plan only if it has this digest")

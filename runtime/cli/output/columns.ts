@@ -79,7 +79,7 @@ export const appColumns: readonly Column<AppView>[] = [
 
 export const jobColumns: readonly Column<JobView>[] = [
   { title: 'ID', cell: job => job.id },
-  { title: 'KIND', cell: job => markUrgent(job.kind, job.urgent) },
+  { title: 'KIND', cell: job => markSkips(job.kind, job) },
   { title: 'STATE', cell: job => job.state },
   {
     title: 'GROUPS',
@@ -159,7 +159,7 @@ export const actorColumns: readonly Column<ActorView | ActorDetailView>[] = [
 export const auditColumns: readonly Column<AuditView>[] = [
   { title: 'ID', cell: record => record.id, minor: true },
   { title: 'ACTOR', cell: record => record.actor },
-  { title: 'ACTION', cell: record => markUrgent(record.action, record.detail['urgent']) },
+  { title: 'ACTION', cell: record => markSkips(record.action, record.detail) },
   { title: 'RESOURCE', cell: record => record.resource },
   { title: 'OUTCOME', cell: record => displayName(record.outcome) },
   { title: 'CODE', cell: record => record.code, wide: true },
@@ -188,7 +188,11 @@ export function redactedEntries<Row extends EntryRow>(entries: readonly Row[]): 
   return entries.map(entry => ({ ...entry, isRedacted: isLikelySecret(entry.key, entry.value) }))
 }
 
-function markUrgent(text: string, urgent: unknown): string {
+function markSkips(
+  text: string,
+  { urgent, ignoreRequests }: { readonly urgent?: unknown; readonly ignoreRequests?: unknown },
+): string {
+  if (ignoreRequests === true) return `${text} (ignores requests)`
   return urgent === true ? `${text} (urgent)` : text
 }
 

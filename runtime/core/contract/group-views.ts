@@ -29,6 +29,7 @@ import {
   STATUS_SUBJECTS,
   type StatusSubject,
 } from './group-status.ts'
+import { COVERAGE_TEXTS, type CoverageState } from './request-coverage.ts'
 
 export const heldSchema = object(
   { path: text(), pinned: nullable(integer), head: integer },
@@ -179,6 +180,12 @@ export const groupStatusSchema = object(
 /** The status of one change in a group. */
 export interface GroupStatus extends Infer<typeof groupStatusSchema> {}
 
+const coverageSchema = object({
+  process: text(),
+  state: narrow<CoverageState>(text(Object.keys(COVERAGE_TEXTS).join(', '))),
+  nodes: { ...integer, description: 'the number of online nodes on which the process has this state' },
+})
+
 export const groupSchema = object(
   {
     name: text(),
@@ -221,6 +228,10 @@ export const groupSchema = object(
     overrides: array(object({ where: mapOf(text()), set: text() })),
     absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),
     processes: array(text('a process that every node must run')),
+    requests: {
+      ...array(coverageSchema),
+      description: 'with `watchRequests`, which processes count requests; at most 64 rows, problems first',
+    },
     after: object({ groups: array(text()) }, { soak: text(), untested: oneOf('warn', 'pause') }),
     waiting: { ...waitSchema, description: 'the change that is waiting for the groups in `after`' },
     /** `spec.nodes` and `spec.nodesOf`. */
@@ -245,7 +256,8 @@ export const groupSchema = object(
           undo: text('the command that undoes the job; omitted if the job is an undo or cannot be undone'),
         },
       ),
-      description: 'set while the group is degraded, or most nodes crash repeatedly or stay unhealthy',
+      description:
+        'set while the group is degraded, or most nodes crash repeatedly, stay unhealthy or fail requests',
     },
     frozen: text("a sentence that describes since when a freeze has blocked this group's rollouts"),
   },

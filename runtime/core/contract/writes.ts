@@ -92,6 +92,8 @@ export interface RolloutWrites {
     seen?: number,
     wave?: number,
   ): Promise<JobView>
+  /** Retries a group's held paths without judging their requests. If none is held, accepts the flagged failures. */
+  retryIgnoringRequests(group: string, caller: Caller): Promise<JobView>
   /**
    * Starts the change that waits for a group's upstream groups. With `isRetry`, rolls out the group's held paths
    * instead, whatever the upstream groups run.

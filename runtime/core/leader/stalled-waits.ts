@@ -5,6 +5,8 @@ import { type ActorRecord, contextOf, isInState } from '../kernel/actor-record.t
 import type { StateView } from '../kernel/kernel-state.ts'
 import { waitOf } from './commands/waits.ts'
 import { keysText } from './committed-values.ts'
+import { failsRequests } from '../../../actors/group/request-flags.ts'
+import { groupNamed } from './state-queries.ts'
 
 /** Whether a wait lacks evidence, and only a repair upstream or `skip-wait` lets it continue. */
 export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
@@ -16,7 +18,7 @@ export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
 }
 
 /** Names the evidence that a wait lacks. */
-export function missingEvidence(record: ActorRecord<'wait'>): string {
+export function missingEvidence(view: StateView, record: ActorRecord<'wait'>): string {
   const wait = contextOf(record)
   const { untested = [], hidden = [], restarts = [] } = wait
   if (isInState(record, 'stalled', 'unchecked'))
@@ -24,6 +26,8 @@ export function missingEvidence(record: ActorRecord<'wait'>): string {
   if (awaitsRestart(wait) && wait.isHeld !== true)
     return `processes in ${restarts.map(({ group }) => group).join(', ')} need a restart to use ${keysText(restartKeys(wait))}`
   if (isInState(record, 'untested')) return `no upstream process can run ${keysText(untested)}`
+  const flagged = flaggedGroups(view, record)
+  if (flagged.length > 0) return `processes in ${flagged.join(', ')} fail more requests than before`
   const idle = idleGroups(wait)
   return idle.length > 0
     ? `no process in ${idle.join(', ')} is up, healthy and running it`
@@ -33,16 +37,22 @@ export function missingEvidence(record: ActorRecord<'wait'>): string {
 export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): string {
   const wait = contextOf(record)
   const { group, job } = wait
-  const [idle] = idleGroups(wait)
+  const [flagged] = flaggedGroups(view, record)
+  const idle = flagged ?? idleGroups(wait)[0]
+  const recovery = flagged === undefined ? 'one does' : 'new requests succeed there'
   const repair =
     idle === undefined || awaitsRestart(wait) || isInState(record, 'stalled', 'unchecked')
       ? ''
-      : `. It continues when one does (for the cause, run konor describe group ${idle})`
+      : `. It continues when ${recovery} (for the cause, run konor describe group ${idle})`
   const first = waitOf(view, group)?.job ?? job
   // `skip-wait` starts the oldest change, so it is wrong advice for any other.
   const skip =
     first === job
       ? `To skip the wait, run konor rollout skip-wait ${group}`
       : `You can skip the wait after job ${first} has started in ${group}`
-  return `paused because ${missingEvidence(record)}${repair}. ${skip}. To stop the change, run konor job undo ${job}`
+  return `paused because ${missingEvidence(view, record)}${repair}. ${skip}. To stop the change, run konor job undo ${job}`
+}
+
+function flaggedGroups(view: StateView, record: ActorRecord<'wait'>): readonly string[] {
+  return idleGroups(contextOf(record)).filter(name => failsRequests(groupNamed(view, name) ?? {}))
 }

@@ -135,7 +135,7 @@ export function planRetry(
   observed: Observed,
   entriesOf: EntriesOf,
   paths: readonly string[] = [],
-  pinFor?: Desired['pinFor'],
+  { pinFor, policyFor }: Pick<Desired, 'pinFor' | 'policyFor'> = {},
 ): Compiled {
   const found = observedGroup(group, observed)
   const { sets, committed } = found
@@ -164,7 +164,7 @@ export function planRetry(
     finishPlan({
       kind: 'retry',
       heads: [],
-      moves: [{ ...advanced, group, observed: found, policy }],
+      moves: [{ ...advanced, group, observed: found, policy: policyFor?.(policy) ?? policy }],
       unchanged: [],
       entriesOf,
       seals: observed.seals,

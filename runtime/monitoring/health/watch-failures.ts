@@ -39,8 +39,8 @@ export interface Failures {
 }
 
 /**
- * Finds groups in which most nodes crash repeatedly or stay unhealthy on committed values. The histories are in
- * memory. The alert stores the suspected job, so neither a later change nor a restart of central changes it.
+ * Finds groups in which most nodes crash repeatedly, stay unhealthy or fail requests on committed values. The histories
+ * are in memory. The alert stores the suspected job, so neither a later change nor a restart of central changes it.
  */
 export class FailureWatch {
   /** By group and node. */
@@ -94,7 +94,10 @@ export class FailureWatch {
       this.#histories.set(group.name, nodes)
       const symptoms = members
         .filter(({ offline, programs }) => !offline && programs !== undefined && programs !== 'none')
-        .map(({ node }) => [...(nodes.get(node)?.processes.values() ?? [])].flatMap(symptomsOf))
+        .map(sub => [
+          ...[...(nodes.get(sub.node)?.processes.values() ?? [])].flatMap(symptomsOf),
+          ...flagsOf(sub),
+        ])
       const alerted = alertedFailure(view, group)
       const lasting = majorityFailure(
         view,
@@ -119,6 +122,19 @@ export class FailureWatch {
 }
 
 const NONE: ReadonlyMap<string, never> = new Map<string, never>()
+
+const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
+  crashing: 'crash repeatedly',
+  unhealthy: 'stay unhealthy',
+  flagged: 'fail more requests than before',
+}
+
+/** The agent has measured the onset and the duration, so a flag needs no history. */
+function flagsOf({ known = [] }: SubscriptionContext): readonly Symptom[] {
+  return known.flatMap(({ failingSince: onset }) =>
+    onset === undefined ? [] : { is: 'flagged', onset, isLasting: true, intervalMs: 0 },
+  )
+}
 
 function hasAlert(view: StateView, { name }: GroupContext): boolean {
   const record = view.get(alertAddress('failing-group', groupAddress(name)))
@@ -185,7 +201,7 @@ function majorityFailure(
   const onset = onsets[Math.floor(nodes.length / 2)]
   if (onset === undefined) return undefined
   const all = failing.flat()
-  const kinds = [...new Set(all.map(({ is }) => (is === 'crashing' ? 'crash repeatedly' : 'stay unhealthy')))]
+  const kinds = [...new Set(all.map(({ is }) => SYMPTOM_TEXTS[is]))]
   return {
     group: group.name,
     onset,

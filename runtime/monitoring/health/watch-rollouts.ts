@@ -57,7 +57,7 @@ function pausedWaits(view: StateView): Anomaly[] {
     subject: groupAddress(group),
     severity: 'warning',
     summary: `a change to ${group} is ${pausedWaitText(view, record)}`,
-    evidence: { group, job: contextOf(record).job, reasons: [bounded(missingEvidence(record))] },
+    evidence: { group, job: contextOf(record).job, reasons: [bounded(missingEvidence(view, record))] },
   }))
 }
 

@@ -4,7 +4,13 @@ import { type CborValue, isCborMap } from '../../../actors/domain/canonical/cbor
 import { type Digest, isDigest } from '../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { isName } from '../../../actors/domain/names.ts'
-import type { BakeRules, Candidate, DesiredState } from '../../../actors/domain/desired-state.ts'
+import {
+  AFTER_COMMIT_REVISIONS_MAX,
+  type AfterCommit,
+  type BakeRules,
+  type Candidate,
+  type DesiredState,
+} from '../../../actors/domain/desired-state.ts'
 import type { Generation } from '../../../actors/domain/revision.ts'
 import {
   type GroupReport,
@@ -14,6 +20,7 @@ import {
   DRIFTED_PATH_LENGTH_MAX,
   RESTART_KEY_LENGTH_MAX,
   RESTART_KEYS_MAX,
+  REQUEST_COUNTING,
 } from '../../../actors/domain/report.ts'
 import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
 import {
@@ -195,9 +202,24 @@ export function decodeDesiredState(fields: MessageFields): DesiredState {
         }
       : {}),
     ...(fields.has('watchRequests') ? { watchRequests: fields.boolean('watchRequests') } : {}),
+    ...(fields.has('afterCommit') && { afterCommit: fields.map('afterCommit', decodeAfterCommit) }),
     ...fields.flags('excused'),
     retry: fields.integer('retry'),
     removed: fields.boolean('removed'),
+  }
+}
+
+function decodeAfterCommit(fields: MessageFields): AfterCommit {
+  const revisions = (name: string): readonly number[] =>
+    fields.list(name, AFTER_COMMIT_REVISIONS_MAX, (revision, path) =>
+      new MessageFields({ revision }, path).integer('revision', 1),
+    )
+  return {
+    revision: fields.integer('revision', 1),
+    committedAtMs: fields.integer('committedAtMs'),
+    exempt: revisions('exempt'),
+    cleared: revisions('cleared'),
+    ...fields.flags('soaking', 'refusals'),
   }
 }
 
@@ -278,6 +300,8 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'looping',
       'hung',
     ),
+    ...(fields.has('requests') && { requests: fields.oneOf('requests', REQUEST_COUNTING) }),
+    ...(fields.has('failingSince') && { failingSince: fields.integer('failingSince', 1) }),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('restartRequired') && {
       restartRequired: fields.textList('restartRequired', RESTART_KEYS_MAX, 'key', RESTART_KEY_LENGTH_MAX),

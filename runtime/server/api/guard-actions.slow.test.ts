@@ -26,3 +26,21 @@ test('a group and a job offer only the actions that the caller may take', async 
   t.deepEqual(await deniedFor(bank.admin), ['undo', 'cancel', 'retry'])
   t.is(await deniedFor(shop.publisher), undefined)
 })
+
+test('ignoring requests needs the right to promote, and the job and the audit log mark it', async t => {
+  const { root, shop, bank } = await twoTeams(t, [
+    'ConfigSet /shop/base { entries: { a: 1 } }',
+    'Group prod { sets: [/shop/base], policy: guarded }',
+  ])
+  const retry = 'groups/prod/rollout/retry?ignoreRequests=true'
+  for (const { ask } of [shop.editor, bank.admin])
+    for (const route of [retry, 'groups/prod/rollout/promote'])
+      t.is(outcome(await ask('POST', route)), DENIED)
+  const { body: job } = await shop.publisher.ask('POST', retry)
+  t.true(job.ignoreRequests)
+  const { body: audit } = await root.ask('GET', 'audit?action=rollout.retry')
+  t.like(
+    audit.items.find((one: { outcome: string }) => one.outcome === 'accepted'),
+    { detail: { job: job.id, ignoreRequests: true } },
+  )
+})

@@ -142,3 +142,22 @@ test('crashes on a candidate do not count against the committed job', async t =>
   t.is(alert(), undefined)
   t.notRegex(alert('failed-rollout')?.summary ?? 'already', /already/)
 })
+
+test('flags on most nodes name the job of their onset, through a later change and a restart', async t => {
+  const { core, bad, report, pass, alert, restart } = await setup(t)
+  await report(['n1'], { failingSince: 2 })
+  await pass(10)
+  t.is(alert(), undefined)
+  await core.set({ innocent: 1 })
+  await report(ALL, { failingSince: 2 })
+  await restart()
+  await pass(10)
+  t.is(core.group('web').committed?.revision, 3)
+  t.regex(
+    alert()?.summary ?? '',
+    RegExp(`more requests than before on 3 of 3 .* ago.* konor job undo ${bad}$`),
+  )
+  await report()
+  await pass(10)
+  t.is(alert(), undefined)
+})

@@ -86,6 +86,7 @@ function refusedWrites(
     rollback: refuse,
     cancelJob: refuse,
     retryJob: refuse,
+    retryIgnoringRequests: refuse,
     undoJob: refuse,
     previewUndo: refuse,
     previewEntries: refuse,

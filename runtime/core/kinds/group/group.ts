@@ -26,6 +26,7 @@ import {
 } from '../../../../actors/domain/layering.ts'
 import { AFTER_GROUPS_MAX } from './order.ts'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
+import { COVERAGE_TEXTS, coverageLabel } from '../../contract/request-coverage.ts'
 
 type GroupSpec = Pick<
   GroupDocument,
@@ -150,6 +151,12 @@ export const group = defineKind<GroupView>({
       { title: 'SET', cell: ({ set }) => set },
     ]),
     tableSection('Held paths', (view: GroupView) => view.held, heldColumns),
+    tableSection('Watched requests', (view: GroupView) => view.requests ?? [], [
+      { title: 'PROCESS', cell: ({ process }) => process },
+      { title: 'STATE', cell: coverageLabel },
+      { title: 'NODES', cell: ({ nodes }) => nodes },
+      { title: 'REASON', cell: ({ state }) => COVERAGE_TEXTS[state] },
+    ]),
     listSection('Nodes', 'nodes', groupNodeColumns),
     listSection('Revisions', 'revisions', revisionColumns, { newest: true }),
   ],

@@ -78,7 +78,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler<Decl
         ...body.groups.map(group => declareGroup(view, group, at, position.foldVersion)),
         ...recordClaims(view, input.by, body.groups, position.foldVersion),
         ...moveNodes(view, moves),
-        ...body.retry.map(group => send(groupAddress(group), { type: 'RETRY' })),
+        ...body.retry.map(group => send(groupAddress(group), { type: 'RETRY', ...acceptanceField(body) })),
         ...storeReceipt(view, input, position, { job: body.job.id }),
         ...(body.supersede === true && position.foldVersion >= SINCE.supersedeEndsWaitingJobs
           ? cancelSuperseded(view, body)
@@ -96,6 +96,11 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler<Decl
       ],
     }
   })
+}
+
+/** If a retry has nothing to deliver, the failures that it ignores are those of the committed values. */
+function acceptanceField({ job }: DeclareBody): { readonly acceptsFailures?: true } {
+  return job.ignoresRequests && job.plan === null ? { acceptsFailures: true } : {}
 }
 
 function auditOf(view: StateView, body: DeclareBody): Audit {
@@ -129,6 +134,7 @@ function auditOf(view: StateView, body: DeclareBody): Audit {
       }),
       ...(body.request === undefined ? {} : { request: body.request }),
       ...(body.job.immediate === 'urgent' && { urgent: true }),
+      ...(body.job.ignoresRequests && { ignoreRequests: true }),
       ...(body.job.undoes && { undoes: body.job.undoes }),
       ...(body.job.replaces && { replaces: body.job.replaces }),
     },

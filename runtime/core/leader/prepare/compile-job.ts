@@ -1,6 +1,6 @@
 import { policyNamed } from './policy-named.ts'
 import type { JobDocument, JobPlan } from '../../../../actors/job/context.ts'
-import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
+import { type Digest, digestOf, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { type DeclaredPolicy, referencedPolicies } from '../../../../policies/resolve-policy.ts'
 import type { Blob } from '../../../journal/journal.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -180,7 +180,10 @@ function* compileUnordered(
   const regular =
     retry === undefined
       ? yield* compilePlanSliced(desired, observed, entriesOf)
-      : planRetry(retry, observed, entriesOf, touched, desired.pinFor)
+      : planRetry(retry, observed, entriesOf, touched, {
+          ...desired,
+          policyFor: delivery?.job.ignoresRequests && withoutRequestWatch,
+        })
   // Waves and bakes for a bundle that every node already runs would only delay the next change.
   const isCorrection = retry === undefined && immediate === undefined && followsRollback(view, regular)
   if ((request.skipsPolicyIfSame === true || isCorrection) && keepsEveryBundle(regular))
@@ -189,6 +192,17 @@ function* compileUnordered(
   return immediate === 'urgent'
     ? yield* compilePlanSliced({ ...desired, policyFor: urgentPolicy }, observed, entriesOf)
     : regular
+}
+
+/** Keeps the waves, bakes and checks of every policy in the chain. */
+function withoutRequestWatch(policy: ResolvedPolicy): ResolvedPolicy {
+  const { options, digest, then } = policy
+  return {
+    ...policy,
+    digest: digestOf({ policy: digest, watchRequests: false }),
+    ...(options.watchRequests === true && { options: { ...options, watchRequests: false } }),
+    ...(then && { then: withoutRequestWatch(then) }),
+  }
 }
 
 function observedFor(view: StateView, request: CompileRequest): Observed {

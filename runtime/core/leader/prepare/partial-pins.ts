@@ -44,7 +44,7 @@ import { groupNamed } from '../state-queries.ts'
 export interface Delivery {
   readonly job: Pick<
     JobContext,
-    'id' | 'createdSeq' | 'immediate' | 'groupValues' | 'isGoingBack' | 'passesSchemas'
+    'id' | 'createdSeq' | 'immediate' | 'groupValues' | 'isGoingBack' | 'passesSchemas' | 'ignoresRequests'
   >
   changeOf(path: string): Change | undefined
   /** Whether a group also receives the changes of another open job, which then needs no rollout of its own. */

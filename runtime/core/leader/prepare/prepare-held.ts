@@ -16,6 +16,8 @@ import { jobOf } from './job-input.ts'
 import { prepareApply } from './prepare-apply.ts'
 import type { DeclareBody } from '../commands/declare-body.ts'
 import type { Preparation, Prepared, JobRequest } from '../preparation.ts'
+import { hasCommittedFlag } from '../../../../actors/group/request-flags.ts'
+import { waitOf } from '../commands/waits.ts'
 
 /* The two ways to resolve a held path: roll the head out again, or declare the running version as the head. */
 
@@ -27,7 +29,7 @@ export function prepareRetry(
   preparation: Preparation,
   request: JobRequest,
   group: string,
-  skipsWait?: true,
+  flags: Pick<JobInput, 'skipsWait' | 'ignoresRequests'> = {},
 ): Prepared {
   const found = existingGroup(preparation.view, group)
   const held = heldPaths(preparation.view, found).map(({ path }) => path)
@@ -36,15 +38,21 @@ export function prepareRetry(
   const touched = found.holder === null ? found.sets : held
   const changes = new Map(held.map(path => [path, heldChange(preparation, found, path)]))
   const delivery: Delivery = {
-    job: { id: request.id, createdSeq: Infinity },
+    job: { id: request.id, createdSeq: Infinity, ...flags },
     changeOf: path => changes.get(path),
   }
   const compiled = isUnderWay
     ? undefined
-    : compiledRetry(preparation, { retry: group, skipsWait, delivery, caller: request.caller })
+    : compiledRetry(preparation, {
+        retry: group,
+        skipsWait: flags.skipsWait,
+        delivery,
+        caller: request.caller,
+      })
+  if (compiled === undefined && flags.ignoresRequests) refuseOpenJob(preparation, request, found)
   const scope = { paths: pathScopesOf(changes), layers: [] }
   const job: JobInput = {
-    ...jobOf(request, 'retry', compiled, { touched, relayered: [], scope, ...(skipsWait && { skipsWait }) }),
+    ...jobOf(request, 'retry', compiled, { touched, relayered: [], scope, ...flags }),
     groups: [group],
   }
   const body: DeclareBody = {
@@ -57,6 +65,20 @@ export function prepareRetry(
     action: request.action,
   }
   return { input: inputOf(request.caller, 'declare', body), blobs: compiled?.blobs ?? [] }
+}
+
+/** An open job keeps its policy, so the retry would succeed without any effect. */
+function refuseOpenJob(preparation: Preparation, { caller }: JobRequest, group: GroupContext): void {
+  const { name, candidate } = group
+  const open = candidate ?? waitOf(preparation.view, name)
+  if (open === undefined || open.ignoresRequests || hasCommittedFlag(group)) return
+  // The fold denies and audits a caller without the right.
+  if (blockerAt(preparation, caller.principal, `group/${name}`) !== undefined) return
+  throw new KonorError(
+    'KONOR_ENGINE_NOT_POSSIBLE',
+    `cannot ignore the requests of job ${open.job} while it is in progress: run konor rollout abort ${name}, and then retry`,
+    { details: { group: name } },
+  )
 }
 
 function compiledRetry(preparation: Preparation, request: Partial<CompileRequest>): CompiledJob | undefined {

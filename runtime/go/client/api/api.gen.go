@@ -3962,15 +3962,17 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 
 		// Changed the requests of the nodes that the wave added
 		Changed struct {
-			Failed int64 `json:"failed"`
-			Total  int64 `json:"total"`
+			Failed  int64  `json:"failed"`
+			Refused *int64 `json:"refused,omitempty"`
+			Total   int64  `json:"total"`
 		} `json:"changed"`
 		Seq int64 `json:"seq"`
 
 		// Unchanged the requests of the nodes without the change
 		Unchanged struct {
-			Failed int64 `json:"failed"`
-			Total  int64 `json:"total"`
+			Failed  int64  `json:"failed"`
+			Refused *int64 `json:"refused,omitempty"`
+			Total   int64  `json:"total"`
 		} `json:"unchanged"`
 		Wave int64 `json:"wave"`
 	} `json:"requests,omitempty"`
@@ -4078,15 +4080,17 @@ type GetGroupsNameRevisionsRevisionTimelineAnswer struct {
 
 		// Changed the requests of the nodes that the wave added
 		Changed struct {
-			Failed int64 `json:"failed"`
-			Total  int64 `json:"total"`
+			Failed  int64  `json:"failed"`
+			Refused *int64 `json:"refused,omitempty"`
+			Total   int64  `json:"total"`
 		} `json:"changed"`
 		Seq int64 `json:"seq"`
 
 		// Unchanged the requests of the nodes without the change
 		Unchanged struct {
-			Failed int64 `json:"failed"`
-			Total  int64 `json:"total"`
+			Failed  int64  `json:"failed"`
+			Refused *int64 `json:"refused,omitempty"`
+			Total   int64  `json:"total"`
 		} `json:"unchanged"`
 		Wave int64 `json:"wave"`
 	} `json:"requests,omitempty"`
@@ -4609,14 +4613,15 @@ type Group struct {
 		Programs int64 `json:"programs"`
 	} `json:"counts"`
 
-	// Failure set while the group is degraded, or most nodes crash repeatedly or stay unhealthy
+	// Failure set while the group is degraded, or most nodes crash repeatedly, stay unhealthy or fail requests
 	Failure *struct {
 		// CommittedAt ISO 8601, UTC
 		CommittedAt *time.Time `json:"committedAt,omitempty"`
 
 		// Job the last job that changed the values before the failure
-		Job      *string `json:"job,omitempty"`
-		Revision *int64  `json:"revision,omitempty"`
+		Job       *string  `json:"job,omitempty"`
+		OtherJobs []string `json:"otherJobs,omitempty"`
+		Revision  *int64   `json:"revision,omitempty"`
 
 		// Summary the problem, the suspected job with its age, and how to undo it
 		Summary string `json:"summary"`
@@ -4655,6 +4660,16 @@ type Group struct {
 	Previous  *Revision `json:"previous,omitempty"`
 	Processes []string  `json:"processes,omitempty"`
 	Reason    *string   `json:"reason,omitempty"`
+
+	// Requests with `watchRequests`, which processes count requests; at most 64 rows, problems first
+	Requests []struct {
+		// Nodes the number of online nodes on which the process has this state
+		Nodes   int64  `json:"nodes"`
+		Process string `json:"process"`
+
+		// State failing, unsupported, uncounted, unknown, idle, counted
+		State string `json:"state"`
+	} `json:"requests,omitempty"`
 
 	// RolledBack the latest change of the group, if it was rolled back or failed
 	RolledBack *struct {
@@ -4964,6 +4979,9 @@ type Job struct {
 		Untested []string `json:"untested,omitempty"`
 	} `json:"groups"`
 	ID string `json:"id"`
+
+	// IgnoreRequests true if the failed requests of this retry are intended
+	IgnoreRequests *bool `json:"ignoreRequests,omitempty"`
 
 	// Index TIMELINE-SEQ
 	Index string `json:"index"`
@@ -9110,6 +9128,9 @@ type PostGroupsNameRolloutRetryParams struct {
 
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests
+	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -27391,6 +27412,18 @@ func NewPostGroupsNameRolloutRetryRequest(server string, name string, params *Po
 		if params.Fresh != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.IgnoreRequests != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ignoreRequests", *params.IgnoreRequests, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -81,6 +81,7 @@ function Entries({ items, next }: Page<AuditView>) {
             cell: ({ action, message, detail }) => (
               <span>
                 {action} {detail['urgent'] === true && <Urgent />}
+                {detail['ignoreRequests'] === true && '(ignores requests)'}
                 {message !== undefined && <q class="quiet">{message}</q>}
               </span>
             ),

@@ -20,6 +20,7 @@ import { ConfigStatus } from './config-status.tsx'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import { StepLink } from '../../parts/links.tsx'
 import { GroupValues } from './running-values.tsx'
+import { WatchedRequests } from './watched-requests.tsx'
 
 export function GroupPage({ name }: { readonly name: string }) {
   const path = groupHref(name)
@@ -53,6 +54,7 @@ export function GroupPage({ name }: { readonly name: string }) {
               found.reason !== found.rollout.reason && <p class="note warn">{found.reason}</p>}
             <SelectedTimeline group={found} />
             <GroupNodes path={path} group={found} />
+            {found.requests && <WatchedRequests rows={found.requests} />}
             <ConfigStatus group={found} />
             <p>
               ConfigSets:{' '}

@@ -5,9 +5,10 @@ export function isRolling({ state }: GroupView): boolean {
   return state === 'rolling'
 }
 
-/** Whether the group can change without an event. Slow nodes apply a revision after it is committed. */
-export function isOpen({ statuses = [], counts }: GroupView): boolean {
+/** Whether the group can change without an event. Slow nodes apply a revision late, and processes start to count. */
+export function isOpen({ statuses = [], counts, requests }: GroupView): boolean {
   return (
+    requests !== undefined ||
     statuses.some(({ subject }) => subject === 'rollout' || subject === 'pending') ||
     !isFullyRolledOut({ counts })
   )

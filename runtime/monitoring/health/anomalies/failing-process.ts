@@ -46,7 +46,7 @@ interface UnhealthyPeriod {
 }
 
 export interface Symptom {
-  readonly is: 'crashing' | 'unhealthy'
+  readonly is: 'crashing' | 'unhealthy' | 'flagged'
   readonly onset: Revision
   /** False while the evidence is too short for an alert. */
   readonly isLasting: boolean

@@ -100,6 +100,11 @@ const SUMMARIES: Readonly<Record<RolloutAction, string>> = {
 
 const ACTIONS = Object.keys(SUMMARIES) as RolloutAction[]
 
+const ignoreRequests = {
+  ...boolean,
+  description: 'the failed requests are intended: keep the waves, and neither judge nor flag requests',
+}
+
 const promotion = nullable(
   object(
     {},
@@ -126,11 +131,15 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
       ...common,
       summary: SUMMARIES[action],
       ...(action === 'promote' && { body: promotion }),
+      ...(action === 'retry' && { query: query({ ignoreRequests }) }),
       config: { hasNoRateLimit: action === 'pause' || action === 'resume' || action === 'abort' },
       async handler(request, reply) {
         const seen = requiredVersion(request.headers)
         const wave = action === 'promote' ? request.body?.wave : undefined
-        const job = await control.rollout(request.params.name, action, callerOf(request), seen, wave)
+        const job =
+          action === 'retry' && request.query.ignoreRequests === true
+            ? await control.retryIgnoringRequests(request.params.name, callerOf(request))
+            : await control.rollout(request.params.name, action, callerOf(request), seen, wave)
         return respondWithJob(context, request, reply, job)
       },
     })

@@ -294,7 +294,7 @@ export class DesiredStateFeed {
     const { view, position } = this.#leader
     const groupState = groupDesiredStateOf(view, group)
     const { timeline, epoch } = position
-    const key = `${timeline} ${groupState.watchRequests} ${groupStateKey(view, groupState)}`
+    const key = `${timeline} ${watchKey(groupState)} ${groupStateKey(view, groupState)}`
     const before = this.#current.get(group)
     if (before?.key === key && before.epoch === epoch) return before
     const renewed: Current = { groupState, key, timeline, epoch, offers: new Map() }
@@ -313,7 +313,7 @@ export class DesiredStateFeed {
     const isUnsigned = isVariant && accepts.variants !== true
     const own = `${share.applyTimeoutMs}${share.excused ? ' excused' : ''}`
     const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${own}`
-    const watched = groupState.watchRequests === true ? ' watched' : ''
+    const watched = watchKey(groupState)
     const key = `${timeline} ${share.removed} ${content}${watched}${isUnsigned ? ' unsigned' : ''}`
     const known = offers.get(key)
     if (known !== undefined) return known
@@ -403,6 +403,10 @@ function cohortFingerprint({ cohort }: GroupDesiredState): string {
   const digest = listDigests.get(listed) ?? digestOfBytes(Buffer.from(listed.join()))
   listDigests.set(listed, digest)
   return `${listed === cohort?.members ? 'only' : 'except'} ${digest}`
+}
+
+function watchKey({ watchRequests, afterCommit }: GroupDesiredState): string {
+  return watchRequests === true ? ` watched ${JSON.stringify(afterCommit)}` : ''
 }
 
 function desiredStateKey({

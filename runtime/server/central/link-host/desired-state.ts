@@ -13,7 +13,7 @@ import {
 } from '../../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import type { Cohort } from '../../../../actors/domain/cohort.ts'
-import type { Candidate, DesiredState } from '../../../../actors/domain/desired-state.ts'
+import type { AfterCommit, Candidate, DesiredState } from '../../../../actors/domain/desired-state.ts'
 import type { Generation, Revision } from '../../../../actors/domain/revision.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import { hasSlowProcess } from '../../../../actors/domain/report.ts'
@@ -34,6 +34,7 @@ import type { Position, StateView } from '../../../core/kernel/kernel-state.ts'
 import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
 import { bundleFor } from '../../../../actors/domain/layering.ts'
+import { afterCommitOf } from './after-commit.ts'
 
 /** The timeout for processes if a policy does not set it. */
 const PREPARE_TIMEOUT_DEFAULT = '30s'
@@ -54,6 +55,7 @@ export interface GroupDesiredState {
   /** The processes that each node should run. */
   readonly processes?: readonly string[] | undefined
   readonly watchRequests?: boolean
+  readonly afterCommit?: AfterCommit | undefined
   /** The nodes that may receive the candidate. Undefined means all. */
   readonly cohort?: Cohort | undefined
   /** The nodes that the rollouts of the candidate and of the committed revision have excused. */
@@ -112,7 +114,7 @@ export function desiredStateFrom(
   share: NodeGroupState,
   { timeline, epoch }: Position,
 ): DesiredState {
-  const { group, retry, applyTimeoutMs, processes, watchRequests } = groupState
+  const { group, retry, applyTimeoutMs, processes, watchRequests, afterCommit } = groupState
   const expected = processes === undefined || share.removed ? {} : { processes }
   const desiredState = {
     group,
@@ -122,6 +124,7 @@ export function desiredStateFrom(
     ...share,
     ...expected,
     ...(watchRequests === true && { watchRequests }),
+    ...(afterCommit && { afterCommit }),
   }
   return share.committed === null ? desiredState : { applyTimeoutMs, ...desiredState }
 }
@@ -142,6 +145,7 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
   const context = contextOf(record)
   const rollout = isInState(record, 'rolling') ? rolloutOf(view, context) : undefined
   const chain = optionsOfChain(view, context)
+  const watchRequests = [...chain, rollout?.policy?.options].some(options => options?.watchRequests === true)
   return {
     group,
     isGone: false,
@@ -154,7 +158,8 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
       candidateMs: applyTimeoutMsOf(rollout?.policy?.options ?? {}, true),
     },
     processes: context.processes,
-    watchRequests: [...chain, rollout?.policy?.options].some(options => options?.watchRequests === true),
+    watchRequests,
+    afterCommit: watchRequests ? afterCommitOf(view, context, chain) : undefined,
     cohort: rollout?.cohort,
     excuses: { candidate: rollout, committed: contextAt(view, rolloutAddress(group, context.tracked ?? 0)) },
     isHeld: rollout !== undefined && (rollout.paused || isFrozenFor(view, rollout)),
@@ -265,7 +270,7 @@ function applyTimeoutOf(chain: readonly PolicyOptions[], isSlow: boolean): numbe
   return timeoutsMs.length === 0 ? applyTimeoutMsOf({}, isSlow) : Math.max(...timeoutsMs)
 }
 
-function optionsOfChain(view: StateView, { policy }: GroupContext): readonly PolicyOptions[] {
+export function optionsOfChain(view: StateView, { policy }: GroupContext): readonly PolicyOptions[] {
   const chain: PolicyOptions[] = []
   let next: PolicyOptions['then'] = policy
   for (let left = POLICY_CHAIN_MAX; next !== undefined && left > 0; left--) {

@@ -32,6 +32,7 @@ import { causeField } from '../../../core/contract/cause.ts'
 import { rejectionCode } from '../../../core/leader/parse-cause.ts'
 import { alertedFailure, lastChange, suspectOf, withSuspect } from '../../../core/leader/suspected-change.ts'
 import { groupStatuses } from './group-statuses.ts'
+import { requestCoverage } from './request-coverage.ts'
 
 /** @param wallMs the current time, for ages. `now` may be as old as the newest record. */
 export function groupView(
@@ -51,6 +52,7 @@ export function groupView(
   const rollout = isMoving ? rolloutView(view, group, now, counts.absent ?? 0) : undefined
   const why = group.reason === null ? {} : reasonOf(view, group, group.reason)
   const waiting = waitView(view, group.name, now)
+  const requests = requestCoverage(view, group.name)
   const shown: GroupView = {
     name: group.name,
     ...ownerField(group),
@@ -71,6 +73,7 @@ export function groupView(
     counts,
     absentAfter: group.absentAfter ?? ABSENT_AFTER_DEFAULT,
     ...(group.processes === undefined ? {} : { processes: group.processes }),
+    ...(requests.length > 0 && { requests }),
     ...(group.selector && { selector: group.selector }),
     ...(group.after && { after: group.after }),
     ...(waiting && { waiting }),
@@ -91,7 +94,7 @@ function failureOf(
   const change = alerted === undefined ? lastChange(view, group) : suspectOf(alerted)
   const hasLaterChange = change !== undefined && lastChange(view, group)?.job !== change.job
   const status = hasLaterChange
-    ? `${problem}. If a later change has fixed this, it clears once the processes stay up, and needs no undo`
+    ? `${problem}. If a later change has fixed this, it clears once the processes have recovered, and needs no undo`
     : problem
   return { failure: { summary: withSuspect(status, change, wallMs), ...change } }
 }

@@ -127,6 +127,7 @@ function ownFields({ view, position: { timeline } }: PositionedState, job: JobCo
   return {
     ...supersededBy(job),
     ...(job.immediate === 'urgent' && { urgent: true as const }),
+    ...(job.ignoresRequests && { ignoreRequests: true as const }),
     ...(job.undoes !== undefined && { undoes: job.undoes }),
     ...(undoneBy !== undefined && { undoneBy }),
     ...(note !== undefined && { note }),
@@ -440,6 +441,7 @@ function jobNote(view: StateView, job: JobContext): string | undefined {
   const notes = [
     replacedNote(view, job),
     batchNote(view, job),
+    job.ignoresRequests && 'failed requests are intended, so they stop no wave and raise no alert',
     alreadyFailingNote(view, job),
     ...requestNotes(view, job),
     ...excuseNotes(view, job),

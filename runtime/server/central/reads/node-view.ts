@@ -88,6 +88,8 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       unlisted: _unlisted,
       looping: _looping,
       hung: _hung,
+      requests: _requests,
+      failingSince: _failingSince,
       ...one
     } = report
     return { ...one, ...causeField(processCause(report)), since: isoTime(sinceMs) }

@@ -74,7 +74,7 @@ function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   const { group, upstream, ready, untested: planned = [], blocker } = contextOf(record)
   if (blocker !== undefined) return blockedText(group, blocker)
   if (isWaitPaused(record)) return pausedWaitText(view, record)
-  if (isInState(record, 'stalled')) return `not soaking because ${missingEvidence(record)}`
+  if (isInState(record, 'stalled')) return `not soaking because ${missingEvidence(view, record)}`
   const carrier = carrierText(view, contextOf(record).job, group)
   if (carrier !== undefined) return carrier
   const holder = holderBefore(view, record)

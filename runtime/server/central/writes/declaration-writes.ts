@@ -38,6 +38,7 @@ import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/prepa
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import { baseWarnings } from './base-warnings.ts'
+import { unprotectedWarnings } from '../reads/request-coverage.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
@@ -103,7 +104,10 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         context,
         submission,
         preparation => runAtOnce(prepare(preparation)),
-        made => baseWarnings(change, made.from, leader, caller.principal),
+        made => [
+          ...baseWarnings(change, made.from, leader, caller.principal),
+          ...unprotectedWarnings(leader.view, caller.principal, made.from?.compiled.groupPlans),
+        ],
       )
     },
     async changeEntries(change, caller) {

@@ -19,6 +19,7 @@ import type { JobRequest, Preparation } from '../../../core/leader/preparation.t
 import { declarationOf } from '../../../core/leader/input-of.ts'
 import { undoWarnings } from './undo-warnings.ts'
 import { previewWaves } from '../../../core/leader/prepare/preview-waves.ts'
+import { unprotectedWarnings } from '../reads/request-coverage.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (
@@ -159,6 +160,7 @@ async function withWarnings(
     ...(preview.diff.warnings ?? []),
     ...(await existingValueWarnings(context, caller, documents, rulesChanged(view, documents))),
     ...layerWarnings(from, context.leader, principal),
+    ...unprotectedWarnings(view, principal, from?.compiled.groupPlans),
     ...policyWarnings(view, documents),
     ...moduleWarnings(context.leader, principal, documents),
   ]

@@ -65,6 +65,12 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       if (job === undefined || job === null) throw notFound('rollout of group', group)
       return reads.job(job)
     },
+    async retryIgnoringRequests(group, caller) {
+      const submission = jobRequest(context, caller, 'rollout.retry')
+      return submitJob(context, submission, preparation =>
+        prepareRetry(preparation, submission, group, { ignoresRequests: true }),
+      )
+    },
     skipWait: (group, caller, isRetry) => skipWait(context, group, caller, isRetry),
     async keepRunning(group, caller, seen) {
       const submission = jobRequest(context, caller, ROLLBACK_ACTION)
@@ -176,7 +182,9 @@ async function skipWait(
 ): Promise<JobView> {
   if (isRetry) {
     const submission = jobRequest(context, caller, 'rollout.skip-wait')
-    return submitJob(context, submission, preparation => prepareRetry(preparation, submission, group, true))
+    return submitJob(context, submission, preparation =>
+      prepareRetry(preparation, submission, group, { skipsWait: true }),
+    )
   }
   const { body } = await submitPlain(context, caller, 'skip-wait', {
     group,

@@ -1,0 +1,190 @@
+/*
+ * Flags one process name that stays clearly worse than before a change:
+ *
+ *     revision 7 activates        the recent intervals become the baseline
+ *     an interval is bad          a streak starts with onset 7. A good interval would end it
+ *     the streak lasts 30 s       the process is flagged
+ *     revision 8 activates        the flag, its onset and the baseline stay
+ *     requests stop               the flag stays, because a load balancer may have ejected the process
+ *     requests succeed for 15 s   the flag clears
+ *
+ * An interval stays open until it has some requests. An idle process therefore keeps the baseline of its last traffic.
+ */
+import { usualCountOf } from '../../actors/domain/compare-rates.ts'
+import {
+  NO_REQUESTS,
+  REQUEST_SLOT_MS,
+  REQUEST_SLOTS_MAX,
+  type RequestCount,
+  successesOf,
+  sumOfRequests,
+} from '../../actors/domain/request-counts.ts'
+import type { Revision } from '../../actors/domain/revision.ts'
+import type { Regression, RegressionRule, StoredRequests } from '../store/group-record.ts'
+import { DAY_MS, isBad, isProven, PROOF_Z } from './regression-rule.ts'
+
+const INTERVAL_REQUESTS_MIN = 5
+const IDLE_AFTER_MS = 3_600_000
+/** Each relapse on one change doubles the time to recover, because central journals every change of a flag. */
+const RECOVERY_MS_MIN = 15_000
+const RECOVERY_MS_MAX = 600_000
+
+/** The change that a process runs, and how it is judged. */
+export interface WatchedChange {
+  readonly revision: Revision
+  /** Its failures are intended. */
+  readonly isExempt: boolean
+  /** The onsets whose flags no longer apply. */
+  readonly cleared: readonly Revision[]
+}
+
+interface Reference extends Omit<WatchedChange, 'cleared'> {
+  readonly baseline: RequestCount
+  /** The intervals from which the next baseline is taken, newest first. */
+  readonly recent: readonly RequestCount[]
+}
+
+interface Period {
+  readonly count: RequestCount
+  readonly sinceMs: number
+}
+
+interface Interval extends Period {
+  /** The times of the first and the last answer that did not succeed. */
+  readonly firstMs: number
+  readonly lastMs: number
+}
+
+interface Streak extends Regression, Period {
+  /** The part of `count` that the onset's revision served. */
+  readonly atOnset: RequestCount
+}
+
+/** All times are monotonic. */
+export class RegressionDetector {
+  #reference: Reference
+  /** What a rollback restores. */
+  #previous: Reference
+  #open: Interval | undefined
+  #streak: Streak | undefined
+  #flag: Regression | undefined
+  #recovery: Period | undefined
+  #recoveryMs = RECOVERY_MS_MIN
+  #servedMs: number
+
+  constructor(nowMs: number, stored?: StoredRequests) {
+    const { revision = 0, baseline = NO_REQUESTS, flag, isIdle } = stored ?? {}
+    this.#reference = { revision, isExempt: false, baseline, recent: intervalsOf(baseline) }
+    this.#previous = this.#reference
+    this.#flag = flag
+    this.#servedMs = isIdle ? nowMs - IDLE_AFTER_MS : nowMs
+  }
+
+  status(nowMs: number): Omit<StoredRequests, 'process'> {
+    const { revision, baseline } = this.#reference
+    const isIdle = nowMs - this.#servedMs >= IDLE_AFTER_MS
+    return { revision, baseline, isIdle, ...(this.#flag && { flag: this.#flag }) }
+  }
+
+  follow({ revision, isExempt, cleared }: WatchedChange): void {
+    const before = this.#reference
+    if (revision !== before.revision) {
+      this.#previous = before
+      this.#reference = { ...before, revision, isExempt, baseline: usualCountOf(before.recent, PROOF_Z) }
+      this.#recoveryMs = RECOVERY_MS_MIN
+    }
+    // The next change is compared with the intended failures.
+    if (isExempt && (!before.isExempt || revision !== before.revision)) {
+      this.#reference = { ...this.#reference, isExempt, ...(this.#flag === undefined && { recent: [] }) }
+      this.#streak = undefined
+    }
+    if (this.#flag === undefined || !cleared.includes(this.#flag.onset)) return
+    if (isExempt) this.#reference = { ...this.#reference, recent: [this.#flag.count] }
+    this.#clear()
+  }
+
+  /** Discards the requests of a candidate, and the suspicion that began on it. */
+  rollBack(revision: Revision): void {
+    if (revision !== this.#reference.revision) return
+    this.#reference = this.#previous
+    this.#open = undefined
+    if ((this.#flag ?? this.#streak)?.onset === revision) this.#clear()
+    else if (this.#flag !== undefined) this.#keepBaseline(this.#flag)
+  }
+
+  add(count: RequestCount, nowMs: number): void {
+    const open = this.#open ?? { count: NO_REQUESTS, sinceMs: nowMs, firstMs: Infinity, lastMs: -Infinity }
+    const times = successesOf(count) < count.total && {
+      firstMs: Math.min(open.firstMs, nowMs),
+      lastMs: nowMs,
+    }
+    this.#open = { ...open, ...times, count: sumOfRequests([open.count, count]) }
+    this.#servedMs = nowMs
+  }
+
+  /** @param rule Undefined if no new streak may start. */
+  judge(nowMs: number, rule: RegressionRule | undefined): void {
+    const open = this.#open
+    if (open && nowMs - open.sinceMs >= REQUEST_SLOT_MS && open.count.total >= INTERVAL_REQUESTS_MIN) {
+      this.#open = undefined
+      if (this.#flag === undefined) this.#extendStreak(open, rule)
+      else this.#extendRecovery(open, this.#flag)
+    }
+    if (this.#flag === undefined || this.#recovery === undefined) return
+    const { count, sinceMs } = this.#recovery
+    // A few successes do not disprove rare failures.
+    const isBetter =
+      count.total >= this.#flag.count.total || isProven(this.#flag.count, count, this.#flag.rule)
+    if (!isBetter || nowMs - sinceMs < this.#recoveryMs) return
+    this.#recoveryMs = Math.min(2 * this.#recoveryMs, RECOVERY_MS_MAX)
+    this.#clear()
+  }
+
+  /** Clears the flag of a process that has served nothing for a day. */
+  expire(nowMs: number): void {
+    if (nowMs - this.#servedMs >= DAY_MS) this.#clear()
+  }
+
+  #extendStreak({ count, firstMs, lastMs }: Interval, rule: RegressionRule | undefined): void {
+    const { revision, baseline, recent, isExempt } = this.#reference
+    this.#reference = { ...this.#reference, recent: [count, ...recent].slice(0, REQUEST_SLOTS_MAX) }
+    const streak = this.#streak && continued(this.#streak, count, revision)
+    this.#streak = streak
+    if (streak === undefined) {
+      if (rule !== undefined && !isExempt && isBad(count, baseline, rule))
+        this.#streak = { onset: revision, baseline, rule, count, atOnset: count, sinceMs: firstMs }
+      return
+    }
+    const { sinceMs, atOnset: _, ...flag } = streak
+    if (lastMs - sinceMs < flag.rule.lastsMs) return
+    if (!isProven(flag.count, flag.baseline, flag.rule, flag.rule.failures)) return
+    this.#flag = flag
+    this.#keepBaseline(flag)
+  }
+
+  #extendRecovery(interval: Interval, { baseline, rule }: Regression): void {
+    const count = sumOfRequests([this.#recovery?.count ?? NO_REQUESTS, interval.count])
+    const { sinceMs } = this.#recovery ?? interval
+    this.#recovery = isBad(count, baseline, rule) ? undefined : { count, sinceMs }
+  }
+
+  #keepBaseline({ baseline }: Regression): void {
+    this.#reference = { ...this.#reference, baseline, recent: intervalsOf(baseline) }
+  }
+
+  #clear(): void {
+    this.#flag = this.#streak = this.#recovery = this.#open = undefined
+  }
+}
+
+/** A much worse interval on a later revision ends the streak, so that stray failures do not date an outage. */
+function continued(streak: Streak, interval: RequestCount, revision: Revision): Streak | undefined {
+  if (!isBad(interval, streak.baseline, streak.rule)) return undefined
+  const count = sumOfRequests([streak.count, interval])
+  if (revision === streak.onset) return { ...streak, count, atOnset: count }
+  return isProven(interval, streak.atOnset, streak.rule) ? undefined : { ...streak, count }
+}
+
+function intervalsOf(baseline: RequestCount): readonly RequestCount[] {
+  return baseline.total === 0 ? [] : [baseline]
+}

@@ -1,0 +1,36 @@
+// Reports whether each process counts requests, and whether it is flagged.
+
+import type { ProcessReport } from '../../actors/domain/report.ts'
+import type { GroupState } from './group-state.ts'
+
+export function withRequestStatus(
+  listed: readonly ProcessReport[],
+  state: GroupState,
+): readonly ProcessReport[] {
+  if (!isWatched(state)) return listed
+  const isPolled = new Map<string, boolean>()
+  for (const { process, requests } of state.registrations.values())
+    isPolled.set(process, requests ?? isPolled.get(process) ?? false)
+  return listed.map(one => {
+    if (one.state === 'gone') return one
+    if (isPolled.get(one.process) === false) return { ...one, requests: 'unsupported' }
+    const known = state.requests.find(({ process }) => process === one.process)
+    if (known === undefined) return { ...one, requests: 'uncounted' }
+    const requests = known.isIdle ? 'idle' : 'counted'
+    return { ...one, requests, ...(known.flag && { failingSince: known.flag.onset }) }
+  })
+}
+
+/** A new baseline changes no report. */
+export function hasRequestStatusChanged(before: GroupState, after: GroupState): boolean {
+  if (isWatched(before) !== isWatched(after)) return true
+  return before.requests !== after.requests && statusKey(before) !== statusKey(after)
+}
+
+function isWatched({ desire, requests }: GroupState): boolean {
+  return desire?.watchRequests === true || requests.length > 0
+}
+
+function statusKey({ requests }: GroupState): string {
+  return JSON.stringify(requests.map(({ process, isIdle, flag }) => [process, isIdle, flag?.onset]))
+}

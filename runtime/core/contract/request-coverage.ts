@@ -1,0 +1,28 @@
+// Which processes of a group are judged by their requests. The CLI, previews and the inspector use the same words.
+
+/** In the order in which views list them. */
+export const COVERAGE_TEXTS = {
+  failing: 'its requests are clearly worse than before a change',
+  unsupported: 'it cannot count requests. Use konor run --scrape, or a newer SDK',
+  uncounted: 'it has never counted a request. If it serves any, add the HTTP middleware or countRequest',
+  unknown: 'the agent is too old to report whether it counts requests',
+  idle: 'it counted requests earlier, but none in the last hour',
+  counted: 'it counts requests',
+} as const
+
+export type CoverageState = keyof typeof COVERAGE_TEXTS
+
+export interface RequestCoverage {
+  readonly process: string
+  readonly state: CoverageState
+  readonly nodes: number
+}
+
+/** Whether a change that fails every request of the process would commit. */
+export function isUnprotected({ state }: RequestCoverage): boolean {
+  return state === 'unsupported' || state === 'uncounted'
+}
+
+export function coverageLabel(one: RequestCoverage): string {
+  return isUnprotected(one) ? 'unprotected' : one.state === 'counted' ? 'protected' : one.state
+}

@@ -1,0 +1,110 @@
+import test, { type ExecutionContext } from 'ava'
+import { rolloutAddress } from '../../../../actors/domain/addresses.ts'
+import type { ProcessReport } from '../../../../actors/domain/report.ts'
+import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import { afterCommitOf } from '../../../server/central/link-host/after-commit.ts'
+import { requestCoverage } from '../../../server/central/reads/request-coverage.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
+import { ADMIN } from '../core.test.kit.ts'
+import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
+
+const SHOP = { process: 'shop', instance: '1', state: 'running', sinceMs: 0 } as const
+const CAREFUL = 'Policy careful { uses: guarded, with: { waves: [1, 100%], bake: 1m } }'
+
+async function setup(t: ExecutionContext) {
+  const pipeline = await Pipeline.start(t)
+  const { core } = pipeline
+  const report = (fields: Partial<ProcessReport> = {}, name = 'staging') => {
+    core.programs.set(name, [{ ...SHOP, revision: core.group(name).lastRevision, ...fields }])
+    return pipeline.accept(name)
+  }
+  const terms = (name = 'staging') => afterCommitOf(core.leader.view, core.group(name), [])
+  const guard = (name: string, after: string) =>
+    core.apply(
+      manifests(CAREFUL, `Group ${name} { sets: [/base, /${name}], policy: careful, after: ${after} }`),
+    )
+  await report()
+  return { pipeline, core, report, terms, guard }
+}
+
+test('flagged time does not count toward a soak, also while later changes commit', async t => {
+  const { pipeline, report, terms } = await setup(t)
+  const job = await pipeline.soaking()
+  await report()
+  t.deepEqual([terms()?.soaking, terms('prod')?.soaking], [true, undefined])
+  await pipeline.wait(20 * MINUTE)
+  await report({ failingSince: 2 })
+  t.regex(pipeline.view(job).reason ?? '', /not soaking because processes in staging fail more requests/)
+  const next = await pipeline.set('/staging', { other: 1 })
+  await report({ failingSince: 2 })
+  await pipeline.wait(20 * MINUTE)
+  t.is(pipeline.view(next).state, 'succeeded')
+  t.regex(pipeline.view(job).reason ?? '', /paused because .* when new requests succeed there/)
+  await report()
+  await pipeline.wait(9 * MINUTE)
+  t.is((await pipeline.values('prod')).pool, 1)
+  await pipeline.wait(2 * MINUTE)
+  t.is((await pipeline.values('prod')).pool, 2)
+})
+
+for (const how of ['an undo of its job', 'a retry that ignores requests'])
+  test(`only ${how} clears a flag`, async t => {
+    const { pipeline, report, terms } = await setup(t)
+    const job = await pipeline.soaking()
+    await report({ failingSince: 2 })
+    await pipeline.writes.rollout('staging', 'retry', ADMIN)
+    await pipeline.set('/staging', { other: 1 }, { urgent: true })
+    await report({ failingSince: 2 })
+    t.deepEqual([terms()?.exempt, terms()?.cleared], [[3], []])
+    await (how.includes('undo')
+      ? pipeline.undo(job)
+      : pipeline.writes.retryIgnoringRequests('staging', ADMIN))
+    t.deepEqual(terms()?.cleared, [2])
+  })
+
+test('a retry that ignores requests keeps its soak and waves, through a replan', async t => {
+  const { pipeline, core, report, terms, guard } = await setup(t)
+  await guard('prod', '{ groups: [staging], soak: 10m }')
+  await report({}, 'prod')
+  await pipeline.soaking()
+  await report()
+  const retry = () => pipeline.writes.retryIgnoringRequests('prod', ADMIN)
+  await t.throwsAsync(retry, { message: /run konor rollout abort prod, and then retry/ })
+  await pipeline.wait(11 * MINUTE)
+  await t.throwsAsync(retry, { message: /run konor rollout abort prod, and then retry/ })
+  await pipeline.writes.rollout('prod', 'abort', ADMIN)
+  await pipeline.accept('prod')
+  const { id } = await retry()
+  await pipeline.set('/prod', { other: 1 }, { urgent: true })
+  await pipeline.accept('prod')
+  t.regex(pipeline.view(id).reason ?? '', /soaking/)
+  await pipeline.wait(11 * MINUTE)
+  const revision = core.group('prod').lastRevision
+  t.like(await pipeline.values('prod'), { pool: 2, other: 1 })
+  t.like(contextAt(core.leader.view, rolloutAddress('prod', revision))?.policy?.options, {
+    watchRequests: false,
+    waves: [1, '100%'],
+    bake: '1m',
+  })
+  t.true(terms('prod')?.exempt.includes(revision))
+})
+
+test('only a group that watches requests lists its processes, and a preview warns of unprotected ones', async t => {
+  const { pipeline, core, report, guard } = await setup(t)
+  t.deepEqual(requestCoverage(core.leader.view, 'staging'), [])
+  await guard('staging', '{ groups: [dev] }')
+  for (const requests of [undefined, 'idle', 'uncounted'] as const) {
+    await report(requests && { requests })
+    t.deepEqual(requestCoverage(core.leader.view, 'staging'), [
+      { process: 'shop', state: requests ?? 'unknown', nodes: 1 },
+    ])
+    const { warnings } = await pipeline.writes.previewEntries(
+      { path: '/staging', set: { a: 1 }, remove: [] },
+      ADMIN,
+    )
+    t.is(
+      String(warnings).includes('shop counts no requests on 1 node of group staging'),
+      requests === 'uncounted',
+    )
+  }
+})

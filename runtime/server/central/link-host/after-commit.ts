@@ -1,0 +1,43 @@
+import { waitAddress } from '../../../../actors/domain/addresses.ts'
+import { AFTER_COMMIT_REVISIONS_MAX, type AfterCommit } from '../../../../actors/domain/desired-state.ts'
+import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
+import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
+import { flaggedOnsets } from '../../../../actors/group/request-flags.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { isReverted, lastChange } from '../../../core/leader/suspected-change.ts'
+
+/** Returns what a group's agents need to judge requests after a commit. */
+export function afterCommitOf(
+  view: StateView,
+  group: GroupContext,
+  chain: readonly PolicyOptions[],
+): AfterCommit | undefined {
+  const { name, revisions, committed, candidate, previous, watchers = [], failuresAcceptedUpTo = 0 } = group
+  if (committed === null) return undefined
+  const last = lastChange(view, group)?.revision
+  const change = revisions.find(({ revision }) => revision === last) ?? committed
+  const isIntended = ({ isUrgent, ignoresRequests, revision }: GroupRevision): boolean =>
+    isUrgent === true || ignoresRequests === true || revision <= failuresAcceptedUpTo
+  const cleared = flaggedOnsets(group).filter(
+    onset =>
+      onset <= failuresAcceptedUpTo ||
+      revisions.some(
+        one => one.revision === onset && one.outcome !== 'committed' && one.outcome !== 'pending',
+      ) ||
+      isReverted(view, group, lastChange(view, group, onset) ?? {}),
+  )
+  const isSoaking = watchers.some(one => contextAt(view, waitAddress(one))?.evidence?.groups.includes(name))
+  return {
+    revision: change.revision,
+    committedAtMs: Math.floor(change.atMs),
+    exempt: [
+      // A group's first values cannot be worse than before.
+      ...(previous === null || isIntended(change) ? [change.revision] : []),
+      ...(candidate !== null && isIntended(candidate) ? [candidate.revision] : []),
+    ],
+    cleared: cleared.slice(0, AFTER_COMMIT_REVISIONS_MAX),
+    ...(isSoaking && { soaking: true }),
+    ...(chain.some(({ onRefusals }) => onRefusals === 'rollback') && { refusals: true }),
+  }
+}
