@@ -114,10 +114,13 @@ function groupRules(view: StateView, record: ActorRecord<'group'>): Rules {
 }
 
 function groupCountRules(view: StateView, record: ActorRecord<'group'>): Rules {
-  const { name, committed, programs, running = {}, runTime } = contextOf(record)
+  const { name, committed, programs, running = {}, runTime, requests } = contextOf(record)
   const members = membersOf(view, name)
   const runs = members.flatMap(one => (one.offline ? [] : (one.runs ?? [])))
-  const current = runs.filter(revision => revision >= (committed?.revision ?? Infinity))
+  const serving = members.flatMap(one => (one.offline ? [] : (one.told.requests ?? [])))
+  const flagged = serving.filter(one => one !== 'counted').length
+  const isFailing = flagged > 0 && flagged >= serving.length / 3
+  const current = runs.filter(revision => !isFailing && revision >= (committed?.revision ?? Infinity))
   return {
     'counts the nodes with processes':
       programs === undefined
@@ -128,6 +131,9 @@ function groupCountRules(view: StateView, record: ActorRecord<'group'>): Rules {
       Object.entries(running).every(
         ([revision, count]) => count > 0 && count === runs.filter(one => one === Number(revision)).length,
       ),
+    'counts the nodes that serve requests, and the flagged ones':
+      (requests?.nodes ?? 0) === serving.length &&
+      Object.values(requests?.flagged ?? {}).reduce((sum, count) => sum + count, 0) === flagged,
     'measures time if and only if its values run':
       (typeof runTime?.sinceMs === 'number') === current.length > 0,
     'knows which revision runs':

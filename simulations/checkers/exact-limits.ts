@@ -16,7 +16,10 @@ export function exactLimits(evidence: Evidence): Violation[] {
   const history = new ChangeHistory(evidence)
   return asViolations(
     20,
-    evidence.boundaryRuns.flatMap(run => brokenExpectations(history, run)),
+    evidence.boundaryRuns.flatMap(run => [
+      ...brokenExpectations(history, run),
+      ...brokenAfterwards(history, run),
+    ]),
   )
 }
 
@@ -39,6 +42,31 @@ function brokenExpectations(
     [`${boundary.outcome} after ${fromS} to ${toS} s, but it ${outcome} ${timeOf(atMs)}`]:
       outcome === boundary.outcome && atMs >= writtenMs + fromS * 1_000 - PROMPT_MS,
     [`reaches ${wanted} nodes, but it reached ${batches}`]: wanted === undefined || batches === wanted,
+  })
+}
+
+function brokenAfterwards(history: ChangeHistory, { id, boundary, writtenMs }: BoundaryRun): string[] {
+  if (boundary.afterwards === undefined) return []
+  const { untilS, alertsFromS, commits = 1 } = boundary.afterwards
+  const job = history.jobs.find(({ operation }) => operation?.id === id)
+  const during = (type: string) =>
+    history.ofType(type).filter(({ atMs }) => atMs >= writtenMs && atMs <= writtenMs + untilS * 1_000)
+  const alert = during('alert.raised').find(
+    ({ data }) => data['kind'] === 'failing-group' && data['subject'] === `group/${id}`,
+  )
+  const kinds = during('group.committed').flatMap(({ group, data }) =>
+    group === id ? String(data['kind']) : [],
+  )
+  const changes = kinds.filter(kind => kind === 'apply' || kind === 'retry').length
+  return violatedRules(`${id} (${boundary.title}), written ${timeOf(writtenMs)},`, {
+    'raises no alert, but it raised failing-group': alertsFromS !== undefined || alert === undefined,
+    [`is named by failing-group after ${alertsFromS} to ${untilS} s, but it was not`]:
+      alertsFromS === undefined ||
+      (alert !== undefined &&
+        alert.atMs >= writtenMs + alertsFromS * 1_000 &&
+        String(alert.data['summary']).includes(`konor job undo ${job?.id}`)),
+    [`leads to ${commits} commits, but it led to ${changes}`]: changes === commits,
+    'stays committed, but it was rolled back': boundary.outcome !== 'commits' || kinds.length === changes,
   })
 }
 

@@ -3,6 +3,7 @@ import { type JournalEvent, nameOf, PROMPT_MS, timeOf } from './change-history.t
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
 import { coveredMs, type Period, type ProcessRun } from './process-runs.ts'
 import { CLOCK_TOLERANCE, NOTICE_MS, type DownstreamRollout, SoakHistory } from './soak-history.ts'
+import { reportedGroups } from './wire-history.ts'
 
 /** Central learns within this time that a machine lost power, or that a fault has ended. */
 const SILENCE_MS = 30_000
@@ -124,12 +125,33 @@ function soakTooLong(history: SoakHistory, downstream: DownstreamRollout): strin
   const lengthMs = soak.toMs - soak.fromMs
   const lostMs = [...new Set(all.map(({ lifetime }) => lifetime.name))]
     .map(name => good.filter(({ lifetime }) => lifetime.name === name))
-    .reduce((sum, own) => sum + lengthMs - coveredMs(own, soak), 0)
+    .reduce(
+      (sum, own) => sum + lengthMs - coveredMs(own, soak),
+      coveredMs(flaggedPeriods(history, commit.group), soak),
+    )
   if (lengthMs - lostMs <= soakMs / CLOCK_TOLERANCE + PROMPT_MS) return []
   return [
     `${nameOf(job)} started in ${group.name} only ${timeOf(start.atMs)}, after ${commit.group} had run it for ` +
       `${seconds(lengthMs - lostMs)} of the soak of ${seconds(soakMs)}`,
   ]
+}
+
+/** Returns the periods in which a node reported a flag. Boundary drills check that the flags themselves are right. */
+function flaggedPeriods({ evidence }: SoakHistory, group: string): Period[] {
+  const reports = evidence.records.flatMap(({ inputs, atMs }) =>
+    inputs
+      .filter(({ route }) => route === 'report')
+      .flatMap(({ body }) =>
+        reportedGroups(body).flatMap(one =>
+          one.group === group ? { ...one, node: body['node'], atMs } : [],
+        ),
+      ),
+  )
+  return reports.flatMap(({ node, atMs, programs = [] }, index) =>
+    programs.some(({ failingSince }) => failingSince !== undefined)
+      ? { fromMs: atMs, toMs: reports.slice(index + 1).find(one => one.node === node)?.atMs ?? Infinity }
+      : [],
+  )
 }
 
 function soakStart(history: SoakHistory, { job, group, start }: DownstreamRollout): JournalEvent | undefined {

@@ -56,6 +56,7 @@ export type OperationDetail =
       readonly kind: 'control'
       readonly group: string
       readonly action: 'pause' | 'resume' | 'promote' | 'abort' | 'retry'
+      readonly ignoresRequests?: true
       /** If set, the admin first searches for a target. */
       readonly look?: TargetSearch
     }

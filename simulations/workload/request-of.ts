@@ -61,7 +61,10 @@ export function requestOf(operation: SingleRequestOperation): AdminRequest {
       return (control, caller) =>
         control.rollback(operation.group, earlier(control, operation.group, operation.back), caller)
     case 'control':
-      return (control, caller) => control.rollout(operation.group, operation.action, caller)
+      return (control, caller) =>
+        operation.ignoresRequests
+          ? control.retryIgnoringRequests(operation.group, caller)
+          : control.rollout(operation.group, operation.action, caller)
     case 'cancel':
       return (control, caller) => {
         const { items } = control.jobs({ limit: 20 })

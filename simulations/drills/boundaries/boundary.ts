@@ -14,6 +14,7 @@ export interface Stage {
   readonly wait: (seconds: number) => Promise<void>
   /** Writes another value to the drill's key. */
   readonly write: () => Promise<void>
+  readonly retryIgnoringRequests: () => Promise<void>
 }
 
 /** What a documented rule promises for a write. */
@@ -38,6 +39,8 @@ export interface Boundary extends Expectation {
   readonly machines?: 'hosts' | 'pods'
   readonly group?: Pick<GroupPlan, 'processes'>
   readonly hasWorker?: true
+  /** The service starts without requests. */
+  readonly isIdle?: true
   /** The write changes an override for this zone. */
   readonly overriddenZone?: string
   /** Adds a downstream group with this soak. The outcome is that of the downstream group. */
@@ -45,6 +48,14 @@ export interface Boundary extends Expectation {
   /** How the first so many nodes react to the value. */
   readonly harm?: readonly [Behaviour, number]
   readonly isUrgent?: true
+  /** Keeps watching the group after the outcome. Times are in seconds after the write. */
+  readonly afterwards?: {
+    readonly untilS: number
+    /** The earliest time at which `failing-group` names the write. Without it, there must be no such alert. */
+    readonly alertsFromS?: number
+    /** How many changes commit, including the write. Defaults to 1. */
+    readonly commits?: number
+  }
   readonly before?: (stage: Stage) => Promise<unknown>
   /** Runs when the service of a node first loads the value. `rank` counts those nodes from 0. */
   readonly onLoad?: (stage: Stage, service: SimulatedProcess, rank: number) => Promise<unknown>

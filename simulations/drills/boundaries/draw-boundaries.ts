@@ -7,6 +7,7 @@ import { NODE_BOUNDARIES } from './node-boundaries.ts'
 import { POLICY_BOUNDARIES } from './policy-boundaries.ts'
 import { PROCESS_BOUNDARIES } from './process-boundaries.ts'
 import { REQUEST_BOUNDARIES } from './request-boundaries.ts'
+import { FLAG_BOUNDARIES } from './flag-boundaries.ts'
 
 /** The drills by ID. An ID also names the drill's group and its value. */
 export type Boundaries = ReadonlyMap<string, Boundary>
@@ -18,6 +19,7 @@ export const BOUNDARIES: Boundaries = new Map(
     ...REQUEST_BOUNDARIES,
     ...SUCCESS_BOUNDARIES,
     ...NODE_BOUNDARIES,
+    ...FLAG_BOUNDARIES,
   ].map((boundary, index) => [`b${index + 1}`, boundary]),
 )
 
@@ -49,7 +51,7 @@ export function drawBoundaryFleet(
           name: `${group}-${process}`,
           process,
           group,
-          requestsPerSecond: process === SERVICE ? 10 : 0,
+          requestsPerSecond: process === SERVICE && !boundary.isIdle ? 10 : 0,
           failureRate: 0,
         }
       }),

@@ -41,6 +41,14 @@ export class BoundaryRunner {
       services: fleet.initial.flatMap(({ name }) => fleet.servicesOn(name).slice(0, 1)),
       wait: seconds => admin.wait(seconds * 1_000),
       write: () => this.#admins.run({ ...boundaryWrite(id), id: `${id}-${++writes}` }),
+      retryIgnoringRequests: () =>
+        this.#admins.run({
+          ...drillWrite(`${id}-retry`),
+          kind: 'control',
+          group: id,
+          action: 'retry',
+          ignoresRequests: true,
+        }),
     }
     // The seed decides where in a slot of request counts the write falls.
     await stage.wait(5 * world.random(id).fraction())
@@ -60,6 +68,7 @@ export class BoundaryRunner {
     await stage.wait(1)
     this.#onLoad.delete(id)
     this.runs.push({ id, boundary, writtenMs, loadsMs: [...loads.values()] })
+    if (boundary.afterwards) await admin.wait(writtenMs + boundary.afterwards.untilS * 1_000 - world.nowMs)
     await this.#repair(stage)
   }
 
