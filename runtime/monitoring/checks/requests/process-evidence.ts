@@ -1,6 +1,6 @@
 // The pooled requests of one process name, and the comparisons that the judge's rules share.
 
-import { isElevated, isWorse } from '../../../../actors/domain/compare-rates.ts'
+import { isElevated, isWorse, usualCountOf } from '../../../../actors/domain/compare-rates.ts'
 import {
   failureRateOf,
   NO_REQUESTS,
@@ -60,14 +60,8 @@ export function evidenceOf(
   }
 }
 
-/** Keeps the intervals that resemble the last half minute. An outage that has ended must not excuse the next one. */
 export function usualOf(baseline: Slots): RequestCount {
-  const intervals = intervalsOf(baseline, TEN_SECONDS).filter(({ total }) => total > 0)
-  const newest = intervals.slice(0, 3).sort((a, b) => failureRateOf(a) - failureRateOf(b))
-  const median = newest[Math.floor(newest.length / 2)] ?? NO_REQUESTS
-  return sumOfRequests(
-    intervals.filter(one => !isWorse(one, median, PROOF.z) && !isWorse(median, one, PROOF.z)),
-  )
+  return usualCountOf(intervalsOf(baseline, TEN_SECONDS))
 }
 
 /** Whether the other nodes fail more than the wave did before, and not clearly less than it does now. */
