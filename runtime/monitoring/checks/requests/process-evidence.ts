@@ -61,7 +61,8 @@ export function evidenceOf(
 }
 
 export function usualOf(baseline: Slots): RequestCount {
-  return usualCountOf(intervalsOf(baseline, TEN_SECONDS))
+  const intervals = intervalsOf(baseline, TEN_SECONDS).filter(({ total }) => total > 0)
+  return usualCountOf(intervals, PROOF.z)
 }
 
 /** Whether the other nodes fail more than the wave did before, and not clearly less than it does now. */
