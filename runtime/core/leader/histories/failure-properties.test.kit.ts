@@ -8,6 +8,7 @@ import {
   has,
   isUrgent,
   nameOf,
+  pick,
   type Request,
   subjectOf,
 } from './evidence.test.kit.ts'
@@ -196,10 +197,17 @@ function losesNode(evidence: Evidence, job: Job): boolean {
 /** A group's values would still be invalid with the job's at its end, and no earlier job resolved that afterwards. */
 function failsSchema(evidence: Evidence, job: Job): boolean {
   const { owner, until } = job
+  // A later request may have replaced a value that the job's manifest repeats.
+  const replaced = evidence.between(0, until, 'write', 'revert', 'job undo', 'config undo')
+  const remainingOf = ({ at, repeats }: Request): Values =>
+    pick(
+      repeats,
+      Object.keys(repeats).filter(key => !replaced.some(one => one.at > at && key in one.changes)),
+    )
   return evidence.history.groups.some(({ name, paths }) => {
     const commits = evidence.commits(name, Infinity)
     const isInvalid = ({ values }: Delivery) =>
-      [{}, ...job.family.map(one => one.repeats)].some(repeats =>
+      [{}, ...job.family.flatMap(one => [one.repeats, remainingOf(one)])].some(repeats =>
         invalidKeys({ ...values, ...repeats, ...valuesOf(job) }).some(key => keysOf(paths).includes(key)),
       )
     const earlier = commits.filter(one => one.at > until && (evidence.requestOf(one.job)?.at ?? 0) < owner.at)

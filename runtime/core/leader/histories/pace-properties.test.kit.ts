@@ -42,7 +42,11 @@ export function* ordinaryPace(evidence: Evidence): Iterable<string> {
     if (evidence.hadCommitted(group.name, key, value, at)) continue
     if (evidence.during('freeze', at, at).some(freeze => freeze.at < writer.at)) yield `${text} in a freeze`
     const earlier = runs.filter(one => one.at < at && one.key === key && one.value === value)
-    const canary = earlier.find(one => one.group === group && one.job === job && one.node !== node)
+    // An interrupted job starts again with a new candidate.
+    const offeredAt = evidence.events('offers').findLast(one => one.group === group && one.at < at)?.at ?? 0
+    const canary = earlier.find(
+      one => one.group === group && one.job === job && one.node !== node && one.at > offeredAt,
+    )
     if (evidence.during('offline', writer.at, at).length > 0) continue
     if (canary !== undefined && evidence.stepsBetween(canary.at, at) === 0) yield `${text} without a bake`
     const upstream = earlier.find(one => one.group.name === group.after && pathOf(key) === BASE)
