@@ -14,6 +14,7 @@ import {
   type ProcessEvidence,
   ratesText,
   referencesOf,
+  TEN_SECONDS,
   usualOf,
 } from './process-evidence.ts'
 import { type Refusals, refusalsOf } from './refusals.ts'
@@ -26,14 +27,16 @@ export interface Rules {
   readonly shortest: number
   /** The slot at which a wave stops waiting for its answers. */
   readonly answersDue: number
+  /** The slot from which refusals raise a warning. */
+  readonly warningsDue: number
   readonly stopsRefusals: boolean
   /** The nodes have passed their bake, so only harm counts, and missing requests do not. */
   readonly hasPassed: boolean
 }
 
 export interface ProcessFinding extends Finding {
-  /** `pending` waits without a suspicion, `unclear` needs a person, and `unjudged` passes on uptime. */
-  readonly status?: 'pending' | 'unclear' | 'unjudged'
+  /** `pending` waits without a suspicion, and `unclear` needs a person. `unjudged` and `warned` pass. */
+  readonly status?: 'pending' | 'unclear' | 'unjudged' | 'warned'
 }
 
 export interface ProcessVerdict extends ProcessFinding {
@@ -55,12 +58,14 @@ export function judgeProcess(process: ProcessEvidence, rules: Rules, known?: Pro
     ...(ejection && { lostPace: ejection.pace }),
   }
   const suspicion = suspicionOf(process) ?? stopping
+  const warning =
+    refusals?.isClear && !stopping && process.slotCount >= rules.warningsDue ? refusals.text : undefined
   const finding =
     failureOf(process, rules, stopping) ??
     ejection ??
     (rules.hasPassed ? suspicion : blockerOf(process, rules, memory, suspicion)) ??
-    passOf(process, rules)
-  return { ...finding, memory, ...(refusals?.isClear && !stopping && { warning: refusals.text }) }
+    passOf(process, rules, warning)
+  return { ...finding, memory, ...(warning !== undefined && { warning }) }
 }
 
 function failureOf(process: ProcessEvidence, { shortest }: Rules, refusals?: Refusals): Finding | undefined {
@@ -78,11 +83,18 @@ function ejectionFinding(
   const lost = 'Its successes have not regained half their pace'
   const ejection = ejectionOf(process)
   if (ejection === undefined) {
-    if (lostPace === undefined || hasRegained(process.recent, lostPace) || isShared(process, MINUTE))
-      return undefined
-    return { ...unclear, pace: lostPace, text: `${process.name} failed requests with the change. ${lost}` }
+    // The oldest slots may precede the failures.
+    const newest = process.recent.slice(0, MINUTE)
+    if (lostPace === undefined || hasRegained(newest, lostPace) || isShared(process, MINUTE)) return undefined
+    const verdict = process.slotCount < MINUTE ? ({ verdict: 'inconclusive' } as const) : unclear
+    return { ...verdict, pace: lostPace, text: `${process.name} failed requests with the change. ${lost}` }
   }
-  const found = { pace: ejection.pace, text: `${ratesText(process, ejection.age)}. ${lost}` }
+  // Just after a failure, no pace can be measured yet.
+  const text =
+    ejection.age > TEN_SECONDS
+      ? `${ratesText(process, ejection.age)}. ${lost}`
+      : ratesText(process, suspectWindow(process, judgedWindow(process)) ?? ejection.age)
+  const found = { pace: ejection.pace, text }
   if (Math.min(ejection.age, process.slotCount) < MINUTE) return { ...found, verdict: 'inconclusive' }
   return haveOthersKeptPace(process, ejection) ? { ...found, verdict: 'failed' } : { ...found, ...unclear }
 }
@@ -120,7 +132,7 @@ function blockerOf(
   return hasFailed ? { verdict: 'unknown', status: 'unclear', text } : suspicion
 }
 
-function passOf(process: ProcessEvidence, { hasPassed }: Rules): ProcessFinding {
+function passOf(process: ProcessEvidence, { hasPassed }: Rules, warning?: string): ProcessFinding {
   const window = judgedWindow(process)
   const { total, failed, refused = 0 } = last(process.recent, window)
   const unjudged = (cause: string): ProcessFinding => ({
@@ -129,6 +141,7 @@ function passOf(process: ProcessEvidence, { hasPassed }: Rules): ProcessFinding 
     status: 'unjudged',
   })
   if (total < JUDGED_REQUESTS_MIN) return unjudged(`${process.name} served too few requests (${total})`)
+  if (warning !== undefined) return { verdict: 'passed', status: 'warned', text: `warning: ${warning}` }
   const rates = ratesText(process, window)
   const share = Math.round((100 * refused) / total)
   if (referencesOf(process, window).length > 0)

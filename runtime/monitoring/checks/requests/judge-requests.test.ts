@@ -145,3 +145,54 @@ test('an ejection stays suspect after its failures have aged out, until the pace
 test('a healthy wave is pending at first, which is no suspicion', t => {
   t.like(judge(changed(slots(10, 0))), { verdict: 'inconclusive', status: 'pending' })
 })
+
+test('an idle half minute does not turn a running outage into a healthy baseline', t => {
+  const baseline = [...slots(30, 0, 0), ...slots(30, 25), ...slots(120, 0)]
+  t.is(judge(changed(slots(30, 25), baseline), { controls: [] }).verdict, 'passed')
+})
+
+test('successes from before a late ejection do not end it', t => {
+  let last = judge(changed(HEALTHY))
+  for (let seconds = 0; seconds < 240; seconds += 5) {
+    const recent = [...slots(seconds, 0, 0), ...slots(5, 3, 3), ...HEALTHY].slice(0, 36)
+    const node = { candidateMs: 600_000, processes: [{ process: 'web', recent, baseline: HEALTHY }] }
+    last = judge(node, { memory: last.memory, controls: [], isWaiting: true })
+  }
+  t.is(last.status, 'unclear')
+})
+
+test('a restarted agent gets a minute to show its pace', t => {
+  const { memory } = judge(ejected(10))
+  const after = (seconds: number) => judge(changed(slots(seconds, 0, 10), []), { memory }).verdict
+  t.deepEqual([after(5), after(60)], ['inconclusive', 'unknown'])
+})
+
+test('a wave that keeps its traffic is not described as having lost it', t => {
+  t.regex(judge(changed(slots(20, 5))).findings.join(), /^web failed 10% of 200 .* before$/)
+})
+
+test('a crawler at night is not compared with the pace of the day', t => {
+  const atNight = (refused: number) => {
+    const recent = slots(180, 0, 30).map(one => ({ ...one, refused }))
+    const node = { candidateMs: 36e6, processes: [{ process: 'web', recent, baseline: HEALTHY }] }
+    const controls = [1, 2, 3].map(() => unchanged(slots(180, 0, 5)))
+    return judge(node, { ...strict, controls, isWaiting: true }).verdict
+  }
+  t.deepEqual([atNight(25), atNight(28)], ['passed', 'failed'])
+})
+
+test('a short burst of refusals raises no warning, unless it fills the bake', t => {
+  const burst = changed([{ total: 50, failed: 0, refused: 50 }])
+  t.is(judge(burst).warning, undefined)
+  t.truthy(judge(burst, { bakeMs: 5_000 }).warning)
+})
+
+test('refusals that only warn are the first finding', t => {
+  const { findings } = judge([changed(slots(30, 0), HEALTHY, 'api'), refusing(50)])
+  t.regex(findings.join(), /^warning: web refused 100% of 300/)
+})
+
+test('a waiting rollout reports that an earlier wave has recovered, even if its own wave counts nothing', t => {
+  const wave = { candidateMs: 600_000, processes: [] }
+  t.regex(judge(wave, { earlier: [changed(HEALTHY)], isWaiting: true }).findings.join(), /web failed 0%/)
+})

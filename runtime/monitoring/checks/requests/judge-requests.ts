@@ -48,6 +48,8 @@ export interface RequestVerdict extends CheckResult, Omit<RequestResult, 'findin
 
 /** How long a bake continues for a wave's first answers. */
 const ANSWERS_WAIT_MS_MAX = 180_000
+/** A new session key refuses each client once, which deserves no alert. */
+const WARNINGS_WAIT_MS_MAX = 15_000
 /** A wave cannot pass while a larger share of its nodes is silent. */
 const SILENT_SHARE_MAX = 0.1
 
@@ -58,11 +60,11 @@ export function judgeRequests(evidence: RequestEvidence): RequestVerdict {
   const findings: readonly ProcessFinding[] = [
     ...own,
     ...earlier
-      .filter(one => one.verdict !== 'passed')
+      .filter(one => one.verdict !== 'passed' || (isWaiting && own.length === 0))
       .map(one => ({ ...one, text: `in an earlier wave, ${one.text}` })),
     ...(isWaiting ? [] : gapsOf(wave, changed.length, own.length)),
   ]
-  const order = ['unclear', undefined, 'pending', 'unjudged']
+  const order = ['unclear', 'warned', undefined, 'pending', 'unjudged']
   const result = worstOf(findings.toSorted((a, b) => order.indexOf(a.status) - order.indexOf(b.status)))
   const hasPassed = result.verdict === 'passed'
   const verdict = hasPassed && !isWaiting && isTooEarly(changed, bakeMs) ? 'inconclusive' : result.verdict
@@ -96,6 +98,7 @@ function judgePool(
   const rules = {
     shortest: bakeMs > MINUTE * REQUEST_SLOT_MS ? MINUTE : HALF_MINUTE,
     answersDue: (bakeMs + Math.min(ANSWERS_WAIT_MS_MAX, progressTimeoutMs)) / REQUEST_SLOT_MS,
+    warningsDue: Math.floor(Math.min(bakeMs, WARNINGS_WAIT_MS_MAX) / REQUEST_SLOT_MS),
     stopsRefusals: onRefusals === 'rollback',
     hasPassed: pool === 'earlier' || isWaiting === true,
   }

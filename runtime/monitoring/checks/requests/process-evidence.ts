@@ -22,6 +22,8 @@ export interface ProcessEvidence {
   /** The baseline without its bursts and past outages. Undefined if it has too few requests. */
   readonly usual: RequestCount | undefined
   readonly controls: Slots
+  /** The number of the wave's nodes with this process, for each such node among the controls. */
+  readonly nodeRatio: number
   /** The number of slots that the wave has completed. */
   readonly slotCount: number
 }
@@ -49,6 +51,8 @@ export function evidenceOf(
     const length = Math.max(0, ...lists.map(one => one.length))
     return Array.from({ length }, (_, slot) => sumOfRequests(lists.map(one => one[slot] ?? NO_REQUESTS)))
   }
+  const sizeOf = (nodes: readonly NodeRequests[]): number =>
+    nodes.filter(({ processes }) => processes.some(one => one.process === name)).length
   const baseline = pooled(changed, 'baseline')
   return {
     name,
@@ -56,6 +60,7 @@ export function evidenceOf(
     baseline,
     usual: asReference(usualOf(baseline)),
     controls: pooled(unchanged, 'recent'),
+    nodeRatio: sizeOf(changed) / Math.max(1, sizeOf(unchanged)),
     slotCount: Math.floor(Math.max(...changed.map(({ candidateMs }) => candidateMs ?? 0)) / REQUEST_SLOT_MS),
   }
 }

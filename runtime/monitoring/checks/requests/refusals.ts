@@ -1,6 +1,10 @@
 // Refusals are common in healthy traffic, so they count only if they halve the share of successes.
 
-import { failureRateOf, type RequestCount } from '../../../../actors/domain/request-counts.ts'
+import {
+  failureRateOf,
+  REQUEST_SLOTS_MAX,
+  type RequestCount,
+} from '../../../../actors/domain/request-counts.ts'
 import {
   asReference,
   isWorseThan,
@@ -33,7 +37,7 @@ export interface Refusals {
 export function refusalsOf(original: ProcessEvidence, shortest: number): Refusals | undefined {
   if (original.recent.every(({ refused = 0 }) => refused === 0)) return undefined
   const process = withRefusalsAsFailures(original)
-  const { recent, baseline } = process
+  const { recent } = process
   const isHalved = (slots: number, evidence = SUSPICION): boolean => {
     const [own, references] = [last(recent, slots), referencesOf(process, slots)]
     const isHalf = (one: RequestCount): boolean => 2 * (1 - failureRateOf(own)) <= 1 - failureRateOf(one)
@@ -42,13 +46,19 @@ export function refusalsOf(original: ProcessEvidence, shortest: number): Refusal
   const proven = provenWindows(process, shortest).find(one => isHalved(one))
   const window = proven ?? [judgedWindow(process), TEN_SECONDS].find(one => isHalved(one))
   if (window === undefined) return undefined
-  const isUnharmed = paceOf(recent.slice(0, window)) >= UNHARMED_SHARE * paceOf(baseline)
+  const isUnharmed = paceOf(recent.slice(0, window)) >= UNHARMED_SHARE * expectedPace(process, window)
   const mayStop = referencesOf(process, window).length === 2 && !isUnharmed
   return {
     text: ratesText(process, window, 'refused'),
     isClear: window > TEN_SECONDS && isHalved(window, PROOF),
     verdict: mayStop ? (proven === undefined ? 'inconclusive' : 'failed') : 'passed',
   }
+}
+
+/** An older baseline may be from a busier time of day. */
+function expectedPace({ baseline, controls, nodeRatio, slotCount }: ProcessEvidence, window: number): number {
+  const present = slotCount > REQUEST_SLOTS_MAX ? nodeRatio * paceOf(controls.slice(0, window)) : Infinity
+  return Math.min(paceOf(baseline), present)
 }
 
 function withRefusalsAsFailures(process: ProcessEvidence): ProcessEvidence {

@@ -8,11 +8,13 @@ const slots = (count: number, failed = 0, refused = 0) =>
   Array.from({ length: count }, () => ({ total: 50, failed, refused }))
 
 /** The first wave has passed. `serve` sets its newest slots, and lets 20 seconds pass. */
-async function waiting(t: ExecutionContext, options: object = { promote: 'manual' }) {
-  const fleet = await TestFleet.start({
-    uses: 'guarded',
-    with: { waves: [1, '100%'], bake: '1m', ...options },
-  })
+async function waiting(t: ExecutionContext, options: object = { promote: 'manual' }, custom?: object) {
+  const fleet = await TestFleet.start(
+    custom ?? {
+      uses: 'guarded',
+      with: { waves: [1, '100%'], bake: '1m', ...options },
+    },
+  )
   const { core } = fleet
   const [count] = slots(1)
   core.checkFields = {
@@ -65,4 +67,31 @@ test('refusals that stop nothing raise an alert', async t => {
   const { fleet, serve } = await waiting(t)
   await serve(slots(6, 0, 50))
   t.regex(fleet.alerts, /refuses requests: app refused 100% of 300 .* konor job undo/)
+})
+
+test('an ejection that follows a suspicion outlasts the counts of the agents', async t => {
+  const { fleet, serve } = await waiting(t)
+  const idle = (count: number) => slots(count).map(one => ({ ...one, total: 0 }))
+  await serve(slots(1, 2))
+  t.is(await serve([...idle(2), ...slots(1, 50)]), 1)
+  await serve(idle(36))
+  await t.throwsAsync(fleet.control('promote'), { message: /requests may be worse/ })
+})
+
+test('a custom policy that pauses on failed requests is not rolled back', async t => {
+  const pause = { type: 'pause', params: { reason: 'ask the owner' } }
+  const ABORT = { target: 'undone', actions: { type: 'rollback', params: { reason: 'aborted' } } }
+  const states = {
+    judging: {
+      entry: [{ type: 'offer', params: { to: 1 } }, 'activate', 'check-requests'],
+      always: { guard: 'no-nodes', target: 'settled', actions: 'commit' },
+      on: { ABORT, CHECKED: { target: 'held', actions: ['observe', pause] } },
+    },
+    held: { on: { ABORT } },
+    settled: { type: 'final', entry: 'finish' },
+    undone: { type: 'final' },
+  }
+  const { fleet, serve } = await waiting(t, {}, { machine: { initial: 'judging', states } })
+  t.is(await serve(slots(6, 10)), 1)
+  t.is(fleet.outcome, 'pending')
 })

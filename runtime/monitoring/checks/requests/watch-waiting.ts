@@ -3,7 +3,8 @@
 
 import { REQUEST_SLOT_MS } from '../../../../actors/domain/request-counts.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
-import { PAUSED_BY_USER } from '../../../../actors/domain/start-group.ts'
+import { REQUESTS_UNCLEAR } from '../../../../policies/vocabulary/intents.ts'
+import type { RequestMemory } from '../../../../policies/vocabulary/request-record.ts'
 import { liveContexts } from '../../../core/kernel/actor-record.ts'
 import type { RequestVerdictBody } from '../../../core/leader/commands/request-verdict.ts'
 import { systemInput } from '../../../core/leader/input-of.ts'
@@ -38,7 +39,7 @@ export function watchWaitingRollouts(options: WatchOptions): () => void {
 }
 
 async function judge({ leader, requests }: WatchOptions, run: PolicyContext): Promise<void> {
-  const { group, revision, requestsSeq = 0, requests: known, pauseReason } = run
+  const { group, revision, requestsSeq = 0, requests: known } = run
   const {
     verdict,
     findings: [finding],
@@ -47,12 +48,23 @@ async function judge({ leader, requests }: WatchOptions, run: PolicyContext): Pr
   } = await judgeRollout({ view: leader.view, requests }, run, true)
   // Without any counts, the last verdict stays.
   if (finding === undefined) return
-  // A user's pause holds the rollout as it is, also after a crash.
-  const hasFailed = verdict === 'failed' && pauseReason !== PAUSED_BY_USER
+  const hasFailed = verdict === 'failed' && !isHeld(run)
   const isSuspect = verdict !== 'passed'
   const isNewWarning = warning !== undefined && known?.warning === undefined
-  if (!hasFailed && !isNewWarning && isSuspect === (known?.status === 'suspect')) return
+  const isNewEjection = hasEjection(memory) && !hasEjection(known?.memory)
+  if (!hasFailed && !isNewWarning && !isNewEjection && isSuspect === (known?.status === 'suspect')) return
   const result = { isSuspect, finding, memory, ...(warning !== undefined && { warning }) }
   const body: RequestVerdictBody = { group, revision, requestsSeq, hasFailed, result }
   await leader.submit(() => ({ input: systemInput('request-verdict', body) }))
+}
+
+/** A user's pause holds the rollout as it is. So does a custom policy that chose to pause, or to accept a failure. */
+function isHeld({ pauseReason, verdict }: PolicyContext): boolean {
+  return verdict === 'failed' || ![undefined, REQUESTS_UNCLEAR, 'progress-timeout'].includes(pauseReason)
+}
+
+function hasEjection(memory: RequestMemory | undefined): boolean {
+  return (
+    memory !== undefined && [...memory.wave, ...memory.earlier].some(({ lostPace }) => lostPace !== undefined)
+  )
 }
