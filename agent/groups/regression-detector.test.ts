@@ -40,13 +40,14 @@ test('a flag keeps its onset and baseline through later changes and silence, unt
 test('an older change needs a longer and larger rise, and none is flagged after a day', t => {
   const after = (minutes: number, seconds: number, failed: number) =>
     start({ ageMs: minutes * 60_000 }).serve(seconds, failed)
-  t.deepEqual([after(9, 35, 1), after(10, 125, 2), after(1_439, 305, 3)], [2, 2, 2])
+  t.deepEqual([after(9, 35, 1), after(10, 125, 2), after(119, 305, 3), after(1_439, 905, 3)], [2, 2, 2, 2])
   for (const one of [
     after(10, 120, 9),
     after(10, 900, 1),
     after(60, 300, 9),
     after(60, 900, 2),
-    after(1_440, 900, 9),
+    after(120, 900, 9),
+    after(1_440, 1_800, 9),
   ])
     t.is(one, 'clear')
 })

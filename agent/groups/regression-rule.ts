@@ -12,7 +12,8 @@ export const PROOF_Z = 3
 const RULES_BY_AGE = [
   { untilMs: 10 * MINUTE_MS, lastsMs: 30_000, margin: 0, failures: 10 },
   { untilMs: 60 * MINUTE_MS, lastsMs: 2 * MINUTE_MS, margin: 0.1, failures: 100 },
-  { untilMs: DAY_MS, lastsMs: 5 * MINUTE_MS, margin: 0.25, failures: 250 },
+  { untilMs: 120 * MINUTE_MS, lastsMs: 5 * MINUTE_MS, margin: 0.25, failures: 250 },
+  { untilMs: DAY_MS, lastsMs: 15 * MINUTE_MS, margin: 0.25, failures: 250 },
 ]
 
 /** Returns the rule for failures that begin this long after the commit, if the change is still watched. */
