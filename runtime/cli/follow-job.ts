@@ -11,6 +11,7 @@ import { jobColumns } from './output/columns.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import { printableItem } from './output/print.ts'
 import { printProcessWarnings } from './output/process-warnings.ts'
+import { withRequestsHelp } from './output/requests-help.ts'
 import { RolloutProgress } from './output/rollout-progress.ts'
 import { jobTimeoutHelp } from './output/timeout-help.ts'
 import { hintOf, isFrozen } from './output/waiting-text.ts'
@@ -121,10 +122,11 @@ function failureOf(job: JobView, lead = ''): KonorError {
       hung,
     ),
   }
-  return new KonorError('KONOR_CLI_JOB_FAILED', message, {
+  const error = new KonorError('KONOR_CLI_JOB_FAILED', message, {
     errors,
     ...(path === undefined ? ofGroups : { help }),
   })
+  return (job.undoneBy ?? job.supersededBy) === undefined ? withRequestsHelp(error, failed) : error
 }
 
 /** Lists the options after a job was stopped or rolled back. Other failures get general help. */

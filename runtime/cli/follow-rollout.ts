@@ -5,6 +5,7 @@ import { groupColumns } from '../core/kinds/group/columns.ts'
 import { describeUnhealthyProcess } from '../core/kinds/group/revision-progress.ts'
 import { type Client, retryingClient } from './client/client.ts'
 import { discardCommand, heldText, rolledBackText } from './output/held-text.ts'
+import { withRequestsHelp } from './output/requests-help.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import { printableItem } from './output/print.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
@@ -78,10 +79,11 @@ function failed(
   { reason, cause }: Pick<RevisionView, 'reason' | 'cause'>,
 ): KonorError {
   const why = reason === undefined ? '' : `: ${reason}`
-  return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, {
+  const error = new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, {
     ...(isTimeout(cause) && { help: timeoutHelp([name]) }),
     ...hungProcessHelp([cause], name),
   })
+  return withRequestsHelp(error, [{ group: name, cause }])
 }
 
 /** Returns the followed revision if it was not committed. A newer revision may have been committed after it. */

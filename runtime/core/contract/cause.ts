@@ -31,6 +31,7 @@ export type Cause =
   | {
       readonly code: (typeof STORED_CODES)[number] | RejectionCode | 'committed-rejected'
       readonly nodes?: readonly NodeCause[]
+      readonly check?: string
     }
   | {
       readonly code: 'blocked'
@@ -52,6 +53,7 @@ export const causeSchema = narrow<Cause>(
     { code: text('a stable code for the reason. Later versions may add codes') },
     {
       job: text('the job that superseded or interrupted the change'),
+      check: text('`requests` if failed or refused requests caused a `check-failed`'),
       nodes: array(object({ node: text(), code: text('why the node rejected the revision') })),
       processes: array(object({ node: text(), process: text() })),
       lost: array(text('a lost node that the rollout waits for')),

@@ -22,6 +22,12 @@ const SENTENCES: readonly (readonly [RegExp, Cause])[] = [
     { code: 'upstream-failed' },
   ],
   [/^\S+ on \S+ crashed (?:once|\d+ times) during the soak in upstream group /, { code: 'upstream-failed' }],
+  [
+    new RegExp(
+      String.raw`^check-failed: ${PROCESS} (?:failed|refused) [\d.]+% of \d+ requests with the change`,
+    ),
+    { code: 'check-failed', check: 'requests' },
+  ],
   [/^the cluster is frozen$/, { code: 'frozen' }],
   [
     /^progress-timeout: a connected process did not acknowledge the change(?:$|; still blocked: )/,
