@@ -119,6 +119,8 @@ export interface Cause {
   readonly code: string
   /** the job that superseded or interrupted the change */
   readonly job?: string
+  /** `requests` if failed or refused requests caused a `check-failed` */
+  readonly check?: string
   readonly nodes?: ReadonlyArray<{
     readonly node: string
     /** why the node rejected the revision */
@@ -2422,6 +2424,8 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
   }>
   /** why the timeline is missing or incomplete */
   readonly unknown?: string
+  /** describes refusals that did not stop the change. Omitted if the caller may not read reasons */
+  readonly refusals?: string
   /** samples of the counted requests, oldest first. Omitted if the caller may not read reasons */
   readonly requests?: ReadonlyArray<{
     /** ISO 8601, UTC */
@@ -2515,6 +2519,8 @@ export interface GetGroupsNameRevisionsRevisionCourseAnswer {
   }>
   /** why the timeline is missing or incomplete */
   readonly unknown?: string
+  /** describes refusals that did not stop the change. Omitted if the caller may not read reasons */
+  readonly refusals?: string
   /** samples of the counted requests, oldest first. Omitted if the caller may not read reasons */
   readonly requests?: ReadonlyArray<{
     /** ISO 8601, UTC */

@@ -104,6 +104,9 @@ export const rolloutTimelineSchema = object(
   },
   {
     unknown: text('why the timeline is missing or incomplete'),
+    refusals: text(
+      'describes refusals that did not stop the change. Omitted if the caller may not read reasons',
+    ),
     requests: {
       ...array(requestSample),
       description:

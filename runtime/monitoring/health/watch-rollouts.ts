@@ -10,6 +10,7 @@ import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../..
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
 import { isUserRollback } from '../../core/contract/cause.ts'
+import { keysText } from '../../core/leader/committed-values.ts'
 import { parseCause } from '../../core/leader/parse-cause.ts'
 import {
   alreadyFailingText,
@@ -106,14 +107,19 @@ function refusedRequests(view: StateView, record: ActorRecord<'group'>, wallMs: 
       outcome === 'pending' || (outcome === 'committed' && wallMs - atMs < REFUSALS_ALERT_MS),
   )
   return recent.flatMap(change => {
-    const [{ name }, { revision, job }] = [group, change]
+    const [{ name }, { revision, job, carries }] = [group, change]
     const warning = contextAt(view, policyRunAddress(name, revision))?.requests?.warning
-    if (warning === undefined || isReverted(view, group, { job, revision })) return []
+    if (
+      warning === undefined ||
+      isReverted(view, group, { job, revision, ...(carries && { otherJobs: carries }) })
+    )
+      return []
+    const others = carries ? `. Its rollout also has these jobs: ${keysText(carries)}` : ''
     return {
       kind: 'refused-requests',
       subject: rolloutAddress(name, revision),
       severity: 'warning',
-      summary: `revision ${revision} of ${name} refuses requests: ${bounded(warning)}. If that is not intended, run ${stopCommand(view, name, change)}`,
+      summary: `revision ${revision} of ${name} refuses requests: ${bounded(warning)}. If that is not intended, run ${stopCommand(view, name, change)}${others}`,
       evidence: { group: name, revision, job, reasons: [bounded(warning)] },
     } as const
   })

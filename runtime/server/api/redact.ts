@@ -161,7 +161,7 @@ export function redactTimeline(reader: Reader, timeline: RolloutTimelineView): R
     ...way,
     steps: way.steps.map(one => redactFields(one, 'reason')),
   })
-  const { requests: _requests, ...visible } = timeline
+  const { requests: _requests, refusals: _refusals, ...visible } = timeline
   return {
     ...visible,
     waves: timeline.waves.map(wave => ({ ...wave, ways: wave.ways.map(redactSteps) })),

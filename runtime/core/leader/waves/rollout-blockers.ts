@@ -47,6 +47,8 @@ interface Blocker {
   readonly remedy: string
   /** The node, if it was broken before the offer. It would also block a retry. */
   readonly unexcused?: string
+  /** The process has no problem, and only owes the end of its bake. */
+  readonly isRoutine?: true
   readonly rank?: (typeof RANKS)[number]
 }
 
@@ -73,6 +75,10 @@ export function rolloutBlockers(view: StateView, run: ActorRecord<'policy-run'>)
   if (first.rank === 'lagging') return { text }
   const processes = blockers.slice(0, NAMED_MAX).flatMap(({ subject }) => subject ?? [])
   return { text, cause: { code: 'blocked', processes } }
+}
+
+export function hasOnlyRoutineBlockers(view: StateView, run: ActorRecord<'policy-run'>): boolean {
+  return listBlockers(view, run, false).every(({ isRoutine }) => isRoutine)
 }
 
 /** Describes the blockers for the reason of a rollback, after which their remedies no longer apply. */
@@ -279,7 +285,7 @@ function blockersOn(
         },
       ]
     return baking && isBakeOver
-      ? [{ text: `${process} on ${node} has not reported a full bake`, ...slow }]
+      ? [{ text: `${process} on ${node} has not reported a full bake`, isRoutine: true, ...slow }]
       : []
   }
   const blockers = processes.flatMap(one =>

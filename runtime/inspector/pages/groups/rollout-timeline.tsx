@@ -47,6 +47,9 @@ export function RolloutTimeline({ group, revision, aside }: RolloutTimelineProps
             )}
             {(found.waves.length > 0 || found.phases.length > 0) && (
               <>
+                {found.refusals !== undefined && (
+                  <p class="note warn">Refusals halved the share of successes: {found.refusals}.</p>
+                )}
                 <TimelinePicture timeline={found} />
                 <p class="standings legend">
                   {LEGEND.map(([is, whose]) => (

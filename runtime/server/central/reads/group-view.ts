@@ -49,7 +49,7 @@ export function groupView(
   const frozen = frozenGroup(view, group)
   const held = heldSets(view, group)
   const undone = rolledBackChange(view, group, held.length > 0)
-  const rollout = isMoving ? rolloutView(view, group, now, counts.absent ?? 0) : undefined
+  const rollout = isMoving ? rolloutView(view, group, now, counts.absent ?? 0, wallMs) : undefined
   const why = group.reason === null ? {} : reasonOf(view, group, group.reason)
   const waiting = waitView(view, group.name, now)
   const requests = requestCoverage(view, group.name)

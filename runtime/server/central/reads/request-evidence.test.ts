@@ -76,3 +76,40 @@ test('the job names the waves that uptime decided, and a skipped wave keeps its 
     [1, 0, 1, 2],
   )
 })
+
+test('a healthy process is named as a blocker only if its bake ends late', async t => {
+  const { fleet } = await guarding(t, 'passed')
+  const { core } = fleet
+  const waitsFor = (laterMs: number) =>
+    rolloutView(
+      core.leader.view,
+      core.group('fleet'),
+      { timeMs: 0, wallMs: core.clock.wallMs() + laterMs },
+      0,
+    )?.waitsFor ?? ''
+  for (let check = 0; check < 12; check++) await fleet.wait(5_000)
+  t.is(waitsFor(5_000), 'this wave is finishing its bake')
+  t.regex(waitsFor(15_000), /has not reported a full bake/)
+  await fleet.report(fleet.offered[0]!, 2, { baking: true, restarts: 1 })
+  t.regex(waitsFor(0), /restarted once/)
+})
+
+test('the timeline has a warning about refusals, for readers of reasons', async t => {
+  const { fleet, timeline } = await guarding(t, 'passed')
+  const { seq } = fleet.core.leader.position
+  fleet.core.checkFields = { requests: { latest, finding, isUnjudged: false, warning: 'app refused 90%' } }
+  await fleet.finish()
+  const ended = await timeline()
+  t.deepEqual([(await timeline(seq)).refusals, ended.refusals], [undefined, 'app refused 90%'])
+  t.is(redactTimeline({ mayReadText: () => false } as never, ended).refusals, undefined)
+})
+
+test('the alert about the refusals of a batch names each of its jobs', async t => {
+  const { fleet } = await guarding(t, 'passed')
+  const { core } = fleet
+  for (const key of ['a', 'b']) await core.set({ [key]: 1 }, '/fleet')
+  core.checkFields = { requests: { latest, finding, isUnjudged: false, warning: 'app refused 90%' } }
+  for (let wave = 0; wave < 6; wave++) await fleet.bake()
+  const { job, carries } = core.group('fleet').committed ?? {}
+  t.regex(fleet.alerts, new RegExp(`undo ${job}. .* jobs: ${carries?.join()}`))
+})

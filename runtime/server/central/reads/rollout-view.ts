@@ -18,7 +18,11 @@ import { rolloutStepFields } from './step-fields.ts'
 import { stateText } from './lookup.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause } from '../../../core/leader/parse-cause.ts'
+import { type Explanation, hasOnlyRoutineBlockers } from '../../../core/leader/waves/rollout-blockers.ts'
 import { waveOutlook } from '../../../core/leader/waves/wave-outlook.ts'
+
+/** A healthy bake ends within this time of its last request check, even if its processes are scraped. */
+const BAKE_END_MS = 15_000
 
 /** One instant in both journal time and wall clock time. Converts journaled deadlines to timestamps. */
 export interface TimeReference {
@@ -36,6 +40,7 @@ export function rolloutView(
   group: GroupContext,
   now: TimeReference,
   absent: number,
+  wallMs = now.wallMs,
 ): RolloutView | undefined {
   const revision = group.candidate?.revision ?? group.tracked
   if (revision === null) return undefined
@@ -45,14 +50,16 @@ export function rolloutView(
   const run = view.get(policyRunAddress(group.name, revision))
   const frozen = group.candidate === null ? undefined : frozenGroup(view, group)
   const running = run === undefined || isDone(run) ? undefined : run
+  const finishing = running && frozen === undefined ? finishingBake(view, running, wallMs) : undefined
   const waiting =
     frozen === undefined
-      ? running && explainRolloutWait(view, running, absent)
+      ? (finishing ?? (running && explainRolloutWait(view, running, absent)))
       : { text: frozen, cause: { code: 'frozen' } as const }
   // While the cluster is frozen, the end of the rollout cannot be estimated.
   const dueMs =
     freezeOf(view) !== null ? undefined : firstDueMs([record, ...(run === undefined ? [] : [run])])
-  const until = dueMs === undefined ? undefined : isoTime(now.wallMs + dueMs - now.timeMs)
+  const until =
+    dueMs === undefined ? undefined : isoTime(finishing?.untilMs ?? now.wallMs + dueMs - now.timeMs)
   return {
     revision,
     state: rollout.paused ? 'paused' : stateText(record),
@@ -83,6 +90,21 @@ export function rolloutView(
     startedAt: isoTime(rollout.startedAtMs),
     ...(until === undefined ? {} : { until, deadlineAt: until }),
   }
+}
+
+/** Processes that count requests finish their bakes just after the policy's timer. They do not block it yet. */
+function finishingBake(
+  view: StateView,
+  run: ActorRecord<'policy-run'>,
+  wallMs: number,
+): (Explanation & { readonly untilMs: number }) | undefined {
+  const { requests, gate } = contextOf(run)
+  const checkedMs = requests?.samples.at(-1)?.atMs ?? -Infinity
+  const isRecent = Math.abs(wallMs - checkedMs) < BAKE_END_MS
+  if (stateText(run) !== 'rebaking' || gate !== undefined || !isRecent) return undefined
+  return hasOnlyRoutineBlockers(view, run)
+    ? { text: 'this wave is finishing its bake', untilMs: checkedMs + BAKE_END_MS }
+    : undefined
 }
 
 /** Returns the cause of the reason that ended a revision. The rollout, while it is retained, has the rejections. */

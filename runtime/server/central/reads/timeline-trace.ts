@@ -78,6 +78,8 @@ export class TimelineTrace {
   readonly checks: TimelineCheck[] = []
   readonly decisions: TimelineDecision[] = []
   requests: readonly TimelineRequests[] = []
+  /** The first warning about refusals. */
+  refusals: { readonly seq: number; readonly text: string } | undefined
   leftOut = 0
   /** The last processed record, and the record in which the rollout ended. */
   last: RecordTime | undefined
@@ -116,6 +118,7 @@ export class TimelineTrace {
     for (const sub of subs) this.#recordNode(now, view, sub)
     if (this.ended === undefined) {
       this.#recordChecks(record, view)
+      this.#recordRefusals(record.seq, view)
       this.#recordDecisions(step, view, actor, this.waves.slice(wavesBefore))
       this.#recordPhase(record, view, rollout)
       if (isDone(actor) || isInState(actor, 'tracked'))
@@ -218,6 +221,11 @@ export class TimelineTrace {
       }
       this.#keep(this.checks, { seq, at: isoTime(wallMs), verdict: event.verdict, findings: event.findings })
     }
+  }
+
+  #recordRefusals(seq: number, view: StateView): void {
+    const text = contextAt(view, policyRunAddress(this.group, this.revision))?.requests?.warning
+    if (text !== undefined) this.refusals ??= { seq, text }
   }
 
   #recordRequests(seq: number, run: ActorRecord<'policy-run'>): void {
