@@ -3189,6 +3189,9 @@ type CatalogEntryPage struct {
 
 // Cause defines model for Cause.
 type Cause struct {
+	// Check `requests` if failed or refused requests caused a `check-failed`
+	Check *string `json:"check,omitempty"`
+
 	// Code a stable code for the reason. Later versions may add codes
 	Code string `json:"code"`
 
@@ -3955,6 +3958,9 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 		WaitsFor *GetGroupsNameRevisionsRevisionCourseAnswerPhasesWaitsFor `json:"waitsFor,omitempty"`
 	} `json:"phases"`
 
+	// Refusals describes refusals that did not stop the change. Omitted if the caller may not read reasons
+	Refusals *string `json:"refusals,omitempty"`
+
 	// Requests samples of the counted requests, oldest first. Omitted if the caller may not read reasons
 	Requests []struct {
 		// At ISO 8601, UTC
@@ -4072,6 +4078,9 @@ type GetGroupsNameRevisionsRevisionTimelineAnswer struct {
 		Until    *time.Time                                                  `json:"until,omitempty"`
 		WaitsFor *GetGroupsNameRevisionsRevisionTimelineAnswerPhasesWaitsFor `json:"waitsFor,omitempty"`
 	} `json:"phases"`
+
+	// Refusals describes refusals that did not stop the change. Omitted if the caller may not read reasons
+	Refusals *string `json:"refusals,omitempty"`
 
 	// Requests samples of the counted requests, oldest first. Omitted if the caller may not read reasons
 	Requests []struct {
