@@ -16,9 +16,9 @@ async function waiting(t: ExecutionContext, options: object = { promote: 'manual
     },
   )
   const { core } = fleet
-  const [count] = slots(1)
+  const count = { total: 50, failed: 0 }
   core.checkFields = {
-    requests: { latest: { changed: count!, unchanged: count! }, finding: '', isUnjudged: false },
+    requests: { latest: { changed: count, unchanged: count }, finding: '', isUnjudged: false },
   }
   await fleet.load(await fleet.write())
   await fleet.bake()

@@ -90,7 +90,7 @@ test('a healthy process is named as a blocker only if its bake ends late', async
   for (let check = 0; check < 12; check++) await fleet.wait(5_000)
   t.is(waitsFor(5_000), 'this wave is finishing its bake')
   t.regex(waitsFor(15_000), /has not reported a full bake/)
-  await fleet.report(fleet.offered[0]!, 2, { baking: true, restarts: 1 })
+  await fleet.report(fleet.offered[0] ?? '', 2, { baking: true, restarts: 1 })
   t.regex(waitsFor(0), /restarted once/)
 })
 
