@@ -23,6 +23,8 @@ export interface DesiredState {
   readonly watchRequests?: boolean
   /** Set with `watchRequests`. Older centrals omit it, and the agent then flags no process. */
   readonly afterCommit?: AfterCommit
+  /** Has the committed revision or the candidate, if it is a rollback, an undo or an urgent change. */
+  readonly immediate?: readonly Revision[]
   /** The node was broken before the offer of its newest revision. That fault must not reject the revision. */
   readonly excused?: true
   /** Increases when an admin retries. The agent then clears any quarantine or verdict for these revisions. */
@@ -60,6 +62,8 @@ export interface Candidate extends Generation {
   readonly bake?: BakeRules
   /** The agent returns to the committed revision once it has reached neither central nor a peer for this long. */
   readonly leaseMs?: number
+  /** Its failed requests are intended. */
+  readonly ignoreRequests?: true
 }
 
 export interface BakeRules {

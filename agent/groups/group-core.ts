@@ -179,7 +179,8 @@ function hasServedChanged(before: GroupState, after: GroupState): boolean {
     before.record === after.record &&
     before.bundles === after.bundles &&
     before.staleSinceMs === after.staleSinceMs
-  return !isSame && differs(servedState(before), servedState(after))
+  // A commit ends a trial, which is no change for observers.
+  return !isSame && differs({ ...servedState(before), mark: null }, { ...servedState(after), mark: null })
 }
 
 function differs(before: unknown, after: unknown): boolean {

@@ -1,6 +1,7 @@
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { CountedRequests } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
+import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import type { FormerKeysLookup } from '../../runtime/network/links/former-keys.ts'
 
 /** A group's state as a process sees it: the socket protocol's STATE without the values. */
@@ -15,6 +16,7 @@ export interface ServedState {
   readonly stale: boolean
   /** When it became stale, in wall-clock milliseconds. */
   readonly sinceMs?: number
+  readonly mark?: RevisionMark
 }
 
 /** One process instance that uses a group. `instance` distinguishes restarts of a process. */

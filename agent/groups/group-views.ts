@@ -13,6 +13,7 @@ import { endedField, withBakeStatus } from './bake-status.ts'
 import { withExits } from './crash-counts.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
+import { markOf } from './mark-revision.ts'
 import { awaitsReturningProcess, listProcesses, rejectionReason } from './process-table.ts'
 import { withRequestStatus } from './request-status.ts'
 
@@ -59,7 +60,8 @@ export function isDiverged(state: GroupState): boolean {
 
 function toServedState(state: GroupState, generation: HeldGeneration, activation: number): ServedState {
   const { revision, digest, sizeBytes } = generation
-  const served = { revision, digest, activation, sizeBytes }
+  const mark = markOf(state, generation)
+  const served = { revision, digest, activation, sizeBytes, ...(mark && { mark }) }
   if (state.staleSinceMs === null) return { ...served, stale: false }
   return { ...served, stale: true, sinceMs: state.staleSinceMs }
 }

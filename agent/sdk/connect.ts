@@ -1,5 +1,6 @@
 import { basename, extname } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { type Faults, noFaults } from '../../runtime/lib/ports/fault-points.ts'
 import type { DialLocal } from '../../runtime/lib/ports/local-stream.ts'
@@ -112,6 +113,8 @@ export interface SocketClient extends CountingClient {
    * process.
    */
   readonly mayWithdraw: boolean
+  /** Returns how an activation reached this process. Undefined once another has replaced it. */
+  markOf(activation: number): RevisionMark | undefined
   /** Withdraws a rejection because the values have since taken effect. */
   withdrawRejection(): void
   /** Whether a listener is handling a change that the agent is waiting for. */
@@ -325,6 +328,7 @@ function clientOf(
     },
     status: status => feed.status(status),
     drifted: paths => feed.drifted(paths),
+    markOf: activation => feed.markOf(activation),
     formerKeys: () => feed.formerKeys(),
     committedRevision: () => feed.committedRevision(),
     idle: () => core.idle(),

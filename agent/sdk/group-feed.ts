@@ -2,6 +2,7 @@ import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { ErrorCode } from '../../actors/domain/errors/index.ts'
 import { inWrittenOrder } from '../../actors/domain/canonical/written-order.ts'
 import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
+import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import { backoffMs } from '../../runtime/lib/io/backoff.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
@@ -83,6 +84,7 @@ export class GroupFeed {
   #staggerDelayMs: (spreadMs: number) => number = () => 0
   #deadlineMs: number | undefined
   #mayWithdraw = false
+  #marked: { readonly activation: number; readonly mark: RevisionMark } | undefined
   #hasWarned = false
   /** The last `applied` outcome on this connection, if it was sent as `passive`. */
   #passiveOutcome: ProcessOutcome | undefined
@@ -124,6 +126,20 @@ export class GroupFeed {
   /** `mayWithdraw` from the `hello` response. False after any change. */
   get mayWithdraw(): boolean {
     return this.#mayWithdraw
+  }
+
+  /** Returns undefined unless the last `hello` response or change had this activation. */
+  markOf(activation: number): RevisionMark | undefined {
+    return this.#marked?.activation === activation ? this.#marked.mark : undefined
+  }
+
+  #recordMark({ activation, kind, ignoreRequests, onRefusals }: Fields): void {
+    const mark: RevisionMark = {
+      ...((kind === 'trial' || kind === 'immediate') && { kind }),
+      ...(ignoreRequests === true && { ignoreRequests }),
+      ...(onRefusals === 'rollback' && { onRefusals }),
+    }
+    this.#marked = { activation: Number(activation), mark }
   }
 
   /** When the event loop stalled, if it has been stalled for too long to trust the values. */
@@ -328,6 +344,7 @@ export class GroupFeed {
     if (this.#connection !== connection) return
     this.#deadlineMs = state['deadlineMs'] as number | undefined
     this.#mayWithdraw = state['mayWithdraw'] === true
+    this.#recordMark(state)
     this.#resolve('applied', snapshot, next => this.#applyInitial(next, state['owesAck'] === true))
   }
 
@@ -360,6 +377,7 @@ export class GroupFeed {
       this.#staggerDelayMs = spreadMs => turn * Math.min(spreadMs, deadlineMs / 2)
       this.#deadlineMs = deadlineMs
       this.#mayWithdraw = false
+      this.#recordMark(fields)
       const snapshot = await this.#snapshotOf(connection, fields)
       if (this.#connection !== connection) return
       // The state from `hello` was superseded before it was fetched, so this is the process's first snapshot.

@@ -86,6 +86,7 @@ export function wireState(state: ServedState, owesAck: boolean): Record<string, 
     stale: state.stale,
     ...(state.sinceMs === undefined ? {} : { since: Math.floor(state.sinceMs) }),
     ...(state.sealed === undefined ? {} : { sealed: state.sealed.slice(0, SEALED_KEYS_MAX) }),
+    ...state.mark,
     owesAck,
   }
 }

@@ -203,22 +203,25 @@ export function decodeDesiredState(fields: MessageFields): DesiredState {
       : {}),
     ...(fields.has('watchRequests') ? { watchRequests: fields.boolean('watchRequests') } : {}),
     ...(fields.has('afterCommit') && { afterCommit: fields.map('afterCommit', decodeAfterCommit) }),
+    ...(fields.has('immediate') && { immediate: decodeRevisions(fields, 'immediate') }),
     ...fields.flags('excused'),
     retry: fields.integer('retry'),
     removed: fields.boolean('removed'),
   }
 }
 
+function decodeRevisions(fields: MessageFields, name: string): readonly number[] {
+  return fields.list(name, AFTER_COMMIT_REVISIONS_MAX, (revision, path) =>
+    new MessageFields({ revision }, path).integer('revision', 1),
+  )
+}
+
 function decodeAfterCommit(fields: MessageFields): AfterCommit {
-  const revisions = (name: string): readonly number[] =>
-    fields.list(name, AFTER_COMMIT_REVISIONS_MAX, (revision, path) =>
-      new MessageFields({ revision }, path).integer('revision', 1),
-    )
   return {
     revision: fields.integer('revision', 1),
     committedAtMs: fields.integer('committedAtMs'),
-    exempt: revisions('exempt'),
-    cleared: revisions('cleared'),
+    exempt: decodeRevisions(fields, 'exempt'),
+    cleared: decodeRevisions(fields, 'cleared'),
     ...fields.flags('soaking', 'refusals'),
   }
 }
@@ -239,6 +242,7 @@ function decodeCandidate(fields: MessageFields): Candidate {
     applyTimeoutMs: fields.integer('applyTimeoutMs'),
     ...(fields.has('bake') ? { bake: fields.map('bake', decodeBakeRules) } : {}),
     ...(fields.has('leaseMs') ? { leaseMs: fields.integer('leaseMs') } : {}),
+    ...fields.flags('ignoreRequests'),
   }
 }
 

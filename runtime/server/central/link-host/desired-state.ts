@@ -56,6 +56,7 @@ export interface GroupDesiredState {
   readonly processes?: readonly string[] | undefined
   readonly watchRequests?: boolean
   readonly afterCommit?: AfterCommit | undefined
+  readonly immediate?: readonly Revision[]
   /** The nodes that may receive the candidate. Undefined means all. */
   readonly cohort?: Cohort | undefined
   /** The nodes that the rollouts of the candidate and of the committed revision have excused. */
@@ -116,6 +117,9 @@ export function desiredStateFrom(
 ): DesiredState {
   const { group, retry, applyTimeoutMs, processes, watchRequests, afterCommit } = groupState
   const expected = processes === undefined || share.removed ? {} : { processes }
+  const immediate = (groupState.immediate ?? []).filter(
+    one => one === share.committed?.revision || one === share.candidate?.revision,
+  )
   const desiredState = {
     group,
     timeline,
@@ -125,6 +129,7 @@ export function desiredStateFrom(
     ...expected,
     ...(watchRequests === true && { watchRequests }),
     ...(afterCommit && { afterCommit }),
+    ...(immediate.length > 0 && { immediate }),
   }
   return share.committed === null ? desiredState : { applyTimeoutMs, ...desiredState }
 }
@@ -160,6 +165,9 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
     processes: context.processes,
     watchRequests,
     afterCommit: watchRequests ? afterCommitOf(view, context, chain) : undefined,
+    immediate: [context.committed, context.candidate].flatMap(one =>
+      one !== null && isImmediate(view, one) ? one.revision : [],
+    ),
     cohort: rollout?.cohort,
     excuses: { candidate: rollout, committed: contextAt(view, rolloutAddress(group, context.tracked ?? 0)) },
     isHeld: rollout !== undefined && (rollout.paused || isFrozenFor(view, rollout)),
@@ -171,6 +179,12 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
     revisions: context.revisions,
     trace: traceOf(view, (context.candidate ?? context.committed)?.job),
   }
+}
+
+/** An undo that has to pass the waves is an ordinary candidate. */
+function isImmediate(view: StateView, { isUrgent, kind, job }: GroupRevision): boolean {
+  if (isUrgent === true || kind === 'restore' || kind === 'rollback') return true
+  return contextAt(view, jobAddress(job))?.immediate !== undefined
 }
 
 /** Narrows a group's desired state to one node, using its subscription and its token labels. */
@@ -240,6 +254,7 @@ function candidateOf({ candidate }: GroupContext, rollout: RolloutContext): Cand
   return {
     ...(bake && { bake: options.watchRequests === true ? { ...bake, watchRequests: true } : bake }),
     ...leaseOf(candidate, rollout),
+    ...(candidate.ignoresRequests && { ignoreRequests: true }),
     ...generationOf(candidate),
     activate: rollout.activate && !rollout.paused,
     prepareTimeoutMs: durationOf(options.prepareTimeout, PREPARE_TIMEOUT_DEFAULT),
