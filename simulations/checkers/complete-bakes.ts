@@ -1,3 +1,5 @@
+import type { Excuse } from '../../actors/domain/node-condition.ts'
+import { RolloutHistory } from './rollout-history.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 import { type GroupPlan, policyChain } from '../cluster/topology.ts'
 import type { EndOfProgram } from '../world/program.ts'
@@ -32,6 +34,7 @@ interface Advance {
  * no bake.
  */
 export function completeBakes(evidence: Evidence): Violation[] {
+  const history = new RolloutHistory(evidence)
   return advancesOf(evidence).flatMap(advance => {
     const { group, revision, startedMs, atMs } = advance
     // The permanent loss of a machine is a fault without a span.
@@ -45,7 +48,16 @@ export function completeBakes(evidence: Evidence): Violation[] {
     const hasVacated = ({ node }: Uptime): boolean =>
       listed === undefined && all.every(one => one.node !== node || one.runs.at(-1)?.end === 'exit')
     const awaited = all.filter(one => one.isAwaited && !hasVacated(one))
+    const step = history.steps.find(one => one.group.name === group && one.revision === revision)
+    const excusable = step ? history.excusableNodes(step) : []
+    // Central must have excused the node, and the node must really have been broken.
+    const excused = advance.records
+      .flatMap(({ inputs }) => inputs)
+      .filter(({ body }) => String(body['key']).startsWith(`rollout/${group}/${revision}#cohort.`))
+      .flatMap(({ body }) => (body['event'] as { readonly excused?: readonly Excuse[] }).excused ?? [])
+      .filter(({ node }) => excusable.includes(node))
     const isOwed = (one: Uptime): boolean => {
+      if (excused.some(({ node }) => node === one.node)) return false
       const lastBake = one.runs.findLastIndex(run => isWholeBake(advance, run))
       if (hasFaults && lastBake >= 0) return false
       const since = one.runs.slice(Math.max(0, lastBake)).filter(({ toMs }) => toMs < atMs - REPORT_LAG_MS)

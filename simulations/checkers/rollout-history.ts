@@ -108,7 +108,10 @@ export class RolloutHistory extends ChangeHistory {
 
   /** Returns the members of a group after a record. */
   membersAt(group: string, seq: number): string[] {
-    const events = this.ofType(...MEMBERSHIP).filter(one => one.group === group && one.seq <= seq)
+    const all = this.ofType(...MEMBERSHIP, 'group.deleted').filter(
+      one => one.group === group && one.seq <= seq,
+    )
+    const events = all.slice(all.findLastIndex(({ type }) => type === 'group.deleted') + 1)
     const last = new Map(events.map(({ type, data }) => [String(data['node']), type]))
     return [...last].filter(([, type]) => /joined|returned/.test(type)).map(([node]) => node)
   }

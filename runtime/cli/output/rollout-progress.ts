@@ -58,7 +58,8 @@ export class RolloutProgress {
 
   /** Prints the failure rates of a bake, unless it did so recently. */
   logRates({ name, rollout }: GroupView): void {
-    if (rollout?.requestFinding === undefined || !isCountingRequests(rollout.phase)) return
+    if (rollout?.requestFinding === undefined || !(isCountingRequests(rollout.phase) || rollout.needsPerson))
+      return
     const phase = `${rollout.revision} ${rollout.wave?.index} ${rollout.phase.split('.')[0]}`
     const [last, atMs] = [this.#loggedRates.get(name), nodeClock.monotonicMs()]
     if (last?.phase === phase && atMs - last.atMs < RATES_EVERY_MS) return

@@ -64,8 +64,13 @@ export async function awaitedNodes(client: ReadClient, { name, rollout }: GroupV
     awaited.slice(0, NODES_NAMED_MAX).map(node => nodeText(client, node, rollout.waitCause)),
   )
   const more = awaited.length > named.length ? [`${awaited.length - named.length} more`] : []
+  // The nodes were read after the group, whose text may still name those that have finished since.
+  const finished = nodes.filter(
+    ({ progress }) => progress?.revision === rollout.revision && progress.phase === 'applied',
+  )
+  const isOutdated = open.length === 0 && finished.length > (rollout.counts['has'] ?? Infinity)
   const isRoutine =
-    live.length > 0 &&
+    (live.length > 0 || isOutdated) &&
     rollout.waitCause?.code !== 'blocked' &&
     live.every(({ processes }) => describeUnhealthyProcess(processes) === undefined)
   return { names: [...named, ...more].join(', '), isRoutine }

@@ -127,7 +127,7 @@ function blockerOf(
   const usual = usualOf(baseline)
   if (answers >= ANSWERS_MIN || successesOf(usual) === 0 || failureRateOf(usual) >= HEALTHY_RATE_MAX)
     return suspicion
-  const text = `${name} has served ${answers} of the ${ANSWERS_MIN} good responses that it needs${hasFailed ? ', and failed other requests' : ''}`
+  const text = `${name} has served ${answers} of the ${ANSWERS_MIN} good responses that it needs${hasFailed ? ', and failed at least one request' : ''}`
   if (slotCount < answersDue) return suspicion ?? { verdict: 'inconclusive', status: 'pending', text }
   return hasFailed ? { verdict: 'unknown', status: 'unclear', text } : suspicion
 }

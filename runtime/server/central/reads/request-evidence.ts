@@ -45,7 +45,7 @@ export function requestNotes(view: StateView, { outcomes }: JobContext): readonl
     ...note(
       runs.flatMap(({ group, requests }) => (requests.warning === undefined ? [] : group)),
       list =>
-        `refusals, such as status 401 or a redirect, halved the share of successful requests in ${list}`,
+        `refusals, such as status 401 or a redirect, at least halved the share of successful requests in ${list}`,
     ),
     ...note(unjudged(false), list => `uptime decided ${list}, because no requests were counted`),
     ...note(
