@@ -1,5 +1,5 @@
 import { EventEmitter } from 'node:events'
-import { readFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -11,6 +11,10 @@ import type { SocketServerOptions } from '../socket/socket-server.ts'
 import { type ServedGroups, serveGroups } from '../socket/serve-groups.test.kit.ts'
 import type { RunCommandOptions } from './run-command-options.ts'
 import { runCommand } from './run-command.ts'
+
+const stateHome = mkdtempSync(join(tmpdir(), 'konor-state-'))
+process.env['XDG_STATE_HOME'] = stateHome
+process.once('exit', () => rmSync(stateHome, { recursive: true, force: true }))
 
 /** An in-process `konor run`. The test sends its signals and reads the file that the command writes. */
 export interface Run extends ServedGroups {

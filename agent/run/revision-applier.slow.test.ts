@@ -86,6 +86,23 @@ test('the rollback after a failed check does not reload the process', async t =>
   t.deepEqual(run.lines(), ['good'])
 })
 
+test('a broken check blocks new content, but no return to earlier content, also after a restart', async t => {
+  const run = await setupRun(t)
+  const [file, broken] = [join(run.folder, 'conf'), join(run.folder, 'broken')]
+  const start = (conf: string, other: number): Promise<void> => {
+    run.groups.activate('g', { conf, other })
+    const options = { files: [`conf=${file}`], check: `test ! -e ${broken}`, once: true, print: () => {} }
+    return syncFiles({ group: 'g', socket: run.path, signal: new AbortController().signal, ...options })
+  }
+  await start('good', 1)
+  await start('fatal', 1)
+  writeFileSync(broken, '')
+  await t.throwsAsync(start('new', 1), { code: 'KONOR_RUN_CHECK_FAILED' })
+  await start('good', 2)
+  t.is(readFileSync(file, 'utf8'), 'good')
+  await t.throwsAsync(start('good', 3), { code: 'KONOR_RUN_CHECK_FAILED' })
+})
+
 test('a verification is retried within the settle time', async t => {
   const verify = 'echo attempt >> "$OUT"; [ "$(grep -c attempt "$OUT")" -gt 1 ]'
   const { run } = await reloading(t, { verify, settleMs: 1_000 })

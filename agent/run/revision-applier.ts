@@ -1,4 +1,5 @@
 import { existsSync } from 'node:fs'
+import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
@@ -10,6 +11,7 @@ import {
   newFileVariables,
   type StagedCheck,
 } from './check-staged-files.ts'
+import { ContentHistory } from './content-history.ts'
 import { type Entries, withoutKeys } from './entries-as-environment.ts'
 import type { HealthMonitor } from './health-monitor.ts'
 import { type HookContext, runHook } from './hook-command.ts'
@@ -24,6 +26,7 @@ import {
 } from './rendered-files.ts'
 import { devVariables } from './dev-variables.ts'
 import { type FileSpec, renderFileSpec } from './run-command-options.ts'
+import { fingerprintOf } from './run-state.ts'
 import { TemplateRenderer } from './templates/template-renderer.ts'
 import { writeFiles } from './write-files.ts'
 
@@ -122,6 +125,7 @@ export interface ApplierOptions {
 export class RevisionApplier {
   readonly #options: ApplierOptions
   readonly #templates: TemplateRenderer
+  readonly #history: ContentHistory | undefined
   readonly #warned = new Set<string>()
   /** The last revision that passed every step. */
   #lastGood: RenderedRevision | undefined
@@ -135,6 +139,9 @@ export class RevisionApplier {
   constructor(options: ApplierOptions) {
     this.#options = options
     this.#templates = new TemplateRenderer({ ...options, group: options.group ?? '' })
+    const { group, socket, check, files } = options
+    const identity = [group, socket, check, files.map(({ path }) => resolve(path))]
+    if (check !== undefined) this.#history = new ContentHistory(identity, message => this.warnOnce(message))
     if ((options.resolve ?? []).length > 0)
       for (const { path } of options.files) if (existsSync(path)) options.outputMask?.addEarlierFile(path)
   }
@@ -172,7 +179,7 @@ export class RevisionApplier {
       if ((target.settles && !isAdopted) || (verify ?? monitor) !== undefined)
         await this.#settle(next, target)
       await this.#checkHealth(next, target)
-      this.#lastGood = next
+      await this.#recordGood(next)
     } catch (thrown) {
       if (isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code)) await this.#restore(next, replaced, target)
       throw thrown
@@ -187,7 +194,30 @@ export class RevisionApplier {
       this.#setWritten(current)
     await this.#settle(current, target)
     await this.#checkHealth(current, target)
-    this.#lastGood = current
+    await this.#recordGood(current)
+  }
+
+  async #recordGood(revision: RenderedRevision): Promise<void> {
+    this.#lastGood = revision
+    if (!this.#isEnding) await this.#history?.recordApplied(this.#fingerprintsOf(revision))
+  }
+
+  /**
+   * Identifies content by its inputs, because a template can print the revision number. Also identifies it by what
+   * reaches the program, because an undo keeps the later changes of other entries.
+   */
+  #fingerprintsOf({ values, variables, files }: RenderedRevision): string[] {
+    const { hasCommand, check, reload } = this.#options
+    const words = new Set([check, reload].join(' ').split(/\W/))
+    const used = Object.keys(variables).filter(name => hasCommand || files.length === 0 || words.has(name))
+    const inputs = Object.keys(values)
+      .sort()
+      .map(key => [key, values[key]])
+    const outputs = files.map(({ path, text }) => [path, fingerprintOf(text)])
+    return [
+      fingerprintOf([inputs, this.#options.files]),
+      fingerprintOf([outputs, used.sort().map(name => [name, variables[name]])]),
+    ]
   }
 
   /**
@@ -287,7 +317,8 @@ export class RevisionApplier {
     const { check: script, newFileMode } = this.#options
     const runRestore = (restore: () => Promise<void>): Promise<void> =>
       this.#runRestore('the previous files', restore)
-    if (script === undefined) return replaceFiles(next.files, newFileMode, runRestore)
+    const isReturn = await this.#history?.recordAttempt(this.#fingerprintsOf(next))
+    if (script === undefined || isReturn) return replaceFiles(next.files, newFileMode, runRestore)
     const previousEnvironment = this.#lastGood && this.#contextOf(this.#lastGood).environment
     const check = { ...this.#contextOf(next), script, files: next.files, previousEnvironment }
     let replaced: ReplacedFiles | undefined
