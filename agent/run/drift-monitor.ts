@@ -1,8 +1,12 @@
 import { type FSWatcher, watch } from 'node:fs'
-import { realpath, stat } from 'node:fs/promises'
-import { basename, dirname, resolve } from 'node:path'
+import { lstat, realpath, stat } from 'node:fs/promises'
+import { basename, resolve } from 'node:path'
+import { DRIFTED_FILES_MAX } from '../../actors/domain/report.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { hasAccess } from './file-access.ts'
+import { byFolder } from './folders/folder-tree.ts'
+import { inBatches } from './in-batches.ts'
+import { listKeys } from './process-variables.ts'
 import type { RenderedFile } from './rendered-files.ts'
 import { hasContent } from './write-files.ts'
 
@@ -88,7 +92,7 @@ export class DriftMonitor {
       return this.#publish(drifted)
     try {
       await restore()
-      warn(`restored ${drifted.join(', ')} after a change outside konor run`)
+      warn(`restored ${listKeys(drifted)} after a change outside konor run`)
     } finally {
       this.#publish(await this.#driftedIncludingPending(drifted))
     }
@@ -115,13 +119,13 @@ export class DriftMonitor {
 
   #publish(drifted: readonly string[], why = 'it was changed or deleted outside konor run'): void {
     const { report, warn } = this.#options
-    const before = this.#drifted
-    const added = drifted.filter(path => !before.includes(path))
-    const cleared = before.filter(path => !drifted.includes(path))
+    const [before, now] = [new Set(this.#drifted), new Set(drifted)]
+    const added = drifted.filter(path => !before.has(path))
+    const cleared = this.#drifted.filter(path => !now.has(path))
     this.#drifted = drifted
     for (const path of added) warn(`${path} has drifted: ${why}`)
     for (const path of cleared) warn(`${path} is no longer drifted`)
-    if (added.length + cleared.length > 0) report(drifted)
+    if (added.length + cleared.length > 0) report(drifted.slice(0, DRIFTED_FILES_MAX))
   }
 
   /** Watches folders, because an editor replaces the file. Each check renews the watches for the same reason. */
@@ -132,11 +136,11 @@ export class DriftMonitor {
     this.#isDueSoon = false
     if (this.#options.signal.aborted || paths.length === 0) return
     this.#checkAfter(RECHECK_MS)
-    for (const path of new Set([...paths, ...targets])) {
-      const names = [basename(path), basename(dirname(path)), null]
+    for (const [folder, files] of byFolder([...paths, ...targets])) {
+      const names = new Set([...files.map(path => basename(path)), basename(folder), null])
       try {
-        const watcher = watch(dirname(path), { persistent: false }, (_, name) => {
-          if (names.includes(name)) this.#checkSoon()
+        const watcher = watch(folder, { persistent: false }, (_, name) => {
+          if (names.has(name)) this.#checkSoon()
         })
         this.#watchers.push(watcher.on('error', () => watcher.close()))
       } catch {
@@ -152,14 +156,14 @@ export class DriftMonitor {
 }
 
 async function driftedPaths(files: readonly RenderedFile[]): Promise<string[]> {
-  const drifted = await Promise.all(files.map(hasDrifted))
+  const drifted = await inBatches(files, hasDrifted)
   return files.filter((_, at) => drifted[at]).map(({ path }) => resolve(path))
 }
 
 /** A pipe or a device has no content to compare. */
-async function hasDrifted({ path, text, access = {} }: RenderedFile): Promise<boolean> {
-  const file = await stat(path).catch(() => undefined)
+async function hasDrifted({ path, text, access = {}, member }: RenderedFile): Promise<boolean> {
+  const file = await (member ? lstat : stat)(path).catch(() => undefined)
   if (file === undefined || file.isDirectory()) return true
-  if (!file.isFile()) return false
+  if (!file.isFile()) return member !== undefined
   return file.size !== Buffer.byteLength(text) || !hasAccess(file, access) || !(await hasContent(path, text))
 }

@@ -144,7 +144,8 @@ export function withoutKeys<Value>(
   keys: readonly string[],
 ): Record<string, Value> {
   if (keys.length === 0) return entries
-  return Object.fromEntries(Object.entries(entries).filter(([key]) => !keys.includes(key)))
+  const omitted = new Set(keys)
+  return Object.fromEntries(Object.entries(entries).filter(([key]) => !omitted.has(key)))
 }
 
 /** Retains only the essential variables, and removes those meant for this process, such as an API key. */

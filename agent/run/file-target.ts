@@ -1,7 +1,7 @@
 import { constants, existsSync } from 'node:fs'
 import { type FileHandle, mkdir, open } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import { walkPath } from './walk-path.ts'
+import { type WalkedPath, walkPath } from './walk-path.ts'
 
 const NEW_FOLDER_MODE = 0o755
 const SETGID = 0o2000
@@ -18,10 +18,27 @@ export interface TargetOptions {
 /** Calls `act` with the path that `path` leads to. The file need not exist. `act` must not follow a link there. */
 export async function withTarget<Result>(
   path: string,
-  { isGuarded, makesFolders = false }: TargetOptions,
+  options: TargetOptions,
   act: (target: string) => Promise<Result>,
 ): Promise<Result> {
   const { real, steps } = walkPath(path)
+  return holdFolder({ real: dirname(real), steps }, options, folder => act(join(folder, basename(real))))
+}
+
+/** Like `withTarget`, for work on several files of one folder. */
+export async function withFolder<Result>(
+  path: string,
+  options: TargetOptions,
+  act: (folder: string) => Promise<Result>,
+): Promise<Result> {
+  return holdFolder(walkPath(path), options, act)
+}
+
+async function holdFolder<Result>(
+  { real, steps }: WalkedPath,
+  { isGuarded, makesFolders = false }: TargetOptions,
+  act: (folder: string) => Promise<Result>,
+): Promise<Result> {
   const isStrict = isGuarded && process.geteuid?.() === 0
   const foreign = steps.find(({ stats }) => stats.isSymbolicLink() && stats.uid !== 0)
   if (isStrict && foreign !== undefined)
@@ -31,7 +48,7 @@ export async function withTarget<Result>(
   const held: FileHandle[] = []
   let [folder, realFolder] = ['/', '/']
   try {
-    for (const name of dirname(real).split('/').filter(Boolean)) {
+    for (const name of real.split('/').filter(Boolean)) {
       const next = join(folder, name)
       if (makesFolders && !existsSync(next)) await makeFolder(next)
       const handle = holdsFolders ? await open(next, FOLDER_FLAGS) : undefined
@@ -39,7 +56,7 @@ export async function withTarget<Result>(
       folder = handle === undefined ? next : `${OPEN_FILES}/${handle.fd}`
       realFolder = join(realFolder, name)
     }
-    return await act(join(folder, basename(real)))
+    return await act(folder)
   } catch (thrown) {
     if (thrown instanceof Error) thrown.message = thrown.message.replaceAll(folder, () => realFolder)
     throw thrown

@@ -8,6 +8,8 @@ import {
   reservedKeys,
   withoutKeys,
 } from './entries-as-environment.ts'
+import { keysInFolders } from './folders/folder-spec.ts'
+import { FolderStore } from './folders/folder-store.ts'
 import { type EntriesFormat, entriesOfIniFile, variablesOfEnvFile } from './render-entries.ts'
 import type { FileSpec } from './run-command-options.ts'
 
@@ -29,10 +31,14 @@ export async function readLastRunVariables(
   files: readonly FileSpec[],
 ): Promise<Record<string, string> | undefined> {
   if (files.length === 0 || !files.every(({ path }) => existsSync(path))) return undefined
-  const keysWithOwnFile = files.flatMap(file => ('key' in file ? [file.key] : []))
   for (const file of files) {
-    const variables =
-      'format' in file ? await variablesOf(file.path, file.format, keysWithOwnFile) : undefined
+    if (!('prefix' in file)) continue
+    // The first write reports an unreadable index.
+    const index = await new FolderStore(file).readIndex().catch(() => undefined)
+    if (!index?.files.length) return undefined
+  }
+  for (const file of files) {
+    const variables = 'format' in file ? await variablesOf(file.path, file.format, files) : undefined
     if (variables !== undefined) return variables
   }
   return {}
@@ -47,7 +53,7 @@ export function describeLastRun(variables: Readonly<Record<string, string>>): st
 async function variablesOf(
   path: string,
   format: EntriesFormat,
-  keysWithOwnFile: readonly string[],
+  files: readonly FileSpec[],
 ): Promise<Record<string, string> | undefined> {
   const text = readFileSync(path, 'utf8')
   if (format === 'env') {
@@ -59,6 +65,9 @@ async function variablesOf(
     const entries = (await READERS[format](text)) as Entries
     // List items are not variables: Spring Boot reads them from the file.
     const items = format === 'properties' ? Object.keys(entries).filter(key => /\[\d+\]/.test(key)) : []
+    const keysWithOwnFile = files.flatMap(file =>
+      'key' in file ? [file.key] : keysInFolders(Object.keys(entries), [file]),
+    )
     const left = [...reservedKeys(entries), ...keysUnusableAsVariables(entries), ...keysWithOwnFile, ...items]
     return entriesAsEnvironment(withoutKeys(entries, left))
   } catch {

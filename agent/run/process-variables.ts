@@ -8,6 +8,7 @@ import {
   variableName,
   withoutKeys,
 } from './entries-as-environment.ts'
+import { keysInFolders } from './folders/folder-spec.ts'
 import type { FileSpec } from './run-command-options.ts'
 
 const KEYS_NAMED_MAX = 10
@@ -32,12 +33,15 @@ export function processVariables(
   const given = withoutKeys(values, [
     ...reserved,
     ...keysWithOwnFile,
+    ...keysInFolders(Object.keys(values), files),
     ...keysThatHideProperties(values, files),
   ])
   const whole = files.find(file => 'format' in file)
-  if (whole === undefined && !files.some(file => 'template' in file)) return entriesAsEnvironment(given)
+  if (whole === undefined && !files.some(selectsEntries)) return entriesAsEnvironment(given)
   const onlyIn = (subject: string): string =>
-    whole ? `${subject} only in ${whole.path}` : 'the program receives only what the templates print'
+    whole
+      ? `${subject} only in ${whole.path}`
+      : `the program receives only ${files.some(file => 'template' in file) ? 'what the templates print' : 'its files'}`
   const beyond = keysUnusableAsVariables(given)
   if (beyond.length > 0)
     warn(`the value of ${beyond.join(', ')} does not fit in an environment variable: ${onlyIn('it is')}`)
@@ -50,6 +54,7 @@ export function processVariables(
 /** Returns the keys that no file contains. A template has those that it names, or all if it uses `values` whole. */
 export function keysInNoFile(keys: readonly string[], files: readonly FileSpec[], values: Entries): string[] {
   const contained = new Set<string | undefined>(files.flatMap(file => ('key' in file ? [file.key] : [])))
+  for (const key of keysInFolders(keys, files)) contained.add(key)
   for (const file of files) {
     if ('format' in file) return []
     const text = 'text' in file ? file.text : 'template' in file && values[file.key]
@@ -82,17 +87,18 @@ interface Consumers {
   readonly health?: string | undefined
 }
 
-/**
- * Returns the entries that reach the program. A template selects its entries, so beside one a hook is assumed to read
- * only the variables that it names.
- */
+/** A template or a folder selects its entries, so beside one a hook is assumed to read only the variables it names. */
+export function selectsEntries(file: FileSpec): boolean {
+  return 'template' in file || 'prefix' in file
+}
+
+/** Returns the entries that reach the program. */
 export function entriesInUse(
   values: Entries,
   { files, hasCommand, check, reload, verify, health }: Consumers,
 ): Entries {
   const hooks = [check, reload, verify, health].filter(hook => hook !== undefined)
-  const hasTemplate = files.some(file => 'template' in file)
-  if (hasCommand || (hooks.length > 0 && !hasTemplate)) return values
+  if (hasCommand || (hooks.length > 0 && !files.some(selectsEntries))) return values
   const words = new Set(hooks.join(' ').split(/\W/))
   const unnamed = Object.keys(values).filter(key => !words.has(variableName(key)) && !words.has(key))
   return withoutKeys(values, keysInNoFile(unnamed, files, values))

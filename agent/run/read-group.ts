@@ -12,7 +12,11 @@ import {
 import { chosenSocketPath, thisSocketHost } from '../socket/default-socket-path.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { yamlText } from '../../runtime/lib/text/yaml-text.ts'
+import type { FormerKey, FormerKeysLookup } from '../../runtime/network/links/former-keys.ts'
 import { valueText } from './entries-as-environment.ts'
+
+/** A rollback waits at most five seconds for central's answer. */
+const FORMER_KEYS_WAIT = { attempts: 100, pauseMs: 50 }
 
 export interface ReadGroupOptions {
   readonly group: string
@@ -38,7 +42,7 @@ export interface ReadGroupOptions {
  */
 export async function readGroup(options: ReadGroupOptions): Promise<number> {
   const { key, watch = false, format = 'table', print = printToStdout } = options
-  for await (const reading of observeGroup(options)) {
+  for await (const { sealed: _, ...reading } of observeGroup(options)) {
     if (!watch) requireKey(reading, key)
     print(formatReading(reading, key, format))
     if (!watch) break
@@ -52,7 +56,7 @@ export async function readGroup(options: ReadGroupOptions): Promise<number> {
  */
 export async function* observeGroup(
   options: Pick<ReadGroupOptions, 'group' | 'signal' | 'clock'> & { readonly socket?: string | undefined },
-): AsyncGenerator<GroupReading> {
+): AsyncGenerator<GroupReading & { readonly sealed: readonly string[] }> {
   const { group } = options
   const readings = new LatestState()
   const connection = await openAgentConnection({
@@ -71,7 +75,7 @@ export async function* observeGroup(
       const state = await readings.next()
       if (state === undefined) return
       const reading = await fetchGroupReading(connection, group, state)
-      if (reading !== undefined) yield reading
+      if (reading !== undefined) yield { ...reading, sealed: (state['sealed'] as string[] | undefined) ?? [] }
     }
   } finally {
     options.signal?.removeEventListener('abort', stop)
@@ -79,6 +83,32 @@ export async function* observeGroup(
     if (hasSentHello) await connection.request('bye').catch(() => undefined)
     connection.destroy()
   }
+}
+
+/** Returns the keys that the served revision no longer has. It returns none if central or the agent cannot answer. */
+export async function readFormerKeys(
+  group: string,
+  socket: string | undefined,
+  clock: Clock,
+): Promise<readonly FormerKey[]> {
+  let connection: AgentConnection | undefined
+  try {
+    const path = socket ?? chosenSocketPath(thisSocketHost())
+    connection = await openAgentConnection({ path, clock, onEvent: () => {}, onClosed: () => {} })
+    await hello(connection, group)
+    for (let attempt = 0; attempt < FORMER_KEYS_WAIT.attempts; attempt++) {
+      const { formerKeys = [], pending } = (await connection.request('former-keys', {
+        group,
+      })) as FormerKeysLookup
+      if (!pending) return formerKeys
+      await new Promise<void>(resolve => clock.startTimer(FORMER_KEYS_WAIT.pauseMs, resolve))
+    }
+  } catch (thrown) {
+    if (!isKonorError(thrown)) throw thrown
+  } finally {
+    connection?.destroy()
+  }
+  return []
 }
 
 /** Holds the newest unread state. Consecutive changes coalesce into the last one. */

@@ -1,6 +1,7 @@
 import { lstat, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { withTarget } from './file-target.ts'
+import { FolderStore } from './folders/folder-store.ts'
 import { isGuardedFile } from './rendered-files.ts'
 import type { FileSpec } from './run-command-options.ts'
 import { abandonedCopies, removeAbandonedCheckFolders } from './temporary-copies.ts'
@@ -17,7 +18,9 @@ export async function recoverFiles(
 ): Promise<void> {
   const report = (thrown: unknown): void => warn(`could not clean up after an earlier run: ${String(thrown)}`)
   await removeAbandonedCheckFolders().catch(report)
-  const found = await Promise.all(files.map(copiesOf))
+  for (const spec of files)
+    if ('prefix' in spec) await new FolderStore(spec).exclusively(async () => {}).catch(report)
+  const found = await Promise.all(files.filter(spec => !('prefix' in spec)).map(copiesOf))
   const copies = found
     .flat()
     .sort((one, other) => Number(one.isReady ?? false) - Number(other.isReady ?? false))

@@ -122,6 +122,8 @@ test('a single entry is written verbatim, and a map retains its key order', t =>
   t.is(given('nginx.conf=/etc/nginx/nginx.conf'), 'a;')
   t.is(given('routes=routes.yaml'), 'z: 1\na: 2\n')
   t.throws(() => given('other=/x'), { code: 'KONOR_SOCKET_KEY_UNKNOWN' })
+  for (const path of ['/etc/up.yml', 'rules/up.yml'])
+    t.deepEqual(parseFileSpec(`rules/up.yml=${path}`), { key: 'rules/up.yml', path })
   t.deepEqual(parseFileSpec('/data/a=b/x.json'), { path: '/data/a=b/x.json', format: 'json' })
 })
 

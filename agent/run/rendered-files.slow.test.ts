@@ -3,7 +3,8 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
-import { renderFiles, type ReplacedFiles, replaceFiles } from './rendered-files.ts'
+import { ManagedFiles, type ReplacedFiles } from './managed-files.ts'
+import { renderFiles } from './rendered-files.ts'
 import { fileSpecsOf } from './run-command-options.ts'
 
 const testAsRoot =
@@ -15,7 +16,10 @@ async function write(options: Parameters<typeof fileSpecsOf>[0]): Promise<Replac
     throw new Error(message)
   }
   const files = await renderFiles(fileSpecsOf(options), { page: 'new' }, false, warn, async () => 'new')
-  return replaceFiles(files, undefined, restore => restore())
+  return new ManagedFiles({ files: [], hasCommand: true, warn: () => {} }).replace(
+    { revision: 1, files },
+    restore => restore(),
+  )
 }
 
 function setup(t: ExecutionContext): { at: (name: string) => string; target: string } {

@@ -1,8 +1,11 @@
+import { join } from 'node:path'
 import { type Entries, reservedKeys, withoutKeys } from './entries-as-environment.ts'
+import { fileNamesOf, type FolderSpec, keysInFolders } from './folders/folder-spec.ts'
+import { inBatches } from './in-batches.ts'
 import { keysReadDifferently } from './render-entries.ts'
 import { type FileSpec, renderFileSpec } from './run-command-options.ts'
 import type { TemplateSource } from './templates/template-spec.ts'
-import { hasContent, rememberFiles, type RenderedFile, writeFiles } from './write-files.ts'
+import { hasContent, type RenderedFile } from './write-files.ts'
 
 export type { RenderedFile }
 
@@ -16,9 +19,13 @@ export async function renderFiles(
   isForCommand: boolean,
   warn: (message: string) => void,
   renderTemplate: (source: TemplateSource) => Promise<string>,
+  isSecret: (key: string) => boolean = () => false,
 ): Promise<RenderedFile[]> {
-  const entries = isForCommand ? withoutKeys(values, reservedKeys(values)) : values
-  const render = async (file: FileSpec): Promise<string | Buffer> => {
+  const entries = withoutKeys(values, [
+    ...(isForCommand ? reservedKeys(values) : []),
+    ...keysInFolders(Object.keys(values), files),
+  ])
+  const render = async (file: Exclude<FileSpec, FolderSpec>): Promise<string | Buffer> => {
     if ('template' in file) return renderTemplate(file)
     const text = renderFileSpec(file, 'format' in file && file.format === 'env' ? entries : values)
     const ambiguousKeys = 'format' in file ? keysReadDifferently(entries, file.format) : []
@@ -30,12 +37,19 @@ export async function renderFiles(
   }
   const rendered: RenderedFile[] = []
   for (const file of files)
-    rendered.push({
-      path: file.path,
-      text: await render(file),
-      access: file.access,
-      isGuarded: isGuardedFile(file),
-    })
+    if ('prefix' in file)
+      for (const name of fileNamesOf(file, values)) {
+        const [key, path] = [`${file.prefix}/${name}`, join(file.path, name)]
+        const member = { folder: file.path, name, isSecret: isSecret(key) }
+        rendered.push({ path, text: renderFileSpec({ key, path }, values), access: file.access, member })
+      }
+    else
+      rendered.push({
+        path: file.path,
+        text: await render(file),
+        access: file.access,
+        isGuarded: isGuardedFile(file),
+      })
   return rendered
 }
 
@@ -46,31 +60,6 @@ export function isGuardedFile(file: FileSpec): boolean {
 
 /** Whether any file on disk differs from its rendered content. */
 export async function anyFileDiffers(files: readonly RenderedFile[]): Promise<boolean> {
-  const same = await Promise.all(files.map(({ path, text }) => hasContent(path, text)))
+  const same = await inBatches(files, ({ path, text }) => hasContent(path, text))
   return same.includes(false)
-}
-
-export interface ReplacedFiles {
-  /** Whether any content changed. */
-  readonly hasChanged: boolean
-  /** Restores the previous content, mode and owner, and removes files that were new. Throws if it cannot. */
-  readonly restore: () => Promise<void>
-}
-
-/**
- * Replaces all files or none. `newMode` is the mode of new files. A write in place can fail halfway, so `runRestore`
- * receives the restore to run after a failure. Throws `KONOR_RUN_FILE_FAILED`.
- */
-export async function replaceFiles(
-  files: readonly RenderedFile[],
-  newMode: number | undefined,
-  runRestore: (restore: () => Promise<void>) => Promise<void>,
-): Promise<ReplacedFiles> {
-  const restore = await rememberFiles(files)
-  try {
-    return { hasChanged: await writeFiles(files, newMode), restore }
-  } catch (thrown) {
-    await runRestore(restore)
-    throw thrown
-  }
 }

@@ -57,6 +57,8 @@ test('a failed verification restores the file and reloads before the rollback ar
   t.is(await change('bad'), 'rejected the --verify command exited 1')
   t.is(readFileSync(file, 'utf8'), 'good')
   t.deepEqual(run.lines(), ['good', 'bad', 'good'])
+  t.is(await change('good'), 'ok')
+  t.is(run.lines().length, 3, 'the rollback needs no further reload')
   t.is(await change('better'), 'ok')
 })
 
@@ -127,6 +129,13 @@ test('a reload that fails while the service starts is retried, and the rejection
   writeFileSync(out, '')
   await until(() => outcomes(run).length === 2)
   t.deepEqual(outcomes(run), ['1 rejected the --reload command exited 1', '1 ok'])
+})
+
+test('a verification that fails at the start is retried without another reload', async t => {
+  const verify = 'echo >> "$OUT.attempts"; [ "$(wc -l < "$OUT.attempts")" -gt 3 ]'
+  const { run } = await reloading(t, { reload: RELOAD, verify, settleMs: 0 })
+  await until(() => outcomes(run).includes('1 ok'))
+  t.deepEqual(run.lines(), ['good'])
 })
 
 test('a reload needs no file, and gets the entries as variables', async t => {

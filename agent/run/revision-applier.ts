@@ -3,6 +3,7 @@ import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import {
   canCheckStagedFiles,
@@ -13,22 +14,24 @@ import {
 } from './check-staged-files.ts'
 import { ContentHistory } from './content-history.ts'
 import { type Entries, withoutKeys } from './entries-as-environment.ts'
+import { keysInFolders } from './folders/folder-spec.ts'
 import type { HealthMonitor } from './health-monitor.ts'
 import { type HookContext, runHook } from './hook-command.ts'
+import { ManagedFiles, type ReplacedFiles, singleFiles } from './managed-files.ts'
 import type { OutputMask } from './output-mask.ts'
-import { entriesInUse, listKeys, processVariables, secretReferenceKeys } from './process-variables.ts'
 import {
-  anyFileDiffers,
-  type RenderedFile,
-  renderFiles,
-  type ReplacedFiles,
-  replaceFiles,
-} from './rendered-files.ts'
+  entriesInUse,
+  listKeys,
+  processVariables,
+  secretReferenceKeys,
+  selectsEntries,
+} from './process-variables.ts'
+import { readFormerKeys } from './read-group.ts'
+import { anyFileDiffers, type RenderedFile, renderFiles } from './rendered-files.ts'
 import { devVariables } from './dev-variables.ts'
 import { type FileSpec, renderFileSpec } from './run-command-options.ts'
 import { fingerprintOf } from './run-state.ts'
 import { TemplateRenderer } from './templates/template-renderer.ts'
-import { writeFiles } from './write-files.ts'
 
 export const SETTLE_DEFAULT_MS = 1_000
 const VERIFY_RETRY_MS = 250
@@ -96,6 +99,8 @@ export interface ApplierOptions {
   readonly group?: string
   readonly socket?: string | undefined
   readonly files: readonly FileSpec[]
+  /** The entries in the folders of other services are not variables either. */
+  readonly otherFiles?: readonly FileSpec[] | undefined
   /** Whether `konor run` starts the process. */
   readonly hasCommand: boolean
   readonly isDev?: boolean | undefined
@@ -107,6 +112,7 @@ export interface ApplierOptions {
   readonly outputMask?: OutputMask | undefined
   /** The arguments of `--resolve`. */
   readonly resolve?: readonly string[] | undefined
+  readonly secrets?: ResolvedSecrets | undefined
   readonly settleMs?: number | undefined
   /** The base environment that the entries are added to. */
   readonly environment: NodeJS.ProcessEnv
@@ -125,6 +131,7 @@ export interface ApplierOptions {
 export class RevisionApplier {
   readonly #options: ApplierOptions
   readonly #templates: TemplateRenderer
+  readonly #files: ManagedFiles
   readonly #history: ContentHistory | undefined
   readonly #warned = new Set<string>()
   /** The last revision that passed every step. */
@@ -139,6 +146,7 @@ export class RevisionApplier {
   constructor(options: ApplierOptions) {
     this.#options = options
     this.#templates = new TemplateRenderer({ ...options, group: options.group ?? '' })
+    this.#files = new ManagedFiles(options)
     const { group, socket, check, files } = options
     const identity = [group, socket, check, files.map(({ path }) => resolve(path))]
     if (check !== undefined) this.#history = new ContentHistory(identity, message => this.warnOnce(message))
@@ -227,16 +235,25 @@ export class RevisionApplier {
     revision,
     digest,
     values,
-  }: Pick<Snapshot, 'revision' | 'digest' | 'values'>): Promise<RenderedRevision> {
+    sealed,
+  }: Pick<Snapshot, 'revision' | 'digest' | 'values' | 'sealed'>): Promise<RenderedRevision> {
     const { files, hasCommand, check, reload, verify, monitor, isDev, environment } = this.#options
     const warn = (message: string): void => this.warnOnce(message)
     const hasVariables = hasCommand || (check ?? reload ?? verify ?? monitor) !== undefined
-    const exported = hasVariables ? values : {}
+    const { group, otherFiles = [], secrets } = this.#options
+    const otherFolders = otherFiles.filter(file => 'prefix' in file && file.group === group)
+    const exported = hasVariables ? withoutKeys(values, keysInFolders(Object.keys(values), otherFolders)) : {}
+    const sealedKeys = new Set(sealed)
     const variables = isDev
       ? devVariables(exported, environment, warn)
       : processVariables(exported, files, warn)
-    const rendered = await renderFiles(files, values, hasCommand, warn, source =>
-      this.#templates.render(source, { revision, values }),
+    const rendered = await renderFiles(
+      files,
+      values,
+      hasCommand,
+      warn,
+      source => this.#templates.render(source, { revision, values }),
+      key => sealedKeys.has(key) || secrets?.isIn(values[key]) === true,
     )
     await this.#inspectForSecrets(rendered, { revision, values })
     const references = secretReferenceKeys(entriesInUse(values, this.#options))
@@ -245,6 +262,11 @@ export class RevisionApplier {
         `unresolved $secret in ${listKeys(references)}: the program receives the reference, not the secret`,
       )
     return { revision, digest, values, variables, files: rendered }
+  }
+
+  /** Whether the disk already has the files of a revision. */
+  isWritten({ files }: RenderedRevision): Promise<boolean> {
+    return this.#files.areWritten(files)
   }
 
   /** Only a template or a base64 file can transform a secret. */
@@ -273,14 +295,14 @@ export class RevisionApplier {
 
   /**
    * Whether `--reload` has to run although no file changed. Any reload command may read a changed variable. With a
-   * template, only one that names the variable is assumed to, because the template already selects the entries.
+   * template or a folder, only one that names the variable is assumed to.
    */
   reloadNeeds(next: RenderedRevision, loaded: RenderedRevision): boolean {
     const { files, reload = '' } = this.#options
-    const hasTemplate = files.some(file => 'template' in file)
+    const isSelective = files.some(selectsEntries)
     const words = new Set(reload.split(/\W/))
     return Object.keys({ ...loaded.variables, ...next.variables }).some(
-      name => next.variables[name] !== loaded.variables[name] && (!hasTemplate || words.has(name)),
+      name => next.variables[name] !== loaded.variables[name] && (!isSelective || words.has(name)),
     )
   }
 
@@ -290,7 +312,7 @@ export class RevisionApplier {
     this.#failedRestore = undefined
     if (retry !== undefined) return retry()
     if (this.#written === undefined) return
-    const hasChanged = await writeFiles(this.#written.files, this.#options.newFileMode)
+    const hasChanged = await this.#files.write(this.#written)
     this.#isRestorePending ||= hasChanged
     if (this.#isRestorePending && target.mayBeRunning) await target.activate(this.#written, true)
     this.#isRestorePending = false
@@ -314,24 +336,28 @@ export class RevisionApplier {
 
   /** Resolves with undefined, and leaves the files unchanged, if `konor run` starts to stop during the check. */
   async #checkAndReplace(next: RenderedRevision, target: Target): Promise<ReplacedFiles | undefined> {
-    const { check: script, newFileMode } = this.#options
+    const { check: script, group = '', socket, clock } = this.#options
     const runRestore = (restore: () => Promise<void>): Promise<void> =>
       this.#runRestore('the previous files', restore)
+    const replace = (): Promise<ReplacedFiles> =>
+      this.#files.replace({ ...next, formerKeys: () => readFormerKeys(group, socket, clock) }, runRestore)
     const isReturn = await this.#history?.recordAttempt(this.#fingerprintsOf(next))
-    if (script === undefined || isReturn) return replaceFiles(next.files, newFileMode, runRestore)
+    if (script === undefined || isReturn) return replace()
     const previousEnvironment = this.#lastGood && this.#contextOf(this.#lastGood).environment
-    const check = { ...this.#contextOf(next), script, files: next.files, previousEnvironment }
+    const check = { ...this.#contextOf(next), script, files: singleFiles(next.files), previousEnvironment }
     let replaced: ReplacedFiles | undefined
     try {
-      const isExposed = target.mayBeRunning && (await anyFileDiffers(next.files))
+      // Mounts over single files cannot show a folder's added and removed files.
+      const mayStage = !this.#files.hasFolder
+      const isExposed = mayStage && target.mayBeRunning && (await anyFileDiffers(next.files))
       const result = isExposed ? await checkStagedFiles(check) : undefined
       if (this.#isEnding) return undefined
       if (result === 'unavailable') this.#warnOfExposure()
-      replaced = await replaceFiles(next.files, newFileMode, runRestore)
+      replaced = await replace()
       if (result !== 'passed') await checkInPlace(check)
       const isFirst =
         this.#lastGood === undefined && next.files.length > 0 && (target.settles || target.mayBeRunning)
-      if (isFirst && !(await canCheckStagedFiles(check))) this.#warnOfExposure()
+      if (mayStage && isFirst && !(await canCheckStagedFiles(check))) this.#warnOfExposure()
       return replaced
     } catch (thrown) {
       if (replaced !== undefined) await runRestore(replaced.restore)
@@ -382,7 +408,7 @@ export class RevisionApplier {
    * Restores the last good revision without waiting for central's rollback, which a policy may delay or never start.
    */
   async #restore(rejected: RenderedRevision, replaced: ReplacedFiles, target: Target): Promise<void> {
-    const { newFileMode, hasCommand, warn } = this.#options
+    const { hasCommand, warn } = this.#options
     const good = this.#lastGood
     // Before the first good revision, only a process that was already running has files to restore.
     const canRestore =
@@ -393,7 +419,7 @@ export class RevisionApplier {
     this.#setWritten(good)
     await this.#runRestore(what, async () => {
       if (good === undefined) await replaced.restore()
-      else await writeFiles(good.files, newFileMode)
+      else await this.#files.write(good)
       await target.activate(good ?? rejected, true)
       warn(`restored ${what}`)
     })

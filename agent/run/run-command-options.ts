@@ -1,5 +1,6 @@
+import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
-import { basename, extname, resolve } from 'node:path'
+import { basename, extname, join, resolve } from 'node:path'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { visibleText } from '../../runtime/lib/text/printable-text.ts'
 import type { Random } from '../../runtime/lib/ports/random.ts'
@@ -11,6 +12,7 @@ import type { SignalSource } from './run-signals.ts'
 import { type Entries, variableText } from './entries-as-environment.ts'
 import { type EntriesFormat, renderEntries, renderInOrder } from './render-entries.ts'
 import { type FileAccess, parseFileAccess } from './file-access.ts'
+import { type FolderSpec, parseFolderSpec } from './folders/folder-spec.ts'
 import { parseTemplateSpec, type TemplateSpec } from './templates/template-spec.ts'
 
 /** The options of `konor run`. */
@@ -24,6 +26,10 @@ export interface RunCommandOptions {
   readonly file?: string | readonly string[]
   /** Liquid templates to render, each as `SOURCE=DEST`. */
   readonly template?: readonly string[]
+  /** Folders to manage, each as `PREFIX=PATH`. */
+  readonly folder?: readonly string[]
+  /** What the other services of a services file write. */
+  readonly otherFiles?: readonly FileSpec[] | undefined
   /** The octal mode of every file. */
   readonly fileMode?: string
   /** The owner of every file: `USER`, `USER:GROUP` or `:GROUP`. */
@@ -102,14 +108,16 @@ export function deliveryOf(options: RunCommandOptions): Delivery {
   }
 }
 
-/** Returns the files, followed by the templates. Throws `KONOR_RUN_USAGE`. */
-export function fileSpecsOf(
-  options: Pick<RunCommandOptions, 'file' | 'template' | 'fileMode' | 'fileOwner' | 'onDrift'>,
-): FileSpec[] {
-  const { file = [], template = [], fileMode, fileOwner } = options
+/** Returns the files, followed by the templates and the folders. Throws `KONOR_RUN_USAGE`. */
+export function fileSpecsOf(options: Partial<RunCommandOptions>): FileSpec[] {
+  const { file = [], template = [], folder = [], otherFiles = [], group = '', fileMode, fileOwner } = options
   checkOnDrift(options.onDrift)
   const access = parseFileAccess(fileMode, fileOwner)
-  const specs = [...[file].flat().map(parseFileSpec), ...template.map(parseTemplateSpec)]
+  const specs = [
+    ...[file].flat().map(parseFileSpec),
+    ...template.map(parseTemplateSpec),
+    ...folder.map(text => parseFolderSpec(text, group)),
+  ]
   const sources = specs.flatMap(spec => ('text' in spec ? [resolve(spec.template)] : []))
   const paths = specs.map(({ path }) => resolve(path))
   const clash = paths.find((path, at) => paths.indexOf(path) < at || sources.includes(path))
@@ -118,7 +126,9 @@ export function fileSpecsOf(
       'KONOR_RUN_USAGE',
       `${clash} is used twice: each file and template needs its own path`,
     )
-  return specs.map(spec => ({ ...spec, access }))
+  const otherPaths = [...paths, ...sources, ...otherFiles.map(({ path }) => resolve(path))]
+  const within = (folder: string): string[] => otherPaths.filter(path => path.startsWith(join(folder, '/')))
+  return specs.map(spec => ({ ...spec, access, ...('prefix' in spec && { otherPaths: within(spec.path) }) }))
 }
 
 /** Throws `KONOR_RUN_USAGE` for an invalid `--on-drift`. */
@@ -185,8 +195,8 @@ function signalNamed(text: string): NodeJS.Signals | undefined {
   return Object.hasOwn(constants.signals, name) ? (name as NodeJS.Signals) : undefined
 }
 
-/** A file that `konor run` writes. */
-export type FileSpec = (EntriesFileSpec | TemplateSpec) & { readonly access?: FileAccess }
+/** A file or folder that `konor run` writes. */
+export type FileSpec = (EntriesFileSpec | TemplateSpec | FolderSpec) & { readonly access?: FileAccess }
 
 const BASE64_PREFIX = 'base64:'
 
@@ -212,14 +222,21 @@ const FORMATS: Readonly<Record<string, EntriesFormat>> = {
 export function parseFileSpec(text: string): EntriesFileSpec {
   const at = text.indexOf('=')
   const key = text.slice(0, Math.max(0, at))
-  if (key !== '' && !key.includes('/')) {
-    const path = text.slice(at + 1)
+  const path = text.slice(at + 1)
+  if (key !== '' && !isOnePath(key, path)) {
     if (path !== '' && key.startsWith(BASE64_PREFIX))
       return { key: key.slice(BASE64_PREFIX.length), path, isBase64: true }
     if (path !== '') return { key, path }
     throw new KonorError('KONOR_RUN_USAGE', `--file ${text}: specify a path after the =`)
   }
   return { path: text, format: formatOfFile(text) }
+}
+
+/** Whether `=` is part of a path: `./env=prod/app.json`, or in `data/env=prod/app.json` if that folder exists. */
+function isOnePath(before: string, after: string): boolean {
+  const isExplicit = (path: string): boolean => /^\.{0,2}\//.test(path)
+  if (isExplicit(before)) return true
+  return before.includes('/') && !isExplicit(after) && existsSync(`${before}=${after.split('/')[0]}`)
 }
 
 /** Returns the format for a path's extension. Throws `KONOR_RUN_USAGE` for an unknown one. */

@@ -43,6 +43,8 @@ async function runWithServedValues(
     command: options.command,
     environment: inheritedEnvironment(environment, options.cleanEnvironment),
     check: options.check,
+    secrets: options.secrets,
+    otherFiles: options.otherFiles,
     isDev: options.isDev,
     clock,
     onEnded: exit => finish(exitCodeOf(exit)),

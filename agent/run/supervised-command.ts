@@ -4,7 +4,6 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor, type DriftOptions } from './drift-monitor.ts'
 import type { Entries } from './entries-as-environment.ts'
 import { keysInNoFile, listKeys } from './process-variables.ts'
-import { anyFileDiffers } from './rendered-files.ts'
 import {
   type ApplierOptions,
   isSameRevision,
@@ -25,6 +24,7 @@ export interface SupervisedCommandOptions
   extends
     Delivery,
     Pick<ApplierOptions, 'group' | 'socket' | 'monitor' | 'outputMask' | 'resolve' | 'isDev'>,
+    Pick<ApplierOptions, 'secrets' | 'otherFiles'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   readonly onDrift?: string | undefined
@@ -204,7 +204,7 @@ export class SupervisedCommand {
   async #adoptIfUnchanged(snapshot: Snapshot): Promise<void> {
     if (this.#running === undefined || this.#active !== undefined) return
     const current = await this.#applier.render(snapshot)
-    if (!isDeepStrictEqual(current.variables, this.#variables) || (await anyFileDiffers(current.files)))
+    if (!isDeepStrictEqual(current.variables, this.#variables) || !(await this.#applier.isWritten(current)))
       return
     this.#active = current
     this.#hasUnknownSecrets = false

@@ -7,6 +7,7 @@ import { DriftMonitor } from './drift-monitor.ts'
 import { inheritedEnvironment } from './dev-variables.ts'
 import type { Entries } from './entries-as-environment.ts'
 import { createHealthMonitor } from './health-monitor.ts'
+import { isHookNotRunnable } from './hook-command.ts'
 import { entriesInUse } from './process-variables.ts'
 import { recoverFiles } from './recover-files.ts'
 import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
@@ -24,7 +25,7 @@ const CONNECT_TIMEOUT_MS = 10_000
 const RETRY_MS = 5_000
 
 type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'print'
-type FileOptions = 'template' | 'fileMode' | 'fileOwner' | 'onDrift'
+type FileOptions = 'template' | 'folder' | 'otherFiles' | 'fileMode' | 'fileOwner' | 'onDrift'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
@@ -47,12 +48,12 @@ export interface SyncFilesOptions extends Pick<
  * when a file cannot be written.
  */
 export async function syncFiles(options: SyncFilesOptions): Promise<void> {
-  if (options.files.length === 0 && !options.template?.length && options.reload === undefined)
+  const files = fileSpecsOf({ ...options, file: options.files })
+  if (files.length === 0 && options.reload === undefined)
     throw new KonorError(
       'KONOR_RUN_USAGE',
-      'specify a command after --, or use --file, --template or --reload to run without one',
+      'specify a command after --, or use --file, --folder, --template or --reload to run without one',
     )
-  const files = fileSpecsOf({ ...options, file: options.files })
   const inUse = (values: Entries): Entries => {
     // The text of a template can itself be a secret.
     const isOpaque = files.some(file => 'template' in file && templateText(file, values) === undefined)
@@ -71,8 +72,9 @@ class FileSync {
   #client: SocketClient | undefined
   #hasApplied = false
   #appliedRevision = 0
-  /** The revision that the process has loaded. Undefined after a failed reload or verification. */
+  /** The revision that the process has loaded. Undefined after a failure that no restore has followed. */
   #loaded: RenderedRevision | undefined
+  #reloads = 0
   #work: Promise<unknown> = Promise.resolve()
   #cancelRetry: () => void = () => undefined
 
@@ -174,7 +176,9 @@ class FileSync {
       await this.#apply(client, snapshot)
       if (once) this.#end()
     } catch (thrown) {
-      const withdraws = !this.#hasApplied && client.mayWithdraw
+      // An exit would make the supervisor start this service again, and each start reloads the process.
+      const awaitsProcess = !once && isUnverified(thrown) && this.#applier.activeValues === snapshot.values
+      const withdraws = !this.#hasApplied && client.mayWithdraw && !awaitsProcess
       // No revision can fix an unwritable folder. Exit, so that a supervisor reports it and retries.
       const isFatal =
         once || withdraws || (!this.#hasApplied && isKonorError(thrown, 'KONOR_RUN_FILE_FAILED'))
@@ -185,18 +189,23 @@ class FileSync {
     }
   }
 
-  #apply(client: SocketClient, snapshot: Snapshot): Promise<void> {
+  /** `unverified` is set if the process was already reloaded with the snapshot. A reload may be a restart. */
+  #apply(client: SocketClient, snapshot: Snapshot, unverified?: RenderedRevision): Promise<void> {
     return this.#next(async () => {
       this.#cancelRetry()
+      const reloadsBefore = this.#reloads
       try {
-        await this.#applier.apply(snapshot, this.#target())
+        await this.#applier[unverified ? 'confirm' : 'apply'](snapshot, this.#target())
+        this.#loaded ??= unverified
         this.#hasApplied = true
         this.#appliedRevision = snapshot.revision
       } catch (thrown) {
-        if (isHookFailure(thrown)) this.#loaded = undefined
+        if (!isHookFailure(thrown)) throw thrown
+        const isRestored = this.#applier.activeValues !== snapshot.values
         // The files still contain this revision. The process may still be starting, for example after a reboot.
-        if (isHookFailure(thrown) && this.#applier.activeValues === snapshot.values)
-          this.#retryLater(client, snapshot)
+        if (!isRestored)
+          this.#retryLater(client, snapshot, this.#reloads > reloadsBefore ? this.#loaded : unverified)
+        if (!isRestored || !this.#hasApplied) this.#loaded = undefined
         throw thrown
       }
     })
@@ -210,16 +219,17 @@ class FileSync {
 
   async #reload(revision: RenderedRevision): Promise<void> {
     this.#loaded = undefined
+    this.#reloads++
     await this.#applier.reload(revision)
     this.#loaded = revision
   }
 
-  #retryLater(client: SocketClient, snapshot: Snapshot): void {
+  #retryLater(client: SocketClient, snapshot: Snapshot, unverified: RenderedRevision | undefined): void {
     const { clock = nodeClock } = this.#options
     const isCurrent = (): boolean => client.snapshot.activation === snapshot.activation
     this.#cancelRetry = clock.startTimer(RETRY_MS, () => {
       if (!isCurrent()) return
-      this.#apply(client, snapshot).then(
+      this.#apply(client, snapshot, unverified).then(
         () => isCurrent() && client.withdrawRejection(),
         // The failure was reported at the first attempt.
         () => undefined,
@@ -249,6 +259,10 @@ class FileSync {
       watch: durationMs => new Promise(resolve => clock.startTimer(durationMs, () => resolve(true))),
     }
   }
+}
+
+function isUnverified(thrown: unknown): boolean {
+  return isKonorError(thrown, 'KONOR_RUN_VERIFY_FAILED') && !isHookNotRunnable(thrown)
 }
 
 function isHookFailure(thrown: unknown): boolean {

@@ -13,7 +13,7 @@ let writer: string | undefined
 let copies = 0
 
 /** Several instances of a program may write one file. The start time detects a reused PID. */
-function thisWriter(): string {
+export function thisWriter(): string {
   return (writer ??= `${process.pid}-${startTimeOf(process.pid)}`)
 }
 

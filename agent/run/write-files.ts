@@ -20,6 +20,8 @@ export interface RenderedFile {
   readonly access?: FileAccess | undefined
   /** Whether root refuses to write it through another user's link. */
   readonly isGuarded?: boolean
+  /** Set for a file of `--folder`. `name` is its path within that folder. */
+  readonly member?: { readonly folder: string; readonly name: string; readonly isSecret: boolean }
 }
 
 /** A file that has to be written. Without a `copy` beside it, it is written in place. */
@@ -92,7 +94,7 @@ export async function installCopy(target: string, name: string, access: FileAcce
     await unlink(copy)
     return writeInPlace(target, bytes, access)
   }
-  await syncFolder(target)
+  await syncFolder(dirname(target))
 }
 
 function atTarget<Result>(
@@ -103,7 +105,7 @@ function atTarget<Result>(
   return withTarget(path, { isGuarded, makesFolders }, act).catch(failureOf(path))
 }
 
-function failureOf(path: string): (cause: unknown) => never {
+export function failureOf(path: string): (cause: unknown) => never {
   return cause => {
     const why = cause instanceof Error ? cause.message : String(cause)
     throw new KonorError('KONOR_RUN_FILE_FAILED', `cannot write ${path}: ${why}`, { cause })
@@ -147,17 +149,17 @@ async function markReady(copied: readonly PendingWrite[]): Promise<void> {
         await rename(siblingPath(target, copy), siblingPath(target, readyCopyName(copy)))
         write.copy = readyCopyName(copy)
       }
-      await syncFolder(target)
+      await syncFolder(dirname(target))
     })
 }
 
 type Ownership = Required<FileAccess>
 
-function accessOf({ mode, uid, gid }: Ownership): Ownership {
+export function accessOf({ mode, uid, gid }: Ownership): Ownership {
   return { mode: mode & MODE_BITS, uid, gid }
 }
 
-async function writeCopy(
+export async function writeCopy(
   path: string,
   text: string | Buffer,
   access: FileAccess,
@@ -175,10 +177,10 @@ async function writeCopy(
   }
 }
 
-async function syncFolder(target: string): Promise<void> {
+export async function syncFolder(path: string): Promise<void> {
   let folder: FileHandle | undefined
   try {
-    folder = await open(dirname(target), 'r')
+    folder = await open(path, 'r')
     await folder.sync()
   } catch (cause) {
     // The folder is not readable, or its file system cannot sync one.
@@ -192,7 +194,7 @@ function siblingPath(target: string, name: string): string {
   return join(dirname(target), name)
 }
 
-function readNoFollow(path: string): Promise<Buffer> {
+export function readNoFollow(path: string): Promise<Buffer> {
   return readFile(path, { flag: constants.O_RDONLY | constants.O_NOFOLLOW })
 }
 
@@ -235,7 +237,7 @@ export async function hasContent(path: string, text: string | Buffer): Promise<b
   return existing?.isFile() === true && readsAs(path, text)
 }
 
-async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
+export async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
     return await operation
   } catch (cause) {
@@ -244,6 +246,6 @@ async function unlessMissing<T>(operation: Promise<T>): Promise<T | undefined> {
   }
 }
 
-function codeOf(cause: unknown): string {
+export function codeOf(cause: unknown): string {
   return cause instanceof Error && 'code' in cause ? String(cause.code) : ''
 }

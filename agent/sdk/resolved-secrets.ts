@@ -130,6 +130,15 @@ export class ResolvedSecrets {
     )
   }
 
+  /** Whether a value is a remembered secret, or has one as a member. */
+  isIn(value: CborValue | undefined): boolean {
+    if (typeof value === 'string')
+      return this.#revisions.some(one => [...one.values.values()].includes(value))
+    return (
+      typeof value === 'object' && Object.values(value ?? {}).some(member => this.isIn(member as CborValue))
+    )
+  }
+
   print(line: string): void {
     this.#options.print?.(line)
   }

@@ -71,6 +71,63 @@ test('the argument of -f cannot be a link that leads out of the repository', asy
   t.regex((await validate('config/edge.yaml')).err, /private is outside the applied directories/)
 })
 
+test('a folder yields its files and inner links, names what it skips, and contains no manifests', async t => {
+  const nested = reading('{ file: missing }')
+  const root = directoryWith(t, {
+    'outside.yaml': 'x',
+    'config/edge.yaml': reading('{ folder: web/ }, { folder: web/sites, prefix: etc/sites }'),
+    'config/web/sites/my shop': '\uFEFFa\r\n',
+    'config/web/rules.yaml': nested,
+    'config/web/empty.json': '',
+    'config/web/.swap': 'x',
+  })
+  mkdirSync(join(root, 'config/web/conf.d'))
+  const links = { inner: 'sites/my shop', 'out.yaml': '../../outside.yaml', 'broken.yml': 'x', all: 'sites' }
+  for (const [name, target] of Object.entries(links)) symlinkSync(target, join(root, 'config/web', name))
+  const notes: string[] = []
+  const sources = await readManifests([join(root, 'config')], {
+    isPruning: true,
+    note: text => notes.push(text),
+  })
+  t.deepEqual(
+    parseManifests(sources, KINDS).map(one => one.kind === 'ConfigSet' && { ...one.entries }),
+    [
+      {
+        'web/empty.json': '',
+        'web/inner': 'a\r\n',
+        'web/rules.yaml': nested,
+        'web/sites/my shop': 'a\r\n',
+        'etc/sites/my shop': 'a\r\n',
+      },
+    ],
+  )
+  t.deepEqual(
+    notes.map(note => /web\/(.*), because/.exec(note)?.[1]),
+    ['.swap', 'all', 'broken.yml', 'out.yaml'],
+  )
+})
+
+test('a folder is refused for a binary file, a private key or a wrong path', async t => {
+  const root = directoryWith(t, {
+    'binary/a': 'ELF\0',
+    'tls/a': `x\r\n-----BEGIN ${'EC'} PRIVATE KEY-----\r\nabc`,
+    'none/.a': '',
+  })
+  for (const [folder, message] of Object.entries({
+    binary: /binary\/a is not text/,
+    tls: /tls\/a contains a private key/,
+    none: /has no file/,
+    missing: /cannot read/,
+    'tls/a': /is not a folder/,
+    '..': /is outside/,
+    '.': /contains this manifest/,
+    'tls, prefix: /etc': /expected a prefix/,
+  })) {
+    writeFileSync(join(root, 'edge.yaml'), reading(`{ folder: ${folder} }`))
+    await t.throwsAsync(readManifests([root]), { message }, folder)
+  }
+})
+
 test('central rejects entriesFrom', t => {
   const sources = [{ file: 'a.yaml', text: reading('{ file: a }') }]
   t.throws(() => parseManifests(sources, KINDS), { message: /a.yaml:4 .*central cannot read files/ })

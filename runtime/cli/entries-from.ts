@@ -1,6 +1,6 @@
 // Replaces `spec.entriesFrom` with the entries that it names, so that central receives ordinary manifests.
-import { realpathSync, statSync } from 'node:fs'
-import { basename, dirname, isAbsolute, join } from 'node:path'
+import { existsSync, realpathSync, statSync } from 'node:fs'
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { unreadableFile } from '../../actors/domain/errors/unreadable-file.ts'
 import { type EntriesSource, entriesFromProblems } from '../core/kinds/configset/entries-from.ts'
@@ -13,6 +13,8 @@ import { Problems, refusalOf } from '../core/manifest/problems.ts'
 import type { ReadDocument } from '../core/manifest/read-document.ts'
 import { readDocuments } from '../core/manifest/read-documents.ts'
 import { KINDS } from '../kinds.ts'
+import { isWithin } from '../platform/sources/disk/is-within.ts'
+import { listFolder, readFolderFile } from './folder-files.ts'
 import { readImport } from './formats/read-import.ts'
 import type { Values } from './formats/read-values.ts'
 import { ManifestFolders } from './manifest-folders.ts'
@@ -66,6 +68,27 @@ export async function withEntriesFrom(
   // Report only the broken manifest. The files that it names would otherwise appear as invalid manifests too.
   for (const source of broken) if (!isData(source)) parseManifests([source], WRITTEN_KINDS)
   return found.filter(source => !isData(source)).map(source => expanded.get(source) ?? source)
+}
+
+/** Returns a test for the paths in the folders that these manifests read. Such a path is not a manifest. */
+export function folderDataTest(found: readonly ManifestSource[]): (path: string) => boolean {
+  const folders = found
+    .filter(({ text }) => text.includes('entriesFrom') && text.includes('folder'))
+    .flatMap(source =>
+      // The documents are not validated yet. `withEntriesFrom` reports their problems.
+      readDocuments(source, () => {})
+        .flatMap(document => sourcesOf(document) ?? [])
+        .flatMap((item: EntriesSource | null) =>
+          typeof item?.folder === 'string' ? join(dirname(source.file), item.folder) : [],
+        )
+        .filter(folder => existsSync(folder) && !containsManifest(folder, source.file))
+        .flatMap(folder => [folder, realpathSync(folder)]),
+    )
+  return path => folders.some(folder => isWithin(folder, path))
+}
+
+function containsManifest(folder: string, manifest: string): boolean {
+  return manifest !== 'stdin' && isWithin(realpathSync(folder), realpathSync(dirname(manifest)))
 }
 
 function sourcesOf({ value }: ReadDocument): readonly EntriesSource[] | undefined {
@@ -129,6 +152,7 @@ class EntriesReader {
   }
 
   async #valuesOf(manifest: string, source: EntriesSource): Promise<Values> {
+    if (source.folder !== undefined) return this.#folderValues(manifest, source.folder, source.prefix)
     const file = this.#resolveAllowedFile(manifest, source.file ?? source.import ?? '')
     if (source.file !== undefined) return { [source.key ?? basename(file)]: readText(file, 'the value') }
     const { as, string: asText = false } = source
@@ -137,15 +161,39 @@ class EntriesReader {
     throw unreadableError(`${file} has the keys of several ConfigSets: split it into one file for each`)
   }
 
+  #folderValues(manifest: string, name: string, prefix: string | undefined): Values {
+    const folder = join(dirname(manifest), name)
+    try {
+      if (!statSync(this.#locate(name, folder)).isDirectory())
+        throw unreadableError(`${folder} is not a folder`)
+      if (containsManifest(folder, manifest))
+        throw unreadableError(`the folder ${name} contains this manifest: move its files to a subfolder`)
+      const start = prefix?.replace(/\/$/, '') ?? basename(resolve(folder))
+      return Object.fromEntries(
+        listFolder(folder, this.#folders, this.#note).map(file => [
+          `${start}/${file}`,
+          readFolderFile(this.#resolveAllowedFile(manifest, join(name, file))),
+        ]),
+      )
+    } catch (cause) {
+      throw cause instanceof KonorError ? cause : unreadableFile(`cannot read ${folder}`, cause)
+    }
+  }
+
+  /** Returns the real path. `name` is the path as the manifest has it. */
+  #locate(name: string, path: string): string {
+    const real = isAbsolute(name) ? undefined : this.#folders.locate(path)
+    if (real !== undefined) return real
+    throw unreadableError(
+      `${name} is outside the applied directories: use a relative path that stays within those of -f`,
+    )
+  }
+
   /** Returns the path of a file that the manifest may read. */
   #resolveAllowedFile(manifest: string, name: string): string {
     const file = join(dirname(manifest), name)
     try {
-      const real = isAbsolute(name) ? undefined : this.#folders.locate(file)
-      if (real === undefined)
-        throw unreadableError(
-          `${name} is outside the applied directories: use a relative path that stays within those of -f`,
-        )
+      const real = this.#locate(name, file)
       const stats = statSync(real)
       if (!stats.isFile()) throw unreadableError(`${file} is not a regular file`)
       this.#sizeBytes += stats.size

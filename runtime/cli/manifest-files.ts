@@ -47,6 +47,8 @@ interface LoadOptions {
 interface Search {
   readonly isPruning: boolean
   refuseEscape(path: string): void
+  /** Errors by path. They do not count within a folder of `entriesFrom`, which is known only after the search. */
+  readonly failures: Map<string, KonorError>
 }
 
 /**
@@ -58,13 +60,18 @@ export async function loadManifests(
   named: readonly string[],
   { isPruning = false, note = () => {} }: LoadOptions = {},
 ): Promise<readonly ExpandedSource[]> {
-  const search = { isPruning, refuseEscape: repositoryGuard() }
-  const found = (await Promise.all(named.map(name => sourcesIn(name, search)))).flat()
+  const search: Search = { isPruning, refuseEscape: repositoryGuard(), failures: new Map() }
+  const all = (await Promise.all(named.map(name => sourcesIn(name, search)))).flat()
   // Check the size locally, because central may close the connection before an oversized body is fully sent.
-  refuseTooManyBytes(found)
-  const sources = found.some(({ text }) => text.includes('entriesFrom'))
-    ? await (await import('./entries-from.ts')).withEntriesFrom(found, named, note)
-    : found
+  refuseTooManyBytes(all)
+  const reader = all.some(({ text }) => text.includes('entriesFrom'))
+    ? await import('./entries-from.ts')
+    : undefined
+  const isInFolder = reader?.folderDataTest(all)
+  const isData = (path: string): boolean => !['stdin', ...named].includes(path) && isInFolder?.(path) === true
+  for (const [path, failure] of search.failures) if (!isData(path)) throw failure
+  const found = all.filter(({ file }) => !isData(file))
+  const sources = (await reader?.withEntriesFrom(found, named, note)) ?? found
   refuseTooManyBytes(sources)
   const blank = isPruning ? sources.find(({ text }) => text.trim() === '') : undefined
   if (blank === undefined) return sources
@@ -130,12 +137,28 @@ async function sourcesIn(name: string, search: Search): Promise<readonly Manifes
   try {
     if (name === '-')
       return [{ file: 'stdin', text: decodeFileText(await buffer(process.stdin), 'standard input') }]
+    const failuresBefore = search.failures.size
     const files = statSync(name).isDirectory() ? filesIn(name, search, []) : [name]
-    if (files.length === 0) throw usageError(`${name} contains no .yaml, .yml or .json file`)
-    return files.map(file => ({ file, text: readText(file, 'the manifest') }))
+    if (files.length === 0 && search.failures.size === failuresBefore)
+      throw usageError(`${name} contains no .yaml, .yml or .json file`)
+    return files.flatMap(file =>
+      deferFailure(search, file, () => [{ file, text: readText(file, 'the manifest') }]),
+    )
   } catch (cause) {
     if (cause instanceof KonorError) throw cause
     throw unreadableFile(`cannot read the manifests in ${name}`, cause)
+  }
+}
+
+function deferFailure<Item>({ failures }: Search, path: string, read: () => Item[]): Item[] {
+  try {
+    return read()
+  } catch (cause) {
+    failures.set(
+      path,
+      cause instanceof KonorError ? cause : unreadableFile(`cannot read the manifests in ${path}`, cause),
+    )
+    return []
   }
 }
 
@@ -156,18 +179,21 @@ function filesIn(
   return names
     .filter(name => !LEFTOVER.test(name) && !NEVER_SEARCHED.has(name))
     .sort()
-    .flatMap(name => {
-      const path = join(directory, name)
-      const isForeign = isForeignFolder || OTHER_TOOL_FILES.test(name)
-      const found = statSync(path, {
-        throwIfNoEntry: (search.isPruning || MANIFEST.test(name)) && !isForeign,
-      })
-      if (found?.isDirectory() === true) return filesIn(path, search, [...within, real], isForeign)
-      if (found === undefined || !MANIFEST.test(name)) return []
-      if (isForeign && !(found.isFile() && found.size <= MANIFEST_BYTES_MAX && hasOurVersion(path))) return []
-      search.refuseEscape(path)
-      return [path]
-    })
+    .flatMap(name =>
+      deferFailure(search, join(directory, name), () => {
+        const path = join(directory, name)
+        const isForeign = isForeignFolder || OTHER_TOOL_FILES.test(name)
+        const found = statSync(path, {
+          throwIfNoEntry: (search.isPruning || MANIFEST.test(name)) && !isForeign,
+        })
+        if (found?.isDirectory() === true) return filesIn(path, search, [...within, real], isForeign)
+        if (found === undefined || !MANIFEST.test(name)) return []
+        if (isForeign && !(found.isFile() && found.size <= MANIFEST_BYTES_MAX && hasOurVersion(path)))
+          return []
+        search.refuseEscape(path)
+        return [path]
+      }),
+    )
 }
 
 function hasOurVersion(file: string): boolean {

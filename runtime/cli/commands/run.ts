@@ -21,6 +21,7 @@ interface RunOptions {
   readonly allowSecret?: readonly string[]
   readonly vaultTokenFile?: string
   readonly template?: readonly string[]
+  readonly folder?: readonly string[]
   readonly fileMode?: string
   readonly fileOwner?: string
   readonly onDrift?: string
@@ -137,6 +138,11 @@ function declareFileOptions(subcommand: CliCommand): CliCommand {
       repeated,
     )
     .option(
+      '--folder <prefix=path>',
+      'write each entry below PREFIX/ as a file in this folder, and remove the file with its entry (repeatable)',
+      repeated,
+    )
+    .option(
       '--template <source=dest>',
       'render a Liquid template to a file; SOURCE is a local file, or key:NAME for an entry (repeatable)',
       repeated,
@@ -230,8 +236,8 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
   }
   for (const hook of ['reload', 'verify', 'health'] as const)
     if (options[hook]?.trim() === '') refuse([hook], 'is empty: specify a shell command')
-  if (options.file === undefined && options.template === undefined)
-    refuse(['fileMode', 'fileOwner', 'onDrift'], 'needs --file or --template')
+  if ((options.file ?? options.template ?? options.folder) === undefined)
+    refuse(['fileMode', 'fileOwner', 'onDrift'], 'needs --file or --template, or --folder')
   if (options.scrape === undefined) refuse(['scrapeMetric'], 'needs --scrape')
   if (options.once) refuse(['onDrift'], 'cannot be combined with --once, which does not watch the files')
   if (options.once)

@@ -5,7 +5,7 @@ import { readlinkSync, realpathSync } from 'node:fs'
 import { KonorError, isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { reexecUnderInit } from '../../../agent/run/init-process.ts'
 import { OutputMask } from '../../../agent/run/output-mask.ts'
-import { deliveryOf, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
+import { deliveryOf, type FileSpec, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
 import { usesVault, withoutVaultToken } from '../../../agent/run/secrets/vault-token.ts'
 import { openSession } from '../session.ts'
 import { readServices, type DeclaredService } from './read-services.ts'
@@ -70,12 +70,19 @@ export async function runServices<Settings extends RunCommandOptions & { readonl
   const environmentOf = (settings: Settings): NodeJS.ProcessEnv =>
     hasToken && !usesVault(settings) ? withoutVaultToken(process.env) : process.env
   const outputMask = new OutputMask()
+  const files = new Map(services.map(([name, settings]) => [name, deliveryOf(settings).files]))
+  const filesBeside = (name: string): FileSpec[] =>
+    [...files].flatMap(([other, own]) => (other === name ? [] : own))
   return superviseServices(
     services.map(([name, settings]) => ({
       name,
       once: settings.once === true,
       stopSignal: deliveryOf(settings).stopSignal,
-      run: host => runner.start({ ...settings, outputMask, environment: environmentOf(settings) }, host),
+      run: host =>
+        runner.start(
+          { ...settings, outputMask, otherFiles: filesBeside(name), environment: environmentOf(settings) },
+          host,
+        ),
     })),
   )
 }
