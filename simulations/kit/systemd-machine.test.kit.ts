@@ -1,6 +1,6 @@
 // A Debian machine with systemd as PID 1. It runs under systemd-nspawn in the namespaces of `isolateNode`, so it has
 // no route to the host's network.
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ChildProgram } from './child-program.test.kit.ts'
 import { isolateNode } from './node-namespaces.test.kit.ts'
@@ -37,7 +37,11 @@ export function missingForSystemdMachine(): string | undefined {
 }
 
 /** Installs Debian with debootstrap and boots it. The machine sees `sharedFolder` read-only as `/mnt`. */
-export async function bootSystemdMachine(t: TeardownContext, sharedFolder: string): Promise<SystemdMachine> {
+export async function bootSystemdMachine(
+  t: TeardownContext,
+  sharedFolder: string,
+  packages: readonly string[] = [],
+): Promise<SystemdMachine> {
   const folder = tempDir(t)
   const root = join(folder, 'debian')
   // Private namespaces keep debootstrap's mounts and processes off the host, even if the test is killed.
@@ -45,11 +49,12 @@ export async function bootSystemdMachine(t: TeardownContext, sharedFolder: strin
   const debootstrap = [
     'debootstrap',
     '--variant=minbase',
-    '--include=systemd-sysv,dbus,procps',
+    `--include=${['systemd-sysv', 'dbus', 'procps', ...packages].join(',')}`,
     DEBIAN_RELEASE,
     root,
   ]
   await outputOf(t, 'unshare', [...unshare, ...debootstrap])
+  writeFileSync(join(root, 'etc/hosts'), '127.0.0.1 localhost\n')
 
   const [enter, ...prefix] = await isolateNode(t, folder)
   const nspawn = [

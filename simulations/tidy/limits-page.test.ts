@@ -30,6 +30,7 @@ const hours = (ms: number): string => `${ms / 3_600_000} h`
 /** The first two cells of the most important rows. */
 const ROWS: Readonly<Record<string, string>> = {
   'Keys per ConfigSet': count(manifest.ENTRIES_MAX),
+  'Files per [folder](../guides/develop/folders.md)': count(manifest.ENTRIES_MAX),
   'Keys per bundle': count(manifest.BUNDLE_KEYS_MAX),
   'Size of a ConfigSet or bundle': mebibytes(manifest.BUNDLE_BYTES_MAX),
   'Nesting depth of a value': count(manifest.VALUE_DEPTH_MAX),
