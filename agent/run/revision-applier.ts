@@ -106,6 +106,8 @@ export interface ApplierOptions {
   readonly isDev?: boolean | undefined
   readonly newFileMode?: number
   readonly check?: string | undefined
+  /** A trial is never a rollback or an undo, so it is checked even if its content ran before. */
+  readonly isTrial?: (activation: number) => boolean
   readonly reload?: string | undefined
   readonly verify?: string | undefined
   readonly monitor?: HealthMonitor | undefined
@@ -172,7 +174,7 @@ export class RevisionApplier {
   /** Resolves when the revision is applied. Throws the reason for rejecting it. */
   async apply(snapshot: Snapshot, target: Target): Promise<void> {
     const next = await this.render(snapshot)
-    const replaced = await this.#checkAndReplace(next, target)
+    const replaced = await this.#checkAndReplace(next, target, snapshot.activation)
     if (replaced === undefined) return
     this.#failedRestore = undefined
     try {
@@ -335,14 +337,18 @@ export class RevisionApplier {
   }
 
   /** Resolves with undefined, and leaves the files unchanged, if `konor run` starts to stop during the check. */
-  async #checkAndReplace(next: RenderedRevision, target: Target): Promise<ReplacedFiles | undefined> {
+  async #checkAndReplace(
+    next: RenderedRevision,
+    target: Target,
+    activation: number,
+  ): Promise<ReplacedFiles | undefined> {
     const { check: script, group = '', socket, clock } = this.#options
     const runRestore = (restore: () => Promise<void>): Promise<void> =>
       this.#runRestore('the previous files', restore)
     const replace = (): Promise<ReplacedFiles> =>
       this.#files.replace({ ...next, formerKeys: () => readFormerKeys(group, socket, clock) }, runRestore)
     const isReturn = await this.#history?.recordAttempt(this.#fingerprintsOf(next))
-    if (script === undefined || isReturn) return replace()
+    if (script === undefined || (isReturn && !this.#options.isTrial?.(activation))) return replace()
     const previousEnvironment = this.#lastGood && this.#contextOf(this.#lastGood).environment
     const check = { ...this.#contextOf(next), script, files: singleFiles(next.files), previousEnvironment }
     let replaced: ReplacedFiles | undefined

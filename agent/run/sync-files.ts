@@ -107,6 +107,7 @@ class FileSync {
         report: reason => this.#client?.reportHealth(reason === undefined, reason),
         warn: print,
       }),
+      isTrial: activation => this.#client?.markOf(activation)?.kind === 'trial',
       hasCommand: false,
       newFileMode: SHARED_FILE_MODE,
       environment: inheritedEnvironment(environment, options.cleanEnvironment),

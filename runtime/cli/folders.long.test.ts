@@ -82,3 +82,22 @@ test('konor dev follows added and removed files', async t => {
   await has('renamed', 'a\n')
   t.deepEqual(fs.readdirSync(etc).sort(), ['own', 'region', 'renamed'])
 })
+
+test('a failing check refuses an ordinary change to earlier content, but not an undo', async t => {
+  const { git, etc, has, run } = folders(t)
+  const { home, up, agent, konor } = await startCluster(t)
+  const policy = manifests('Policy baked { uses: gradual, with: { waves: [100%], bake: 1s } }')
+  fs.writeFileSync(join(git, 'policy.yaml'), policy)
+  fs.writeFileSync(join(git, 'web.yaml'), MANIFEST.replace('strong', 'baked'))
+  await up()
+  await konor(['apply', '-f', git, '--wait'])
+  await agent('n1', (await konor(['token', 'create', 'web'])).out.trim())
+  const flags = ['--socket', join(home, 'n1.sock'), '--check', `test -e ${etc}/own`]
+  spawnKonor(t, [...run, ...flags], { env: { XDG_STATE_HOME: home } })
+  await has('region', 'any')
+  t.like(await konor(['config', 'set', '/web', 'web/region=us', '--wait']), { code: 0 })
+  fs.rmSync(join(etc, 'own'))
+  t.like(await konor(['config', 'set', '/web', 'web/region=any', '--wait']), { code: 8 })
+  t.like(await konor(['rollout', 'undo', 'web', '--to', '1', '--wait']), { code: 0 })
+  await has('region', 'any')
+})

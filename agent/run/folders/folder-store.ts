@@ -151,7 +151,7 @@ export class FolderStore {
 
   /** A folder that cannot be removed, usually because it has other files, does no harm. */
   async #removeEmpty(folders: readonly string[]): Promise<void> {
-    for (const name of folders.toSorted().reverse())
+    for (const name of folders.toSorted().toReversed())
       await inFolder(this.#root, dirname(name), held => rmdir(join(held, basename(name)))).catch(
         () => undefined,
       )
