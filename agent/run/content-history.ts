@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import { makeStateFolder, statePath } from './run-state.ts'
 import { writeFiles } from './write-files.ts'
 
@@ -27,11 +28,15 @@ export class ContentHistory {
     this.#warn = warn
   }
 
-  /** Resolves with whether the service returns to content that it ran before. A restart with the same is no return. */
-  async recordAttempt(fingerprints: readonly string[]): Promise<boolean> {
+  /**
+   * Resolves with whether this may be a rollback or an undo to content that ran before. A trial is neither. An unmarked
+   * revision counts unless it has the current content, as at a restart.
+   */
+  async recordAttempt(fingerprints: readonly string[], kind: RevisionMark['kind']): Promise<boolean> {
     const { applied, current } = await this.#load()
     await this.#save({ applied, current: current.filter(one => fingerprints.includes(one)) })
-    return fingerprints.some(one => applied.includes(one) && !current.includes(one))
+    if (kind === 'trial') return false
+    return fingerprints.some(one => applied.includes(one) && (kind === 'immediate' || !current.includes(one)))
   }
 
   async recordApplied(fingerprints: readonly string[]): Promise<void> {

@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
+import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
@@ -106,8 +107,7 @@ export interface ApplierOptions {
   readonly isDev?: boolean | undefined
   readonly newFileMode?: number
   readonly check?: string | undefined
-  /** A trial is never a rollback or an undo, so it is checked even if its content ran before. */
-  readonly isTrial?: (activation: number) => boolean
+  readonly kindOf?: (activation: number) => RevisionMark['kind']
   readonly reload?: string | undefined
   readonly verify?: string | undefined
   readonly monitor?: HealthMonitor | undefined
@@ -189,7 +189,7 @@ export class RevisionApplier {
       if ((target.settles && !isAdopted) || (verify ?? monitor) !== undefined)
         await this.#settle(next, target)
       await this.#checkHealth(next, target)
-      await this.#recordGood(next)
+      await this.#recordGood(next, target)
     } catch (thrown) {
       if (isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code)) await this.#restore(next, replaced, target)
       throw thrown
@@ -204,12 +204,16 @@ export class RevisionApplier {
       this.#setWritten(current)
     await this.#settle(current, target)
     await this.#checkHealth(current, target)
-    await this.#recordGood(current)
+    await this.#recordGood(current, target)
   }
 
-  async #recordGood(revision: RenderedRevision): Promise<void> {
+  async #recordGood(revision: RenderedRevision, target: Target): Promise<void> {
+    if (this.#history !== undefined && !this.#isEnding) {
+      await this.#history.recordApplied(this.#fingerprintsOf(revision))
+      // The process may have crashed during that write.
+      if (target.settles) await target.watch(0)
+    }
     this.#lastGood = revision
-    if (!this.#isEnding) await this.#history?.recordApplied(this.#fingerprintsOf(revision))
   }
 
   /**
@@ -342,13 +346,13 @@ export class RevisionApplier {
     target: Target,
     activation: number,
   ): Promise<ReplacedFiles | undefined> {
-    const { check: script, group = '', socket, clock } = this.#options
+    const { check: script, group = '', socket, clock, kindOf } = this.#options
     const runRestore = (restore: () => Promise<void>): Promise<void> =>
       this.#runRestore('the previous files', restore)
     const replace = (): Promise<ReplacedFiles> =>
       this.#files.replace({ ...next, formerKeys: () => readFormerKeys(group, socket, clock) }, runRestore)
-    const isReturn = await this.#history?.recordAttempt(this.#fingerprintsOf(next))
-    if (script === undefined || (isReturn && !this.#options.isTrial?.(activation))) return replace()
+    const isReturn = await this.#history?.recordAttempt(this.#fingerprintsOf(next), kindOf?.(activation))
+    if (script === undefined || isReturn) return replace()
     const previousEnvironment = this.#lastGood && this.#contextOf(this.#lastGood).environment
     const check = { ...this.#contextOf(next), script, files: singleFiles(next.files), previousEnvironment }
     let replaced: ReplacedFiles | undefined

@@ -232,7 +232,7 @@ export function parseFileSpec(text: string): EntriesFileSpec {
   return { path: text, format: formatOfFile(text) }
 }
 
-/** Whether `=` is part of a path: `./env=prod/app.json`, or in `data/env=prod/app.json` if that folder exists. */
+/** Whether `=` is part of a path: `./env=prod/app.json`, or `data/env=prod/app.json` if that folder exists. */
 function isOnePath(before: string, after: string): boolean {
   const isExplicit = (path: string): boolean => /^\.{0,2}\//.test(path)
   if (isExplicit(before)) return true

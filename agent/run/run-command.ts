@@ -107,7 +107,7 @@ class CommandRun {
       ...this.#delivery,
       environment: this.#reports ? { ...environment, KONOR_REPORT: this.#reports.path } : environment,
       clock: this.#clock,
-      isTrial: activation => this.#client?.markOf(activation)?.kind === 'trial',
+      kindOf: activation => this.#client?.markOf(activation)?.kind,
       onEnded: exit => void this.#onExit(exit, this.#isResponding),
       onStopped: killed => this.#reportKill(killed),
       drift: { signal: this.#shutdown.signal, report: paths => this.#client?.drifted(paths) },

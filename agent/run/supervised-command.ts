@@ -24,7 +24,7 @@ export interface SupervisedCommandOptions
   extends
     Delivery,
     Pick<ApplierOptions, 'group' | 'socket' | 'monitor' | 'outputMask' | 'resolve' | 'isDev'>,
-    Pick<ApplierOptions, 'secrets' | 'otherFiles' | 'isTrial'>,
+    Pick<ApplierOptions, 'secrets' | 'otherFiles' | 'kindOf'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   readonly onDrift?: string | undefined

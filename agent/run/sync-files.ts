@@ -107,7 +107,7 @@ class FileSync {
         report: reason => this.#client?.reportHealth(reason === undefined, reason),
         warn: print,
       }),
-      isTrial: activation => this.#client?.markOf(activation)?.kind === 'trial',
+      kindOf: activation => this.#client?.markOf(activation)?.kind,
       hasCommand: false,
       newFileMode: SHARED_FILE_MODE,
       environment: inheritedEnvironment(environment, options.cleanEnvironment),
