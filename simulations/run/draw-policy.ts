@@ -127,10 +127,10 @@ function drawPacing(random: SeededRandom, has: HasFeature): Options {
     ...someOf(random, {
       silenceTimeout: ['9s', '0s'],
       watchRequests: [true, false],
-      onRefusals: ['warn', 'rollback'],
       skipEmptyWaves: [true, false],
       promote: has('promotion') ? ['manual', 'manual', 'once', 'once'] : ['automatic'],
     }),
+    ...someOf(random.fork('refusals'), { onRefusals: ['warn', 'rollback'] }),
     ...(has('windows') && random.pick([{}, ...CLOSED_CALENDARS])),
   }
 }

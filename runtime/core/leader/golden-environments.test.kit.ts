@@ -75,3 +75,31 @@ export async function recordLinkFaults(core: TestCore): Promise<void> {
   for (const fault of ['lost', null])
     await core.submit(SYSTEM, 'link-faults', { changes: [{ node: 'n1', fault }] })
 }
+
+/** Records a kept edit, and batches in both groups. One job leaves its batch. It needs the groups of `recordStops`. */
+export async function recordBatches(core: TestCore): Promise<void> {
+  const writes = writesOf(core)
+  const apply = async (group: string, node: string): Promise<void> => {
+    await core.quiet()
+    await core.applied(group, core.group(group).lastRevision, node)
+    await core.quiet()
+  }
+  const merge = (entries: string, keepEdits: boolean) =>
+    writes.apply(
+      [{ file: 'stop.yaml', text: manifests(`ConfigSet /stop { entries: { a: 3, b: 1, ${entries} } }`) }],
+      { keepEdits },
+      ROOT,
+    )
+  await core.joinAs(ROOT, 'stop-prod', 'p1')
+  await merge('d: 1', false)
+  await writes.changeEntries({ path: '/stop', set: { e: 1 }, remove: [] }, ROOT)
+  const { id } = await merge('d: 1, f: 1', true)
+  for (let rollout = 0; rollout < 2; rollout++) await apply('stop-staging', 's1')
+  await writes.freeze(ROOT)
+  for (let job = 0; job < 3; job++) await writes.skipWait('stop-prod', ROOT, false)
+  await writes.thaw(ROOT)
+  await core.quiet()
+  await writes.cancelJob(id, 'stop-after-current', ROOT)
+  await apply('stop-prod', 'p1')
+  if (core.group('stop-prod').committed?.carries?.length !== 1) throw new Error('the batch did not commit')
+}

@@ -15,7 +15,12 @@ import { ADMIN, declare, SYSTEM, TestCore } from './core.test.kit.ts'
 import { recordApprovals, recordHistory, recordUsers, recordRequests } from './golden-requests.test.kit.ts'
 import { prepareApply, prepareEntries } from './prepare/prepare-apply.ts'
 import { runDeliveryScenario } from '../../platform/deployments/controllers/delivery-scenario.test.kit.ts'
-import { recordEnvironments, recordLinkFaults, recordStops } from './golden-environments.test.kit.ts'
+import {
+  recordBatches,
+  recordEnvironments,
+  recordLinkFaults,
+  recordStops,
+} from './golden-environments.test.kit.ts'
 import {
   runAdoptionScenario,
   runDriftCheckScenario,
@@ -372,6 +377,7 @@ async function generateJournal(): Promise<string> {
   await runDeliveryScenario(core)
   await recordEnvironments(core)
   await recordStops(core)
+  await recordBatches(core)
   await recordLostNodes(core)
   await recordLivingFleet(core)
   // By now, only the `leads` team may change that group.

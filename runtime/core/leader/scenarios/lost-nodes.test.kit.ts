@@ -1,4 +1,4 @@
-import { rolloutAddress } from '../../../../actors/domain/addresses.ts'
+import { policyRunAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { watchRollouts } from '../../../monitoring/health/watch-rollouts.ts'
 import { desiredStateOf } from '../../../server/central/link-host/desired-state.ts'
@@ -233,6 +233,10 @@ async function recordGuarded(fleet: TestFleet): Promise<void> {
     await fleet.bake()
   }
   await fleet.wait(MINUTE_MS)
+  const { group, revision } = fleet.rollout
+  const { requestsSeq } = contextOf(core.record(policyRunAddress(group, revision)))
+  const result = { isSuspect: true, finding: 'as told' }
+  await core.submit(SYSTEM, 'request-verdict', { group, revision, requestsSeq, hasFailed: false, result })
   core.verdict = 'failed'
   await fleet.control('resume')
   Object.assign(core, { verdict: 'passed', checkFields: {} })
