@@ -1,20 +1,17 @@
 import { EventEmitter } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import '../../simulations/kit/state-home.test.kit.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import type { SocketServerOptions } from '../socket/socket-server.ts'
 import { type ServedGroups, serveGroups } from '../socket/serve-groups.test.kit.ts'
 import type { RunCommandOptions } from './run-command-options.ts'
 import { runCommand } from './run-command.ts'
-
-const stateHome = mkdtempSync(join(tmpdir(), 'konor-state-'))
-process.env['XDG_STATE_HOME'] = stateHome
-process.once('exit', () => rmSync(stateHome, { recursive: true, force: true }))
 
 /** An in-process `konor run`. The test sends its signals and reads the file that the command writes. */
 export interface Run extends ServedGroups {

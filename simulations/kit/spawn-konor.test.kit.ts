@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { type ChildOptions, ChildProgram } from './child-program.test.kit.ts'
+import './state-home.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 import { journalVariables } from './test-journal.test.kit.ts'
 
@@ -54,7 +55,14 @@ export async function runKonor(
   options: RunOptions = {},
 ): Promise<RunResult> {
   const path = process.env['PATH'] ?? ''
-  const env = { PATH: path, HOME: home, NO_COLOR: '1', KONOR_GOSSIP: '127.0.0.1:0', ...options.env }
+  const env = {
+    PATH: path,
+    HOME: home,
+    XDG_STATE_HOME: process.env['XDG_STATE_HOME'],
+    NO_COLOR: '1',
+    KONOR_GOSSIP: '127.0.0.1:0',
+    ...options.env,
+  }
   const child = spawn(process.execPath, [KONOR_MAIN, ...args], { cwd: options.cwd ?? home, env })
   const captured = { out: '', err: '' }
   child.stdout.setEncoding('utf8').on('data', (text: string) => (captured.out += text))
