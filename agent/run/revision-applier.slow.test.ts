@@ -4,11 +4,14 @@ import { existsSync, readFileSync, readlinkSync, rmdirSync, writeFileSync } from
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import test, { type ExecutionContext } from 'ava'
+import ava, { type ExecutionContext } from 'ava'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { outcomes, lenientClock, setupRun, SERVICE, until } from './command-run.test.kit.ts'
 import { syncFiles, type SyncFilesOptions } from './sync-files.ts'
+
+// These tests start many hooks from one event loop. If they overlap, each timeout has to cover the work of all.
+const test = ava.serial
 
 /** Shortens the pause before a failed reload or verification is repeated. */
 const eagerClock: Clock = {
@@ -103,6 +106,12 @@ test('a broken check blocks new content, but no return to earlier content, also 
   await start('good', 2)
   t.is(readFileSync(file, 'utf8'), 'good')
   await t.throwsAsync(start('good', 3), { code: 'KONOR_RUN_CHECK_FAILED' })
+})
+
+test('earlier files are checked if the reload command receives a new variable', async t => {
+  const { change } = await reloading(t, { reload: 'true', check: '! env | grep -q =unusable' })
+  t.is(await change('better'), 'ok')
+  t.is(await change('good', { port: 'unusable' }), 'rejected the check exited 1')
 })
 
 test('a verification is retried within the settle time', async t => {

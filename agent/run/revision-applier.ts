@@ -223,7 +223,8 @@ export class RevisionApplier {
   #fingerprintsOf({ values, variables, files }: RenderedRevision): string[] {
     const { hasCommand, check, reload } = this.#options
     const words = new Set([check, reload].join(' ').split(/\W/))
-    const used = Object.keys(variables).filter(name => hasCommand || files.length === 0 || words.has(name))
+    const reloadReadsAll = reload !== undefined && !this.#options.files.some(selectsEntries)
+    const used = Object.keys(variables).filter(name => hasCommand || reloadReadsAll || words.has(name))
     const inputs = Object.keys(values)
       .sort()
       .map(key => [key, values[key]])
