@@ -60,6 +60,12 @@ test('layers, diffs, edits, sealing and undos work for one file, and a folder ca
   await write('config', 'set', '/web', 'web/own=managed')
   await write('config', 'rm', '/web', 'web/own')
   t.false(fs.existsSync(join(etc, 'own')), 'a removal is no undo')
+  await write('job', 'undo', await write('config', 'set', '/web', 'web/own=again'))
+  t.false(fs.existsSync(join(etc, 'own')), 'an undo returns to the removal')
+  fs.writeFileSync(join(etc, 'own'), 'reinstalled')
+  await write('job', 'undo', await write('config', 'set', '/web', 'web/own=once more'))
+  t.is(fs.readFileSync(join(etc, 'own'), 'utf8'), 'reinstalled')
+  fs.rmSync(join(etc, 'own'))
 
   fs.writeFileSync(join(git, 'web/main'), 'a\nadded\n')
   t.regex((await konor(['diff', '-f', git, '--keep-edits'])).out, /web\/main[^]*\+ ?added/)

@@ -13,6 +13,7 @@ import {
   type FileRecord,
   type FolderChange,
   namesFingerprint,
+  type Original,
   planFolder,
   type WantedFile,
 } from './plan-folder.ts'
@@ -89,7 +90,7 @@ export class ManagedFolder {
       // A full list was cut off, most likely within the change that also dropped this key.
       const drop = drops.find(one => one.key === key) ?? drops[FORMER_KEYS_MAX - 1]
       const isUndo = drop
-        ? drop.undoneTo !== undefined || drop.revision < original.revision
+        ? returnsToOriginal(drop, original)
         : revision < original.revision || fingerprint === original.namesBefore
       if (!isUndo) continue
       if ('target' in original) restored.set(name, { kind: 'link', target: original.target })
@@ -134,6 +135,12 @@ export class ManagedFolder {
         isKonorError(thrown) ? Promise.reject(thrown) : failureOf(this.#spec.path)(thrown),
       )
   }
+}
+
+/** Whether the key has returned to a state in which the node had the original. */
+function returnsToOriginal(drop: FormerKey, original: Original): boolean {
+  if (drop.undoneTo !== undefined) return drop.undoneTo < (original.removedIn ?? Infinity)
+  return (drop.removedIn ?? drop.revision) < original.revision
 }
 
 function hasSameBytes(one: Content | undefined, other: Content | undefined): boolean {

@@ -19,6 +19,8 @@ export type Original = (
   readonly revision: number
   /** The fingerprint of the folder's names before that revision. */
   readonly namesBefore: string
+  /** The first revision that removed the entry since. Central forgets old removals. */
+  readonly removedIn?: number
 }
 
 export interface FileRecord {
@@ -75,8 +77,9 @@ export function planFolder(inputs: FolderInputs): FolderChange {
     const isManaged = record !== undefined && !record.isRemoved
     const original = existing === undefined || isManaged ? record?.original : save(name, existing)
     const fresh = newFileAccess(tree, name, isSecret)
-    // A file that was there first keeps the mode that its administrator chose.
-    const resetsMode = record?.isSecret === !isSecret && !(original && 'saved' in original)
+    // A file that was there first keeps the mode that its administrator chose, until it is removed.
+    const isAdopted = original !== undefined && 'saved' in original && (isManaged || existing !== undefined)
+    const resetsMode = record?.isSecret === !isSecret && !isAdopted
     const own = existing?.kind === 'file' ? existing.access : record?.access
     const access = { ...(own ?? fresh), ...(resetsMode && { mode: fresh.mode }), ...spec.access }
     contents.set(name, { kind: 'file', bytes: Buffer.from(text), access })
@@ -84,7 +87,8 @@ export function planFolder(inputs: FolderInputs): FolderChange {
   })
   const removed = [...records.values()].flatMap((record): FileRecord[] => {
     if (record.isRemoved) return [record]
-    const { name, isSecret, original } = record
+    const { name, isSecret } = record
+    const original = record.original && { removedIn: revision, ...record.original }
     const existing = tree.get(name)
     // Another option may write this path by now.
     if ([...parentsOf(name), name].some(one => spec.otherPaths?.includes(join(spec.path, one)))) return []
@@ -92,7 +96,7 @@ export function planFolder(inputs: FolderInputs): FolderChange {
     const access = existing?.kind === 'file' ? existing.access : record.access
     const isOrdinary =
       original === undefined && isDeepStrictEqual(access, newFileAccess(tree, name, isSecret))
-    return restored.has(name) || isOrdinary ? [] : [{ ...record, access, isRemoved: true }]
+    return restored.has(name) || isOrdinary ? [] : [{ ...record, original, access, isRemoved: true }]
   })
   refuseClashes(inputs, contents)
   return {

@@ -13,6 +13,8 @@ export type FormerKey = {
   readonly revision: Revision
   /** Set if an undo or rollback returned the key to this revision, before the group had it. Absent for a removal. */
   readonly undoneTo?: Revision
+  /** Set if an undo returned the key to its removal in this earlier revision. */
+  readonly removedIn?: Revision
 }
 
 export interface FormerKeysQuery {

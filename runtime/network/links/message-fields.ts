@@ -436,6 +436,7 @@ export function decodeFormerKeysAnswer(fields: MessageFields): FormerKeysAnswer 
     wasSealed: one.boolean('wasSealed'),
     revision: one.integer('revision'),
     ...(one.has('undoneTo') && { undoneTo: one.integer('undoneTo') }),
+    ...(one.has('removedIn') && { removedIn: one.integer('removedIn') }),
   }))
   return { ...decodeFormerKeysQuery(fields), t: 'former-keys', keys }
 }

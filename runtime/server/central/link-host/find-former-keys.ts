@@ -29,7 +29,7 @@ export async function findFormerKeys(
     .filter(one => one.revision <= query.revision)
     .filter(one => (readBytes += bundleFor(one, labels).sizeBytes) <= READ_BYTES_MAX)
     .toReversed()
-  const drops = new Map<string, readonly Pick<FormerKey, 'revision' | 'undoneTo'>[]>()
+  const drops = new Map<string, readonly Omit<FormerKey, 'key' | 'wasSealed'>[]>()
   const sealed = new Set<string>()
   let held = new Set<string>()
   for (const one of revisions) {
@@ -51,7 +51,8 @@ export async function findFormerKeys(
       // An undo can also return a key to an earlier removal.
       const restored = earlier.findLast(drop => drop.revision <= (target ?? 0))
       const undoneTo = restored === undefined ? target : restored.undoneTo
-      drops.set(key, [...earlier, { revision, ...(undoneTo !== undefined && { undoneTo }) }])
+      const removal = restored && { removedIn: restored.removedIn ?? restored.revision }
+      drops.set(key, [...earlier, { revision, ...(undoneTo === undefined ? removal : { undoneTo }) }])
     }
     for (const key of keys) if (isSealed(entries[key])) sealed.add(key)
     held = keys
