@@ -5,13 +5,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
-import '../../simulations/kit/state-home.test.kit.ts'
+import { temporaryStateHome } from '../../simulations/kit/state-home.test.kit.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import type { SocketServerOptions } from '../socket/socket-server.ts'
 import { type ServedGroups, serveGroups } from '../socket/serve-groups.test.kit.ts'
 import type { RunCommandOptions } from './run-command-options.ts'
 import { runCommand } from './run-command.ts'
+
+process.env['XDG_STATE_HOME'] = temporaryStateHome()
 
 /** An in-process `konor run`. The test sends its signals and reads the file that the command writes. */
 export interface Run extends ServedGroups {

@@ -3,7 +3,7 @@ import os from 'node:os'
 import test from 'ava'
 import { statePath } from './run-state.ts'
 
-test('a user without a home directory is told to set XDG_STATE_HOME', t => {
+test('the error for a user without a home directory names XDG_STATE_HOME', t => {
   const [{ homedir }, { geteuid }] = [os, process]
   t.teardown(() => {
     os.homedir = homedir

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
 import { type ChildOptions, ChildProgram } from './child-program.test.kit.ts'
-import './state-home.test.kit.ts'
+import { temporaryStateHome } from './state-home.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 import { journalVariables } from './test-journal.test.kit.ts'
 
@@ -30,6 +30,7 @@ export function spawnKonor(
     ...QUICK_START,
     NO_COLOR: '1',
     KONOR_GOSSIP: '127.0.0.1:0',
+    XDG_STATE_HOME: temporaryStateHome(),
     ...journal,
     ...options.env,
   }
@@ -58,7 +59,7 @@ export async function runKonor(
   const env = {
     PATH: path,
     HOME: home,
-    XDG_STATE_HOME: process.env['XDG_STATE_HOME'],
+    XDG_STATE_HOME: temporaryStateHome(),
     NO_COLOR: '1',
     KONOR_GOSSIP: '127.0.0.1:0',
     ...options.env,

@@ -3,8 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import type { FormerKey } from '../../../runtime/network/links/former-keys.ts'
-import '../../../simulations/kit/state-home.test.kit.ts'
+import { temporaryStateHome } from '../../../simulations/kit/state-home.test.kit.ts'
 import { ManagedFolder } from './managed-folder.ts'
+
+process.env['XDG_STATE_HOME'] = temporaryStateHome()
 
 /** Revision 1 replaces a public file, and revision 2 removes it. */
 async function afterRemoval(t: ExecutionContext) {
