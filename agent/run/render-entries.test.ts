@@ -124,7 +124,8 @@ test('a single entry is written verbatim, and a map retains its key order', t =>
   t.throws(() => given('other=/x'), { code: 'KONOR_SOCKET_KEY_UNKNOWN' })
   for (const path of ['/etc/up.yml', 'rules/up.yml'])
     t.deepEqual(parseFileSpec(`rules/up.yml=${path}`), { key: 'rules/up.yml', path })
-  t.deepEqual(parseFileSpec('/data/a=b/x.json'), { path: '/data/a=b/x.json', format: 'json' })
+  for (const path of ['/data/a=b/x.json', 'data/a=b/x.json'])
+    t.deepEqual(parseFileSpec(path), { path, format: 'json' })
 })
 
 test('the extension chooses the format', t => {

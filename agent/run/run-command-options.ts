@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs'
 import { constants } from 'node:os'
 import { basename, extname, join, resolve } from 'node:path'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
@@ -232,11 +231,11 @@ export function parseFileSpec(text: string): EntriesFileSpec {
   return { path: text, format: formatOfFile(text) }
 }
 
-/** Whether `=` is part of a path: `./env=prod/app.json`, or `data/env=prod/app.json` if that folder exists. */
+/** Whether `=` is part of a path, as in `data/env=prod/app.json`. In `rules/up.yml=up.yml`, it follows a key. */
 function isOnePath(before: string, after: string): boolean {
   const isExplicit = (path: string): boolean => /^\.{0,2}\//.test(path)
   if (isExplicit(before)) return true
-  return before.includes('/') && !isExplicit(after) && existsSync(`${before}=${after.split('/')[0]}`)
+  return before.includes('/') && !isExplicit(after) && extname(before) === '' && formatOf(after) !== undefined
 }
 
 /** Returns the format for a path's extension. Throws `KONOR_RUN_USAGE` for an unknown one. */

@@ -80,6 +80,7 @@ test('a folder yields its files and inner links, names what it skips, and contai
     'config/web/rules.yaml': nested,
     'config/web/empty.json': '',
     'config/web/.swap': 'x',
+    'config/web/site~': 'x',
   })
   mkdirSync(join(root, 'config/web/conf.d'))
   const links = { inner: 'sites/my shop', 'out.yaml': '../../outside.yaml', 'broken.yml': 'x', all: 'sites' }
@@ -103,7 +104,7 @@ test('a folder yields its files and inner links, names what it skips, and contai
   )
   t.deepEqual(
     notes.map(note => /web\/(.*), because/.exec(note)?.[1]),
-    ['.swap', 'all', 'broken.yml', 'out.yaml'],
+    ['.swap', 'all', 'broken.yml', 'out.yaml', 'site~'],
   )
 })
 

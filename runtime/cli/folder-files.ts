@@ -19,6 +19,7 @@ export function listFolder(folder: string, allowed: ManifestFolders, note: (text
       const name = parent + entry.name
       const path = join(folder, name)
       if (entry.name.startsWith('.')) note(`skipped ${path}, because it is hidden`)
+      else if (/~$|^#.*#$/.test(entry.name)) note(`skipped ${path}, because it is an editor's backup`)
       else if (entry.isDirectory()) visit(`${name}/`)
       else if (
         entry.isSymbolicLink() &&

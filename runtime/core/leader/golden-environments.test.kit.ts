@@ -90,6 +90,8 @@ export async function recordBatches(core: TestCore): Promise<void> {
       { keepEdits },
       ROOT,
     )
+  // Job IDs have the time and a seeded part, which would otherwise repeat.
+  core.clock.advanceBy(1)
   await core.joinAs(ROOT, 'stop-prod', 'p1')
   await merge('d: 1', false)
   await writes.changeEntries({ path: '/stop', set: { e: 1 }, remove: [] }, ROOT)
