@@ -11,7 +11,6 @@ import { isLive } from './pod-failures.ts'
 import { outdatedIn, uses } from './references.ts'
 import { RolloutCheckpoint } from './rollout-checkpoint.ts'
 import { StoredCopies } from './stored-copies.ts'
-import { UndoHistory } from './undo-history.ts'
 import { LAGGING, WorkloadUpdates } from './workload-updates.ts'
 import { WorkloadVerdicts } from './workload-verdicts.ts'
 import type { FormerKey } from '../../runtime/network/links/former-keys.ts'
@@ -39,7 +38,6 @@ export class BindingSync {
   readonly #namespace: NamespaceApi
   readonly #copies: StoredCopies
   readonly #admission: Admission
-  readonly #history: UndoHistory
   readonly #updates: WorkloadUpdates
   readonly #verdicts: WorkloadVerdicts
   /** A pass that fails after its verdict must not lose them. */
@@ -57,7 +55,6 @@ export class BindingSync {
     for (const name of [binding.configMap, binding.secret ?? []].flat()) originals.set(name, this.#lineage)
     this.#verdicts = new WorkloadVerdicts(originals, this.#namespace, ports)
     this.#admission = new Admission(binding, this.#namespace, ports)
-    this.#history = new UndoHistory(this.#namespace, ports)
     this.#updates = new WorkloadUpdates(this.#namespace, ports)
   }
 
@@ -124,7 +121,6 @@ export class BindingSync {
     if (admission.state === 'lagging' && !workloads.every(isCurrent))
       blockers = blockers.filter(({ isFinal }) => isFinal)
     blockers.unshift(...(await this.#updates.pointAtCopies(workloads, copies, targets, admission.state)))
-    if (hasPolicy) await this.#history.trim(workloads.filter(isCurrent), pods)
     if (blockers.length === 0 && admission.state !== 'lagging') await this.#copies.prune(unnamed, copies, all)
 
     const { revision } = snapshot

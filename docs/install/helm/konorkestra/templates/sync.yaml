@@ -38,7 +38,6 @@ rules:
   {{- end }}
   {{- if $sync.admission }}
   - { apiGroups: [batch], resources: [jobs, cronjobs], verbs: [list] }
-  - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [delete] }
   {{- end }}
   - { apiGroups: [""], resources: [serviceaccounts], verbs: [patch], resourceNames: {{ toJson $parameters }} }
   # RBAC cannot limit these verbs to the names of the copies.
