@@ -27,6 +27,7 @@ const TESTS = [
   ],
   ['argocd', 'simulations/end-to-end/argocd'],
   ['kube-sync', 'agent/kube-sync/kube-sync'],
+  ['kube-sync', 'agent/kube-sync/canary', 'a full quota*'],
   ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
   ['guarded', 'simulations/end-to-end/failed-requests'],

@@ -201,7 +201,7 @@ export const gradual: PolicyDefinition = {
       },
       guarding: {
         ...judgingRequests(PROMOTE, {}),
-        description: 'this wave is baking, and its failed requests are being counted',
+        description: 'this wave is baking, and is judged by any requests that its processes count',
         after: { bake: 'rebaking' },
       },
       rebaking: rebaking('up', PROMOTE),

@@ -46,6 +46,10 @@ export type ProcessState = 'running' | 'gone' | 'refused' | 'stale'
 export const REQUEST_COUNTING = ['counted', 'idle', 'uncounted', 'unsupported'] as const
 export type RequestCounting = (typeof REQUEST_COUNTING)[number]
 
+/** `ready`: the process judges the requests of trials itself. `judged`: it has done so for the active candidate. */
+export const CANARY_STATES = ['ready', 'judged'] as const
+export type CanaryState = (typeof CANARY_STATES)[number]
+
 /** One process instance, as seen by its agent. */
 export interface ProcessReport {
   readonly process: string
@@ -85,6 +89,7 @@ export interface ProcessReport {
   readonly hung?: true
   /** Set in a group with `watchRequests`. Every instance of the name has the same value. Older agents omit it. */
   readonly requests?: RequestCounting
+  readonly canary?: CanaryState
   /** The agent has flagged the process name: since this change, its requests are clearly worse than before. */
   readonly failingSince?: Revision
   /** The process needs minutes to apply a revision, so its node gets a longer apply timeout. */

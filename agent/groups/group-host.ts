@@ -293,7 +293,10 @@ export class GroupHost implements GroupService {
     })
   }
 
-  status(registration: Registration, { state, said, unhealthy, drifted, blocked }: ProgramStatus): void {
+  status(
+    registration: Registration,
+    { state, said, unhealthy, drifted, blocked, canary }: ProgramStatus,
+  ): void {
     const status = {
       state,
       said: said && this.#runtimes.withoutSecrets(said),
@@ -301,6 +304,7 @@ export class GroupHost implements GroupService {
         unhealthy: this.#runtimes.withoutSecrets(unhealthy) || 'no reason given',
       }),
       ...(drifted && { drifted }),
+      ...(canary && { canary }),
       ...(blocked && { blocked }),
     }
     this.#runtimes.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })

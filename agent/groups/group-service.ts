@@ -1,4 +1,5 @@
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
+import type { CanaryState } from '../../actors/domain/report.ts'
 import type { CountedRequests } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
@@ -60,6 +61,7 @@ export interface ProgramStatus {
   readonly unhealthy?: string | undefined
   /** It waits for something other than its configuration, so a missed deadline would prove nothing. */
   readonly blocked?: true
+  readonly canary?: CanaryState
   /** The paths of its managed files that another writer changed. Never empty. */
   readonly drifted?: readonly string[] | undefined
 }

@@ -346,6 +346,7 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
     sinceMs: Math.trunc(sinceMs),
     ...health,
     ...drift,
+    ...(status?.canary && { canary: status.canary }),
     ...(one.state !== 'gone' && one.restartRequired && { restartRequired: one.restartRequired }),
     ...traitsOf(one),
   }

@@ -2,26 +2,26 @@
 
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import type { Binding, Copy } from './copies.ts'
-import { referencesIn, uses } from './references.ts'
+import { holderAt, idOf, referencesTo, uses } from './references.ts'
 
 const CURRENT = 'konorkestra/current.'
 const COMMITTED = 'konorkestra/committed.'
 /** A parameter has eight lists of keys, and Kubernetes allows 256 KiB of annotations. */
 const KEYS_LENGTH_MAX = 30_000
+/** A workload that does not fit moves to the current copy at its next deploy. */
+const KEPT_LENGTH_MAX = 5_000
 
 export type Settings = Readonly<Record<string, string>>
 
 /** Describes one copy. `isStored` is false if the original takes its place. */
 export function settingsOf(copy: Copy, isStored: boolean, workloads: readonly KubeObject[]): Settings {
   const { kind, content, passed, withheld = [] } = copy
-  if (!isStored) return { [kind]: copy.original }
-  const referencesTo = (name: string, object: unknown) =>
-    referencesIn(object).filter(one => one.kind === kind && one.name === name)
+  if (!isStored) return { [kind]: copy.original, ...keptSetting(copy, workloads) }
   const copied = new Set(Object.keys({ ...content.data, ...content.binaryData }))
   const keys = [...copied, ...withheld].sort().join()
   const except = workloads
-    .filter(one => copy.equalsOriginal && referencesTo(copy.original, one).length > 0)
-    .map(one => `${one.kind}/${one.metadata.name}`)
+    .filter(one => copy.equalsOriginal && referencesTo(copy, one).some(({ name }) => name === copy.original))
+    .map(idOf)
   return {
     [kind]: copy.name,
     ...(keys.length <= KEYS_LENGTH_MAX && {
@@ -33,7 +33,24 @@ export function settingsOf(copy: Copy, isStored: boolean, workloads: readonly Ku
     }),
     ...(withheld.length === 0 && { [`${kind}.complete`]: 'true' }),
     ...(except.length > 0 && { [`${kind}.except`]: except.join() }),
+    ...keptSetting(copy, workloads),
   }
+}
+
+/** Lists the keys too, so that a deploy that reads another key gets the current copy. */
+function keptSetting(copy: Copy, workloads: readonly KubeObject[]): Settings {
+  let room = KEPT_LENGTH_MAX
+  const entries = workloads.flatMap(workload => {
+    const name = copy.kept?.get(idOf(workload))
+    if (name === undefined) return []
+    const keys = referencesTo(copy, workload).flatMap(({ path }) => {
+      const { key, items }: { key?: string; items?: { key: string }[] } = holderAt(workload, path)
+      return key ?? items?.map(item => item.key) ?? '*'
+    })
+    const entry = `${idOf(workload)}=${name}=${[...new Set(keys)].join(';')}`
+    return (room -= entry.length + 1) < 0 ? [] : entry
+  })
+  return entries.length === 0 ? {} : { [`${copy.kind}.kept`]: entries.join() }
 }
 
 /** Returns the next annotations. Jobs stay on their settings until a revision that has been current is committed. */

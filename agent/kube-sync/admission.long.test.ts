@@ -11,6 +11,7 @@ import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import {
   bindNamespace,
+  configMapOf,
   CONTROLLERS,
   deployment,
   installPolicy,
@@ -371,4 +372,35 @@ withKubernetes('without the policy, a server-side apply can reset and replace ev
     ]),
   )
   t.is(namesOf(await call('GET', 'deployments/web')).length, 1)
+})
+
+withKubernetes('a workload keeps its source until a key that it reads changes', async t => {
+  const { call, set, start } = await bindNamespace(t, kube, 'kept')
+  const specOf = (...keys: string[]) => {
+    const env = [
+      { name: 'OTHER', valueFrom: { secretKeyRef: { name: 'secrets', key: 'OTHER' } } },
+      ...keys.map(key => ({ name: key, valueFrom: { configMapKeyRef: { name: 'config', key } } })),
+    ]
+    return {
+      template: {
+        metadata: { labels: { app: 'db' } },
+        spec: { containers: [{ name: 'app', image: 'app', env }] },
+      },
+    }
+  }
+  const generationAfter = async (...args: string[]) => {
+    t.like(await set(...args), { code: 0 })
+    return (await call('PATCH', 'deployments/db', { spec: specOf('MODE') }))?.metadata.generation
+  }
+  await call('POST', 'deployments', deployment('web'))
+  await call('POST', 'deployments', deployment('db', specOf('MODE')))
+  await installPolicy(kube, 'kept')
+  const sync = start()
+  await until('kube-sync runs', async () => sync.stderr.includes('applied revision'))
+  t.is(await generationAfter('LOG=info'), 1)
+  t.is(await generationAfter('PASSWORD=example', '--seal'), 1)
+  t.is(await generationAfter('MODE=second'), 2)
+  t.is(await generationAfter('LOG=debug'), 2)
+  const wider = await call('PATCH', 'deployments/db', { spec: specOf('MODE', 'LOG') })
+  t.true(JSON.stringify(wider?.spec).includes(configMapOf(await call('GET', 'deployments/web'))))
 })

@@ -2,7 +2,9 @@ import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { Admission } from './admission.ts'
-import { type Binding } from './copies.ts'
+import type { StagedCopies } from './canary.ts'
+import type { Binding, Copy } from './copies.ts'
+import { type BoundObjects, withKeptSources } from './kept-sources.ts'
 import { type Blocker, whyIdle } from './workloads.ts'
 import { CopyLineage } from './copy-lineage.ts'
 import { crashCountsOf } from './missed-crashes.ts'
@@ -32,6 +34,30 @@ export interface SyncResult {
   readonly missed?: readonly string[]
 }
 
+export interface Delivery {
+  readonly snapshot: Snapshot
+  readonly committedRevision?: number | undefined
+  readonly formerKeys?: readonly FormerKey[] | undefined
+  /** A canary may need a copy to which no pod refers yet. */
+  readonly keepsCopies?: boolean
+}
+
+interface Reading extends BoundObjects {
+  /** Every workload of the namespace. */
+  readonly all: readonly KubeObject[]
+  readonly copies: readonly Copy[]
+  readonly warnings: readonly string[]
+}
+
+export function blockerFrom(thrown: unknown): Blocker {
+  const isFinal = isKonorError(thrown) && !thrown.spec.retryable
+  return {
+    why: `${isFinal ? '' : 'Kubernetes: '}${(thrown as Error).message}`,
+    isFinal,
+    isExternal: !isFinal,
+  }
+}
+
 /** Moves the workloads of one binding toward a revision. Every write can be repeated. */
 export class BindingSync {
   readonly #binding: Binding
@@ -59,18 +85,12 @@ export class BindingSync {
   }
 
   /** Makes one pass. Never throws. */
-  async pass(
-    snapshot: Snapshot,
-    committedRevision?: number,
-    formerKeys: readonly FormerKey[] = [],
-  ): Promise<SyncResult> {
+  async pass(delivery: Delivery): Promise<SyncResult> {
     try {
-      return await this.#pass(snapshot, committedRevision, formerKeys)
+      return await this.#pass(delivery)
     } catch (thrown) {
-      const isFinal = isKonorError(thrown) && !thrown.spec.retryable
-      const why = `${isFinal ? '' : 'Kubernetes: '}${(thrown as Error).message}`
       return {
-        blockers: [{ why, isFinal, isExternal: !isFinal }],
+        blockers: [blockerFrom(thrown)],
         hasEvidence: false,
         notes: [],
         crashes: this.#crashes.splice(0),
@@ -78,31 +98,34 @@ export class BindingSync {
     }
   }
 
-  async #pass(
-    snapshot: Snapshot,
-    committedRevision: number | undefined,
-    formerKeys: readonly FormerKey[],
-  ): Promise<SyncResult> {
-    const { namespace } = this.#binding
-    const admission = this.#admission
-    await admission.read(snapshot.activation)
+  /** Creates the copies of a revision. It changes no workload, and not the admission parameter. */
+  async stage(delivery: Delivery): Promise<StagedCopies> {
+    const { copies, stored, workloads } = await this.#read(delivery)
+    return { copies, targets: await this.#copies.store(copies, stored, workloads, true) }
+  }
+
+  async #read({ snapshot, committedRevision, formerKeys }: Delivery): Promise<Reading> {
+    await this.#admission.read(snapshot.activation)
     const all = await this.#namespace.list(['Deployment', 'StatefulSet', 'DaemonSet'])
     const stored = await this.#copies.list()
+    const consumers = [...all, ...this.#admission.jobs]
+    const derived = await this.#copies.copiesOf(snapshot, stored, consumers, committedRevision, formerKeys)
+    const workloads = all.filter(
+      one => !one.metadata.deletionTimestamp && derived.copies.some(copy => uses(one, copy)),
+    )
+    const cluster = { workloads, stored, pods: await this.#namespace.selectedBy('Pod', workloads) }
+    const copies = derived.copies.map(copy => withKeptSources(this.#binding, copy, cluster))
+    return { ...cluster, all, copies, warnings: derived.warnings }
+  }
+
+  async #pass(delivery: Delivery): Promise<SyncResult> {
+    const { snapshot, committedRevision, keepsCopies = false } = delivery
+    const { namespace } = this.#binding
+    const admission = this.#admission
+    const { all, stored, workloads, pods, copies, ...derived } = await this.#read(delivery)
     const checkpoint = await this.#checkpoint.read()
     if (this.#lineage.steps.length === 0) this.#lineage.steps = checkpoint?.steps ?? []
-    const consumers = [...all, ...admission.jobs]
-    const { copies, ...derived } = await this.#copies.copiesOf(
-      snapshot,
-      stored,
-      consumers,
-      committedRevision,
-      formerKeys,
-    )
     this.#lineage.observe(snapshot.digest, copies)
-    const workloads = all.filter(
-      one => !one.metadata.deletionTimestamp && copies.some(copy => uses(one, copy)),
-    )
-    const pods = await this.#namespace.selectedBy('Pod', workloads)
     const isCurrent = (object: KubeObject): boolean => outdatedIn(object, copies).length === 0
     const active = workloads.filter(one => whyIdle(one) === undefined)
     const state = { workloads, stored, pods, isCurrent, activation: snapshot.activation }
@@ -121,7 +144,8 @@ export class BindingSync {
     if (admission.state === 'lagging' && !workloads.every(isCurrent))
       blockers = blockers.filter(({ isFinal }) => isFinal)
     blockers.unshift(...(await this.#updates.pointAtCopies(workloads, copies, targets, admission.state)))
-    if (blockers.length === 0 && admission.state !== 'lagging') await this.#copies.prune(unnamed, copies, all)
+    if (blockers.length === 0 && admission.state !== 'lagging' && !keepsCopies)
+      await this.#copies.prune(unnamed, copies, all)
 
     const { revision } = snapshot
     const isCandidate = revision !== committedRevision

@@ -49,6 +49,7 @@ export async function bindNamespace(
   kube: KubernetesApi,
   namespace: string,
   policy: { readonly uses: string; readonly with?: object } = { uses: 'eventual' },
+  binding: object = {},
 ) {
   const call = (method: string, path: string, body?: object) =>
     kube.call<KubeObject & { items: KubeObject[] }>(
@@ -99,7 +100,10 @@ export async function bindNamespace(
   writeFileSync(file, manifest('ConfigSet', { path: '/shop' }, { entries: { MODE: 'first' } }))
   const applied = await cluster.konor('apply', '-f', file, '--urgent', '--message=import', '--wait')
   if (applied.code !== 0) throw new Error(applied.stderr)
-  writeFileSync(file, JSON.stringify([{ group: 'shop', namespace, configMap: 'config', secret: 'secrets' }]))
+  writeFileSync(
+    file,
+    JSON.stringify([{ group: 'shop', namespace, configMap: 'config', secret: 'secrets', ...binding }]),
+  )
   const env = { KUBECONFIG: kube.kubeconfig, KONOR_SOCKET: cluster.socketOf('n1') }
   const start = () => spawnKonor(t, ['kube-sync', '--bindings', file], { env })
   const untilPods = (modes: string) =>

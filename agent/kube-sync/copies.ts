@@ -22,7 +22,18 @@ export interface Binding {
   readonly secret?: string
   /** Converts keys to variable names, as `konor run` does. */
   readonly env?: boolean
+  readonly canary?: CanarySettings
 }
+
+export interface CanarySettings {
+  readonly deployment: string
+  readonly forMs: number
+  /** `PORT` or `PORT/PATH`. */
+  readonly scrape?: string
+}
+
+/** A digest of the value of each key. */
+export type KeyDigests = ReadonlyMap<string, string>
 
 type Data = Readonly<Record<string, string>>
 
@@ -45,6 +56,11 @@ export interface Copy {
   readonly withheld?: readonly string[]
   /** The keys that the group never had, and the `resourceVersion` of the original that supplied their values. */
   readonly passed?: { readonly keys: readonly string[]; readonly version: string | undefined }
+  /** See `baselineName`. */
+  readonly baseline?: KubeObject | undefined
+  readonly digests?: { readonly own: KeyDigests; readonly original: KeyDigests | undefined }
+  /** The source that replaces this copy in a workload and its pods, by `KIND/NAME`. See `kept-sources.ts`. */
+  readonly kept?: ReadonlyMap<string, string>
 }
 
 export function refusal(message: string): KonorError {
@@ -105,7 +121,15 @@ export function configMapCopy(
   const before = { ...original?.data, ...original?.binaryData }
   const equalsOriginal =
     original !== undefined && isDeepStrictEqual(withoutKeys(plain, aliasesIn(plain, before, env)), before)
-  return { kind: 'ConfigMap', original: configMap, name: nameOf(configMap, content), content, equalsOriginal }
+  const digests = { own: digestsOf(plain), original: original && digestsOf(before) }
+  return {
+    kind: 'ConfigMap',
+    original: configMap,
+    name: nameOf(configMap, content),
+    content,
+    equalsOriginal,
+    digests,
+  }
 }
 
 /** The copy keeps the original's other keys, because other tools supply those. */
@@ -131,7 +155,12 @@ export function secretCopy(
     equalsOriginal,
     withheld,
     passed,
+    digests: { own: digestsOf(data, metadata.uid), original: digestsOf(before, metadata.uid) },
   }
+}
+
+function digestsOf(data: Data, salt = ''): KeyDigests {
+  return new Map(Object.entries(data).map(([key, text]) => [key, digestOf([salt, key, text]).slice(0, 12)]))
 }
 
 /** With `env`, the key `pool` gives `pool` and `POOL`. An original with only one spelling has the same values. */

@@ -5,12 +5,13 @@ import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Verdict as Response } from '../sdk/konor-client.ts'
 import type { ProgramStatus } from '../sdk/process-status.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
-import { BindingSync, type SyncResult } from './binding-sync.ts'
+import { BindingSync, type Delivery, type SyncResult } from './binding-sync.ts'
 import type { Binding } from './copies.ts'
 import type { CopyLineage } from './copy-lineage.ts'
+import { type CanarySummary, GroupCanaries, type Trial } from './group-canaries.ts'
 import type { KubeApi } from './kube-api.ts'
 import type { SyncPorts } from './namespace-api.ts'
-import { type Blocker } from './workloads.ts'
+import { type Blocker, worstBlocker } from './workloads.ts'
 import type { FormerKey, FormerKeysLookup } from '../../runtime/network/links/former-keys.ts'
 
 const PROCESS = 'kube-sync'
@@ -44,7 +45,7 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
     return response
   }
   const groups = [...new Set(bindings.map(({ group }) => group))].map(
-    group => new GroupSync(group, { ...options, api, print: line => options.print(`${group}: ${line}`) }),
+    group => new GroupSync(group, { ...options, print: line => options.print(`${group}: ${line}`) }, api),
   )
   try {
     while (!signal.aborted) {
@@ -60,7 +61,7 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
       }
     }
   } finally {
-    await Promise.all(groups.map(group => group.disconnect()))
+    await Promise.all(groups.map(group => group.stop()))
   }
 }
 
@@ -75,6 +76,8 @@ interface Goal {
   /** The crashes from before this process started. Once the revision is applied, each pass reports one. */
   readonly missed: string[]
   formerKeys?: readonly FormerKey[] | undefined
+  /** Null if the revision is no trial. Undefined until its first pass. */
+  trial?: Trial | null
 }
 
 /** Represents the workloads of one group as one process. */
@@ -82,18 +85,24 @@ class GroupSync {
   readonly #group: string
   readonly #options: KubeSyncOptions
   readonly #syncs: readonly BindingSync[]
+  readonly #canaries: GroupCanaries
   #client: SocketClient | undefined
   #isDisconnecting = false
   #goal: Goal | undefined
+  /** The last goal, and the last committed one. During a canary, the workloads follow the one that is committed. */
+  #earlier: readonly Goal[] = []
   #committedRevision: number | undefined
   #status: ProgramStatus | undefined
 
-  constructor(group: string, options: KubeSyncOptions) {
+  constructor(group: string, options: KubeSyncOptions, cachedApi: KubeApi) {
     this.#group = group
     this.#options = options
     const bindings = options.bindings.filter(one => one.group === group)
     const originals = new Map(bindings.map(({ namespace }) => [namespace, new Map<string, CopyLineage>()]))
-    this.#syncs = bindings.map(binding => new BindingSync(binding, options, originals.get(binding.namespace)))
+    this.#syncs = bindings.map(
+      binding => new BindingSync(binding, { ...options, api: cachedApi }, originals.get(binding.namespace)),
+    )
+    this.#canaries = new GroupCanaries(bindings, options)
   }
 
   get isApplying(): boolean {
@@ -134,16 +143,62 @@ class GroupSync {
     const client = this.#client ?? (await this.#connect())
     await this.readCommit()
     const goal = this.#goal
-    if (client === undefined || goal === undefined) return
+    if (client === undefined || goal === undefined) return this.#canaries.sweep()
+    if (goal.trial === undefined) goal.trial = this.#trialOf(client, goal.snapshot)
     // The SDK runs one listener at a time, so a rollback has to end the wait for the revision that it replaces.
-    if (this.isApplying && client.snapshot.activation !== goal.snapshot.activation)
-      return this.#respond(NO_ACK)
+    if (this.isApplying && client.snapshot.activation !== goal.snapshot.activation) {
+      this.#respond(NO_ACK)
+      return this.#canaries.sweep()
+    }
     if (!(await this.#readFormerKeys(client, goal)) && goal.isApplied !== true) return
+    if (goal.trial !== null && this.#canaries.holds(goal.trial, this.#committedRevision))
+      return this.#runCanaries(goal, goal.trial)
+    return this.#update(client, goal)
+  }
+
+  /** A candidate that central has just withdrawn has lost its mark, and must not reach the workloads either. */
+  #trialOf(client: SocketClient, { activation, revision }: Snapshot): Trial | null {
+    const mark = client.markOf(activation) ?? { kind: 'trial' }
+    const isWithdrawn = mark.kind === undefined && revision < (this.#committedRevision ?? 0)
+    if (mark.kind !== 'trial' && !isWithdrawn) return null
+    return { revision, mark, deadlineMs: client.deadlineMs, cleared: new Map() }
+  }
+
+  #deliveryOf({ snapshot, formerKeys }: Goal): Delivery {
+    return { snapshot, formerKeys, committedRevision: this.#committedRevision }
+  }
+
+  #committedGoal(): Goal | undefined {
+    return this.#earlier.find(
+      ({ snapshot, trial }) =>
+        snapshot.revision === this.#committedRevision && trial?.rejection === undefined,
+    )
+  }
+
+  async #runCanaries(goal: Goal, trial: Trial): Promise<void> {
+    const [blocker] = await Promise.all([
+      this.#canaries.pass(trial, this.#deliveryOf(goal)),
+      this.#canaries.refresh(),
+    ])
+    if (goal !== this.#goal || blocker === undefined) return
+    this.#report(blocker, [])
+    const committed = this.#committedGoal()
+    if (blocker.isFinal) this.#respond({ reject: blocker.why })
+    // A deploy can reset the references meanwhile.
+    if (committed !== undefined)
+      await Promise.all(
+        this.#syncs.map(sync => sync.pass({ ...this.#deliveryOf(committed), keepsCopies: true })),
+      )
+  }
+
+  async #update(client: SocketClient, goal: Goal): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs()
     const cancel = this.#options.clock.startTimer(SLOW_PASS_MS, () => this.#report(SLOW_API, []))
-    const verdicts = await Promise.all(
-      this.#syncs.map(sync => sync.pass(goal.snapshot, this.#committedRevision, goal.formerKeys)),
-    )
+    const [verdicts] = await Promise.all([
+      Promise.all(this.#syncs.map(sync => sync.pass(this.#deliveryOf(goal)))),
+      this.#canaries.sweep(),
+      this.#canaries.refresh(),
+    ])
     cancel()
     if (goal !== this.#goal) return
     const blocker = blockerAmong(verdicts, goal.isApplied === true)
@@ -158,7 +213,7 @@ class GroupSync {
     if (blocker !== undefined || restarted !== undefined) goal.availableSinceMs = undefined
     else goal.availableSinceMs ??= nowMs
     const isSettled = nowMs - (goal.availableSinceMs ?? Infinity) >= SETTLE_MS
-    this.#report(blocker, notesAmong(verdicts))
+    this.#report(blocker, notesAmong([...verdicts, this.#canarySummary()]))
     if (blocker?.isFinal === true) this.#respond({ reject: blocker.why })
     else if (isSettled && goal.isApplied !== true) {
       goal.isApplied = true
@@ -168,8 +223,18 @@ class GroupSync {
     }
   }
 
+  #canarySummary(): CanarySummary {
+    const { trial, snapshot } = this.#goal ?? {}
+    return this.#canaries.summaryOf(trial ?? undefined, snapshot?.revision !== this.#committedRevision)
+  }
+
+  /** A canary pod must not serve requests while nothing watches it. */
+  async stop(): Promise<void> {
+    await Promise.all([this.#disconnect(), this.#canaries.sweep()])
+  }
+
   /** Leaves without `bye`. The pods keep running, so rollouts must not continue as if the node had no process. */
-  async disconnect(): Promise<void> {
+  async #disconnect(): Promise<void> {
     this.#isDisconnecting = true
     this.#respond(NO_ACK)
     await this.#client?.abandon()
@@ -207,6 +272,7 @@ class GroupSync {
   #setGoal(snapshot: Snapshot): unknown {
     if (this.#isDisconnecting) return NO_ACK
     const sinceMs = this.#options.clock.monotonicMs()
+    this.#earlier = [this.#goal, this.#committedGoal()].filter(one => one !== undefined)
     return new Promise(respond => (this.#goal = { snapshot, sinceMs, respond, missed: [] }))
   }
 
@@ -224,11 +290,13 @@ class GroupSync {
     const blocked =
       blocker?.isExternal === true && !(isAwaited && 2 * waitedMs < (this.#client?.deadlineMs ?? 0))
     const said = isProgress ? `waiting for ${blocker.why}` : (blocker?.why ?? [...new Set(notes)].join('; '))
+    const { state: canary } = this.#canarySummary()
     // At its timeout, a policy takes a running process without an acknowledgement for hung, and rolls back.
     this.#setStatus({
       state: blocked && this.isApplying ? 'stale' : 'running',
       ...(said !== '' && { said }),
       ...(blocked && { blocked }),
+      ...(canary && { canary }),
     })
     this.#client?.reportHealth(blocker === undefined || isProgress, blocker?.why)
   }
@@ -244,7 +312,7 @@ class GroupSync {
   async #reportCrash(said: string): Promise<void> {
     this.#options.print(said)
     this.#client?.status({ state: 'failed', said })
-    await this.disconnect()
+    await this.#disconnect()
     await this.#connect()
     // The acknowledgement must precede a report of bad health, or the agent would hold it back.
     await new Promise<void>(resolve => this.#options.clock.startTimer(0, resolve))
@@ -252,7 +320,7 @@ class GroupSync {
 }
 
 /** The CLI shows a status that starts with `warning: ` after `--wait`. */
-function notesAmong(verdicts: readonly SyncResult[]): readonly string[] {
+function notesAmong(verdicts: readonly Pick<SyncResult, 'notes' | 'warnings'>[]): readonly string[] {
   const warnings = [...new Set(verdicts.flatMap(verdict => verdict.warnings ?? []))].join('; ')
   return [...(warnings === '' ? [] : [`warning: ${warnings}`]), ...verdicts.flatMap(({ notes }) => notes)]
 }
@@ -261,10 +329,7 @@ function blockerAmong(verdicts: readonly SyncResult[], isApplied: boolean): Bloc
   const blockers = verdicts
     .flatMap(verdict => verdict.blockers)
     .filter(({ isRoutine }) => !isApplied || isRoutine !== true)
-  if (blockers.length > 0 || verdicts.some(({ hasEvidence }) => hasEvidence))
-    return (
-      blockers.find(({ isFinal }) => isFinal) ?? blockers.find(({ isExternal }) => !isExternal) ?? blockers[0]
-    )
+  if (blockers.length > 0 || verdicts.some(({ hasEvidence }) => hasEvidence)) return worstBlocker(blockers)
   const notes = verdicts.flatMap(verdict => verdict.notes)
   return { why: `workloads: none runs the values: ${notes.join('; ')}`, isFinal: false }
 }

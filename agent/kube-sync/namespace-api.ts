@@ -17,6 +17,8 @@ export interface SyncPorts {
   readonly api: KubeApi
   readonly clock: Clock
   readonly print: (line: string) => void
+  /** A canary needs the right to delete pods, which must not enable the deletion of stuck pods. */
+  readonly keepStuckPods?: boolean
 }
 
 /** Lists and patches the objects of one namespace. */

@@ -45,9 +45,31 @@ export function sourcesOf(spec: unknown): readonly string[] {
 }
 
 export function uses(object: KubeObject, copy: Pick<Copy, 'kind' | 'original'>): boolean {
-  return referencesIn(object).some(
+  return referencesTo(copy, object).length > 0
+}
+
+/** Returns the references to an original and to all its copies. */
+export function referencesTo(copy: Pick<Copy, 'kind' | 'original'>, value: unknown): readonly Reference[] {
+  return referencesIn(value).filter(
     ({ kind, name }) => kind === copy.kind && originalName(name) === copy.original,
   )
+}
+
+/** Returns the object that contains the name of a reference. */
+export function holderAt(object: KubeObject, path: string): Record<string, unknown> {
+  return path
+    .split('/')
+    .slice(1, -1)
+    .reduce((parent, field) => parent[field], Object(object))
+}
+
+export function idOf({ kind, metadata }: KubeObject): string {
+  return `${kind}/${metadata.name}`
+}
+
+/** Returns the name to which a workload should refer. `stored` has the copies that exist in the cluster. */
+export function targetOf(workload: KubeObject, copy: Copy, stored: readonly Copy[]): string {
+  return copy.kept?.get(idOf(workload)) ?? (stored.includes(copy) ? copy.name : copy.original)
 }
 
 /** Returns the references to an original or to an earlier copy that has other values. */
@@ -60,8 +82,10 @@ export function outdatedIn(
   return references.flatMap(({ kind, name, path }) => {
     const copy = copies.find(one => one.kind === kind && one.original === originalName(name))
     if (copy === undefined || name === copy.name) return []
+    const kept = copy.kept?.get(idOf(object))
+    if (name === kept) return []
     // Admission lets a pod read a chart's new keys from the original, beside the copy.
-    const hasCopy = isPod && references.some(one => one.name === copy.name)
+    const hasCopy = isPod && references.some(one => one.name === copy.name || one.name === kept)
     return name === copy.original && (copy.equalsOriginal || hasCopy) ? [] : [{ path, copy }]
   })
 }

@@ -15,6 +15,7 @@ import {
 } from './copies.ts'
 import { CopyHolders } from './copy-holders.ts'
 import { withRequiredLabels } from './copy-labels.ts'
+import { digestsAnnotation } from './kept-sources.ts'
 import { KeyHistory, recordsAmong } from './key-history.ts'
 import { KeyPlan } from './key-plan.ts'
 import { MANAGER } from './kube-api.ts'
@@ -181,10 +182,12 @@ export class StoredCopies {
     const metadata = this.#metadataFor(name, {
       [BASELINE]: copy.equalsOriginal ? identity : '',
       [BINARY_KEYS]: Object.keys(copy.content.binaryData ?? {}).join(),
+      ...digestsAnnotation(copy.digests?.original),
     })
     const baseline =
       stored.find(one => one.metadata.name === name) ?? (await this.create('ConfigMap', metadata))
-    return baseline?.metadata.annotations?.[BASELINE] === identity ? copy : { ...copy, equalsOriginal: false }
+    const equalsOriginal = copy.equalsOriginal && baseline?.metadata.annotations?.[BASELINE] === identity
+    return { ...copy, equalsOriginal, baseline }
   }
 
   #metadataFor(name: string, annotations: Readonly<Record<string, string>> = {}): KubeObject['metadata'] {
@@ -208,7 +211,7 @@ export class StoredCopies {
     const needed = copies.filter(one => !one.equalsOriginal || used.has(one.name) || ownerOf(one))
     for (const copy of needed) {
       const { kind, name, content } = copy
-      const metadata = this.#metadataFor(name)
+      const metadata = this.#metadataFor(name, digestsAnnotation(copy.digests?.own))
       const map = { immutable: true, ...(kind === 'ConfigMap' && content) }
       const owner = ownerOf(copy) ?? (await this.create('ConfigMap', metadata, map))
       if (owner === undefined) throw refusal(`the ConfigMap ${namespace}/${name} exists, but is not our copy`)

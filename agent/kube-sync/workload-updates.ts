@@ -6,7 +6,7 @@ import { type Copy, originalName } from './copies.ts'
 import { withRestoredOwners } from './field-owners.ts'
 import { type Blocker, labelOf } from './workloads.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
-import { outdatedIn, referencesIn } from './references.ts'
+import { outdatedIn, referencesIn, targetOf } from './references.ts'
 
 /** A workload that is reset this often within the window has a controller that undoes each patch. */
 const RESETS = { max: 3, windowMs: 5 * 60_000 }
@@ -53,7 +53,7 @@ export class WorkloadUpdates {
       const operations = outdatedIn(workload, copies).map(({ path, copy }) => ({
         op: 'replace',
         path,
-        value: stored.includes(copy) ? copy.name : copy.original,
+        value: targetOf(workload, copy, stored),
       }))
       const isOutdated = (one: KubeObject): boolean => outdatedIn(one, copies).length > 0
       // An empty patch lets the policy change the references, and then their owner stays the same.

@@ -50,7 +50,8 @@ export class WorkloadVerdicts {
     const verdicts: WorkloadVerdict[] = []
     for (const { watch, ...one } of watched) {
       const stuck = stuckPodOf(one, pod => this.#isRolledBack(pod) || hasNewerCopy(pod, one.workload, stored))
-      if (stuck !== undefined && nowMs >= this.#mayDeleteAtMs) await this.#delete(stuck)
+      if (stuck !== undefined && this.#ports.keepStuckPods !== true && nowMs >= this.#mayDeleteAtMs)
+        await this.#delete(stuck)
       verdicts.push(await this.#withCreationFailure(one, watch.judge({ ...one, evictions, nowMs })))
     }
     return verdicts

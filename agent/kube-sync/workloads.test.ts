@@ -318,10 +318,10 @@ test('an update that waits for an outdated admission policy is no evidence again
     return () => undefined
   }
   const sync = new BindingSync({ group: 'shop', namespace: 'shop', configMap: 'config' }, ports)
-  const { blockers } = await sync.pass({ ...emptySnapshot('shop'), values: { A: '1' } })
+  const { blockers } = await sync.pass({ snapshot: { ...emptySnapshot('shop'), values: { A: '1' } } })
   t.regex(blockers[0]?.why ?? '', /policy is outdated/)
   t.true(blockers.every(({ isExternal }) => isExternal))
-  const rollback = await sync.pass(emptySnapshot('shop'))
+  const rollback = await sync.pass({ snapshot: emptySnapshot('shop') })
   t.false(rollback.blockers.some(({ why }) => why.includes('policy')))
   t.regex(String(rollback.warnings), /policy is outdated/)
 })

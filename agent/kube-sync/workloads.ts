@@ -16,6 +16,12 @@ export interface Blocker {
   readonly isExternal?: boolean
 }
 
+export function worstBlocker(blockers: readonly Blocker[]): Blocker | undefined {
+  return (
+    blockers.find(({ isFinal }) => isFinal) ?? blockers.find(({ isExternal }) => !isExternal) ?? blockers[0]
+  )
+}
+
 export function labelOf({ kind, metadata }: KubeObject): string {
   return `${kind} ${metadata.namespace}/${metadata.name}`
 }

@@ -143,7 +143,7 @@ function noCounterText(metric: string | undefined): string {
   return `${problem}. Some libraries add their counter at the first request`
 }
 
-async function readBody(url: URL, signal: AbortSignal): Promise<Buffer | string> {
+export async function readBody(url: URL, signal: AbortSignal): Promise<Buffer | string> {
   const response = await getLoopback(url, signal)
   if (response.statusCode !== 200) {
     response.destroy()

@@ -1,3 +1,4 @@
+import type { CanaryState } from '../../actors/domain/report.ts'
 import { REASON_LENGTH_MAX } from '../socket/socket-limits.ts'
 import type { Fields } from './agent-connection.ts'
 
@@ -7,6 +8,7 @@ export interface ProgramStatus {
   readonly said?: string
   /** The process waits for something other than its configuration, so the agent's deadlines stop. */
   readonly blocked?: true
+  readonly canary?: CanaryState
 }
 
 /** Returns the fields of a `status` request. `unhealthy` must already be masked, because it is cut here. */
@@ -15,7 +17,11 @@ export function statusFields(
     state,
     said,
     blocked,
-  }: { readonly state: string; readonly said?: string | undefined; readonly blocked?: true },
+    canary,
+  }: { readonly state: string; readonly said?: string | undefined } & Pick<
+    ProgramStatus,
+    'blocked' | 'canary'
+  >,
   unhealthy: string | undefined,
   drifted: readonly string[],
 ): Fields {
@@ -23,6 +29,7 @@ export function statusFields(
     state,
     said: said ?? null,
     ...(blocked && { blocked }),
+    ...(canary && { canary }),
     ...(unhealthy !== undefined && { unhealthy: unhealthy.slice(0, REASON_LENGTH_MAX).toWellFormed() }),
     ...(drifted.length > 0 && { drifted: [...drifted] }),
   }

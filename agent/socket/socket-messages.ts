@@ -2,6 +2,8 @@ import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
+  CANARY_STATES,
+  type CanaryState,
   DRIFTED_FILES_MAX,
   DRIFTED_PATH_LENGTH_MAX,
   RESTART_KEY_LENGTH_MAX,
@@ -89,6 +91,7 @@ export type SocketRequest =
       readonly said: string | undefined
       readonly unhealthy?: string
       readonly blocked?: true
+      readonly canary?: CanaryState
       readonly drifted?: readonly string[]
     }
   | ({ readonly op: 'requests'; readonly id: RequestId; readonly group: string } & CountedRequests)
@@ -145,6 +148,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         said: optional(fields, 'said', readReason),
         ...optional(fields, 'unhealthy', (all, name) => ({ unhealthy: readReason(all, name) })),
         ...(optional(fields, 'blocked', readFlag) ? { blocked: true } : {}),
+        ...optional(fields, 'canary', (all, name) => ({ canary: readOneOf(all, name, CANARY_STATES) })),
         ...optional(fields, 'drifted', readDrifted),
       }
     case 'snapshot':

@@ -15,6 +15,9 @@ test('a bindings file keeps names as text, and an error has its line', t => {
   t.deepEqual(read(`\ufeff${FIRST.trim()}\r\n`), [
     { group: 'shop', namespace: '007', configMap: 'a', env: false },
   ])
+  const withCanary = (fields: string) =>
+    `- { group: shop, namespace: a, configMap: b, canary: { ${fields} } }`
+  t.deepEqual(read(withCanary('deployment: web'))[0]?.canary, { deployment: 'web', forMs: 120_000 })
   for (const [second, message] of [
     [FIRST, /:2: the configMap 007\/a is bound twice/],
     ['- { configmap: a }', /:2: unknown field "configmap" .*"configMap"/],
@@ -22,6 +25,10 @@ test('a bindings file keeps names as text, and an error has its line', t => {
     ['- { group: shop, namespace: a }', /:2: expected the field "configMap"/],
     ['- { configMap: a-konor-0123456789 }', /:2: configMap: expected the name of the original/],
     ['- { env: yes }', /:2: env: expected true or false/],
+    ['- { canary: web }', /:2: canary: expected a map/],
+    [withCanary('for: 2m'), /:2: expected the field "deployment"/],
+    [withCanary('for: 0s'), /:2: for: expected a duration from 1s/],
+    [withCanary('scrape: 70000/metrics'), /:2: scrape: expected a port/],
   ] as const)
     t.throws(() => read(FIRST + second), { message })
   t.throws(() => read(''), { message: /:1: expected a list/ })

@@ -1,6 +1,13 @@
+import { durationMs, parseDuration } from '../../actors/domain/duration.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { isName } from '../../actors/domain/names.ts'
-import { type Binding, ORIGINAL_NAME_LENGTH_MAX, originalName } from '../../agent/kube-sync/copies.ts'
+import {
+  type Binding,
+  type CanarySettings,
+  ORIGINAL_NAME_LENGTH_MAX,
+  originalName,
+} from '../../agent/kube-sync/copies.ts'
+import { isEndpoint } from '../../agent/kube-sync/pod-scrape.ts'
 import { didYouMean } from '../core/manifest/nearest-name.ts'
 import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml'
 import { readText, sizeOf } from './text-file.ts'
@@ -9,13 +16,24 @@ import { readText, sizeOf } from './text-file.ts'
 const BINDINGS_MAX = 256
 const FILE_BYTES_MAX = 256 * 1024
 const REQUIRED = ['group', 'namespace', 'configMap']
+const CANARY_FOR = { default: '2m', minMs: 1_000, maxMs: 86_400_000 }
 
-const FIELDS = new Map<string, readonly [expected: string, test: (text: string) => boolean]>([
+type Field = readonly [expected: string, test: (text: string, node: unknown) => boolean]
+type Fault = (at: unknown, message: string) => KonorError
+
+const FIELDS = new Map<string, Field>([
   ['group', ['the name of a group', isName]],
   ['namespace', ['the name of a namespace', text => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(text)]],
   ['configMap', ['the name of the original ConfigMap', isOriginalName]],
   ['secret', ['the name of the original Secret', isOriginalName]],
   ['env', ['true or false', text => text === 'true' || text === 'false']],
+  ['canary', ['a map, such as { deployment: web, for: 2m }', (_, node) => isMap(node)]],
+])
+
+const CANARY_FIELDS = new Map<string, Field>([
+  ['deployment', ['the name of a Deployment', text => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(text)]],
+  ['for', ['a duration from 1s to 24h', isCanaryTime]],
+  ['scrape', ['a port and a path, such as 8080/metrics', isEndpoint]],
 ])
 
 /** Parses the file of `konor kube-sync --bindings`. Throws `KONOR_CLI_CONFIG_INVALID` with the file and line. */
@@ -35,27 +53,51 @@ export function readBindings(file: string): readonly Binding[] {
     throw fault(contents, `expected a list of 1 to ${BINDINGS_MAX} bindings`)
   const bound = new Set<string>()
   return contents.items.map(item => {
-    const fields: Record<string, string> = {}
-    for (const { key, value } of isMap(item) ? item.items : []) {
-      const [name, text] = [String(key), String(value ?? '')]
-      const [expected, test] = FIELDS.get(name) ?? []
-      if (test === undefined)
-        throw fault(
-          key,
-          `unknown field ${JSON.stringify(name.slice(0, 64))}${didYouMean(name, FIELDS.keys())}`,
-        )
-      if (!test(text)) throw fault(key, `${name}: expected ${expected}`)
-      fields[name] = text
-    }
-    const missing = REQUIRED.find(name => fields[name] === undefined)
-    if (missing !== undefined) throw fault(item, `expected the field "${missing}"`)
+    const fields = readFields(item, FIELDS, REQUIRED, fault)
     for (const kind of ['configMap', 'secret'].filter(name => name in fields)) {
       const object = `${kind} ${fields['namespace']}/${fields[kind]}`
       if (bound.has(object)) throw fault(item, `the ${object} is bound twice`)
       bound.add(object)
     }
-    return { ...fields, env: fields['env'] === 'true' } as Binding
+    const canary = isMap(item) && item.has('canary') && readCanary(item.get('canary'), fault)
+    if (canary) {
+      const object = `group ${fields['group']} has two canaries of ${fields['namespace']}/${canary.deployment}`
+      if (bound.has(object)) throw fault(item, `${object}: one gets the values of all its bindings`)
+      bound.add(object)
+    }
+    return { ...fields, env: fields['env'] === 'true', ...(canary && { canary }) } as Binding
   })
+}
+
+function readCanary(node: unknown, fault: Fault): CanarySettings {
+  const fields = readFields(node, CANARY_FIELDS, ['deployment'], fault)
+  const { deployment = '', for: time = CANARY_FOR.default, scrape } = fields
+  return { deployment, forMs: durationMs(time), ...(scrape !== undefined && { scrape }) }
+}
+
+function readFields(
+  node: unknown,
+  known: ReadonlyMap<string, Field>,
+  required: readonly string[],
+  fault: Fault,
+): Readonly<Record<string, string>> {
+  const fields: Record<string, string> = {}
+  for (const { key, value } of isMap(node) ? node.items : []) {
+    const [name, text] = [String(key), String(value ?? '')]
+    const [expected, test] = known.get(name) ?? []
+    if (test === undefined)
+      throw fault(key, `unknown field ${JSON.stringify(name.slice(0, 64))}${didYouMean(name, known.keys())}`)
+    if (!test(text, value)) throw fault(key, `${name}: expected ${expected}`)
+    fields[name] = text
+  }
+  const missing = required.find(name => fields[name] === undefined)
+  if (missing !== undefined) throw fault(node, `expected the field "${missing}"`)
+  return fields
+}
+
+function isCanaryTime(text: string): boolean {
+  const timeMs = parseDuration(text) ?? 0
+  return timeMs >= CANARY_FOR.minMs && timeMs <= CANARY_FOR.maxMs
 }
 
 function isOriginalName(text: string): boolean {

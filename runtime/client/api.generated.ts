@@ -588,7 +588,7 @@ export interface Group {
   /** with `watchRequests`, which processes count requests; at most 64 rows, problems first */
   readonly requests?: ReadonlyArray<{
     readonly process: string
-    /** failing, unsupported, uncounted, unknown, idle, counted */
+    /** failing, unsupported, uncounted, unknown, idle, canary, counted */
     readonly state: string
     /** the number of online nodes on which the process has this state */
     readonly nodes: number

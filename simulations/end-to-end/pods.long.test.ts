@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import test from 'ava'
 import { parseDocument } from 'yaml'
+import { deployment as deploymentOf } from '../../agent/kube-sync/bound-cluster.test.kit.ts'
 import type { GroupView, JobView } from '../../runtime/core/contract/views.ts'
 import { busyboxImage } from '../kit/container-images.test.kit.ts'
 import {
@@ -348,3 +349,63 @@ withPods(
     await untilRuns('v4', 'revoked')
   },
 )
+
+/** Answers with the status in `GREETING`, and sends ten requests per second to its own Service. */
+const COUNTING_SHOP = `let count = 0
+const code = Number(process.env.GREETING) || 200
+require('http').createServer(({ url }, response) => {
+  if (url === '/metrics') response.end('http_requests_total{code="' + code + '"} ' + count)
+  else response.writeHead(code).end(String(++count))
+}).listen(8080)
+const service = { host: process.env.SHOP_SERVICE_HOST, agent: false }
+setInterval(() => require('http').get(service, response => response.resume()).on('error', () => {}), 100)`
+
+withPods('under kube-sync, a value that fails requests replaces no pod, and a good one commits', async t => {
+  t.timeout(TEST_TIMEOUT_MS)
+  const { shell, json, until } = await installIn(t, 'canary')
+  const container = {
+    name: 'shop',
+    image: await shell("kubectl get pod konor-0 -o jsonpath='{.spec.containers[0].image}'"),
+    command: ['node', '-e', COUNTING_SHOP],
+    envFrom: [{ configMapRef: { name: 'shop' } }],
+    readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 2 },
+  }
+  const template = {
+    metadata: { labels: { app: 'shop' } },
+    spec: { terminationGracePeriodSeconds: 1, containers: [container] },
+  }
+  const canary = { deployment: 'shop', for: '20s', scrape: '8080/metrics' }
+  const bindings = JSON.stringify([
+    { group: 'shop', namespace: 'canary', configMap: 'shop', env: true, canary },
+  ])
+  await shell(
+    `kubectl create configmap shop --from-literal=GREETING=hello
+    kubectl create service clusterip shop --tcp=80:8080
+    kubectl apply -f -; kubectl rollout status deployment/shop ${WAIT}
+    helm upgrade konor ${CHART} --set sync.tokenSecret=shop-token,sync.admission=true \\
+      --set-json 'sync.bindings=${bindings}' --wait ${WAIT}`,
+    JSON.stringify(deploymentOf('shop', { replicas: 2, template })),
+  )
+  await until("kubectl logs konor-sync-0 -c sync | grep 'applied revision'")
+  await until("konor describe group shop | grep 'kube-sync  *protected'")
+  const pods = 'kubectl get pods -l app=shop -o name'
+  const before = await shell(pods)
+  const bad = await shell(`! konor config set /shop greeting=500 --wait ${WAIT} 2>&1`)
+  t.regex(bad, /canary pod .* failed 100% of \d+ requests with the change, against 0% on the other pods/)
+  await until(`[ $(${pods} | wc -l) = 2 ]`)
+  t.is(await shell(pods), before)
+
+  t.like(await json<JobView>(`konor config set /shop greeting=201 --wait ${WAIT}`), {
+    state: 'succeeded',
+    note: undefined,
+  })
+  t.regex(await shell('konor describe group shop -o json'), /passed: it failed 0% of \d+ requests/)
+  t.is(await shell('kubectl exec deployment/shop -- node -p process.env.GREETING'), '201\n')
+  t.notRegex(await shell(pods), /canary/)
+
+  await shell(`! konor config set /shop greeting=503 --wait ${WAIT}`)
+  t.like(await json<JobView>(`konor rollout retry shop --ignore-requests --wait ${WAIT}`), {
+    state: 'succeeded',
+  })
+  t.log(bad, await shell('kubectl logs konor-sync-0 -c sync; konor describe group shop'))
+})

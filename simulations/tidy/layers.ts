@@ -105,6 +105,11 @@ export const LAYERS: readonly Layer[] = [
     why: 'The provider is a thin SDK wrapper for applications that use OpenFeature.',
   },
   {
+    folder: 'agent/kube-sync/canary-requests.ts',
+    mayImport: ['actors/domain', 'agent', 'runtime/monitoring/checks/requests/judge-requests.ts'],
+    why: 'A canary pod and a wave must get the same verdict. The judge is a pure function, and needs no central.',
+  },
+  {
     folder: 'agent',
     mayImport: [
       'actors/domain',

@@ -5,6 +5,7 @@ import type { CliCommand } from '../cli-command.ts'
 interface KubeSyncFlags {
   readonly bindings: string
   readonly socket?: string
+  readonly keepStuckPods?: boolean
 }
 
 export function declareKubeSync(program: CliCommand): void {
@@ -14,7 +15,11 @@ export function declareKubeSync(program: CliCommand): void {
     .description(
       "Write each revision of a group to an immutable copy of a ConfigMap and a Secret, and point the Deployments, StatefulSets and DaemonSets that use them at the copy. The revision is applied when the rolling update has succeeded. The command needs a local agent. It uses the pod's service account, or else kubectl and its current context.",
     )
-    .requiredOption('--bindings <file>', 'YAML list of { group, namespace, configMap, secret?, env? }')
+    .requiredOption(
+      '--bindings <file>',
+      'YAML list of { group, namespace, configMap, secret?, env?, canary? }',
+    )
+    .option('--keep-stuck-pods', "never delete a StatefulSet's stuck pod, even with the permission")
     .option('--socket <path>', 'agent socket (KONOR_SOCKET)')
     .example('konor kube-sync --bindings bindings.yaml', 'Keep the bound workloads up to date')
     .next('konor describe group GROUP shows what the rolling update waits for.')

@@ -3,10 +3,12 @@
 /** In the order in which views list them. */
 export const COVERAGE_TEXTS = {
   failing: 'its requests are clearly worse than before a change',
-  unsupported: 'it cannot count requests. Use konor run --scrape, or a newer SDK',
+  unsupported:
+    'it cannot count requests. Use konor run --scrape, or a newer SDK. kube-sync needs a canary with scrape',
   uncounted: 'it has never counted a request. If it serves any, add the HTTP middleware or countRequest',
   unknown: 'the agent is too old to report whether it counts requests',
   idle: 'it counted requests earlier, but none in the last hour',
+  canary: 'it counts the requests of a canary pod, before other pods change',
   counted: 'it counts requests',
 } as const
 
@@ -24,5 +26,9 @@ export function isUnprotected({ state }: RequestCoverage): boolean {
 }
 
 export function coverageLabel(one: RequestCoverage): string {
-  return isUnprotected(one) ? 'unprotected' : one.state === 'counted' ? 'protected' : one.state
+  return isUnprotected(one)
+    ? 'unprotected'
+    : ['counted', 'canary'].includes(one.state)
+      ? 'protected'
+      : one.state
 }

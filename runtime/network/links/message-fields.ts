@@ -20,6 +20,7 @@ import {
   DRIFTED_PATH_LENGTH_MAX,
   RESTART_KEY_LENGTH_MAX,
   RESTART_KEYS_MAX,
+  CANARY_STATES,
   REQUEST_COUNTING,
 } from '../../../actors/domain/report.ts'
 import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
@@ -305,6 +306,7 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'hung',
     ),
     ...(fields.has('requests') && { requests: fields.oneOf('requests', REQUEST_COUNTING) }),
+    ...(fields.has('canary') && { canary: fields.oneOf('canary', CANARY_STATES) }),
     ...(fields.has('failingSince') && { failingSince: fields.integer('failingSince', 1) }),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('restartRequired') && {

@@ -6,6 +6,9 @@ imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 # Set to true if the primary address of pods is IPv6.
 ipv6: false
+# Replaces runAsUser, runAsGroup and fsGroup, which are 1000, in the security context of every pod.
+# Use { runAsNonRoot: true } if the cluster assigns these IDs, as OpenShift does. The DaemonSet needs fixed IDs.
+podSecurityContext: {}
 
 central:
   enabled: true
@@ -81,6 +84,7 @@ agents:
 sync:
   # Example: [{ group: shop-prod, namespace: shop, configMap: shop-config, secret: shop-secrets }]
   # The chart creates a Role in each of these namespaces. Without bindings, it runs nothing.
+  # With canary: { deployment: web, for: 2m, scrape: 8080/metrics }, that Role may also create and delete pods.
   bindings: []
   # Installs a MutatingAdmissionPolicy, so that deploys and Jobs get the group's values. This needs cluster rights.
   # Without it, each deploy first starts pods with the values of the original.

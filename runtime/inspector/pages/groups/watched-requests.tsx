@@ -32,5 +32,5 @@ export function WatchedRequests({ rows }: { readonly rows: readonly RequestCover
 
 function toneOf(one: RequestCoverage): Tone {
   if (isUnprotected(one)) return 'warn'
-  return one.state === 'failing' ? 'bad' : one.state === 'counted' ? 'good' : 'quiet'
+  return one.state === 'failing' ? 'bad' : coverageLabel(one) === 'protected' ? 'good' : 'quiet'
 }

@@ -89,6 +89,7 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       looping: _looping,
       hung: _hung,
       requests: _requests,
+      canary: _canary,
       failingSince: _failingSince,
       ...one
     } = report

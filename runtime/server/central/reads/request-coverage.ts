@@ -26,8 +26,9 @@ export function requestCoverage(view: StateView, name: string): readonly Request
     const { offline, known = [] } = contextOf(record)
     if (offline || !isInState(record, 'following')) continue
     const byName = new Map(known.filter(one => one.state !== 'gone').map(one => [one.process, one]))
-    for (const [process, { requests, failingSince }] of byName) {
-      const state = failingSince === undefined ? (requests ?? 'unknown') : 'failing'
+    for (const [process, { requests, failingSince, canary }] of byName) {
+      const counting = canary === undefined ? (requests ?? 'unknown') : 'canary'
+      const state = failingSince === undefined ? counting : 'failing'
       const key = `${STATES.indexOf(state)} ${process}`
       rows.set(key, { process, state, nodes: (rows.get(key)?.nodes ?? 0) + 1 })
     }

@@ -50,14 +50,10 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 automountServiceAccountToken: false
 # A Service whose name starts with konor would otherwise inject KONOR_* variables.
 enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 1000
-  runAsGroup: 1000
-  fsGroup: 1000
-  # By default, the kubelet makes the key files group-readable at every start, and central rejects such files.
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: { type: RuntimeDefault }
+{{- $own := (index . 0).Values.podSecurityContext | default (dict "runAsUser" 1000 "runAsGroup" 1000 "fsGroup" 1000) }}
+{{- $base := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
+# Without OnRootMismatch, the kubelet makes the key files group-readable at every start, and central rejects such files.
+securityContext: {{ mergeOverwrite $base $own | toJson }}
 {{- with (index . 0).Values.imagePullSecrets }}
 imagePullSecrets: {{ toJson . }}
 {{- end }}

@@ -22,7 +22,7 @@ spec:
       initContainers:
         - name: own-folders
           image: {{ quote $agents.chownImage }}
-          command: [chown, "1000:1000", /data, /run/konor]
+          command: [chown, "{{ (.Values.podSecurityContext).runAsUser | default 1000 | int }}:{{ (.Values.podSecurityContext).runAsGroup | default 1000 | int }}", /data, /run/konor]
           resources: {{ toJson $agents.resources }}
           securityContext:
             runAsNonRoot: false

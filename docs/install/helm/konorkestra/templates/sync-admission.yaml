@@ -109,6 +109,16 @@ spec:
             : r.name.matches(variables.patterns[r.kind]) && !(r.name == variables.originals[r.kind] &&
                 request.kind.kind + '/' + object.metadata.?name.orValue('') in variables.settings[?(r.kind + '.except')].orValue([])),
           r)
+    # By kind: the earlier source that a workload keeps, unless it now reads other keys. The list has at most one name.
+    - name: kept
+      expression: >-
+        variables.targets.transformMap(kind, target, variables.settings[?(kind + '.kept')].orValue([])
+          .map(entry, entry.startsWith(request.kind.kind + '/' + object.metadata.?name.orValue('') + '='), entry.split('='))
+          .map(parts, parts[1].matches(variables.patterns[kind]) && variables.bound.all(path, r, r.kind != kind ||
+            (size(r.keys) == 0
+              ? r.field in ['configMap', 'secret'] && '*' in parts[2].split(';')
+              : r.keys.all(key, key in parts[2].split(';')))),
+            parts[1]))
     # A deploy can add a key and start a pod before kube-sync has copied that key. The pod reads it from the original.
     - name: newKeys
       expression: >-
@@ -149,7 +159,8 @@ spec:
         expression: >-
           request.kind.kind == 'ServiceAccount' ? [] :
           variables.bound.transformList(path, r, JSONPatch{op: 'replace', path: path,
-            value: size(variables.newKeys[path]) > 0 ? variables.originals[r.kind] : variables.targets[r.kind]})
+            value: size(variables.newKeys[path]) > 0 ? variables.originals[r.kind]
+              : size(variables.kept[r.kind]) > 0 ? variables.kept[r.kind][0] : variables.targets[r.kind]})
           + variables.split.transformList(path, r, r.at in variables.volumes, JSONPatch{op: 'replace', path: r.at,
             value: {'name': dyn(variables.volumes[r.at].name), 'projected': dyn({
               'defaultMode': dyn(r.source.?defaultMode.orValue(420)),

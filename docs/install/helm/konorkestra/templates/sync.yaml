@@ -4,7 +4,9 @@
 {{- $name := printf "%s-sync" (include "konor.name" .) }}
 {{- $labels := include "konor.labels" (list . "sync") }}
 {{- $namespaces := dict }}
+{{- $anyCanary := false }}
 {{- range $sync.bindings }}
+{{- if .canary }}{{ $anyCanary = true }}{{ end }}
 {{- $_ := set $namespaces .namespace (append (get $namespaces .namespace | default list) .) }}
 {{- end }}
 apiVersion: v1
@@ -17,7 +19,9 @@ metadata:
 {{- $configMaps := list }}
 {{- $secrets := list }}
 {{- $parameters := list }}
+{{- $hasCanary := false }}
 {{- range $bindings }}
+{{- if .canary }}{{ $hasCanary = true }}{{ end }}
 {{- $parameters = append $parameters (include "konor.parameter" .) }}
 {{- $configMaps = append $configMaps .configMap }}
 {{- with .secret }}{{ $secrets = append $secrets . }}{{ end }}
@@ -33,7 +37,9 @@ rules:
   - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list, patch] }
   - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
   - { apiGroups: [""], resources: [pods, events], verbs: [list] }
-  {{- if $sync.replaceStuckPods }}
+  {{- if $hasCanary }}
+  - { apiGroups: [""], resources: [pods], verbs: [create, delete] }
+  {{- else if $sync.replaceStuckPods }}
   - { apiGroups: [""], resources: [pods], verbs: [delete] }
   {{- end }}
   {{- if $sync.admission }}
@@ -103,7 +109,12 @@ spec:
       containers:
         - name: sync
           {{- include "konor.container" (list . $sync) | nindent 10 }}
-          args: [kube-sync, --bindings=/etc/konor/sync/bindings.yaml]
+          args:
+            - kube-sync
+            - --bindings=/etc/konor/sync/bindings.yaml
+            {{- if and $anyCanary (not $sync.replaceStuckPods) }}
+            - --keep-stuck-pods
+            {{- end }}
           volumeMounts:
             - { name: socket, mountPath: /run/konor }
             - { name: bindings, mountPath: /etc/konor/sync, readOnly: true }

@@ -1,0 +1,134 @@
+import {
+  NO_REQUESTS,
+  type NodeRequests,
+  REQUEST_SLOT_MS,
+  type RequestCount,
+} from '../../actors/domain/request-counts.ts'
+import {
+  judgeRequests,
+  type RequestEvidence,
+  type RequestVerdict,
+} from '../../runtime/monitoring/checks/requests/judge-requests.ts'
+import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { RequestHistory } from '../groups/request-history.ts'
+import { RequestMetrics } from '../run/request-metrics.ts'
+import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
+import { metricsUrlOf, type Scrape } from './pod-scrape.ts'
+
+const CONTROLS_MAX = 10
+/** Each new status is written to central's journal. */
+const TEXT_LASTS_MS = 15_000
+/**
+ * A new pod has no past, so the other pods supply its usual rates. An idle minute follows them, because they do not
+ * predict its amount of traffic: clients keep their connections.
+ */
+const IDLE_MINUTE = Array.from({ length: 60_000 / REQUEST_SLOT_MS }, () => NO_REQUESTS)
+const NO_COUNTER = 'it has no known request counter, so uptime decides'
+
+export interface RequestRules extends Pick<RequestEvidence, 'bakeMs' | 'progressTimeoutMs' | 'onRefusals'> {
+  /** The binding's `canary.scrape`. */
+  readonly endpoint?: string | undefined
+}
+
+export interface RequestFinding {
+  readonly verdict: RequestVerdict['verdict']
+  readonly text: string
+  readonly isUnjudged?: boolean
+  readonly warning?: string | undefined
+}
+
+/** Scrapes one canary pod and the Deployment's other pods, and asks central's judge. */
+export class CanaryRequests {
+  finding: RequestFinding = { verdict: 'inconclusive', text: 'it was not scraped yet' }
+  readonly #rules: RequestRules
+  readonly #scrape: Scrape
+  /** By the name of the pod, with the time of its last scrape. */
+  readonly #readers = new Map<string, { readonly metrics: RequestMetrics; readonly second: number }>()
+  readonly #own: RequestHistory
+  readonly #others: RequestHistory
+  #memory: RequestEvidence['memory']
+  #hasCounter = false
+  /** The time of the first complete scrape. */
+  #sinceMs: number | undefined
+  #dueMs = -Infinity
+  #textUntilMs = -Infinity
+
+  constructor(rules: RequestRules, scrape: Scrape, nowMs: number) {
+    this.#rules = rules
+    this.#scrape = scrape
+    this.#own = new RequestHistory(Math.floor(nowMs / 1_000) - 1)
+    this.#others = new RequestHistory(Math.floor(nowMs / 1_000) - 1)
+  }
+
+  /** Updates `finding` if a scrape is due. Never rejects. */
+  async collect(canary: KubeObject, ready: readonly KubeObject[], nowMs: number): Promise<void> {
+    if (nowMs < this.#dueMs) return
+    this.#dueMs = Infinity
+    const second = Math.floor(nowMs / 1_000)
+    const controls = ready.slice(0, CONTROLS_MAX)
+    for (const name of this.#readers.keys())
+      if (![canary, ...controls].some(({ metadata }) => metadata.name === name)) this.#readers.delete(name)
+    for (const history of [this.#own, this.#others]) history.advanceTo(second)
+    const [own, ...others] = await Promise.all([
+      this.#read(canary, this.#own, second),
+      ...controls.map(pod => this.#read(pod, this.#others, second)),
+    ])
+    this.#dueMs = nowMs + REQUEST_SLOT_MS
+    const problem = own ?? (others.includes(undefined) ? undefined : others[0])
+    const next: RequestFinding =
+      problem === undefined ? this.#judge(nowMs) : { verdict: 'unknown', text: problem }
+    if (next.verdict !== 'passed' && next.verdict === this.finding.verdict && nowMs < this.#textUntilMs)
+      return
+    this.finding = next
+    this.#textUntilMs = nowMs + TEXT_LASTS_MS
+  }
+
+  /** Returns the problem, if any. */
+  async #read(pod: KubeObject, history: RequestHistory, second: number): Promise<string | undefined> {
+    const { name } = pod.metadata
+    const prefix = `cannot scrape ${history === this.#own ? 'it' : `pod ${name}`}`
+    const url = metricsUrlOf(pod, this.#rules.endpoint)
+    if (typeof url === 'string') return `${prefix}: ${url}`
+    const body = await this.#scrape(url)
+    if (typeof body === 'string') return `${prefix}: ${url.host}${url.pathname} ${body}`
+    const last = this.#readers.get(name)
+    const metrics =
+      last?.metrics ?? new RequestMetrics(ignoredPathPattern(url.pathname === '/' ? [] : [url.pathname]))
+    const { count, metrics: counters } = metrics.read(body.toString())
+    this.#readers.set(name, { metrics, second })
+    this.#hasCounter ||= counters.length > 0
+    // A first scrape has all requests since the pod's start. Only the canary's belong to the trial.
+    if (count !== undefined && (last !== undefined || history === this.#own))
+      history.add(count, last?.second ?? second - 1, false)
+    return undefined
+  }
+
+  #judge(nowMs: number): RequestFinding {
+    const candidateMs = nowMs - (this.#sinceMs ??= nowMs)
+    const second = Math.floor(nowMs / 1_000)
+    const others = this.#others.recent(second)
+    const { verdict, findings, isUnjudged, warning, memory } = judgeRequests({
+      ...this.#rules,
+      wave: [nodeOf(candidateMs, this.#own.recent(second), [...IDLE_MINUTE, ...others])],
+      controls: [nodeOf(null, others, [])],
+      memory: this.#memory,
+    })
+    this.#memory = memory
+    const text = this.#hasCounter ? aboutPods(findings[0] ?? '') : NO_COUNTER
+    if ((verdict === 'passed' || isUnjudged) && candidateMs < this.#rules.bakeMs)
+      return { verdict: 'inconclusive', text: isUnjudged ? 'it has counted too few requests so far' : text }
+    return { verdict, text, isUnjudged, warning: warning && aboutPods(warning) }
+  }
+}
+
+function nodeOf(
+  candidateMs: number | null,
+  recent: readonly RequestCount[],
+  baseline: readonly RequestCount[],
+): NodeRequests {
+  return { candidateMs, processes: [{ process: 'it', recent, baseline }] }
+}
+
+function aboutPods(text: string): string {
+  return text.replace(/on nodes without it( and [\d.]+% before)?/, 'on the other pods')
+}

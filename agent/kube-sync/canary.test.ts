@@ -1,0 +1,107 @@
+import test from 'ava'
+import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { CanaryHealth, type CanarySighting } from './canary-health.ts'
+import { CanaryRequests, type RequestRules } from './canary-requests.ts'
+import { whyNoExtraPod } from './canary-template.ts'
+import { endpointOf, metricsUrlOf } from './pod-scrape.ts'
+
+function pod(podIP: string, container: object = {}, startMs = 1_000): KubeObject {
+  const own = { name: 'app', ready: true, restartCount: 0, state: { running: {} }, ...container }
+  const lastTransitionTime = new Date(startMs).toISOString()
+  const conditions = [{ type: 'Ready', status: own.ready ? 'True' : 'False', lastTransitionTime }]
+  const metadata = { name: podIP, creationTimestamp: new Date(0).toISOString() }
+  return Object({ metadata, status: { podIP, conditions, containerStatuses: [own] } })
+}
+
+/** The requests so far by status, or a problem. */
+type Traffic = (second: number) => Record<number, number> | string
+const all =
+  (code: number): Traffic =>
+  second => ({ [code]: 10 * second })
+const blocked: Traffic = () => 'timed out'
+const TRAFFIC: Record<string, [own: Traffic, other: Traffic, RegExp, Partial<RequestRules>?]> = {
+  'good requests': [all(200), all(200), /^40 passed it failed 0% of 300 .* 0% on the other pods$/],
+  'failed requests': [all(500), all(200), /^30 failed it failed 100%/],
+  'the fix for an outage': [all(200), all(500), /^40 passed/],
+  'a warm-up': [second => ({ 200: 10 * second, 500: Math.min(20, 10 * second) }), all(200), /^4\d passed/],
+  'an old outage of other pods': [all(500), second => ({ 200: 10 * second, 500: 1e6 }), /^30 failed/],
+  'an ejected pod': [() => ({ 500: 5 }), all(200), /^300 unknown/],
+  'no traffic beside busy pods': [() => ({ 200: 0 }), all(200), /^220 passed .*uptime decides/],
+  'no counter': [() => ({}), () => ({}), /^40 passed it has no known request counter/],
+  refusals: [all(401), all(200), /^40 passed .*refused 100%/],
+  'refusals that roll back': [all(401), all(200), /^30 failed it refused/, { onRefusals: 'rollback' }],
+  'a blocked scrape': [blocked, all(200), /^300 unknown cannot scrape it: 127.0.0.2\/metrics timed out/],
+  'blocked controls': [all(200), blocked, /^300 unknown cannot scrape pod 127.0.0.3/],
+}
+
+for (const [name, [own, other, expected, rules]] of Object.entries(TRAFFIC))
+  test(`the verdict on ${name}`, async t => {
+    let second = 0
+    const scrape = async ({ hostname }: URL) => {
+      const counts = (hostname === '127.0.0.2' ? own : other)(second)
+      const lines = Object.entries(counts).map(
+        ([code, count]) => `http_requests_total{code="${code}"} ${count}`,
+      )
+      return typeof counts === 'string' ? counts : Buffer.from(lines.join('\n'))
+    }
+    const requests = new CanaryRequests({ bakeMs: 40_000, endpoint: '80', ...rules }, scrape, 0)
+    for (; second < 300; second++) {
+      await requests.collect(pod('127.0.0.2'), [pod('127.0.0.3')], 1_000 * second)
+      if (['passed', 'failed'].includes(requests.finding.verdict)) break
+    }
+    t.regex(`${second} ${requests.finding.verdict} ${requests.finding.text}`, expected)
+  })
+
+test('a canary fails by crashes and unreadiness, unless the cluster or a deploy may be the cause', t => {
+  const outcome = (containerAt: (second: number) => object, more: Partial<CanarySighting> = {}) => {
+    const health = new CanaryHealth(40_000)
+    for (let second = 0; second < 900; second++) {
+      const seen = { pod: pod('new', containerAt(second)), deployment: Object({}), ready: [pod('old')] }
+      const blocker = health.judge({ ...seen, otherCause: undefined, nowMs: 1_000 * second, ...more })
+      if (blocker?.isFinal === true) return `fails at ${second}`
+      if (blocker === undefined && health.upMs >= 40_000) return `passes at ${second}`
+    }
+    return 'waits'
+  }
+  const crashes = (second: number) => ({ restartCount: Number(second >= 20) })
+  const slow = (second: number) => ({ ready: second >= 100 })
+  t.is(outcome(crashes), 'fails at 20')
+  t.is(outcome(crashes, { otherCause: 'a deploy' }), 'waits')
+  t.is(outcome(crashes, { ready: [pod('old', { restartCount: 1 })] }), 'passes at 60')
+  t.is(outcome(slow), 'fails at 40')
+  t.is(outcome(slow, { ready: [pod('old', {}, 90_000)] }), 'passes at 140')
+  t.regex(
+    outcome(second => ({ ready: second % 30 < 20 })),
+    /fails/,
+  )
+  t.is(
+    outcome(() => ({ ready: false, state: { waiting: { reason: 'ImagePullBackOff' } } })),
+    'waits',
+  )
+})
+
+test('a Deployment must allow an extra pod', t => {
+  const why = (spec: object) => whyNoExtraPod(Object({ spec }))
+  t.is(why({ strategy: { rollingUpdate: { maxSurge: '25%' } } }), undefined)
+  for (const maxSurge of [0, '0%'])
+    t.is(why({ strategy: { rollingUpdate: { maxSurge } } }), 'has maxSurge: 0')
+  t.is(why({ template: { spec: { volumes: [{ persistentVolumeClaim: {} }] } } }), 'has a volume claim')
+})
+
+test("annotations select a port and a path on the pod's own address", t => {
+  const annotated = (settings: object): KubeObject => {
+    const annotations = Object.fromEntries(
+      Object.entries(settings).map(([key, text]) => [`prometheus.io/${key}`, text]),
+    )
+    return Object({
+      metadata: { annotations },
+      spec: { containers: [{ ports: [{ containerPort: 81 }] }] },
+      status: { podIP: '::1' },
+    })
+  }
+  t.is(endpointOf(annotated({})), undefined)
+  t.is(endpointOf(annotated({ scrape: 'false', port: '90' })), undefined)
+  t.is(endpointOf(annotated({ scrape: 'true' })), '81/metrics')
+  t.is(String(metricsUrlOf(annotated({ port: '90', path: '/m', scheme: 'https' }))), 'https://[::1]:90/m')
+  t.regex(String(metricsUrlOf(annotated({ port: 'web' }))), /no valid port/)
+})

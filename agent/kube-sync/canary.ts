@@ -1,0 +1,221 @@
+import { digestOf } from '../../actors/domain/canonical/digest.ts'
+import { durationText } from '../../actors/domain/duration.ts'
+import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
+import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import { Blame } from './blame.ts'
+import { CanaryHealth } from './canary-health.ts'
+import { CanaryRequests } from './canary-requests.ts'
+import { CANARY_LABEL, canaryPodOf, templateOf, whyNoExtraPod } from './canary-template.ts'
+import { type Binding, type CanarySettings, type Copy, refusal } from './copies.ts'
+import { CopyLineage } from './copy-lineage.ts'
+import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
+import { isLive, isReady } from './pod-failures.ts'
+import { endpointOf, scrapeWith } from './pod-scrape.ts'
+import { outdatedIn, uses } from './references.ts'
+import { type Blocker, isPodOf } from './workloads.ts'
+
+/** A node may refuse each new pod at once, and a full quota refuses each request. */
+const CREATE_EVERY_MS = 10_000
+/** The wait for the first responses gets this share of the spare time. The rolling update needs the rest. */
+const ANSWERS_SHARE = 1 / 3
+
+export interface TrialTerms {
+  readonly revision: number
+  readonly mark: RevisionMark
+  /** The time for the acknowledgement, if a rollout waits for it. */
+  readonly deadlineMs: number | undefined
+}
+
+/** The candidate's copies in one namespace. */
+export interface StagedCopies {
+  readonly copies: readonly Copy[]
+  /** Those that exist in the cluster. */
+  readonly targets: readonly Copy[]
+}
+
+/** The canary has passed, or was not needed. */
+export interface Clearance {
+  readonly notes?: readonly string[]
+  readonly warnings?: readonly string[]
+  /** Whether its requests were judged. Absent if the Deployment does not change. */
+  readonly isJudged?: boolean
+}
+
+interface Watch {
+  readonly uid: string | undefined
+  readonly health: CanaryHealth
+  requests?: CanaryRequests
+}
+
+/** Creates, judges and deletes the canary pod of one binding. */
+export class Canary {
+  readonly binding: Binding
+  readonly #settings: CanarySettings
+  readonly #ports: SyncPorts
+  readonly #namespace: NamespaceApi
+  readonly #label: string
+  readonly #deployment: string
+  #watch: Watch | undefined
+  #creation: { readonly name: string; readonly untilMs: number; readonly why: string } | undefined
+  #sweepProblem: string | undefined
+
+  constructor(binding: Binding, settings: CanarySettings, ports: SyncPorts) {
+    this.binding = binding
+    this.#settings = settings
+    this.#ports = ports
+    this.#namespace = new NamespaceApi(binding.namespace, ports.api)
+    this.#label = digestOf(binding.configMap).slice(0, 10)
+    this.#deployment = `Deployment ${binding.namespace}/${settings.deployment}`
+  }
+
+  /** Returns why the next trial would be refused, and whether it would count requests. */
+  async preview(): Promise<{ readonly problem: string | undefined; readonly countsRequests: boolean }> {
+    const [deployment] = await this.#namespace.named('Deployment', this.#settings.deployment)
+    const problem = this.#problemOf(deployment)
+    const isRunnable =
+      deployment !== undefined && problem === undefined && deployment.spec?.['replicas'] !== 0
+    return {
+      problem,
+      countsRequests: isRunnable && endpointOf(templateOf(deployment), this.#settings.scrape) !== undefined,
+    }
+  }
+
+  #problemOf(deployment: KubeObject | undefined): string | undefined {
+    const { configMap, secret = '' } = this.binding
+    const text = (why: string): string =>
+      `no canary pod can run, because ${this.#deployment} ${why}: change or remove canary in the binding`
+    if (deployment === undefined) return text('does not exist')
+    const isBound =
+      uses(deployment, { kind: 'ConfigMap', original: configMap }) ||
+      uses(deployment, { kind: 'Secret', original: secret })
+    const why = isBound ? whyNoExtraPod(deployment) : `does not use ${configMap}`
+    return why && text(why)
+  }
+
+  /** Makes one pass of a trial. Throws `KONOR_KUBE_REFUSED` if the binding does not allow a canary. */
+  async pass(terms: TrialTerms, staged: StagedCopies): Promise<Blocker | Clearance> {
+    const { revision, deadlineMs = Infinity } = terms
+    const { forMs } = this.#settings
+    const [deployment] = await this.#namespace.named('Deployment', this.#settings.deployment)
+    if (deployment?.spec?.['replicas'] === 0)
+      return { warnings: [`no canary pod ran, because ${this.#deployment} has no replicas`], isJudged: false }
+    const problem = this.#problemOf(deployment)
+    if (deployment === undefined || problem !== undefined) throw refusal(problem ?? '')
+    if (outdatedIn(deployment, staged.copies).length === 0)
+      return { notes: [`${this.#deployment} needs no canary pod, because it has the values that it reads`] }
+    if (forMs >= deadlineMs)
+      throw refusal(
+        `canary.for is ${durationText(forMs)}, but the policy leaves ${durationText(1_000 * Math.ceil(deadlineMs / 1_000))} for the canary and the update: shorten canary.for, or raise the policy's progressTimeout and any applyTimeout or silenceTimeout`,
+      )
+    // Its template may have an image that nobody has released yet.
+    if (deployment.spec?.['paused'] === true) {
+      await this.sweep()
+      return { why: `the canary pod: ${this.#deployment} is paused`, isFinal: false, isExternal: true }
+    }
+    const wanted = canaryPodOf(deployment, staged, { label: this.#label, revision, forMs })
+    const pods = await this.#namespace.selectedBy('Pod', [deployment])
+    const pod = pods.find(({ metadata }) => metadata.name === wanted.metadata.name)
+    const ready = pods.filter(one => isPodOf(deployment, one) && isLive(one) && isReady(one))
+    // A pod that was drained, preempted or has expired is replaced.
+    await this.sweep(pod === undefined || isLive(pod) ? wanted.metadata.name : undefined)
+    const found =
+      pod === undefined ? await this.#create(wanted) : this.#judge(terms, staged, { pod, deployment, ready })
+    return 'why' in found ? { ...found, why: `${this.#nameOf(wanted)}: ${found.why}` } : found
+  }
+
+  #nameOf({ metadata }: KubeObject): string {
+    return `canary pod ${this.binding.namespace}/${metadata.name}`
+  }
+
+  async #create(pod: KubeObject): Promise<Blocker> {
+    const { api, clock } = this.#ports
+    const { name } = pod.metadata
+    if (this.#creation?.name !== name || clock.monotonicMs() >= this.#creation.untilMs) {
+      const why = await api('POST', this.#namespace.path('Pod'), pod).then(
+        () => 'it is starting',
+        ({ message }: Error) => `cannot create it: ${message}`,
+      )
+      this.#creation = { name, why, untilMs: clock.monotonicMs() + CREATE_EVERY_MS }
+    }
+    return { why: this.#creation.why, isFinal: false, isExternal: true }
+  }
+
+  #judge(
+    { mark, deadlineMs = Infinity }: TrialTerms,
+    { copies }: StagedCopies,
+    seen: {
+      readonly pod: KubeObject
+      readonly deployment: KubeObject
+      readonly ready: readonly KubeObject[]
+    },
+  ): Blocker | Clearance {
+    const { pod, deployment, ready } = seen
+    const { forMs, scrape } = this.#settings
+    const { clock } = this.#ports
+    const { uid, deletionTimestamp } = pod.metadata
+    if (deletionTimestamp)
+      return { why: 'it was deleted, and will be replaced', isFinal: false, isExternal: true }
+    if (this.#watch === undefined || this.#watch.uid !== uid)
+      this.#watch = { uid, health: new CanaryHealth(forMs) }
+    const [watch, nowMs] = [this.#watch, clock.monotonicMs()]
+    const blame = new Blame(new Map(copies.map(({ original }) => [original, new CopyLineage()])))
+    const otherCause =
+      ready.length === 0 ? 'no other pod is ready either' : blame.otherCause(deployment, ready, pod)
+    const blocker = watch.health.judge({ ...seen, otherCause, nowMs })
+    if (blocker?.isFinal === true || (blocker !== undefined && !isReady(pod))) return blocker
+    const waiting =
+      blocker ??
+      (watch.health.upMs < forMs
+        ? { why: `it must stay ready for ${durationText(forMs)}`, isFinal: false }
+        : undefined)
+    const passed = `${this.#nameOf(pod)} passed`
+    if (mark.ignoreRequests)
+      return waiting ?? { notes: [`${passed}: its requests were ignored`], isJudged: false }
+    if (endpointOf(pod, scrape) === undefined)
+      return (
+        waiting ?? {
+          warnings: [`${passed}: no requests are counted without canary.scrape, so uptime decides`],
+          isJudged: false,
+        }
+      )
+
+    const progressTimeoutMs = ANSWERS_SHARE * (deadlineMs - forMs)
+    const rules = { bakeMs: forMs, endpoint: scrape, onRefusals: mark.onRefusals, progressTimeoutMs }
+    watch.requests ??= new CanaryRequests(rules, scrapeWith(clock), nowMs)
+    const { verdict, text, isUnjudged = false, warning = [] } = watch.requests.finding
+    if (verdict === 'failed')
+      return {
+        why: `${text}. If that is intended, run konor rollout retry ${this.binding.group} --ignore-requests`,
+        isFinal: true,
+      }
+    // A slow pod must not delay the next pass, which may bring an undo.
+    void watch.requests.collect(pod, ready, nowMs)
+    if (verdict !== 'passed')
+      return blocker ?? { why: text, isFinal: false, isExternal: verdict === 'unknown' }
+    const texts = [`${passed}: ${text}`, warning].flat()
+    return (
+      waiting ?? { [isUnjudged || texts.length > 1 ? 'warnings' : 'notes']: texts, isJudged: !isUnjudged }
+    )
+  }
+
+  /** Deletes the binding's canary pods, except for the one named `kept`. Never throws. */
+  async sweep(kept?: string): Promise<void> {
+    const { api, print } = this.#ports
+    try {
+      for (const pod of await this.#namespace.list(
+        ['Pod'],
+        `?labelSelector=${CANARY_LABEL}%3D${this.#label}`,
+      )) {
+        const { name, uid, deletionTimestamp } = pod.metadata
+        if (name === kept || deletionTimestamp) continue
+        await api('DELETE', this.#namespace.path('Pod', name), { preconditions: { uid } })
+        print(`deleted ${this.#nameOf(pod)}`)
+      }
+      this.#sweepProblem = undefined
+    } catch (thrown) {
+      const problem = `cannot delete old canary pods: ${(thrown as Error).message}`
+      if (problem !== this.#sweepProblem) print(problem)
+      this.#sweepProblem = problem
+    }
+  }
+}

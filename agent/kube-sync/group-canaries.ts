@@ -1,0 +1,99 @@
+import type { CanaryState } from '../../actors/domain/report.ts'
+import { BindingSync, blockerFrom, type Delivery } from './binding-sync.ts'
+import { Canary, type Clearance, type StagedCopies, type TrialTerms } from './canary.ts'
+import type { Binding } from './copies.ts'
+import type { SyncPorts } from './namespace-api.ts'
+import { type Blocker, worstBlocker } from './workloads.ts'
+
+const NO_CANARY = 'no canary pod: all pods change in one rolling update, and no requests are counted'
+const NO_TRIAL =
+  'no canary pod runs for this revision: that needs an ordinary change, and a policy with a bake'
+
+/** The progress of one activation through a group's canaries. */
+export interface Trial extends TrialTerms {
+  readonly cleared: Map<Canary, Clearance>
+  rejection?: Blocker
+}
+
+export interface CanarySummary {
+  readonly notes: readonly string[]
+  readonly warnings: readonly string[]
+  readonly state: CanaryState | undefined
+}
+
+/** The canaries of one group. None of its bindings gets a trial's values before all of them have passed. */
+export class GroupCanaries {
+  readonly #canaries: readonly Canary[]
+  /** A canary pod gets the copies of every binding in its namespace. */
+  readonly #stagers: ReadonlyMap<Binding, BindingSync>
+  #previews: readonly Awaited<ReturnType<Canary['preview']>>[] = []
+
+  /** @param ports Its `api` must not cache, because a pass reads what it has written. */
+  constructor(bindings: readonly Binding[], ports: SyncPorts) {
+    this.#canaries = bindings.flatMap(one => (one.canary ? new Canary(one, one.canary, ports) : []))
+    const staged = bindings.filter(one =>
+      this.#canaries.some(({ binding }) => binding.namespace === one.namespace),
+    )
+    const quiet = { ...ports, print: (): void => undefined }
+    this.#stagers = new Map(staged.map(one => [one, new BindingSync(one, quiet)]))
+  }
+
+  /** Whether the workloads must keep their values. Other nodes can commit a revision before its canaries end. */
+  holds(trial: Trial, committedRevision: number | undefined): boolean {
+    const isOpen = trial.revision !== committedRevision && trial.cleared.size < this.#canaries.length
+    return isOpen || trial.rejection !== undefined
+  }
+
+  /** Returns undefined once every canary has passed. Never throws. */
+  async pass(trial: Trial, delivery: Delivery): Promise<Blocker | undefined> {
+    const blocker = trial.rejection ?? (await this.#pass(trial, delivery).catch(blockerFrom))
+    if (blocker?.isFinal === true) trial.rejection = blocker
+    const ended = this.#canaries.filter(one => trial.rejection !== undefined || trial.cleared.has(one))
+    await Promise.all(ended.map(one => one.sweep()))
+    return blocker
+  }
+
+  async #pass(trial: Trial, delivery: Delivery): Promise<Blocker | undefined> {
+    const staged = new Map<string, StagedCopies>()
+    for (const [{ namespace }, sync] of this.#stagers) {
+      const { copies = [], targets = [] } = staged.get(namespace) ?? {}
+      const own = await sync.stage(delivery)
+      staged.set(namespace, { copies: [...copies, ...own.copies], targets: [...targets, ...own.targets] })
+    }
+    const passes = this.#canaries.map(async canary => {
+      const copies = staged.get(canary.binding.namespace)
+      if (copies === undefined || trial.cleared.has(canary)) return []
+      const found = await canary.pass(trial, copies).catch(blockerFrom)
+      if ('why' in found) return [found]
+      trial.cleared.set(canary, found)
+      return []
+    })
+    return worstBlocker((await Promise.all(passes)).flat())
+  }
+
+  /** Deletes every canary pod. Never throws. */
+  async sweep(): Promise<void> {
+    await Promise.all(this.#canaries.map(one => one.sweep()))
+  }
+
+  /** Reads the Deployments for `summaryOf`. The bindings' own passes report a failure of the API. */
+  async refresh(): Promise<void> {
+    this.#previews = await Promise.all(this.#canaries.map(one => one.preview())).catch(() => this.#previews)
+  }
+
+  summaryOf(trial: Trial | undefined, isCandidate: boolean): CanarySummary {
+    if (this.#canaries.length === 0) return { notes: [NO_CANARY], warnings: [], state: undefined }
+    const cleared = [...(trial?.cleared.values() ?? [])]
+    const judged = cleared.flatMap(({ isJudged }) => isJudged ?? [])
+    const isReady = this.#previews.length > 0 && this.#previews.every(one => one.countsRequests)
+    return {
+      notes: trial === undefined && isCandidate ? [NO_TRIAL] : cleared.flatMap(({ notes = [] }) => notes),
+      warnings: [
+        ...this.#previews.flatMap(({ problem }) => problem ?? []),
+        ...cleared.flatMap(({ warnings = [] }) => warnings),
+      ],
+      state:
+        isCandidate && judged.length > 0 && judged.every(Boolean) ? 'judged' : isReady ? 'ready' : undefined,
+    }
+  }
+}
