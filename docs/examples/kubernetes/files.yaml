@@ -61,6 +61,8 @@ spec:
           image: konorkestra-agent:0.5.0
           restartPolicy: Always
           args: [run, --group=shop, --file=/config/shop.json]
+          # An autoscaler on CPU utilization needs a request in every container.
+          resources: { requests: { cpu: 10m, memory: 64Mi } }
           securityContext: *restricted
           volumeMounts: *files
       containers:

@@ -8,7 +8,8 @@ apiVersion: konorkestra/v1
 kind: Policy
 metadata: { name: rolling }
 spec:
-  uses: gradual
+  # Also rolls back a value that makes requests fail.
+  uses: guarded
   with:
     # Up to four pods change one at a time. With more pods, a quarter of them change at a time.
     waves: [1, 25%, 50%, 75%, 100%]
