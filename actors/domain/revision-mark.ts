@@ -1,4 +1,4 @@
-/** Tells a process how a revision reaches it. Most revisions have none of these fields. */
+/** How a revision reaches a process. Most revisions have none of these fields. */
 export interface RevisionMark {
   /**
    * `trial`: an ordinary candidate under a policy with a bake.

@@ -137,3 +137,18 @@ withKubernetes('an impossible canary rejects the change, and one without replica
   t.is(code, 0, stderr)
   t.regex(stderr, /no canary pod ran, because Deployment refused\/web has no replicas/)
 })
+
+withKubernetes('without a canary, the writer and the group report that no requests are counted', async t => {
+  const { cluster, call, set, start } = await bindNamespace(t, kube, 'plain', GUARDED)
+  await call('POST', 'deployments', deployment('web'))
+  const sync = start()
+  await until('kube-sync runs', async () => sync.stderr.includes('applied revision'))
+  t.regex(
+    (await set('MODE=second')).stderr,
+    /all pods change in one rolling update, and no requests are counted/,
+  )
+  t.regex(
+    (await cluster.konor('describe', 'group', 'shop')).stdout,
+    /kube-sync +unprotected .*needs a canary/,
+  )
+})

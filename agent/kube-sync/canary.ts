@@ -107,7 +107,7 @@ export class Canary {
       throw refusal(
         `canary.for is ${durationText(forMs)}, but the policy leaves ${durationText(1_000 * Math.ceil(deadlineMs / 1_000))} for the canary and the update: shorten canary.for, or raise the policy's progressTimeout and any applyTimeout or silenceTimeout`,
       )
-    // Its template may have an image that nobody has released yet.
+    // Its template may have an image that is not released yet.
     if (deployment.spec?.['paused'] === true) {
       await this.sweep()
       return { why: `the canary pod: ${this.#deployment} is paused`, isFinal: false, isExternal: true }

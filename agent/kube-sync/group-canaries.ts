@@ -82,7 +82,9 @@ export class GroupCanaries {
   }
 
   summaryOf(trial: Trial | undefined, isCandidate: boolean): CanarySummary {
-    if (this.#canaries.length === 0) return { notes: [NO_CANARY], warnings: [], state: undefined }
+    // A policy with a bake suggests a protection that the cluster lacks, so the writer gets a warning.
+    if (this.#canaries.length === 0)
+      return { notes: trial ? [] : [NO_CANARY], warnings: trial ? [NO_CANARY] : [], state: undefined }
     const cleared = [...(trial?.cleared.values() ?? [])]
     const judged = cleared.flatMap(({ isJudged }) => isJudged ?? [])
     const isReady = this.#previews.length > 0 && this.#previews.every(one => one.countsRequests)

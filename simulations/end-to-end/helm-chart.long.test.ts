@@ -153,6 +153,26 @@ withCluster("konor in the pod uses central's data directory, however it is confi
   }
 })
 
+withCluster('only a canary adds rights on pods, and the cluster may assign the user', async t => {
+  const render = (more: object, values = 'ipv6=false') => {
+    const bindings = JSON.stringify([{ group: 'shop', namespace: 'shop', configMap: 'config', ...more }])
+    return tool(
+      t,
+      'helm',
+      'template',
+      CHART,
+      `--set=sync.tokenSecret=token,${values}`,
+      `--set-json=sync.bindings=${bindings}`,
+    )
+  }
+  const plain = await render({})
+  t.notRegex(plain, /resources: \[pods\]/)
+  t.regex(plain, /"runAsUser":1000/)
+  const canary = await render({ canary: { deployment: 'web' } }, 'podSecurityContext.runAsNonRoot=true')
+  t.regex(canary, /\[pods\], verbs: \[create, delete\].*--keep-stuck-pods/s)
+  t.notRegex(canary, /runAsUser/)
+})
+
 withCluster('invalid values are rejected with an error that names what is missing', async t => {
   for (const [values, message] of [
     ['central.replicas=3', /needs central\.nats\.url/],

@@ -407,5 +407,4 @@ withPods('under kube-sync, a value that fails requests replaces no pod, and a go
   t.like(await json<JobView>(`konor rollout retry shop --ignore-requests --wait ${WAIT}`), {
     state: 'succeeded',
   })
-  t.log(bad, await shell('kubectl logs konor-sync-0 -c sync; konor describe group shop'))
 })

@@ -60,15 +60,17 @@ spec:
         - name: shop
           image: debian:stable-slim # replace with your image
           # Give --health the same test as the readiness probe. For httpGet, use --health=http://localhost:8080/ready.
+          # --scrape is the application's Prometheus endpoint. The stand-in has none, so only its uptime is judged.
           command:
-            - /konor/konor
-            - run
-            - --group=shop
-            - --process=shop
-            - --health=test -e /tmp/ok
-            # The application's Prometheus endpoint. The stand-in has none, so only its uptime is judged.
-            - --scrape=http://localhost:8080/metrics
-            - --
+            [
+              /konor/konor,
+              run,
+              --group=shop,
+              --process=shop,
+              --health=test -e /tmp/ok,
+              '--scrape=http://localhost:8080/metrics',
+              --,
+            ]
           # This stand-in needs three seconds to become ready, and never does with the greeting "hang".
           args:
             - sh

@@ -19,7 +19,8 @@ import { contextAt, contextOf, isInState, liveContexts } from '../../core/kernel
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { type Check, checkOf, isProbe, probeName } from './check.ts'
-import { type HeartbeatName, isHeartbeatName, readHeartbeats } from './heartbeat-evidence.ts'
+import { readHeartbeats } from './heartbeat-evidence.ts'
+import { type HeartbeatName, isHeartbeatName } from './heartbeat-names.ts'
 import {
   type ComparedSides,
   type CheckEvidence,

@@ -1,7 +1,7 @@
 import { clipText } from '../../network/links/clip-text.ts'
 import { type Check, isProbe, probeName } from './check.ts'
 import { compareWithControl, PAIRS_MIN } from './compare-with-control.ts'
-import { HEARTBEAT_NAMES, isHeartbeatName } from './heartbeat-evidence.ts'
+import { HEARTBEAT_NAMES, isHeartbeatName } from './heartbeat-names.ts'
 import type { ProbeResult } from './probes/probe.ts'
 import type { PrometheusEvidence } from './prometheus/gather-evidence.ts'
 import { meanOf, type Bucket } from './measurement-store.ts'

@@ -1,28 +1,12 @@
-import type { HealthBucketView, RangeView } from '../../core/contract/analytics-views.ts'
+import type { RangeView } from '../../core/contract/analytics-views.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import { bucketView } from '../health/health-views.ts'
+import type { HeartbeatName } from './heartbeat-names.ts'
 import { type Bucket, bucketAt } from './measurement-store.ts'
-
-/** The agent statistics that a check can use, named as in the history of `GET nodes/{name}`. */
-export const HEARTBEAT_NAMES = [
-  'loopLagMs',
-  'load1',
-  'cpuShare',
-  'rssBytes',
-  'memoryFreeBytes',
-  'roundTripMs',
-  'centralRoundTripMs',
-  'loss',
-] as const satisfies readonly (keyof HealthBucketView)[]
-export type HeartbeatName = (typeof HEARTBEAT_NAMES)[number]
 
 /** By default, older history is only available at one-minute resolution. */
 const FINE_MS = 30 * 60_000
 const ROWS_MAX = 1_000
-
-export function isHeartbeatName(name: string): name is HeartbeatName {
-  return HEARTBEAT_NAMES.some(known => known === name)
-}
 
 /** Reads agent statistics for a wall-clock range, keyed by name. Each node counts once per bucket. */
 export async function readHeartbeats(

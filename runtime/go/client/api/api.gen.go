@@ -4676,7 +4676,7 @@ type Group struct {
 		Nodes   int64  `json:"nodes"`
 		Process string `json:"process"`
 
-		// State failing, unsupported, uncounted, unknown, idle, counted
+		// State failing, unsupported, uncounted, unknown, idle, canary, counted
 		State string `json:"state"`
 	} `json:"requests,omitempty"`
 
