@@ -19,9 +19,16 @@ export interface AckRound {
   readonly orphaned: ReadonlyMap<string, number>
   /** Disconnected processes that may reconnect shortly. The round cannot succeed while any remain. */
   readonly absences: readonly Absence[]
+  /** The instances that restart for this activation, by key. See `restart-turns.ts`. */
+  readonly restarts: ReadonlyMap<string, Restart>
   readonly result: RoundResult | null
   /** The round has already reported a failure. Later responses can only clear it. */
   readonly isLate: boolean
+}
+
+export interface Restart {
+  readonly process: string
+  readonly is: 'waiting' | 'leaving' | 'replaced'
 }
 
 export type RoundResult = { readonly ok: true } | { readonly ok: false; readonly reason: string }
@@ -55,6 +62,7 @@ export function openRound(
     settled: new Set(),
     acceptedBy: new Set(),
     orphaned: new Map(),
+    restarts: new Map(),
     absences: [...absences, ...expected],
     result: null,
     isLate: false,
@@ -105,12 +113,13 @@ export function withInstanceResponse(round: AckRound, key: string, result: Round
 }
 
 /**
- * Cancels the pending acknowledgement of an instance that sent `bye`. After a rejection, the next instance of its
- * process must acknowledge instead.
+ * Cancels the pending acknowledgement of an instance that sent `bye`. After a rejection, or in a restart, the next
+ * instance of its process must acknowledge instead.
  */
 export function withInstanceExited(round: AckRound, key: string, nowMs: number): AckRound {
   if (round.result !== null || !round.pending.has(key)) return round
-  if (round.isLate) return withInstanceDisconnected(round, key, nowMs)
+  if (round.isLate || round.restarts.get(key)?.is === 'leaving')
+    return withInstanceDisconnected(round, key, nowMs)
   return finished({ ...round, pending: without(round.pending, key) })
 }
 

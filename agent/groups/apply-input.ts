@@ -70,6 +70,7 @@ import { candidateState, servedState } from './group-views.ts'
 import { withLostConnection, withNewConnection } from './crash-counts.ts'
 import { restoredExposure, withArrival } from './exposure.ts'
 import { isolationAtStart, isolationFor } from './lease.ts'
+import { isLeaving, queueRestart, withReplacement } from './restart-turns.ts'
 import type { Registration } from './group-service.ts'
 
 /** Inputs from local processes. */
@@ -347,11 +348,11 @@ function applyProcessInput(draft: Draft, input: ProcessInput): void {
     case 'ACKNOWLEDGED':
       recordPassivity(draft, input)
       recordRestartKeys(draft, input)
-      return onAcknowledged(draft, input)
+      return queueRestart(draft, input) ? undefined : onAcknowledged(draft, input)
     case 'STATUS':
       return onStatus(draft, input)
     case 'BYE':
-      return isUnhealthy(draft, registration)
+      return isUnhealthy(draft, registration) && !isLeaving(draft.state, registration)
         ? onUnhealthyBye(draft, registration)
         : onBye(draft, registration)
     case 'DISCONNECTED':
@@ -365,10 +366,8 @@ function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
   const key = instanceKey(registration)
   const { process, instance } = registration
   const guard = state.guard === null ? null : withReconnect(state.guard, process, instance)
-  const applying =
-    state.applying === null
-      ? null
-      : withInstanceJoined(state.applying, key, process, heldActivation === state.applying.activation)
+  const open = state.applying && withReplacement(state.applying, registration)
+  const applying = open && withInstanceJoined(open, key, process, heldActivation === open.activation)
   const absences = state.registrations.has(key) ? state.absences : withoutAbsence(state.absences, process)
   const registrations = new Map(state.registrations).set(key, registration)
   const programs = withConnected(state.programs, registration, draft.now)
@@ -469,7 +468,7 @@ function onBye(draft: Draft, registration: Registration): void {
   if (connected === undefined) return
   const stop = {
     isUnlisted: isUnlisted(draft.state, registration.process),
-    needsRestart: connected.restartRequired !== undefined,
+    needsRestart: connected.restartRequired !== undefined || isLeaving(draft.state, registration),
     connectedAtMs: connected.connectedAtMs,
   }
   leaveBake(draft, registration, bake => withStop(bake, registration, stop, draft.now))

@@ -165,6 +165,12 @@ export function withAcknowledgement(bake: Bake, process: string, now: Now): Bake
   return withProcess(bake, process, { ...UNKNOWN, ...known, run })
 }
 
+/** An instance restarts for the candidate. The bake waits for its replacement, and discards the earlier uptime. */
+export function withRestart(bake: Bake, process: string, now: Now): Bake {
+  const { restarts, crashes } = bake.processes.get(process) ?? UNKNOWN
+  return withProcess(bake, process, { isService: true, restarts, crashes, run: startingRun(bake, now) })
+}
+
 /** An instance left, and no remaining sibling has acknowledged the candidate. One of them must now do so. */
 export function withHandover(bake: Bake, process: string, now: Now): Bake {
   const known = bake.processes.get(process)

@@ -40,6 +40,7 @@ import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './ack-round.ts'
 import { activeTimeoutMs, applyInput } from './apply-input.ts'
 import { hasRequestStatusChanged } from './request-status.ts'
+import { grantRestarts, leavingProcesses } from './restart-turns.ts'
 
 export interface GroupStep {
   readonly state: GroupState
@@ -54,6 +55,7 @@ export interface GroupStep {
 export function stepGroup(state: GroupState, input: GroupInput, now: Now): GroupStep {
   const draft: Draft = { state, now, actions: [] }
   applyInput(draft, input)
+  grantRestarts(draft)
   watchProcesses(draft, state.programs)
   watchCrashes(draft)
   watchExposure(draft)
@@ -250,13 +252,15 @@ function latestExposure(state: GroupState): Exposure | null {
 
 /**
  * A round has no deadline while it waits only for blocked processes. Afterwards it gets a whole new one. On an excused
- * node, an unhealthy process counts as blocked.
+ * node, an unhealthy process counts as blocked. So does any process that waits for its supervisor.
  */
 function watchBlocked(draft: Draft): void {
   const { applying, programs, desire } = draft.state
   if (applying === null || applying.isLate || applying.result !== null) return
-  let isBlocked = applying.pending.size > 0
-  for (const key of applying.pending.keys()) {
+  const leaving = leavingProcesses(draft.state)
+  let isBlocked = applying.pending.size > 0 || leaving.length > 0
+  for (const [key, process] of applying.pending) {
+    if (leaving.includes(process)) continue
     const { blocked, unhealthy } = programs.connected.get(key)?.status ?? {}
     isBlocked = blocked === true || (desire?.excused === true && unhealthy !== undefined)
     if (!isBlocked) break
@@ -279,10 +283,12 @@ function watchBake(draft: Draft, before: Bake | null): void {
   if (before === null || !isSameStoredBake(before, bake)) change(draft, { namesDueMs: now.monotonicMs })
 }
 
-function withCurrentHealth(bake: Bake, { state: { programs, desire }, now }: Draft): Bake {
+function withCurrentHealth(bake: Bake, { state, now }: Draft): Bake {
+  const { programs, desire } = state
   const unhealthy = unhealthyProcesses(programs)
   const excused = desire?.excused === true ? unhealthy.keys() : []
-  return withHealth(bake, unhealthy, new Set([...blockedProcesses(programs), ...excused]), now)
+  const blocked = new Set([...blockedProcesses(programs), ...excused, ...leavingProcesses(state)])
+  return withHealth(bake, unhealthy, blocked, now)
 }
 
 /** The bake runs while the active generation is a candidate with a bake and the node has not failed. */

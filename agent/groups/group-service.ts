@@ -47,6 +47,8 @@ export interface Acknowledgement {
   readonly passive?: true
   /** All keys whose values the process will use only after a restart. */
   readonly restartRequired?: readonly string[]
+  /** The instance offers to restart for this trial. */
+  readonly restart?: true
 }
 
 /**
@@ -91,6 +93,7 @@ export type GroupEvent =
       readonly deadlineMs: number
     }
   | { readonly event: 'stale'; readonly group: string; readonly sinceMs: number }
+  | { readonly event: 'restart'; readonly group: string }
   | { readonly event: 'fresh'; readonly group: string }
   | { readonly event: 'count'; readonly group: string; readonly stop?: true }
 

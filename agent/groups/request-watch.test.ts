@@ -302,3 +302,18 @@ test('the report distinguishes an idle process from one that counts nothing', t 
     { shop: 'idle', django: 'uncounted', nginx: 'unsupported', api: 'counted' },
   )
 })
+
+test('the evidence of a restart for a trial has neither the old process nor the gap', t => {
+  const { clock, runtime, shop, join, offer, slots } = startNode()
+  shop.serve(10)
+  offer(2, { isAcknowledged: false })
+  const acknowledgement = { activation: 2, phase: 'applied', outcome: 'ok', restart: true } as const
+  runtime.dispatch({ type: 'ACKNOWLEDGED', registration: shop.registration, acknowledgement })
+  shop.serve(2, 10, 10)
+  shop.leave()
+  clock.advanceBy(90_000)
+  t.deepEqual(runtime.requests.evidenceFor(2).processes, [])
+  join('shop', '2').serve(5)
+  t.deepEqual([slots(2, 'recent'), slots(2, 'baseline')], ['0/50', '0/50 0/50'])
+  t.is(runtime.requests.evidenceFor(2).candidateMs, 5_000)
+})

@@ -12,6 +12,7 @@ import type { GroupEvent, Registration } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState, instanceKey, isUnlisted } from './group-state.ts'
 import { RequestHistory } from './request-history.ts'
 import { RegressionWatch } from './regression-watch.ts'
+import { restartingProcesses } from './restart-turns.ts'
 
 const POLL_MS = 1_000
 /** An instance is silent after this many polls without counts. */
@@ -56,6 +57,9 @@ export class RequestWatch {
   /** The process names that have counted a request, and when an instance of each last left. */
   readonly #served = new Map<string, { readonly history: RequestHistory; leftMs: number }>()
   #candidate: { readonly generation: ActiveGeneration; readonly sinceMs: number } | undefined
+  #restarting: readonly string[] = []
+  /** When a process last returned from a restart for a candidate. */
+  #returnedMs = -Infinity
   #rolledBack: readonly Revision[] = []
   #status: 'off' | 'on' | 'stopped' = 'off'
   #cancelTimer: CancelTimer | undefined
@@ -80,6 +84,7 @@ export class RequestWatch {
     this.#status = 'on'
     if (!wasOn) this.#regressions.start()
     this.#followCandidate()
+    this.#followRestarts()
     this.#regressions.follow()
     if (!wasOn) for (const registration of registrations.values()) this.#add(registration)
     else if (input.type === 'REGISTERED') this.#add(input.registration)
@@ -114,6 +119,7 @@ export class RequestWatch {
     // A custom policy may ask even about a candidate whose failures are intended.
     const isExempt = this.#host.state.desire?.afterCommit?.exempt.includes(revision) === true
     const processes = (isExempt ? [] : [...this.#served]).flatMap(([process, { history, leftMs }]) => {
+      if (this.#restarting.includes(process)) return []
       const instances = this.#instancesOf(process)
       // The candidate did not stop the requests of a process that had already left.
       if (instances.length === 0 && sinceMs !== undefined && leftMs < sinceMs) return []
@@ -130,7 +136,8 @@ export class RequestWatch {
       const recent = history.recent(isComplete ? second : second - 1)
       return { process, recent, baseline: sinceMs === undefined ? [] : history.baseline() }
     })
-    return { candidateMs: sinceMs === undefined ? null : Math.floor(nowMs - sinceMs), processes }
+    const candidateMs = sinceMs === undefined ? null : Math.floor(nowMs - Math.max(sinceMs, this.#returnedMs))
+    return { candidateMs, processes }
   }
 
   stop(): void {
@@ -175,6 +182,15 @@ export class RequestWatch {
       instance.isExcused = instance.pollsWithoutCounts >= SILENT_AFTER_POLLS
       instance.unansweredPolls = 0
     }
+  }
+
+  /** The evidence starts with the new process. The gap before it would look like lost traffic. */
+  #followRestarts(): void {
+    const before = this.#restarting
+    this.#restarting = restartingProcesses(this.#host.state)
+    if (before.length === 0 || this.#restarting.length > 0 || this.#candidate === undefined) return
+    this.#returnedMs = this.#clock.monotonicMs()
+    for (const process of before) this.#served.get(process)?.history.startCandidate(this.#second)
   }
 
   #add(registration: Registration): void {

@@ -106,6 +106,7 @@ export function encodeEvent(event: GroupEvent, turn = 0): Uint8Array {
     case 'stale':
       return encodeCanonical({ event: 'stale', group: event.group, since: Math.floor(event.sinceMs) })
     case 'count':
+    case 'restart':
       return encodeCanonical(event)
     case 'fresh':
       return encodeCanonical({ event: 'fresh', group: event.group })

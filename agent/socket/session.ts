@@ -229,7 +229,7 @@ export class ProcessSession implements RegistrationHolder {
   }
 
   #acknowledge(request: AckRequest): void {
-    const { id, group, activation, phase, outcome, reason, passive, restartRequired } = request
+    const { id, group, activation, phase, outcome, reason, passive, restartRequired, restart } = request
     const registration = this.#registrationOf(group)
     const acknowledgement = {
       activation,
@@ -238,6 +238,7 @@ export class ProcessSession implements RegistrationHolder {
       ...(reason === undefined ? {} : { reason }),
       ...(passive && { passive }),
       ...(restartRequired && { restartRequired }),
+      ...(restart && { restart }),
     }
     this.#context.service.acknowledge(registration, acknowledgement)
     if (!request.quiet) this.#send(encodeCanonical({ id, ok: true }))

@@ -73,6 +73,7 @@ export type SocketRequest =
       readonly quiet: boolean
       readonly passive?: true
       readonly restartRequired?: readonly string[]
+      readonly restart?: true
     }
   | {
       readonly op: 'report'
@@ -138,6 +139,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         quiet: optional(fields, 'quiet', readFlag) ?? false,
         ...(optional(fields, 'passive', readFlag) ? { passive: true } : {}),
         ...optional(fields, 'restartRequired', readRestartKeys),
+        ...(optional(fields, 'restart', readFlag) ? { restart: true } : {}),
       }
     case 'status':
       return {
