@@ -33,6 +33,7 @@ final class Bundles {
     Map<String, Object> values =
         sent != null ? sent.values : isRead ? valuesOf(conversation, state, activation.longValue(), digest) : Map.of();
     if (values == null) return null;
+    core.listeners().restarts.recordKind(activation.longValue(), state.get("kind"));
     boolean stale = Boolean.TRUE.equals(state.get("stale"));
     Snapshot snapshot =
         new Snapshot(group, revision.longValue(), digest, activation.longValue(), stale, values);

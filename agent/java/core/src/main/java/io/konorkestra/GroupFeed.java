@@ -101,8 +101,10 @@ final class GroupFeed {
     fields.put("outcome", reason == null ? "ok" : "rejected");
     if (reason != null) fields.put("reason", reason);
     List<String> restartRequired = core.listeners().restartRequired();
-    if (reason == null && outcome.phase().equals(Outcome.APPLIED) && !restartRequired.isEmpty())
+    if (reason == null && outcome.phase().equals(Outcome.APPLIED) && !restartRequired.isEmpty()) {
       fields.put("restartRequired", restartRequired);
+      if (core.listeners().restarts.isOffered(outcome.activation())) fields.put("restart", true);
+    }
     // Without a resolver, only the core calls this method. Its lock keeps a withdrawal behind the declaration.
     if (secrets == null && outcome.phase().equals(Outcome.APPLIED)) {
       Map<String, Object> plain = Map.copyOf(fields);
@@ -281,6 +283,7 @@ final class GroupFeed {
     if (!options.group().equals(push.get("group"))) return;
     switch (event) {
       case "stale", "fresh" -> core.setStale(event.equals("stale"));
+      case "restart" -> core.listeners().restarts.takeTurn();
       case "count" -> {
         if (Boolean.TRUE.equals(push.get("stop"))) requests.take(false);
         else conversation.send("requests", Map.of("group", options.group(), "counts", requests.take(true)));

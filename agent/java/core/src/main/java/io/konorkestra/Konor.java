@@ -1,6 +1,8 @@
 package io.konorkestra;
 
+import java.time.Duration;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * A process's view of one group. Reads come from memory and never block.
@@ -97,6 +99,17 @@ public interface Konor extends AutoCloseable {
    * @return a function that removes the listener
    */
   Runnable onStale(Consumer<Boolean> listener);
+
+  /**
+   * Lets the process restart for the keys of {@link Change#requireRestart}. In a rollout with a bake, the wave waits for
+   * the new process. After a rollback, an undo or an urgent change, the restart begins at a random moment. Other
+   * revisions restart nothing, and neither does the test client. Call it once, before adding change listeners.
+   *
+   * @param spread the longest random delay, from zero to one day
+   * @param helps returns whether a restart would apply a named key; it must not call this client
+   * @param restart closes this client and exits; runs at most once, on a thread of its own
+   */
+  default void onRestart(Duration spread, Predicate<String> helps, Runnable restart) {}
 
   /**
    * Returns the client's status, for health checks and metrics. Stale values are no reason to restart a program.

@@ -31,6 +31,7 @@ final class ListenerQueue {
     }
   }
 
+  final Restarts restarts = new Restarts(this::after);
   private final List<Listener> prepareListeners = new CopyOnWriteArrayList<>();
   private final List<Listener> changeListeners = new CopyOnWriteArrayList<>();
   private final RestartKeys restartKeys = new RestartKeys();
@@ -221,7 +222,9 @@ final class ListenerQueue {
         if (reason == null) reason = Outcome.reasonOf(thrown);
       }
     }
-    if (!isPrepare) restartKeys.finish(change, reason == null, job.late != null);
+    if (isPrepare) return reason;
+    restartKeys.finish(change, reason == null, job.late != null);
+    restarts.follow(change, reason == null, restartKeys::includes);
     return reason;
   }
 }

@@ -30,6 +30,11 @@ final class RestartKeys {
     return keys;
   }
 
+  /** Unlike {@link #keys}, it has no limit. Only the listener thread may call it. */
+  boolean includes(String key) {
+    return inUse.containsKey(key);
+  }
+
   /** Starts to collect marks. The listener thread calls this method and then {@link #finish}. */
   void begin(Change change) {
     MARKS.put(change, new ConcurrentHashMap<>());

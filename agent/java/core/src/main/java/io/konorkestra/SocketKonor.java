@@ -1,10 +1,12 @@
 package io.konorkestra;
 
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 
 /** A client that receives its values from the agent on this node. */
 final class SocketKonor extends CoreKonor {
@@ -75,6 +77,13 @@ final class SocketKonor extends CoreKonor {
     String problem = refusal == null ? null : refusal.getMessage();
     return new Health(feed.isConnected(), known.stale(), since, known.revision(), problem, known.applied(), known.rejected(),
         known.changedAt());
+  }
+
+  @Override
+  public void onRestart(Duration spread, Predicate<String> helps, Runnable restart) {
+    if (spread.isNegative() || spread.compareTo(Duration.ofDays(1)) > 0)
+      throw new IllegalArgumentException("the restart spread must be between 0s and 1d");
+    core.listeners().restarts.register(new Restarts.Handler(spread, helps, restart, () -> feed.isConnected()));
   }
 
   /** Closes the socket before a checkpoint. */

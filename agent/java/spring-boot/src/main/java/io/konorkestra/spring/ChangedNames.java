@@ -1,5 +1,6 @@
 package io.konorkestra.spring;
 
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
@@ -24,7 +25,7 @@ final class ChangedNames {
       if (!Objects.equals(before.get(name), after.get(name))) changed.add(ConfigurationPropertyName.adapt(name, '.'));
     for (PropertySource<?> source : now.getPropertySources()) {
       if (!(source instanceof EnumerablePropertySource<?> listed)) continue;
-      for (String name : listed.getPropertyNames()) {
+      for (String name : listed instanceof GroupPropertySource ? before.keySet() : Arrays.asList(listed.getPropertyNames())) {
         if (!(listed.getProperty(name) instanceof String text) || !text.contains("${")) continue;
         if (!Collections.disjoint(now.placeholdersOf(text), changed))
           changed.add(ConfigurationPropertyName.adapt(name, '.'));

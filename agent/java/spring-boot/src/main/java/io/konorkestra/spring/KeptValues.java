@@ -12,8 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.springframework.asm.AnnotationVisitor;
 import org.springframework.asm.ClassReader;
 import org.springframework.asm.ClassVisitor;
@@ -23,7 +21,7 @@ import org.springframework.asm.Opcodes;
 import org.springframework.asm.SpringAsmInfo;
 import org.springframework.util.ClassUtils;
 
-/** Finds the values that the application's own code keeps beyond one call: in a field, a cache or a long-running loop. */
+/** Finds the values that the application's own code keeps beyond one call: in a field, a cache, a loop or a library. */
 final class KeptValues {
   /** A deeper call counts as a call of a library. */
   private static final int DEPTH_MAX = 64;
@@ -33,7 +31,7 @@ final class KeptValues {
   private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
   private static final Pattern GENERATED = Pattern.compile("\\$(\\$|\\w*(Proxy|Mock|ByteBuddy))");
 
-  /** The result of an inspection that has not finished. */
+  /** The result of an inspection that has not finished, or is turned off. */
   static final KeptValues UNKNOWN = new KeptValues();
 
   /** The method of a scheduling trigger. {@code creator} is the class that declares the lambda, or the trigger's own class. */
@@ -54,13 +52,9 @@ final class KeptValues {
   private final Set<Origin> kept = new HashSet<>();
   private final Map<String, Set<String>> copies = new HashMap<>();
   private final Set<String> followed = new HashSet<>();
-  /** What a thread holds while it is at a site. Line 0 stands for a whole lambda. */
-  private final Map<Origin, Set<Origin>> held = new HashMap<>();
   final Set<TriggerCode> triggers = new HashSet<>();
   /** The fields of singletons that refer to each fixed collection. */
   final Map<String, Set<String>> aliases = new HashMap<>();
-  /** Null after the inspection. */
-  LibraryCaches libraries;
   private int depth;
   private long steps;
   private long bytesHeld;
@@ -76,7 +70,6 @@ final class KeptValues {
   KeptValues(StartupCode code, ClassLoader loader, Collection<String> roots) {
     this.code = code;
     this.loader = loader;
-    libraries = new LibraryCaches(this, loader);
     try {
       followAll(roots);
     } catch (RuntimeException | StackOverflowError failure) {
@@ -87,8 +80,6 @@ final class KeptValues {
     // Only the results stay in memory between changes.
     List.of(classes, methods, handed).forEach(Map::clear);
     called.clear();
-    libraries = null;
-    if (isIncomplete) held.clear();
   }
 
   private void followAll(Collection<String> roots) {
@@ -121,7 +112,7 @@ final class KeptValues {
     if (steps > STEPS_MAX || bytesHeld > BYTES_MAX) throw new IllegalStateException("the code is too large");
   }
 
-  void reserve(long bytes) {
+  private void reserve(long bytes) {
     bytesHeld += bytes;
     spend(1);
   }
@@ -137,34 +128,6 @@ final class KeptValues {
   /** Returns false for a library, and for a generated class. */
   boolean hasFollowed(String owner) {
     return followed.contains(owner);
-  }
-
-  void hold(Origin site, Set<Origin> origins) {
-    reserve(150);
-    held.merge(site, origins, (known, more) -> {
-      spend(known.size() + more.size());
-      bytesHeld += 8L * (known.size() + more.size());
-      return Stream.concat(known.stream(), more.stream()).collect(Collectors.toUnmodifiableSet());
-    });
-  }
-
-  /** Returns the origins of the values that the loops of a running thread hold. */
-  Set<Origin> heldBy(StackTraceElement[] stack) {
-    Set<Origin> origins = new HashSet<>();
-    String callee = "";
-    for (StackTraceElement frame : stack) {
-      String owner = frame.getClassName().replace('.', '/');
-      String method = frame.getMethodName();
-      Set<Origin> ofLine = held.getOrDefault(Origin.site(owner, method, frame.getLineNumber(), ""), Set.of());
-      origins.addAll(held.getOrDefault(Origin.site(owner, method, frame.getLineNumber(), callee), ofLine));
-      origins.addAll(held.getOrDefault(Origin.site(owner, method, 0, ""), Set.of()));
-      callee = method;
-    }
-    return origins;
-  }
-
-  Set<Origin> heldByAny() {
-    return held.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
   }
 
   void addTrigger(String owner, MethodFlow body) {

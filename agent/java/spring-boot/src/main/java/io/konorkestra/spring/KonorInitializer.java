@@ -42,12 +42,14 @@ public final class KonorInitializer implements ApplicationContextInitializer<Con
     reads.watch(application);
     application.addBeanFactoryPostProcessor(logLevels);
     PendingProperties pending = new PendingProperties(prefix, connection.first());
-    Rebinder rebinder = new Rebinder(application, values, prefix, records, connection.started(), reads, logLevels, pending);
+    Rebinder rebinder = new Rebinder(application, values, settings, records, connection.started(), reads, logLevels, pending);
+    Lifetime lifetime = new Lifetime(application, connection, records);
+    if (settings.restart() == KonorProperties.Restart.EXIT) konor.onRestart(settings.restartSpread(), pending::isAppliedByRestart, lifetime::exit);
     // Register these first, so that the application's listeners see updated beans.
     konor.onPrepare(rebinder::prepare);
     konor.onChange(rebinder::apply);
     application.addBeanFactoryPostProcessor(records);
-    application.addApplicationListener(new Lifetime(application, connection, records));
+    application.addApplicationListener(lifetime);
     register((BeanDefinitionRegistry) application.getBeanFactory(), konor);
   }
 

@@ -21,13 +21,19 @@ import org.springframework.core.env.Environment;
  * @param countRequests Whether to count the HTTP requests of Spring MVC and WebFlux, for a policy that watches
  *     requests.
  * @param ignorePaths Further paths that are not counted, each with the paths below it. They omit the context path.
+ * @param restart What the application does about keys that need a restart. With exit, its supervisor must start it again.
+ * @param restartSpread The longest delay of an exit after a rollback, an undo or an urgent change. At most 1d.
+ * @param analyzeCode Whether to search the bytecode for copied values. If false, each property that is bound or read needs a restart.
  */
 @ConfigurationProperties("konorkestra")
 record KonorProperties(
     @DefaultValue("") String group, @DefaultValue("") String process, @DefaultValue("") String prefix,
     @DefaultValue("") String socket, @DefaultValue("2s") Duration connectTimeout, @DefaultValue("false") boolean require,
     @DefaultValue("false") boolean test, @DefaultValue Health health, @DefaultValue("true") boolean countRequests,
-    @DefaultValue List<String> ignorePaths) {
+    @DefaultValue List<String> ignorePaths, @DefaultValue("never") Restart restart, @DefaultValue("2m") Duration restartSpread,
+    @DefaultValue("true") boolean analyzeCode) {
+
+  enum Restart { NEVER, EXIT }
 
   /**
    * Health endpoint settings.

@@ -10,6 +10,9 @@ import org.springframework.context.event.ContextRefreshedEvent;
 
 /** Reports the application's start, failed start and shutdown to the agent. */
 final class Lifetime implements ApplicationListener<ApplicationEvent> {
+  /** EX_TEMPFAIL. A supervisor that restarts only after a failure also restarts after this code. */
+  private static final int RESTART_EXIT_CODE = 75;
+
   private final ConfigurableApplicationContext application;
   private final Connection connection;
   private final CurrentRecords records;
@@ -18,6 +21,15 @@ final class Lifetime implements ApplicationListener<ApplicationEvent> {
     this.application = application;
     this.connection = connection;
     this.records = records;
+  }
+
+  void exit() {
+    System.getLogger("io.konorkestra.spring").log(System.Logger.Level.INFO, "Exiting with code " + RESTART_EXIT_CODE + " to apply keys that need a restart");
+    try {
+      application.close();
+    } finally {
+      System.exit(RESTART_EXIT_CODE);
+    }
   }
 
   @Override

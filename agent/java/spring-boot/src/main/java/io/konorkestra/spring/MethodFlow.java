@@ -3,7 +3,6 @@ package io.konorkestra.spring;
 import io.konorkestra.spring.Origin.Kind;
 import io.konorkestra.spring.StartupCode.Call;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -11,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.springframework.asm.AnnotationVisitor;
 import org.springframework.asm.Handle;
 import org.springframework.asm.Label;
@@ -25,6 +23,9 @@ final class MethodFlow extends OperandStack {
   /** These calls do not copy the properties of an argument. */
   private static final Pattern NO_COPY = Pattern.compile("(java/(util|io/PrintStream|lang/(System|Object))|org/slf4j|kotlin/jvm"
       + "|org/apache/(commons/)?logging|org/springframework/util/Assert).*");
+  /** The patterns below find the caches of these packages. Any other library may keep each argument. */
+  private static final Pattern PLATFORM = Pattern.compile(
+      "\\[.*|(javax?|jakarta|jdk|kotlin|reactor|org/(springframework|slf4j|apache/(commons/)?logging)|com/fasterxml|tools/jackson)/.*");
   private static final Pattern PROVIDER = Pattern.compile("/ObjectProvider<[+-]?L([^;<]+)");
   /** Marks a method reference such as {@code environment::getProperty}. The call that receives it is its site. */
   private static final Origin LOOKUP_REFERENCE = new Origin(Kind.SITE, "");
@@ -33,21 +34,12 @@ final class MethodFlow extends OperandStack {
   private static final Pattern STORES = Pattern.compile("set.*|compareAndSet|(get|update)And(Set|Update|Get)|.*IfAbsent|complete");
   private static final Pattern ADDS = Pattern.compile("(put|add|offer|push|compute|merge|register|init|configure).*");
   private static final Pattern REPEATS = Pattern.compile("schedule(AtFixedRate|WithFixedDelay)\\(.*|schedule\\(.*/Trigger;\\).*");
-  private static final Pattern WAITS = Pattern.compile(".*(Blocking\\w+\\.(take|poll)|Socket\\w*\\.(accept|receive)|Consumer\\.poll)");
   private static final Pattern MUTATES = Pattern.compile(
       "java/util/(concurrent/.*|\\w*(Iterator|Queue|Deque|List|Stack|Set|Map))\\.(?!get(?!And)|is|contains|size|to|of).*");
-  /** Excludes the tests that end a loop over data, such as {@code page.isLast()}. */
+  /** Excludes the tests of data, such as {@code page.isLast()}. */
   private static final Pattern FLAG = Pattern.compile("get|interrupted|is(?!(Empty|Blank|Present|Last|AfterLast)$).*");
 
-  private record Branch(int at, Label target, Operand condition) {}
-
-  /** A return without a value, and the last jump before it. */
-  private record Exit(int at, int jumpedAt) {}
-
   private record Load(int at, int assignedAt, Operand value) {}
-
-  /** The start of a line, with an empty callee, or a call. */
-  private record Point(int at, int line, String callee) {}
 
   final Set<Origin> kept = new HashSet<>();
   /** The methods and lambdas that this method runs. It also keeps what they keep. */
@@ -58,23 +50,16 @@ final class MethodFlow extends OperandStack {
   final List<Operand> parameters = new ArrayList<>();
   /** Whether the method changes a field, an array or a collection. */
   boolean mutates;
-  /** The positions of the parameters that a loop holds until it ends. */
-  private final BitSet looped = new BitSet();
   private final KeptValues program;
   final String owner;
   final String name;
   private final Map<Label, Integer> labels = new HashMap<>();
   private final Map<Integer, Integer> assignments = new HashMap<>();
-  private final List<Branch> branches = new ArrayList<>();
-  private final List<Exit> exits = new ArrayList<>();
+  private final List<Operand> conditions = new ArrayList<>();
   private final List<Load> loads = new ArrayList<>();
   private final List<Operand> collections = new ArrayList<>();
-  private final List<Point> points = new ArrayList<>(List.of(new Point(0, -1, "")));
-  /** Orders the labels, branches and variable accesses. */
+  /** Orders the labels and variable accesses. */
   private int position;
-  private int waitedAt = -1;
-  private int returnedAt = -1;
-  private int jumpedAt = -1;
   private int line = -1;
   private boolean isCached;
 
@@ -110,7 +95,6 @@ final class MethodFlow extends OperandStack {
   @Override
   public void visitLineNumber(int number, Label start) {
     line = number;
-    points.add(new Point(position, line, ""));
   }
 
   @Override
@@ -136,14 +120,13 @@ final class MethodFlow extends OperandStack {
   public void visitJumpInsn(int opcode, Label target) {
     if (opcode != GOTO) {
       List<Operand> tested = pop(opcode >= IF_ICMPEQ && opcode <= IF_ACMPNE ? 2 : 1);
-      branches.add(new Branch(++position, target, tested.size() == 1 ? tested.get(0) : Operand.of(tested)));
-    } else if (top() != null && !branches.isEmpty()) {
+      conditions.add(tested.size() == 1 ? tested.get(0) : Operand.of(tested));
+    } else if (top() != null && !conditions.isEmpty()) {
       // The result of `a ? b : c` depends on a.
-      Operand chosen = Operand.of(List.of(branches.get(branches.size() - 1).condition()));
+      Operand chosen = Operand.of(List.of(conditions.get(conditions.size() - 1)));
       push(Operand.either(pop(1).get(0), chosen), 1);
     }
-    if (labels.containsKey(target)) closeLoop(labels.get(target), opcode == GOTO);
-    jumpedAt = position;
+    if (labels.containsKey(target)) closeLoop(labels.get(target));
     jump(target, opcode == GOTO);
   }
 
@@ -154,60 +137,25 @@ final class MethodFlow extends OperandStack {
 
   @Override
   public void visitLookupSwitchInsn(Label otherwise, int[] keys, Label[] cases) {
-    branches.add(new Branch(++position, otherwise, pop(1).get(0)));
-    jumpedAt = position;
+    conditions.add(pop(1).get(0));
     for (Label one : cases) jump(one, false);
     jump(otherwise, true);
   }
 
-  /** A loop that waits for work, or ends only on a flag, keeps the variables that were assigned before it. Others hold them for a time. */
-  private void closeLoop(int start, boolean isUnconditional) {
-    boolean isRetry = exits.stream().anyMatch(one -> one.at() > start && one.jumpedAt() < start);
-    boolean endsByItself = isRetry || returnedAt > start || branches.stream().anyMatch(one -> one.at() > start && !one.condition().isFlag
-        && (!labels.containsKey(one.target()) || (!isUnconditional && one.at() == position)));
+  /** A loop may run for any time, so it keeps the variables that were assigned before it. A for-each loop ends with its own collection. */
+  private void closeLoop(int start) {
     List<Operand> carried = loads.stream().filter(one -> one.at() > start && one.assignedAt() < start).map(Load::value).toList();
-    if (!endsByItself || waitedAt >= start) {
-      for (Operand value : carried) kept.addAll(value.contents());
-      return;
-    }
-    Set<Origin> held = hold(carried);
-    if (held.isEmpty()) return;
-    int header = points.stream().filter(one -> one.at() <= start).reduce((first, second) -> second).orElseThrow().line();
-    for (Point point : points) {
-      // In `for (Job job : queue.poll())`, the call has the loop's line but precedes it.
-      boolean isInside = point.at() > start || point.callee().isEmpty();
-      if (point.at() > start || point.line() == header)
-        program.hold(Origin.site(owner, name, point.line(), point.callee()), isInside ? held : Set.of());
-    }
-  }
-
-  /** Returns the origins of the values. The callers resolve those that are parameters. */
-  private Set<Origin> hold(List<Operand> values) {
-    Set<Origin> held = new HashSet<>();
-    for (Operand value : values) if (value.type == null || !program.isSingleton(value.type)) held.addAll(value.contents());
-    program.spend(held.size());
-    for (Origin origin : held) if (origin.kind() == Kind.PARAMETER) looped.set(Integer.parseInt(origin.name()));
-    return held.stream().filter(origin -> origin.kind() != Kind.PARAMETER).collect(Collectors.toUnmodifiableSet());
-  }
-
-  private List<Operand> loopedOf(List<Operand> arguments) {
-    return looped.stream().filter(index -> index < arguments.size()).mapToObj(arguments::get).toList();
+    for (Operand value : carried) if (!(value.isIterator && value == carried.get(0))) kept.addAll(value.contents());
   }
 
   @Override
   void onReturn(Operand value) {
-    returnedAt = ++position;
     result.origins.addAll(value.origins);
-    for (Branch branch : branches) result.origins.addAll(branch.condition().origins);
+    for (Operand condition : conditions) result.origins.addAll(condition.origins);
     result.deferred.addAll(value.deferred);
     result.isShared |= value.isShared;
     if (value.type != null) result.type = value.type;
     if (isCached) kept.addAll(result.contents());
-  }
-
-  @Override
-  void onVoidReturn() {
-    exits.add(new Exit(++position, jumpedAt));
   }
 
   @Override
@@ -224,7 +172,7 @@ final class MethodFlow extends OperandStack {
       program.aliases.computeIfAbsent(value.collection, absent -> new HashSet<>()).addAll(value.fields);
       if (value.uses > 0 || value.fields.isEmpty()) copies.add(value.collection);
     }
-    List.of(branches, exits, loads, points, collections).forEach(List::clear);
+    List.of(conditions, loads, collections).forEach(List::clear);
     if (name.equals("nextExecution")) program.addTrigger(owner, this);
   }
 
@@ -261,8 +209,8 @@ final class MethodFlow extends OperandStack {
     program.hand(owner, value.deferred);
     Set<Origin> stored = value.contents();
     // After `if (client == null)`, each further condition chooses what is stored.
-    branches.stream().dropWhile(one -> !one.condition().origins.contains(member)).skip(1)
-        .filter(one -> type.getSort() == Type.OBJECT).forEach(one -> stored.addAll(one.condition().origins));
+    conditions.stream().dropWhile(one -> !one.origins.contains(member)).skip(1)
+        .filter(one -> type.getSort() == Type.OBJECT).forEach(one -> stored.addAll(one.origins));
     store(target, stored);
   }
 
@@ -289,9 +237,6 @@ final class MethodFlow extends OperandStack {
     }
     if (callees.isEmpty()) callUnknown(holder, method, descriptor, arguments, hasReceiver, value);
     for (MethodFlow callee : callees) call(callee, arguments, value);
-    points.add(new Point(++position, line, method));
-    Set<Origin> held = hold(method.equals("forEach") ? arguments : callees.stream().flatMap(one -> one.loopedOf(arguments).stream()).toList());
-    if (!held.isEmpty()) program.hold(Origin.site(owner, name, line, method), held);
     if (KEYED.matcher(holder + "." + method).matches() && !(method.endsWith("Property") && arguments.stream().limit(2).anyMatch(one -> one.text != null)))
       value.origins.add(Origin.COMPUTED_KEY);
     // The caller's line replaces that of a helper method, which may also serve reads that are not kept.
@@ -301,6 +246,7 @@ final class MethodFlow extends OperandStack {
       arguments.stream().filter(one -> one.text != null).limit(1).forEach(one -> value.origins.add(new Origin(Kind.KEY, one.text)));
     }
     Type returned = Type.getReturnType(descriptor);
+    value.isIterator = method.equals("iterator");
     value.isFlag = descriptor.equals("()Z") && FLAG.matcher(method).matches();
     push(typed(value, returned), returned.getSize());
   }
@@ -338,21 +284,21 @@ final class MethodFlow extends OperandStack {
     List<Operand> passed = arguments.subList(hasReceiver ? 1 : 0, arguments.size());
     Set<Origin> copied = Set.copyOf(value.origins);
     Set<Origin> inputs = new HashSet<>(copied);
+    boolean isLibrary = !program.isInspected(holder) && !PLATFORM.matcher(holder).matches() && !holder.matches("io/konorkestra/\\w+");
     for (Operand argument : passed) {
       inputs.addAll(argument.contents());
+      if (isLibrary || method.equals("forEach")) kept.addAll(argument.contents());
       if (REPEATS.matcher(method + descriptor).matches() || (holder + "." + method).equals("java/lang/System.setProperty")) kept.addAll(argument.contents());
       // An Optional, a future or a stream passes its contents to the lambda.
       if (hasReceiver && argument.keepsArgument) kept.addAll(arguments.get(0).origins);
       inputs.addAll(argument.deferred);
       if (inputs.remove(LOOKUP_REFERENCE)) inputs.addAll(List.of(Origin.site(owner, name, line, method), Origin.COMPUTED_KEY));
       // A library that wraps a supplier may call it only once.
-      if (Type.getReturnType(descriptor).getClassName().matches(".*(Supplier|Lazy)")) kept.addAll(argument.deferred);
+      if (isLibrary || Type.getReturnType(descriptor).getClassName().matches(".*(Supplier|Lazy)")) kept.addAll(argument.deferred);
       // The target of a copy, as in copyProperties(source, target).
       if (descriptor.endsWith(")V") && argument != passed.get(0)) store(argument, copied);
     }
     value.origins.addAll(inputs);
-    if (!inputs.isEmpty() && !program.isInspected(holder)) keep(program.libraries.of(holder, method + descriptor), arguments);
-    if (WAITS.matcher(holder + "." + method).matches()) waitedAt = ++position;
     value.isShared |= !hasReceiver && SINGLETON.matcher(holder + "." + method + descriptor).matches();
     if (!hasReceiver) return;
     mutates |= MUTATES.matcher(holder + "." + method).matches();
@@ -363,23 +309,13 @@ final class MethodFlow extends OperandStack {
     if (receiver.provided != null && method.startsWith("get")) typed(value, Type.getObjectType(receiver.provided));
     if (descriptor.startsWith("()") && !holder.startsWith("java/")) value.origins.add(new Origin(Kind.MEMBER, StartupCode.getter(holder, method)));
     if (holder.matches("java/util/(function/.*|concurrent/Callable)")) value.origins.add(new Origin(Kind.CALLBACK, owner));
-    boolean isGuarded = branches.stream().map(Branch::condition).anyMatch(one -> (one.isFlag && one.isShared)
+    boolean isGuarded = conditions.stream().anyMatch(one -> (one.isFlag && one.isShared)
         || receiver.origins.stream().anyMatch(origin -> origin.kind() == Kind.MEMBER && one.origins.contains(origin)));
     boolean isLoaded = holder.endsWith("Cache") && passed.stream().anyMatch(one -> !one.deferred.isEmpty());
     boolean isStore = STORES.matcher(method).matches() && (isGuarded || !holder.endsWith("ThreadLocal"));
     if (isLoaded || isStore || (isGuarded && ADDS.matcher(method).matches())) store(receiver, inputs);
     // A builder or a local collection holds its arguments. A shared service, such as an HTTP client, only uses them.
     else if (!receiver.isShared && receiver.holders.stream().noneMatch(one -> one.type != null)) receiver.receive(inputs);
-  }
-
-  private void keep(LibraryCaches.Cached cached, List<Operand> arguments) {
-    for (int index = 0; index < arguments.size(); index++) {
-      Operand argument = arguments.get(index);
-      Set<Origin> stored = argument.contents();
-      stored.addAll(argument.deferred);
-      if (cached.inClass().contains(index)) kept.addAll(stored);
-      if (cached.inReceiver().contains(index)) store(arguments.get(0), stored);
-    }
   }
 
   @Override
@@ -398,8 +334,6 @@ final class MethodFlow extends OperandStack {
     if (target.getTag() == H_NEWINVOKESPECIAL) captured.add(0, new Operand());
     for (MethodFlow body : bodies) {
       run(body, captured);
-      Set<Origin> held = hold(body.loopedOf(captured));
-      if (!held.isEmpty()) program.hold(Origin.site(body.owner, body.name, 0, ""), held);
       if (type.getClassName().equals("org.springframework.scheduling.Trigger")) program.addTrigger(owner, body);
       value.keepsArgument |= body.kept.stream().anyMatch(one -> one.kind() == Kind.PARAMETER && Integer.parseInt(one.name()) >= captured.size());
       Operand returned = target.getTag() == H_NEWINVOKESPECIAL ? body.parameters.get(0) : body.result;

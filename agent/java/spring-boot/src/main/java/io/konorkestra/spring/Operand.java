@@ -24,6 +24,7 @@ final class Operand {
   boolean isShared;
   /** Whether the value is a boolean that another thread can change, such as {@code running}. */
   boolean isFlag;
+  boolean isIterator;
   /** Whether the value is a lambda that keeps an argument of its caller. */
   boolean keepsArgument;
   /** The member whose fixed collection this value is, or null. */

@@ -20,7 +20,7 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
 
   final Map<Integer, Operand> locals = new HashMap<>();
   /** Whether the last instruction continues with the next one. */
-  boolean isReachable = true;
+  private boolean isReachable = true;
   private final List<Operand> stack = new ArrayList<>();
   private final Map<Label, Frame> targets = new HashMap<>();
 
@@ -29,8 +29,6 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
   }
 
   abstract void onReturn(Operand value);
-
-  abstract void onVoidReturn();
 
   abstract void onArrayStore(Operand array, Operand value);
 
@@ -58,12 +56,6 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
   /** Returns null if the stack is empty. */
   Operand top() {
     return stack.isEmpty() ? null : stack.get(stack.size() - 1);
-  }
-
-  /** Replaces the top value in each of its slots. */
-  void replaceTop(Operand value) {
-    Operand old = top();
-    for (int slot = stack.size() - 1; slot >= 0 && stack.get(slot) == old; slot--) stack.set(slot, value);
   }
 
   void jump(Label target, boolean isAlways) {
@@ -115,7 +107,6 @@ abstract class OperandStack extends MethodVisitor implements Opcodes {
     else if (opcode <= DCMPG) compute(CONVERSION_POPS.charAt(opcode - I2L) - '0', CONVERSION_PUSHES.charAt(opcode - I2L) - '0');
     else if (opcode <= RETURN || opcode == ATHROW) {
       if (opcode < RETURN) onReturn(pop(1).get(0));
-      else if (opcode == RETURN) onVoidReturn();
       isReachable = false;
     } else compute(1, opcode == ARRAYLENGTH ? 1 : 0);
   }

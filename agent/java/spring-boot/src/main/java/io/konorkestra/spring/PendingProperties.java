@@ -4,6 +4,7 @@ import io.konorkestra.Change;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -17,6 +18,9 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
  */
 final class PendingProperties {
   private static final System.Logger LOG = System.getLogger("io.konorkestra.spring");
+  /** These are read before the group's values arrive. */
+  private static final List<ConfigurationPropertyName> READ_EARLIER = Stream.of("spring.profiles", "spring.config", "konorkestra.group",
+      "konorkestra.process", "konorkestra.socket", "konorkestra.require", "konorkestra.connect-timeout").map(ConfigurationPropertyName::of).toList();
 
   /** The earlier value of a property, and the keys that have changed it. */
   private record Pending(Object value, Set<String> keys) {}
@@ -24,12 +28,18 @@ final class PendingProperties {
   private final String prefix;
   private final Map<ConfigurationPropertyName, Pending> copied = new HashMap<>();
   private final Map<String, Pending> hidden = new HashMap<>();
+  private final Map<String, Object> first;
+  private Map<String, Object> latest;
   private Set<String> named = Set.of();
+  /** The named keys with a property that a restart would apply. */
+  private Set<String> restartable = Set.of();
   /** The key of each property in the Environment. */
   private Map<String, String> keys;
 
   PendingProperties(String prefix, Map<String, Object> values) {
     this.prefix = prefix;
+    first = values;
+    latest = values;
     keys = keysOf(values);
   }
 
@@ -55,6 +65,19 @@ final class PendingProperties {
           .map(changedKeys::get).filter(Objects::nonNull).forEach(pending.keys()::add);
     }
     copied.entrySet().removeIf(entry -> Objects.equals(entry.getValue().value(), next.valueOf(entry.getKey())));
+    latest = change.next().values();
+    restartable = copied.entrySet().stream().filter(entry -> isReadFromGroup(entry.getKey(), next))
+        .flatMap(entry -> entry.getValue().keys().stream()).collect(Collectors.toSet());
+  }
+
+  private static boolean isReadFromGroup(ConfigurationPropertyName name, RevisionEnvironment next) {
+    return !next.hidesListOf(name) && READ_EARLIER.stream().noneMatch(early -> early.equals(name) || early.isAncestorOf(name));
+  }
+
+  /** A key that only the application's own listener has named also counts. */
+  boolean isAppliedByRestart(String key) {
+    boolean isAsAtStart = first.containsKey(key) == latest.containsKey(key) && Objects.equals(first.get(key), latest.get(key));
+    return !isAsAtStart && (restartable.contains(key) || !named.contains(key));
   }
 
   /** Records that a setter has received the property's current value. */

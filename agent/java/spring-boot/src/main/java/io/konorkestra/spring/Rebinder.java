@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -18,6 +17,7 @@ import org.springframework.boot.context.properties.bind.BindMethod;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.logging.LogLevel;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.PropertySource;
 import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.ClassUtils;
 
@@ -31,7 +31,7 @@ final class Rebinder {
 
   private final ConfigurableApplicationContext application;
   private final GroupPropertySource group;
-  private final String prefix;
+  private final KonorProperties settings;
   private final CurrentRecords records;
   private final CompletableFuture<Void> started;
   private final StartupReads reads;
@@ -44,11 +44,11 @@ final class Rebinder {
   private StartupCode code;
 
   /** @param started delays changes until the start is complete, so that no bean mixes two revisions */
-  Rebinder(ConfigurableApplicationContext application, GroupPropertySource group, String prefix, CurrentRecords records,
+  Rebinder(ConfigurableApplicationContext application, GroupPropertySource group, KonorProperties settings, CurrentRecords records,
       CompletableFuture<Void> started, StartupReads reads, LogLevels logLevels, PendingProperties pending) {
     this.application = application;
     this.group = group;
-    this.prefix = prefix;
+    this.settings = settings;
     this.records = records;
     this.started = started;
     this.reads = reads;
@@ -75,11 +75,13 @@ final class Rebinder {
 
   private void rebind(Change change, boolean isActive) {
     awaitStart();
-    RevisionEnvironment now = new RevisionEnvironment(application.getEnvironment(), group.properties());
-    RevisionEnvironment next =
-        new RevisionEnvironment(application.getEnvironment(), FlatProperties.of(change.next().values(), prefix));
-    Set<ConfigurationPropertyName> changed = ChangedNames.between(now, next);
+    RevisionEnvironment rawNow = new RevisionEnvironment(application.getEnvironment(), group.properties());
+    RevisionEnvironment rawNext =
+        new RevisionEnvironment(application.getEnvironment(), FlatProperties.of(change.next().values(), settings.prefix()));
+    Set<ConfigurationPropertyName> changed = ChangedNames.between(rawNow, rawNext);
     if (changed.isEmpty()) return;
+    RevisionEnvironment now = asInstalled(rawNow);
+    RevisionEnvironment next = asInstalled(rawNext);
     try (TrialContext trial = new TrialContext(application, next)) {
       List<Bound> bound = bind(trial, changed, beans());
       if (injections == null) injections = new ValueInjections(application.getBeanFactory());
@@ -92,14 +94,15 @@ final class Rebinder {
       StartupCode code = code();
       code.inspection().ifPresent(Inspection::allowWaiting);
       Set<ConfigurationPropertyName> readOnce = readOnce(changed, bound, next, code);
-      Function<Set<Origin>, Set<ConfigurationPropertyName>> namesIn = origins -> namesIn(origins, changed, bound);
+      // A wrapper's own value may be a new decryption, or an old one from its cache.
+      if (next != rawNext) ChangedNames.between(rawNext, next).stream().filter(changed::contains).forEach(readOnce::add);
       TriggerTasks triggers = new TriggerTasks(application.getBeanFactory(), code,
-          origins -> code.kept().isIncomplete() ? readOnce : namesIn.apply(origins));
+          origins -> code.kept().isIncomplete() ? readOnce : namesIn(origins, changed, bound));
       List<Bound> former = triggers.canReject() ? bindCopies(now, changed, bound) : List.of();
       triggers.check(trialObjects(now, former), trialObjects(next, bound));
       Runnable recheck = injections.checkLater(now, next, changesOf(bound, one -> one.fresh() == null));
-      group.replace(next.groupProperties());
-      bindInPlace(bound, trial, now, () -> {
+      group.replace(rawNext.groupProperties());
+      bindInPlace(bound, trial, rawNow, () -> {
         recheck.run();
         try {
           for (Bound one : bound) if (one.fresh() != null) readOnce.addAll(takeEffect(one));
@@ -110,7 +113,6 @@ final class Rebinder {
           throw rejection;
         }
       });
-      if (code.inspection().isPresent()) readOnce.addAll(RunningLoops.holding(code.kept(), namesIn, readOnce));
       // An earlier value does not revive a task, so its key starts over.
       Set<ConfigurationPropertyName> ended = triggers.inputsOfEnded();
       stopped.addAll(triggers.stopped);
@@ -118,13 +120,20 @@ final class Rebinder {
       changed.stream().filter(stopped::contains).forEach(ended::add);
       changed.stream().filter(name -> !readOnce.contains(name) || ended.contains(name)).forEach(pending::forget);
       readOnce.addAll(ended);
-      pending.update(change, now, next, readOnce);
+      pending.update(change, rawNow, rawNext, readOnce);
       pending.report(change);
       logLevels.apply(levels);
     } catch (RuntimeException misfit) {
       // Omit the cause. Its message contains the value, which may be a secret.
       throw new IllegalStateException(Misfit.reasonOf(misfit, next.groupProperties()));
     }
+  }
+
+  /** A library may have wrapped the group's property source, for example to decrypt values. */
+  private RevisionEnvironment asInstalled(RevisionEnvironment raw) {
+    PropertySource<?> installed = application.getEnvironment().getPropertySources().get(GroupPropertySource.NAME);
+    if (installed == group || installed == null) return raw;
+    return new RevisionEnvironment(application.getEnvironment(), group.readThrough(installed, raw.groupProperties()));
   }
 
   private TrialObjects trialObjects(RevisionEnvironment revision, List<Bound> copies) {
@@ -136,7 +145,7 @@ final class Rebinder {
     Set<String> callers = reads.late().callers();
     if (code != null && code.isCurrent(callers)) return code;
     if (code != null) code.inspection().ifPresent(Inspection::cancel);
-    code = new StartupCode(application.getBeanFactory(), callers);
+    code = new StartupCode(application.getBeanFactory(), callers, settings.analyzeCode());
     return code;
   }
 
@@ -238,7 +247,7 @@ final class Rebinder {
       rest.run();
     } catch (RuntimeException rejection) {
       group.replace(now.groupProperties());
-      try (TrialContext undo = new TrialContext(application, now)) {
+      try (TrialContext undo = new TrialContext(application, asInstalled(now))) {
         for (ConfigurationPropertiesBean bean : touched) undo.bind(bean.getInstance(), bean.getName());
       } catch (RuntimeException sealed) {
         rejection.addSuppressed(sealed);

@@ -23,7 +23,7 @@ final class RevisionEnvironment extends AbstractEnvironment {
     setConversionService(application.getConversionService());
     MutablePropertySources sources = getPropertySources();
     for (PropertySource<?> source : application.getPropertySources()) {
-      if (source instanceof StartupReads || ConfigurationPropertySources.isAttachedConfigurationPropertySource(source)) continue;
+      if (source.getName().equals(StartupReads.NAME) || ConfigurationPropertySources.isAttachedConfigurationPropertySource(source)) continue;
       boolean isGroup = source.getName().equals(GroupPropertySource.NAME);
       sources.addLast(isGroup ? new GroupPropertySource(source.getName(), groupProperties) : source);
       if (!sources.contains(GroupPropertySource.NAME)) overrides.addLast(source);
@@ -66,10 +66,13 @@ final class RevisionEnvironment extends AbstractEnvironment {
 
   /** Returns whether a source above the group replaces this value by a different one. */
   boolean hides(ConfigurationPropertyName name, Object value) {
+    String override = find(ConfigurationPropertySources.from(overrides), name);
+    return override == null ? hidesListOf(name) : !override.equals(value.toString());
+  }
+
+  /** Spring takes a whole list from one source. */
+  boolean hidesListOf(ConfigurationPropertyName name) {
     Iterable<ConfigurationPropertySource> higher = ConfigurationPropertySources.from(overrides);
-    String override = find(higher, name);
-    if (override != null) return !override.equals(value.toString());
-    // Spring takes a whole list from one source.
     for (int size = 1; size < name.getNumberOfElements(); size++) {
       ConfigurationPropertyName list = name.chop(size);
       if (name.isNumericIndex(size) && (find(higher, list) != null || find(higher, list.append("[0]")) != null)) return true;

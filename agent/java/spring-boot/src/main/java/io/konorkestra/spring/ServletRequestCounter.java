@@ -49,15 +49,12 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
       started = new Exchange(response, GrpcCalls.isGrpc(request.getContentType()));
       request.setAttribute(ATTRIBUTE, started);
     }
-    RunningLoops.REQUESTS.put(Thread.currentThread(), new Object());
     try {
       chain.doFilter(request, response);
     } catch (Throwable failure) {
       if (request.getAttribute(ATTRIBUTE) instanceof Exchange exchange)
         exchange.finish(response.isCommitted() && DisconnectedClientHelper.isClientDisconnectedException(failure));
       throw failure;
-    } finally {
-      RunningLoops.REQUESTS.remove(Thread.currentThread());
     }
     if (started != null) started.finishWith(request);
   }

@@ -60,8 +60,6 @@ final class StartupCode {
   private final Set<String> storedTypes = new HashSet<>();
   /** The classes of the singletons that implement each interface, or extend each class. */
   private final Map<String, Set<String>> implementations = new HashMap<>();
-  /** The same for the singletons of libraries. */
-  final Map<String, Set<String>> libraryBeans = new HashMap<>();
   private final List<TypedRead> typedReads = new ArrayList<>();
   private final Set<Call> visited = new HashSet<>();
   /** The getters of fixed collections that startup code calls. {@link MethodFlow} decides whether such a call reads the entries. */
@@ -70,14 +68,16 @@ final class StartupCode {
   private final Set<String> roots;
   private final int singletonCount;
   private final int callerCount;
+  private final boolean isEnabled;
   private long steps;
   private boolean isIncomplete;
   /** Null until it is needed. */
   private Inspection inspection;
 
   /** @param callers classes that have read properties after startup */
-  StartupCode(ConfigurableListableBeanFactory factory, Set<String> callers) {
+  StartupCode(ConfigurableListableBeanFactory factory, Set<String> callers, boolean isEnabled) {
     this.factory = factory;
+    this.isEnabled = isEnabled;
     roots = new HashSet<>(callers);
     callerCount = roots.size();
     singletonCount = factory.getSingletonCount();
@@ -90,6 +90,7 @@ final class StartupCode {
       String parent = ClassUtils.getPackageName(type);
       if (definition.getFactoryMethodName() == null && (parent.isEmpty() || !bean.contains(type))) own.addComponent(type);
     }
+    if (!isEnabled) return;
     Deque<Call> queue = new ArrayDeque<>();
     for (String bean : factory.getBeanDefinitionNames())
       // A prototype lives as long as the singleton that holds it.
@@ -138,6 +139,7 @@ final class StartupCode {
   }
 
   KeptValues kept() {
+    if (!isEnabled) return KeptValues.UNKNOWN;
     if (inspection == null) {
       roots.addAll(classes.keySet());
       inspection = new Inspection(() -> new KeptValues(this, factory.getBeanClassLoader(), roots));
@@ -267,9 +269,6 @@ final class StartupCode {
     Class<?> type = singleton == null ? factory.getType(bean, false) : AopProxyUtils.ultimateTargetClass(singleton);
     if (type == null || type.isInterface()) return;
     type = ClassUtils.getUserClass(type);
-    String library = Type.getInternalName(type);
-    if (!isInspected(library) && !library.startsWith("org/springframework/"))
-      namesOf(type).skip(1).forEach(parent -> libraryBeans.computeIfAbsent(parent, absent -> new HashSet<>()).add(library));
     for (; type != null && isInspected(type.getName()); type = type.getSuperclass()) {
       if (type.isHidden() || Proxy.isProxyClass(type)) continue;
       String owner = Type.getInternalName(type);
@@ -334,8 +333,6 @@ final class StartupCode {
     private int messageStart = -1;
     /** The static fields that the method writes, and the collections that it may fill. Each signature is a field's name. */
     final List<Call> statics = new ArrayList<>();
-    /** The lambda that the next call receives. */
-    private List<Call> lambda = List.of();
     final List<TypedRead> typedReads = new ArrayList<>();
     /** The string constant on top of the stack, or null. */
     private String text;
@@ -395,7 +392,6 @@ final class StartupCode {
       messageStart = -1;
       assigned.addAll(List.of(name, opcode == Opcodes.PUTFIELD ? name : "static" + name));
       storedTypes.add(descriptor);
-      lambda = List.of();
     }
 
     @Override
@@ -413,18 +409,15 @@ final class StartupCode {
       boolean keepsNothing = descriptor.startsWith("()") ? GETTER.matcher(name).find() : name.equals("valueOf") && owner.startsWith("java/lang/");
       if (!keepsNothing || LOGGERS.contains("L" + owner + ";")) messageStart = -1;
       if (LOGGERS.contains(descriptor.substring(descriptor.indexOf(')') + 1))) messageStart = calls.size();
-      if (owner.matches("java/util/(Optional.*|stream/.*)")) calls.addAll(lambda);
-      lambda = List.of();
     }
 
-    /** Follows lambdas that usually run at once, as in builders and streams. Handlers and tasks run later. */
+    /** Any lambda may run at once. Only a change listener and a trigger are known to run again. */
     @Override
     public void visitInvokeDynamicInsn(String name, String descriptor, Handle bootstrap, Object... arguments) {
       String type = Type.getReturnType(descriptor).getClassName();
-      lambda = new ArrayList<>();
+      if (type.equals("io.konorkestra.Listener") || type.equals("org.springframework.scheduling.Trigger")) return;
       for (Object argument : arguments)
-        if (argument instanceof Handle target) lambda.add(new Call(target.getOwner(), target.getName() + target.getDesc()));
-      if (isStartupCallback(type) || type.matches("java.util.function.*(Consumer|Function)")) calls.addAll(lambda);
+        if (argument instanceof Handle target) calls.add(new Call(target.getOwner(), target.getName() + target.getDesc()));
     }
   }
 }

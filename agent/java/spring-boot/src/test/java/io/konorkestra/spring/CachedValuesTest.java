@@ -171,7 +171,7 @@ class CachedValuesTest {
     Client handle(String name) throws InterruptedException {
       String text = read("live") + read("live." + name) + values().live() + logged.getSize() + limiter.limit().get();
       int retries = values().retries();
-      for (int attempt = 0; attempt < retries; attempt++) Thread.sleep(text.length());
+      for (int attempt = 0; attempt < retries; attempt++) Thread.sleep(1);
       total += values().fee();
       orders.add(text);
       return new Client(text + read("field"));
@@ -210,10 +210,9 @@ class CachedValuesTest {
     service.tick();
     context.getBean(Late.class);
     expect(context, List.of("cacheable", "field", "flag", "getter.size", "holder", "lazy", "loop", "map.a", "memo", "put", "record.cacheable",
-        "record.choice", "record.field", "record.holder", "record.lazy", "record.loop", "record.map", "record.memo", "record.put",
-        "record.reference", "record.supplier", "reference", "supplier", "text.a", "whole.size"),
-        "live", "live.a", "beside", "polled", "deferred", "map.b", "record.live", "record.polled", "record.fee", "record.retries",
-        "record.deferred");
+        "record.choice", "record.deferred", "record.field", "record.holder", "record.lazy", "record.loop", "record.map", "record.memo", "record.put",
+        "record.reference", "record.retries", "record.supplier", "reference", "supplier", "text.a", "whole.size"),
+        "live", "live.a", "beside", "polled", "deferred", "map.b", "record.live", "record.polled", "record.fee");
   }
 
   @Test

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.springframework.aop.framework.ProxyFactory;
@@ -86,15 +85,17 @@ class IndirectCopiesTest {
     @Value("#{@sized.size}") int evaluated;
     final ObjectProvider<Read> read;
     final Stored stored;
-    final Supplier<Integer> live;
     long copy;
 
     Service(ObjectProvider<Read> read, ObjectProvider<Stored> stored, Part part) {
       this.read = read;
       this.stored = stored.getObject();
-      live = () -> read.getObject().live();
       copy = Optional.<Integer>empty().orElseGet(() -> read.getObject().fallback());
       copy += Stream.of(1).filter(one -> one > read.getObject().filter()).count();
+    }
+
+    int handle() {
+      return read.getObject().live();
     }
 
     @Override

@@ -86,9 +86,9 @@ public class OtherPackagesTest {
   }
 
   @Test
-  void inspectsTheClassesOfAnotherJar() {
+  void namesEachValueThatAnotherJarReceives() {
     TestApplication.moveUnscanned(context);
-    assertEquals(List.of("app.constructed", "app.lazy", "passed.first", "passed.once"),
+    assertEquals(List.of("app.constructed", "app.lazy", "passed.first", "passed.once", "passed.trimmed"),
         namedOf(context, "app.constructed", "app.lazy", "app.live", "passed.first", "passed.once", "passed.trimmed"));
   }
 

@@ -6,10 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -19,11 +15,10 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
-import org.springframework.web.method.support.InvocableHandlerMethod;
 
 class RunningCodeTest {
   @ConfigurationProperties("app")
-  record Values(String counted, String passed, String captured, String fresh, String brief, String request, String idle) {}
+  record Values(String counted, String passed, String captured, String fresh, List<String> hosts) {}
 
   @ConfigurationProperties("getter")
   public static class Getter extends IndirectCopiesTest.Sized {}
@@ -33,7 +28,6 @@ class RunningCodeTest {
     final Environment environment;
     final Getter getter;
     final Map<String, String> cache = new ConcurrentHashMap<>();
-    final Semaphore uses = new Semaphore(0);
 
     Service(ObjectProvider<Values> values, Environment environment, Getter getter) {
       this.values = values;
@@ -50,7 +44,6 @@ class RunningCodeTest {
     }
 
     Object use(String text) throws InterruptedException {
-      uses.release();
       Thread.sleep(20);
       return text;
     }
@@ -78,19 +71,8 @@ class RunningCodeTest {
       return () -> repeat(url, 1_000_000);
     }
 
-    Object brief() throws InterruptedException {
-      String url = values.getObject().brief() + environment.getProperty("brief");
-      for (int round = 0; round < 5; round++) use(url);
-      return repeat(url, 5);
-    }
-
-    public Object request() throws InterruptedException {
-      return repeat(values.getObject().request(), 1_000_000);
-    }
-
-    Object awaitWork() throws InterruptedException {
-      uses.release();
-      return repeat(new LinkedBlockingQueue<String>().take() + values.getObject().idle(), 5);
+    void visit() throws InterruptedException {
+      for (String host : values.getObject().hosts()) use(host);
     }
   }
 
@@ -98,7 +80,6 @@ class RunningCodeTest {
   @Import(Service.class)
   static class Application {}
 
-  private final ExecutorService threads = Executors.newCachedThreadPool();
   private ConfigurableApplicationContext context;
   private Service service;
 
@@ -110,14 +91,7 @@ class RunningCodeTest {
 
   @AfterEach
   void stop() {
-    threads.shutdownNow();
     context.close();
-  }
-
-  private void run(Callable<Object> work) throws InterruptedException {
-    service.uses.drainPermits();
-    threads.submit(work);
-    service.uses.acquire();
   }
 
   @Test
@@ -136,32 +110,8 @@ class RunningCodeTest {
   }
 
   @Test
-  void namesValuesThatARunningLoopHolds() throws Exception {
-    run(() -> service.count(1_000_000));
-    run(service::pass);
-    run(service.capture());
-    Thread.sleep(200);
-    expect(context, List.of("app.captured", "app.counted", "app.passed", "counted", "getter.size"), "app.fresh", "fresh", "app.brief");
-  }
-
-  @Test
-  void aLoopThatEndsHoldsNothing() throws Exception {
-    service.count(1);
-    run(service::awaitWork);
-    run(() -> {
-      while (true) service.use(String.valueOf(service.brief()).substring(0, 0));
-    });
-    expect(context, List.of(), "app.counted", "counted", "getter.size", "app.brief", "brief", "app.idle");
-  }
-
-  /** Spring calls message listeners through a class of this name, too. */
-  @Test
-  void namesAValueThatALongHandlerHolds() throws Exception {
-    run(() -> new InvocableHandlerMethod(service, "request") {
-      Object call() throws Exception {
-        return doInvoke();
-      }
-    }.call());
-    expect(context, List.of("app.request"), "app.fresh");
+  void namesValuesThatALoopMayHold() {
+    List.of("counted", "fresh").forEach(service::read);
+    expect(context, List.of("app.captured", "app.counted", "app.passed", "counted", "getter.size"), "app.fresh", "fresh", "app.hosts");
   }
 }

@@ -18,8 +18,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 final class TestApplication {
   private TestApplication() {}
 
-  static ConfigurableApplicationContext start(Class<?> application) {
-    return new SpringApplicationBuilder(application).web(WebApplicationType.NONE)
+  static ConfigurableApplicationContext start(Class<?> application, String... properties) {
+    return new SpringApplicationBuilder(application).web(WebApplicationType.NONE).properties(properties)
         .run("--konorkestra.test=true", "--spring.main.banner-mode=off", "--logging.level.root=ERROR");
   }
 
