@@ -29,6 +29,15 @@ test('entriesFrom reads files relative to the manifest, and they are not manifes
   t.deepEqual(others, [])
 })
 
+test('entriesFrom has the options of an import, and its messages name them', async t => {
+  const items =
+    '{ import: a.yaml, nested: dots }, { import: b.env, expand: true }, { import: c.ini, comments: inline }'
+  const files = { 'a.yaml': 'a: { b: 1 }', 'b.env': 'A=x\nB=${A}y', 'c.ini': 'c = z ; note' }
+  const read = (text: string) => readManifests([directoryWith(t, { ...files, 'edge.yaml': reading(text) })])
+  t.like(parseManifests(await read(items), KINDS)[0], { entries: { 'a.b': 1, B: 'xy', c: 'z' } })
+  await t.throwsAsync(read('{ import: a.yaml, expand: true }'), { message: /"expand: true" applies only/ })
+})
+
 test('entriesFrom rejects every path that leaves the applied directory, and other faults', async t => {
   const root = directoryWith(t, {
     private: 'x',

@@ -142,7 +142,7 @@ class EntriesReader {
         for (const [key, value] of Object.entries(values)) entries.set(key, value)
       } catch (thrown) {
         if (!(thrown instanceof KonorError)) throw thrown
-        refuse(thrown.message)
+        refuse(withFieldNames(thrown.message))
         if (this.#sizeBytes > MANIFEST_BYTES_MAX) break
       }
     }
@@ -155,8 +155,9 @@ class EntriesReader {
     if (source.folder !== undefined) return this.#folderValues(manifest, source.folder, source.prefix)
     const file = this.#resolveAllowedFile(manifest, source.file ?? source.import ?? '')
     if (source.file !== undefined) return { [source.key ?? basename(file)]: readText(file, 'the value') }
-    const { as, string: asText = false } = source
-    const [set, other] = await readImport(file, { as, asText, note: text => this.#note(`${file}: ${text}`) })
+    const { as, string: asText = false, expand: isExpanded = false, nested, comments } = source
+    const note = (text: string): void => this.#note(`${file}: ${withFieldNames(text)}`)
+    const [set, other] = await readImport(file, { as, asText, isExpanded, nested, comments, note })
     if (set !== undefined && other === undefined) return set.values
     throw unreadableError(`${file} has the keys of several ConfigSets: split it into one file for each`)
   }
@@ -207,6 +208,11 @@ class EntriesReader {
       throw cause instanceof KonorError ? cause : unreadableFile(`cannot read ${file}`, cause)
     }
   }
+}
+
+/** The import's messages name its flags, which are fields in a manifest. */
+function withFieldNames(message: string): string {
+  return message.replaceAll('--expand', '"expand: true"').replaceAll(/--(nested|comments) (\w+)/g, '"$1: $2"')
 }
 
 function unreadableError(message: string): KonorError {

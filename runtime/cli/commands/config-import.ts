@@ -9,7 +9,6 @@ import { finishEdit } from '../output/held-text.ts'
 import type { Values } from '../formats/read-values.ts'
 import { IMPORT_FORMATS, readImport } from '../formats/read-import.ts'
 import { INI_COMMENTS, type IniComments } from '../formats/read-ini.ts'
-import { flattenToDottedKeys } from '../formats/round-trip.ts'
 import { namesText } from '../output/render-diff.ts'
 import { printableList } from '../output/print.ts'
 import type { Session } from '../session.ts'
@@ -55,7 +54,7 @@ export function declareConfigImport(config: CliCommand): void {
         IMPORT_FORMATS,
       ),
     )
-    .addOption(nestedOption().default('json'))
+    .addOption(nestedOption(', in one ConfigSet and with whole lists').default('json'))
     .option('--string', 'treat every value as a string (.env, .properties, .ini, consul and configmap)')
     .option('--expand', 'expand ${NAME} in a .env file, using the variables that the file defines')
     .addOption(
@@ -97,12 +96,11 @@ async function importFile(
   file: string,
   options: ImportOptions,
 ): Promise<void> {
-  const { as, string: asText = false, expand: isExpanded = false, comments } = options
+  const { as, string: asText = false, expand: isExpanded = false, comments, nested } = options
   const note = (text: string): void => session.io.note(text)
-  const sets = await readImport(file, { as, asText, isExpanded, note, ...(comments && { comments }) })
+  const sets = await readImport(file, { as, asText, isExpanded, note, comments, nested })
   const isTree = sets.some(({ below }) => below !== '')
-  const changes = sets.map(({ below, values }): ImportChange => {
-    const set = options.nested === 'dots' ? flattenToDottedKeys(values) : values
+  const changes = sets.map(({ below, values: set }): ImportChange => {
     const target = isTree ? pathBelow(path, below) : path
     refuseInvalidEntries(isTree ? `${file}: ${target}` : file, set)
     return { path: target, set, secrets: Object.keys(set).filter(key => isLikelySecret(key, set[key])) }

@@ -35,8 +35,10 @@ export function readConsul(
         seen.add(key)
         if (flags !== 0) findings.warn(key, 'imported without its flags')
         if (isBinary(bytes)) findings.warn(key, AS_BASE64)
-        const [below, name] = splitConsulKey(key, findings)
+        const [below, name] =
+          options.nested === 'dots' ? ['', key.replaceAll('/', '.')] : splitConsulKey(key, findings)
         const entries = sets.get(below) ?? new Map<string, unknown>()
+        if (entries.has(name)) refuse(`--nested dots produces the key ${name} twice: rename one`)
         entries.set(name, isBinary(bytes) ? bytes.toString('base64') : typedText(bytes.toString(), options))
         sets.set(below, entries)
       }

@@ -3,6 +3,8 @@ import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { DOCUMENTS_MAX, MANIFEST_BYTES_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { normalizeSource } from '../../core/manifest/normalize-source.ts'
 import { readText } from '../text-file.ts'
+import { dottedValues } from './dotted-keys.ts'
+import { meaningWarnings } from './meaning-warnings.ts'
 import { FileFindings } from './file-findings.ts'
 import type { ImportedSet, StoreReader } from './imported-set.ts'
 import { readConfigMaps } from './read-configmaps.ts'
@@ -27,6 +29,14 @@ export interface ImportReading extends ReadingOptions {
 
 /** Reads a file in any import format. Returns at least one ConfigSet. Throws `KONOR_CLI_FILE_UNREADABLE`. */
 export async function readImport(file: string, options: ImportReading): Promise<readonly ImportedSet[]> {
+  const found = await readSets(file, options)
+  const isDotted = options.nested === 'dots'
+  const sets = isDotted ? [{ below: '', values: dottedValues(found) }] : found
+  for (const warning of meaningWarnings(sets, isDotted)) options.note?.(warning)
+  return sets
+}
+
+async function readSets(file: string, options: ImportReading): Promise<readonly ImportedSet[]> {
   const { as, isExpanded = false } = options
   // Read the file first. Otherwise a compressed file would fail with "unknown format", which hides the cause.
   if (as === undefined && /\.(t?gz|bz2|xz|zst|lz4|zip|7z|tar)$/i.test(file))

@@ -19,7 +19,9 @@ export interface ReadingOptions {
   /** For `.env` files: expands `${NAME}` with the file's own variables. */
   readonly isExpanded?: boolean
   /** For `.ini` files: where comments may appear. */
-  readonly comments?: IniComments
+  readonly comments?: IniComments | undefined
+  /** For `readImport`: `dots` gives one ConfigSet with full key names and whole lists. */
+  readonly nested?: 'dots' | 'json' | undefined
   /** Receives warnings about keys that other parsers of the format may read differently. */
   readonly note?: (text: string) => void
 }

@@ -13,6 +13,9 @@ export interface EntriesSource {
   readonly import?: string
   readonly as?: string
   readonly string?: boolean
+  readonly nested?: 'dots' | 'json'
+  readonly expand?: boolean
+  readonly comments?: 'inline' | 'lines'
 }
 
 const path = (description: string) => ({ ...text(description), minLength: 1, maxLength: 1_024 })
@@ -29,6 +32,9 @@ export const entriesFromSchema = {
         import: path('a file whose keys are read as `konor config import` reads them'),
         as: text('the format of `import`, if the file name does not indicate it'),
         string: { ...boolean, description: 'treat every value of `import` as a string' },
+        nested: { ...text('`dots` gives `import` full key names and whole lists'), enum: ['dots', 'json'] },
+        expand: { ...boolean, description: 'expand the references between the variables of a .env file' },
+        comments: { ...text('where an .ini file has comments'), enum: ['inline', 'lines'] },
       },
     ),
   ),
@@ -44,7 +50,11 @@ export const UNREAD_ENTRIES_FROM: Problem = {
 }
 
 /** The fields that belong to each kind of item. */
-const OPTIONS = Object.entries({ file: ['key'], import: ['as', 'string'], folder: ['prefix'] })
+const OPTIONS = Object.entries({
+  file: ['key'],
+  import: ['as', 'string', 'nested', 'expand', 'comments'],
+  folder: ['prefix'],
+})
 
 export function entriesFromProblems(sources: readonly EntriesSource[]): readonly Problem[] {
   return sources.flatMap((source, index) => {
