@@ -1,117 +1,118 @@
-// Tests the Java guide's rollout with restarts, on two nodes with a real Spring Boot application.
+// Tests the Java guide's restart inside the wave, on two nodes with a supervised Spring Boot application.
 
-import { execFile } from 'node:child_process'
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
-import { promisify } from 'node:util'
-import test from 'ava'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ChildProgram } from '../kit/child-program.test.kit.ts'
 import { startCluster } from '../kit/cluster.test.kit.ts'
 import { freePort } from '../kit/free-port.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
-import { spawnKonor } from '../kit/spawn-konor.test.kit.ts'
-import { findProgram } from '../kit/system-program.test.kit.ts'
-import { testWithout } from '../kit/test-with.test.kit.ts'
-
-const missing = ['mvn', 'javac'].filter(program => findProgram(program) === undefined)
-const declare = missing.length === 0 ? test : testWithout(`The Spring test needs ${missing.join(', ')}.`)
-const QUICK_JVM = '-XX:TieredStopAtLevel=1'
+import {
+  blocksOfGuide,
+  buildSpringApplication,
+  QUICK_JVM,
+  testWithSpring,
+} from './spring-application.test.kit.ts'
 
 const APPLICATION = `package demo;
 import java.nio.file.*;
-import org.springframework.beans.factory.annotation.Value;
 import org.springframework.web.bind.annotation.*;
 
 @org.springframework.boot.autoconfigure.SpringBootApplication
 @RestController
-public class Billing {
-  @Value("\${server.tomcat.threads.max}") int threads;
-  @Value("\${region}") String region;
+public class App {
+  final String database;
 
-  @GetMapping("/") String values() {
-    return threads + " " + region + " " + org.slf4j.LoggerFactory.getLogger("demo").isDebugEnabled();
+  App(org.springframework.jdbc.core.JdbcTemplate jdbc) {
+    database = jdbc.queryForObject("select database()", String.class);
+  }
+
+  @GetMapping("/") String database() {
+    return database;
   }
 
   public static void main(String[] args) throws Exception {
-    Files.writeString(Path.of("../events"), "start ", StandardOpenOption.APPEND);
-    org.springframework.boot.SpringApplication.run(Billing.class, args);
-    Files.writeString(Path.of("../events"), "ready ", StandardOpenOption.APPEND);
+    org.springframework.boot.SpringApplication.run(App.class, args);
+    Files.writeString(Path.of("events"), System.getenv("NODE") + ":up ", StandardOpenOption.APPEND);
   }
 }`
+const LIBRARIES = [
+  'org.springframework.boot:spring-boot-starter-web',
+  'org.springframework.boot:spring-boot-starter-jdbc',
+  'com.h2database:h2',
+]
+/** The file `slow` delays one start past the 20 s after which a clean stop vacates a place. */
+const SUPERVISOR =
+  'while :; do java "$@"; printf "$NODE:$? " >> events; rm slow 2>/dev/null && sleep 23; done'
 
-/** Compiles the starter and the application in the folder, and returns the class path. */
-async function build(folder: string): Promise<string> {
-  cpSync('agent/java', folder, { recursive: true, filter: path => basename(path) !== 'target' })
-  const options = { cwd: folder, env: { ...process.env, MAVEN_OPTS: QUICK_JVM } }
-  const maven = '-B -q -pl spring-boot -am -Dmdep.outputFile=libraries compile dependency:build-classpath'
-  await promisify(execFile)('mvn', maven.split(' '), options)
-  // The starter compiles against one module of Spring Boot 4, which an application on version 3 lacks.
-  const libraries = readFileSync(join(folder, 'spring-boot/libraries'), 'utf8')
-    .split(':')
-    .filter(jar => !jar.includes('spring-boot-health'))
-  const own = ['app', 'core/target/classes', 'spring-boot/target/classes'].map(part => join(folder, part))
-  const classpath = [...own, ...libraries].join(':')
-  writeFileSync(join(folder, 'Billing.java'), APPLICATION)
-  await promisify(execFile)('javac', ['-cp', classpath, '-d', 'app', 'Billing.java'], options)
-  return classpath
-}
-
-function manifestOfGuide(): string {
-  const guide = readFileSync('docs/guides/develop/java.md', 'utf8')
-  const manifest = /### Roll out keys that need a restart.*?```yaml\n(.*?)```/s.exec(guide)?.[1] ?? ''
-  return manifest.replace('bake: 30s', 'bake: 1s')
-}
-
-declare('Spring Boot restarts one node at a time, and a bad value stops at the first node', async t => {
+testWithSpring()('Spring Boot restarts one node at a time, and a bad URL stops at the first', async t => {
   t.timeout(600_000)
   const cluster = await startCluster(t)
-  const [classpath] = await Promise.all([build(join(cluster.home, 'java')), cluster.up()])
-  const konor = async (line: string, code = 0) => {
+  const { home } = cluster
+  const [classpath] = await Promise.all([
+    buildSpringApplication(join(home, 'java'), APPLICATION, LIBRARIES),
+    cluster.up(),
+  ])
+  const konor = async (line: string) => {
     const result = await cluster.konor(line.split(' '))
-    t.is(result.code, code, result.out + result.err)
+    t.is(result.code, 0, result.out + result.err)
     return result
   }
-  const events = join(cluster.home, 'events')
-  writeFileSync(events, '')
-  writeFileSync(join(cluster.home, 'startup.yaml'), manifestOfGuide())
-  await konor('apply -f payments.yaml -f startup.yaml --wait')
-  await konor('config set /teams/payments logging.level.demo=DEBUG logging.file.name=app.log --wait')
-  const token = async (group: string) =>
-    (JSON.parse((await konor(`token create ${group} -o json`)).out) as { token: string }).token
+  const takeEvents = (): string => {
+    const events = readFileSync(join(home, 'events'), 'utf8')
+    writeFileSync(join(home, 'events'), '')
+    return events
+  }
+  const setUrl = (url: string) => `config set /teams/payments spring.datasource.url=jdbc:h2:${url} --wait`
+  const manifest = blocksOfGuide('java.md', 'Roll out keys that need a restart', 'yaml')
+  writeFileSync(join(home, 'group.yaml'), manifest.replace('bake: 30s', 'bake: 2s'))
+  writeFileSync(join(home, 'events'), '')
+  await konor(setUrl('mem:one'))
+  await konor('apply -f group.yaml --wait')
   const startNode = async (name: string) => {
-    await cluster.agent(name, await token('payments'), ['--token', await token('payments-startup')])
-    const [cwd, port] = [join(cluster.home, `${name}-app`), await freePort()]
-    const url = `http://127.0.0.1:${port}/`
-    mkdirSync(cwd)
-    const line = `run --group payments-startup --file startup.properties --health ${url} --
-      java ${QUICK_JVM} demo.Billing --spring.config.import=file:startup.properties
-      --server.address=127.0.0.1 --server.port=${port}
-      --spring.application.name=billing --konorkestra.group=payments --konorkestra.connect-timeout=1m`
-    const env = { CLASSPATH: classpath, KONOR_SOCKET: join(cluster.home, `${name}.sock`) }
-    spawnKonor(t, line.split(/\s+/), { cwd, env })
-    return { url, log: () => readFileSync(join(cwd, 'app.log'), 'utf8') }
+    await cluster.agent(name, JSON.parse((await konor('token create payments-prod -o json')).out).token)
+    const port = await freePort()
+    const flags = `demo.App --server.address=127.0.0.1 --server.port=${port} --spring.application.name=billing
+      --konorkestra.group=payments-prod --konorkestra.connect-timeout=1m
+      --konorkestra.restart=exit --konorkestra.restart-spread=2s`.split(/\s+/)
+    const env = { CLASSPATH: classpath, KONOR_SOCKET: join(home, `${name}.sock`), NODE: name }
+    const program = new ChildProgram(t, 'sh', ['-c', SUPERVISOR, 'sh', ...QUICK_JVM, ...flags], {
+      cwd: home,
+      env,
+    })
+    await program.waitForOutput(/Started App/, { timeoutMs: 180_000 })
+    return () =>
+      fetch(`http://127.0.0.1:${port}/`)
+        .then(response => response.text())
+        .catch(() => 'down')
   }
   const nodes = await Promise.all(['n1', 'n2'].map(startNode))
-  const allServe = async (text: string) => {
-    for (const { url } of nodes)
-      await pollUntil(`${url} serves ${text}`, async () => (await (await fetch(url)).text()) === text, {
-        timeoutMs: 120_000,
-      })
-  }
-  await allServe('100 eu true')
+  const served = async () => (await Promise.all(nodes.map(get => get()))).join(' ')
+  const untilServed = (text: string) =>
+    pollUntil(`the nodes serve ${text}`, async () => (await served()) === text, { timeoutMs: 180_000 })
+  const traffic = setInterval(() => void served(), 200)
+  t.teardown(() => clearInterval(traffic))
+  await untilServed('ONE ONE')
 
-  const { out, err } = await konor('config set /teams/payments region=us logging.level.demo=INFO --wait')
-  t.regex(out + err, /restart.*region|region.*restart/i)
-  await allServe('100 eu false')
+  await konor(
+    'config set /teams/payments server.port=1 spring.profiles.active=other logging.level.demo=INFO --wait',
+  )
+  t.regex(takeEvents(), /^(n\d:up ){2}$/)
 
-  writeFileSync(events, '')
-  await konor('config set /teams/payments-startup server.tomcat.threads.max=50 --wait')
-  await allServe('50 us false')
-  t.is(readFileSync(events, 'utf8'), 'start ready start ready ')
+  writeFileSync(join(home, 'slow'), '')
+  const good = await konor(setUrl('mem:two'))
+  t.is(await served(), 'TWO TWO')
+  t.regex(takeEvents(), /^(n\d):75 \1:up (n\d):75 \2:up $/)
+  t.notRegex(good.out + good.err, /restart required|requests have stopped/)
 
-  const bad = 'config set /teams/payments-startup server.tomcat.threads.max=many --wait'
-  t.not((await cluster.konor(bad.split(' '))).code, 0)
-  await allServe('50 us false')
-  t.is(nodes.filter(node => node.log().match(/Starting Billing/g)?.length === 2).length, 1)
-  await konor('config set /teams/payments logging.level.demo=DEBUG --wait')
-  await allServe('50 us true')
+  const bad = await cluster.konor(setUrl('mem:three;IFEXISTS=TRUE').split(' '))
+  t.not(bad.code, 0)
+  t.regex(bad.out + bad.err, /billing: Database .* not found/)
+  await untilServed('TWO TWO')
+  await konor(
+    'config set /teams/payments spring.datasource.url=jdbc:h2:mem:two logging.level.demo=WARN --wait',
+  )
+  t.regex(takeEvents(), /^(n\d):75 (\1:1 )+\1:up $/)
+
+  await konor(`${setUrl('mem:four')} --urgent --message=now`)
+  await untilServed('FOUR FOUR')
 })
