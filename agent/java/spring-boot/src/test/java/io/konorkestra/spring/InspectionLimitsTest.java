@@ -150,8 +150,8 @@ class InspectionLimitsTest {
   }
 
   @Test
-  void ordinaryRequestCodeKeepsNothing() {
-    assertEquals(List.of("app.worker"),
+  void ordinaryRequestCodeKeepsOnlyTheVariablesOfLoops() {
+    assertEquals(List.of("app.page", "app.retry", "app.worker"),
         namedOf(context, "live", "app.dto", "app.builder", "app.log", "app.list", "app.retry", "app.page", "app.worker"));
   }
 

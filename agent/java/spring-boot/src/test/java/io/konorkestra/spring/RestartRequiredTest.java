@@ -167,7 +167,7 @@ class RestartRequiredTest {
     try (ConfigurableApplicationContext child = new SpringApplicationBuilder(Object.class).parent(context)
         .web(WebApplicationType.NONE).run("--konorkestra.test=true", "--konorkestra.group=g", "--logging.level.root=WARN")) {
       expect(Map.of("inherited", 2));
-      assertEquals("2", child.getEnvironment().getProperty("inherited"));
+      TestApplication.assertReads("2", child.getEnvironment().getProperty("inherited"));
     }
   }
 
@@ -186,7 +186,7 @@ class RestartRequiredTest {
     context.getBean("prototype");
     expect(Map.of("per-request", 2, "present", 2, "shop.title", "new", "provided.size", 2, "pinned", 1, "disabled", "x",
         "held.unbound", 1, "server.port", 0));
-    assertEquals("new", context.getBean(Service.class).handle());
+    TestApplication.assertReads("new", context.getBean(Service.class).handle());
   }
 
   @Test

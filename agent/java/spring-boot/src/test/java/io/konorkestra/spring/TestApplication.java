@@ -39,6 +39,11 @@ final class TestApplication {
     });
   }
 
+  /** The starter also inspects the test's class. JUnit is a library, so it would seem to keep the value. */
+  static void assertReads(String expected, String actual) {
+    if (!expected.equals(actual)) throw new AssertionError("expected " + expected + ", but read " + actual);
+  }
+
   /** Returns the keys that need a restart. */
   static List<String> push(ConfigurableApplicationContext context, Map<String, ?> values) {
     TestKonor konor = context.getBean(TestKonor.class);

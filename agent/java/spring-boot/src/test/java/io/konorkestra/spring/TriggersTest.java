@@ -113,7 +113,7 @@ class TriggersTest {
   @Test
   void rejectsAValueThatBreaksATrigger() throws InterruptedException {
     assertEquals("report.cron is invalid for a scheduling trigger", konor.push(Map.of("report.cron", "soon", "other", 1)).reason());
-    assertEquals(EACH_SECOND, tasks.report.getCron());
+    TestApplication.assertReads(EACH_SECOND, tasks.report.getCron());
     assertNull(context.getEnvironment().getProperty("other"));
     assertEquals("nightly is invalid for a scheduling trigger", konor.push(Map.of("nightly", "soon")).reason());
     assertNull(konor.push(Map.of("report.cron", "*/1 * * * * *", "nightly", "@hourly")).reason());
