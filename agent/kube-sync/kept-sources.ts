@@ -39,8 +39,10 @@ export function withKeptSources(
     const own = pods.filter(pod => isPodOf(workload, pod))
     // A rollback returns to the source of the pods that the update has not replaced.
     const names = new Set(referencesTo(copy, [workload, ...own.filter(isLive)]).map(({ name }) => name))
+    // An injected sidecar can mount a volume of the template, and only the pods show that.
+    const readers = [workload, ...own.filter(isLive).map(pod => ({ ...pod, spec: { template: pod } }))]
     const name = [...names].find(one =>
-      contentsOf(one, copy, stored).every(digests => digests && readsSame(binding, workload, copy, digests)),
+      contentsOf(one, copy, stored).every(digests => digests && readsSame(binding, readers, copy, digests)),
     )
     if (name !== undefined && name !== copy.name)
       for (const one of [workload, ...own]) kept.set(idOf(one), name)
@@ -64,14 +66,14 @@ function contentsOf(
 
 function readsSame(
   binding: Binding,
-  workload: KubeObject,
+  readers: readonly KubeObject[],
   { kind, digests }: Copy,
   other: KeyDigests,
 ): boolean {
   if (digests === undefined) return false
   const none = new Set<string>()
   const keys = { ConfigMap: none, Secret: none, [kind]: new Set([...digests.own.keys(), ...other.keys()]) }
-  return [...keyUses(binding, [workload], keys).values()].every(
+  return [...keyUses(binding, readers, keys).values()].every(
     ({ key }) => digests.own.get(key) === other.get(key),
   )
 }
