@@ -171,6 +171,10 @@ withCluster('only a canary adds rights on pods, and the cluster may assign the u
   const canary = await render({ canary: { deployment: 'web' } }, 'podSecurityContext.runAsNonRoot=true')
   t.regex(canary, /\[pods\], verbs: \[create, delete\].*--keep-stuck-pods/s)
   t.notRegex(canary, /runAsUser/)
+  for (const invalid of [{ scrape: 'http/metrics' }, { for: '2min' }])
+    await t.throwsAsync(render({ canary: { deployment: 'web', ...invalid } }), {
+      message: /does not match pattern/i,
+    })
 })
 
 withCluster('invalid values are rejected with an error that names what is missing', async t => {
