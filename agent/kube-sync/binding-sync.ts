@@ -3,6 +3,7 @@ import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { Admission } from './admission.ts'
 import type { StagedCopies } from './canary.ts'
+import { leftoverWarnings } from './canary-template.ts'
 import type { Binding, Copy } from './copies.ts'
 import { type BoundObjects, withKeptSources } from './kept-sources.ts'
 import { type Blocker, whyIdle } from './workloads.ts'
@@ -168,7 +169,7 @@ export class BindingSync {
     }
     const behind = pods.filter(pod => isLive(pod) && !isCurrent(pod)).map(({ metadata }) => metadata.name)
     if (blockers.length === 0 && behind.length > 0) notes.push(`pods with other values: ${listText(behind)}`)
-    const warnings = [...derived.warnings]
+    const warnings = [...derived.warnings, ...leftoverWarnings(this.#binding, pods)]
     if (admission.state === 'lagging') warnings.push(LAGGING.why)
     // The original values do harm only after the group has replaced some.
     const findings = copies.every(({ equalsOriginal }) => equalsOriginal) ? notes : warnings

@@ -56,6 +56,8 @@ export class CanaryHealth {
     if (isReady(pod)) return undefined
     const why = whyUnready(pod) ?? `it has not started: ${Object(pod.status).message ?? 'it is pending'}`
     if (!isRunning) return { why, isFinal: false, isExternal: true }
+    // After a shared outage, another pod may recover first. That time must not count against the canary then.
+    if (otherCause !== undefined) return failed(why)
     this.#unreadyMs += elapsedMs ?? 0
     const limitMs = Math.min(
       1_000 * Number(deployment.spec?.['progressDeadlineSeconds'] ?? START_MS / 1_000),

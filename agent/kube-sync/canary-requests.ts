@@ -12,8 +12,7 @@ import {
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { RequestHistory } from '../groups/request-history.ts'
 import { RequestMetrics } from '../run/request-metrics.ts'
-import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
-import { metricsUrlOf, type Scrape } from './pod-scrape.ts'
+import { ignoredPathsOf, metricsUrlOf, type Scrape } from './pod-scrape.ts'
 
 const CONTROLS_MAX = 10
 /** Each new status is written to central's journal. */
@@ -92,8 +91,7 @@ export class CanaryRequests {
     const body = await this.#scrape(url)
     if (typeof body === 'string') return `${prefix}: ${url.host}${url.pathname} ${body}`
     const last = this.#readers.get(name)
-    const metrics =
-      last?.metrics ?? new RequestMetrics(ignoredPathPattern(url.pathname === '/' ? [] : [url.pathname]))
+    const metrics = last?.metrics ?? new RequestMetrics(ignoredPathsOf(pod, url))
     const { count, metrics: counters } = metrics.read(body.toString())
     this.#readers.set(name, { metrics, second })
     this.#hasCounter ||= counters.length > 0

@@ -2,7 +2,7 @@
 
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import type { Copy } from './copies.ts'
+import type { Binding, Copy } from './copies.ts'
 import { START_MS } from './pod-failures.ts'
 import { holderAt, outdatedIn, targetOf } from './references.ts'
 
@@ -10,6 +10,22 @@ import { holderAt, outdatedIn, targetOf } from './references.ts'
 export const CANARY_LABEL = 'konorkestra/canary'
 /** A host name has 63 characters, and the suffix has 18. */
 const PREFIX_LENGTH_MAX = 45
+
+export function canaryLabelOf({ configMap }: Binding): string {
+  return digestOf(configMap).slice(0, 10)
+}
+
+/** The chart removes the right to delete pods together with `canary`, even while such a pod exists. */
+export function leftoverWarnings(binding: Binding, pods: readonly KubeObject[]): readonly string[] {
+  if (binding.canary !== undefined) return []
+  const label = canaryLabelOf(binding)
+  return pods
+    .filter(({ metadata }) => metadata.labels?.[CANARY_LABEL] === label && !metadata.deletionTimestamp)
+    .map(
+      ({ metadata }) =>
+        `a canary pod is left over: run kubectl --namespace ${binding.namespace} delete pod ${metadata.name}`,
+    )
+}
 
 export function templateOf({ spec }: KubeObject): KubeObject {
   return Object(spec?.['template'])

@@ -2,7 +2,8 @@ import test from 'ava'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { CanaryHealth, type CanarySighting } from './canary-health.ts'
 import { CanaryRequests, type RequestRules } from './canary-requests.ts'
-import { whyNoExtraPod } from './canary-template.ts'
+import { CANARY_LABEL, canaryLabelOf, leftoverWarnings, whyNoExtraPod } from './canary-template.ts'
+import { GroupCanaries } from './group-canaries.ts'
 import { endpointOf, metricsUrlOf } from './pod-scrape.ts'
 
 function pod(podIP: string, container: object = {}, startMs = 1_000): KubeObject {
@@ -27,6 +28,7 @@ const TRAFFIC: Record<string, [own: Traffic, other: Traffic, RegExp, Partial<Req
   'an old outage of other pods': [all(500), second => ({ 200: 10 * second, 500: 1e6 }), /^30 failed/],
   'an ejected pod': [() => ({ 500: 5 }), all(200), /^300 unknown/],
   'no traffic beside busy pods': [() => ({ 200: 0 }), all(200), /^220 passed .*uptime decides/],
+  'no traffic beside pods that were busy earlier': [() => ({ 200: 0 }), () => ({ 200: 900 }), /^40 passed/],
   'no counter': [() => ({}), () => ({}), /^40 passed it has no known request counter/],
   refusals: [all(401), all(200), /^40 passed .*refused 100%/],
   'refusals that roll back': [all(401), all(200), /^30 failed it refused/, { onRefusals: 'rollback' }],
@@ -78,6 +80,54 @@ test('a canary fails by crashes and unreadiness, unless the cluster or a deploy 
     outcome(() => ({ ready: false, state: { waiting: { reason: 'ImagePullBackOff' } } })),
     'waits',
   )
+})
+
+test('a shared outage does not count against a canary that recovers last', t => {
+  const health = new CanaryHealth(40_000)
+  const seen = { pod: pod('new', { ready: false }), deployment: Object({}) }
+  for (const nowMs of [0, 100_000])
+    t.like(health.judge({ ...seen, ready: [], otherCause: 'an outage', nowMs }), { isExternal: true })
+  const recovered = { ...seen, ready: [pod('old')], otherCause: undefined }
+  t.like(health.judge({ ...recovered, nowMs: 101_000 }), { isFinal: false })
+  t.like(health.judge({ ...recovered, nowMs: 140_000 }), { isFinal: true })
+})
+
+test("the kubelet's probes are no evidence, and real routes are", async t => {
+  for (const [path, route, isUnjudged] of [
+    ['/api/health', '/api/health', true],
+    ['/status', '/status/:order', false],
+    ['/login', '/login', false],
+  ] as const) {
+    let second = 0
+    const scrape = async () => Buffer.from(`http_requests_total{code="200",route="${route}"} ${second}`)
+    const requests = new CanaryRequests({ bakeMs: 40_000, endpoint: '80' }, scrape, 0)
+    const spec = { containers: [{ readinessProbe: { httpGet: { path } } }] }
+    for (; second <= 40; second++)
+      await requests.collect({ ...pod('127.0.0.2'), spec }, [{ ...pod('127.0.0.3'), spec }], 1_000 * second)
+    t.like(requests.finding, { verdict: 'passed', isUnjudged }, path)
+  }
+})
+
+const PLAIN = { group: 'shop', namespace: 'shop', configMap: 'config' }
+const WITH_CANARY = { ...PLAIN, canary: { deployment: 'web', forMs: 1_000 } }
+
+test('the writer is warned if a trial skips every canary', t => {
+  const warningsAfter = (clearance: object) => {
+    const trial = { revision: 2, mark: {}, deadlineMs: 0, cleared: new Map([[Object({}), clearance]]) }
+    return new GroupCanaries([WITH_CANARY], Object({})).summaryOf(trial, true).warnings.join()
+  }
+  t.regex(warningsAfter({}), /other workloads change without a canary pod/)
+  t.is(warningsAfter({ isJudged: true }), '')
+})
+
+test('a warning names the pod of a canary that was removed from its binding', t => {
+  const pods = [
+    pod('old'),
+    Object({ metadata: { name: 'left', labels: { [CANARY_LABEL]: canaryLabelOf(PLAIN) } } }),
+  ]
+  t.regex(leftoverWarnings(PLAIN, pods).join(), /^[^,]* delete pod left$/)
+  for (const binding of [WITH_CANARY, { ...PLAIN, configMap: 'other' }])
+    t.deepEqual(leftoverWarnings(binding, pods), [])
 })
 
 test('a Deployment must allow an extra pod', t => {

@@ -1,11 +1,10 @@
-import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { durationText } from '../../actors/domain/duration.ts'
 import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { Blame } from './blame.ts'
 import { CanaryHealth } from './canary-health.ts'
 import { CanaryRequests } from './canary-requests.ts'
-import { CANARY_LABEL, canaryPodOf, templateOf, whyNoExtraPod } from './canary-template.ts'
+import { CANARY_LABEL, canaryLabelOf, canaryPodOf, templateOf, whyNoExtraPod } from './canary-template.ts'
 import { type Binding, type CanarySettings, type Copy, refusal } from './copies.ts'
 import { CopyLineage } from './copy-lineage.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
@@ -64,7 +63,7 @@ export class Canary {
     this.#settings = settings
     this.#ports = ports
     this.#namespace = new NamespaceApi(binding.namespace, ports.api)
-    this.#label = digestOf(binding.configMap).slice(0, 10)
+    this.#label = canaryLabelOf(binding)
     this.#deployment = `Deployment ${binding.namespace}/${settings.deployment}`
   }
 

@@ -6,6 +6,8 @@ import type { SyncPorts } from './namespace-api.ts'
 import { type Blocker, worstBlocker } from './workloads.ts'
 
 const NO_CANARY = 'no canary pod: all pods change in one rolling update, and no requests are counted'
+const ALL_SKIPPED =
+  'no Deployment with a canary needs an update, so other workloads change without a canary pod'
 const NO_TRIAL =
   'no canary pod runs for this revision: that needs an ordinary change, and a policy with a bake'
 
@@ -87,11 +89,13 @@ export class GroupCanaries {
       return { notes: trial ? [] : [NO_CANARY], warnings: trial ? [NO_CANARY] : [], state: undefined }
     const cleared = [...(trial?.cleared.values() ?? [])]
     const judged = cleared.flatMap(({ isJudged }) => isJudged ?? [])
+    const isSkipped = cleared.length === this.#canaries.length && judged.length === 0
     const isReady = this.#previews.length > 0 && this.#previews.every(one => one.countsRequests)
     return {
       notes: trial === undefined && isCandidate ? [NO_TRIAL] : cleared.flatMap(({ notes = [] }) => notes),
       warnings: [
         ...this.#previews.flatMap(({ problem }) => problem ?? []),
+        ...(isSkipped && isCandidate ? [ALL_SKIPPED] : []),
         ...cleared.flatMap(({ warnings = [] }) => warnings),
       ],
       state:

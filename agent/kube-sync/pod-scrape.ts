@@ -4,6 +4,10 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { failureText } from '../run/loopback-get.ts'
 import { readBody, SCRAPE_TIMEOUT_MS } from '../run/request-scraper.ts'
+import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
+
+/** A probe may also use a real route, such as `/login`, whose requests must count. */
+const HEALTH_PATH = /^[\w/-]*[/_-](?:health\w*|read(?:yz?|iness)|a?live(?:z|ness)?|status|ping|up)\/?$/i
 
 /** Resolves with the body, or with the problem. */
 export type Scrape = (url: URL) => Promise<Buffer | string>
@@ -33,6 +37,18 @@ export function metricsUrlOf(pod: KubeObject, configured?: string): URL | string
   const scheme = pod.metadata.annotations?.['prometheus.io/scheme'] === 'https' ? 'https' : 'http'
   const url = `${scheme}://${ip.includes(':') ? `[${ip}]` : ip}:${endpoint}`
   return URL.canParse(url) ? new URL(url) : 'it has no valid address'
+}
+
+/** The kubelet's probes alone would let a canary pass that has served no client. */
+export function ignoredPathsOf({ spec }: KubeObject, { pathname }: URL): RegExp {
+  const containers: readonly Record<string, { httpGet?: { path?: string } }>[] = Object(spec).containers ?? []
+  const probed = containers
+    .flatMap(one =>
+      ['startup', 'readiness', 'liveness'].flatMap(kind => one[`${kind}Probe`]?.httpGet?.path ?? []),
+    )
+    .filter(path => HEALTH_PATH.test(path))
+  const { source } = ignoredPathPattern(pathname === '/' ? [] : [pathname])
+  return new RegExp([source, ...probed.map(path => `^${path}$`)].join('|'))
 }
 
 export function scrapeWith(clock: Clock): Scrape {
