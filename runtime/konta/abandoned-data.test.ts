@@ -2,18 +2,19 @@ import { renameSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
-import { abandonedData, type StorageChange } from './abandoned-data.ts'
+import { abandonedData, type Loss, type StorageChange } from './abandoned-data.ts'
 import { movedData, plannedMoves } from './emptied-storage.ts'
 import { writeFiles } from './repository.test.kit.ts'
 import { type Mount, volumeSource } from './storage-record.ts'
 
-const NO_HISTORY = { succeeded: [], handedOver: [], declined: [], expected: [], retired: [], transfers: [] }
+const NO_HISTORY = { succeeded: [], declined: [], expected: [], retired: [], transfers: [] }
 const DATA = { service: 'db', image: 'db', target: '/data', isWritable: true }
 const volume = (subpath?: string): Mount => ({
   ...DATA,
   kind: 'volume',
   source: volumeSource('big', subpath),
 })
+const textOf = (losses: readonly Loss[]) => losses.map(({ text }) => text).join()
 
 function server(t: ExecutionContext, files: Record<string, string>, definition = {}) {
   const home = tempDir(t)
@@ -30,7 +31,7 @@ function server(t: ExecutionContext, files: Record<string, string>, definition =
   })
   return {
     change,
-    problem: async (old: Mount, next: Mount) => (await abandonedData(change(old, next))) ?? '',
+    problem: async (old: Mount, next: Mount) => textOf(await abandonedData(change(old, next))),
     folder: (name: string): Mount => ({ ...DATA, kind: 'bind', source: join(mountpoint, name) }),
     move: (from: string, to: string) => renameSync(join(mountpoint, from), join(mountpoint, to)),
   }
@@ -62,9 +63,9 @@ test('a volume may split into subpaths, if they keep every file at its path', as
   const { change, move } = server(t, { 'a/table': 'orders', 'a/log': 'started', 'b/.keep': '' })
   const mounts = ['a', 'b'].map(name => ({ ...volume(name), target: `/data/${name}` }))
   const split = { ...change(volume(), volume()), mounts }
-  t.is(await abandonedData(split), undefined)
+  t.deepEqual(await abandonedData(split), [])
   move('a/table', 'table')
-  t.regex((await abandonedData(split)) ?? '', /which is in volume big:/)
+  t.regex(textOf(await abandonedData(split)), /which is in volume big:/)
 })
 
 test('a changed subpath in an unreadable volume needs a confirmation, and its rollback does not', async t => {
@@ -79,7 +80,7 @@ test('a rollback misses data that has moved into a subpath, but not what a faile
   const moves = await plannedMoves([], change(volume(), volume('a')))
   t.deepEqual(await movedData(moves, change(volume(), volume())), [])
   move('table', 'a/table')
-  t.regex((await movedData(moves, change(volume(), volume()))).join(), /in volume big\/a/)
+  t.regex(textOf(await movedData(moves, change(volume(), volume()))), /in volume big\/a/)
 })
 
 test('the record keeps every move of the release, and the newest 100 earlier ones', async t => {

@@ -6,11 +6,12 @@ import { join, relative } from 'node:path'
 import { isWithin, overlaps } from './folder-files.ts'
 import type { Placement } from './place-mounts.ts'
 import { releasePathOf } from './release-files.ts'
-import { hasStorageOf, isSameSlot, type Mount, volumeParts } from './storage-record.ts'
+import { hasStorageOf, isSameSlot, type Mount, slotOf, volumeParts } from './storage-record.ts'
 import {
   contains,
   hasData,
   hasWrittenData,
+  isTmpfs,
   isUnreadableVolume,
   type KnownStorage,
   pathOf,
@@ -26,67 +27,90 @@ const SYSTEM_PATHS = [
   /^\/var\/lib\/(containerd|dbus|docker)(?!\/volumes\/)(\/|$)/,
 ]
 
-/** Limits the length of a refusal. */
+/** Limits the warnings about copies. */
 const NAMED_MAX = 10
+const SUMMARY_LENGTH_MAX = 2_000
 
 /** An earlier mount and the storage that takes its place. Without one, the service writes into its container. */
 export interface Replacement {
   readonly service: string
   readonly old: Mount
   readonly next: Mount | undefined
+  /** The earlier service and its application, if it is only a guess that `service` replaces it. */
+  readonly guess?: string | undefined
+  /** Whether the release only drops the mount, which needs no confirmation. */
+  readonly isDropped?: boolean
+}
+
+export interface Loss {
+  readonly text: string
+  /** The entries of `x-konta.leave` that confirm it. A refusal prints the first. */
+  readonly names: readonly string[]
 }
 
 export interface MountChange extends Placement, KnownStorage {
   /** The application's recorded mounts. */
   readonly before: readonly Mount[]
+  /** Those of the services that stay. A `VOLUME` of the image or another mount at the target makes one needed. */
+  readonly expected: readonly { readonly old: Mount; readonly isNeeded: boolean }[]
 }
 
 export interface StorageChange extends MountChange {
   /** The mounts that earlier releases dropped. */
   readonly retired: readonly Mount[]
-  /** Abandoned data, with the new service or mount that may be its successor. */
+  /** Abandoned data, with the new mount that may be its successor. */
   readonly succeeded: readonly Replacement[]
-  /** The data of removed services, with the mount of another application that may be its successor. */
-  readonly handedOver: readonly Replacement[]
   /** The storage that the user has chosen to start without. */
   readonly declined: readonly string[]
-  /** The earlier mounts that a service of this release needs, unless it has a replacement. */
-  readonly expected: readonly Omit<Replacement, 'next'>[]
 }
 
-/** Returns a sentence that names the data and the way to keep it, after the losses that are already `found`. */
-export async function abandonedData(
-  change: StorageChange,
-  found: readonly string[] = [],
-): Promise<string | undefined> {
-  if (change.duplicates !== undefined)
-    return `an interrupted deployment left both ${change.duplicates.join(' and ')}: move the unwanted one away`
-  for (const {
-    from,
-    conflicts: [name],
-  } of change.transfers)
-    if (name !== undefined)
-      return `a file from Git would replace ${join(from.path, name)}, which the application wrote: commit its content or move it away`
-  const losses = new Set(found)
-  for (const replacement of [...replacements(change), ...change.handedOver]) {
-    if (change.declined.includes(replacement.old.source)) continue
-    if (isUncheckedMove(replacement, change) || (await losesData(replacement, change)))
-      losses.add(lossOf(replacement, await remedyFor(replacement, change)))
+/** Names the data that other storage or a file from Git would replace, and the way to keep it. */
+export async function abandonedData(change: StorageChange): Promise<readonly Loss[]> {
+  const written = change.transfers.flatMap(({ from, conflicts }) =>
+    conflicts.map(one => join(from.path, one)),
+  )
+  const losses: Loss[] = written.map(path => ({
+    text: `a file from Git would replace ${path}, which the application wrote: commit its content or move it away`,
+    names: [path],
+  }))
+  if (change.duplicates !== undefined) {
+    const text = `an interrupted deployment left both ${change.duplicates.join(' and ')}: move the unwanted one away`
+    losses.push({ text, names: change.duplicates })
   }
-  return refusalOf(losses)
+  for (const replacement of replacements(change)) {
+    const { old, next, isDropped = false } = replacement
+    if (isDropped || change.declined.includes(old.source) || (next && isTmpfs(next, change))) continue
+    if (isUncheckedMove(replacement, change) || (await losesData(replacement, change)))
+      losses.push(lossOf(replacement, await remedyFor(replacement, change)))
+  }
+  return losses
 }
 
-export function lossOf({ service, old, next }: Replacement, remedy: string): string {
-  return `${service} would start without its data at ${(next ?? old).target}, which is in ${nameOf(old)}: ${remedy}`
+export function lossOf(
+  { service, old, next, guess }: Replacement,
+  remedy: string,
+  names = namesOf(old),
+): Loss {
+  const subject = guess === undefined ? service : `if ${service} replaces ${guess}, it`
+  const text = `${subject} would start without its data at ${(next ?? old).target}, which is in ${nameOf(old)}: ${remedy}`
+  return { text, names }
+}
+
+/** Returns a mount's names in `x-konta.leave`. An anonymous volume has another ID on each server. */
+export function namesOf(mount: Mount): readonly string[] {
+  return mount.kind === 'anonymous' ? [slotOf(mount), mount.source] : [mount.source]
 }
 
 export function isSystemPath(source: string): boolean {
   return SYSTEM_PATHS.some(path => path.test(source))
 }
 
-export function refusalOf(losses: ReadonlySet<string>): string | undefined {
-  const more = losses.size > NAMED_MAX ? [`${losses.size - NAMED_MAX} more mounts have data`] : []
-  return losses.size === 0 ? undefined : [...[...losses].slice(0, NAMED_MAX), ...more].join('; ')
+/** Joins the first text and the following ones that fit, and counts the others. */
+export function summaryOf(texts: readonly string[]): string {
+  const all = [...new Set(texts)]
+  let length = 0
+  const named = all.filter((text, at) => (length += text.length + 2) <= SUMMARY_LENGTH_MAX || at === 0)
+  return named.join('; ') + (named.length < all.length ? `; and ${all.length - named.length} more` : '')
 }
 
 /** Names the data that the release leaves behind on purpose. */
@@ -96,9 +120,13 @@ export async function leftoverData(change: MountChange): Promise<readonly string
   const found = new Set<string>()
   for (const old of before.filter(one => one.isWritable)) {
     const { service, target } = old
-    const takesOver = (one: Mount) =>
-      hasStorageOf(one, old) || isSameSlot(one, old) || (one.target === target && isNew(one))
-    if (!mounts.some(takesOver) && (await losesData({ service, old, next: undefined }, change)))
+    // A service that stays loses its data even if another one, such as a backup, still mounts it.
+    const heirs = change.expected.some(one => one.old === old)
+      ? mounts.filter(one => one.service === service)
+      : mounts
+    if (heirs.some(one => hasStorageOf(one, old) || isKept(old, one))) continue
+    const next = heirs.find(one => isSameSlot(one, old) || (one.target === target && isNew(one)))
+    if (await losesData({ service, old, next }, change))
       found.add(`the data that ${service} had at ${target} stays in ${nameOf(old)}`)
   }
   return [...found]
@@ -129,27 +157,28 @@ export function replacements(change: StorageChange): readonly Replacement[] {
     replacedBy(next, change).map(old => ({ service: next.service, old, next: partFor(old, next, change) })),
   )
   const dropped = change.expected
-    .filter(({ service, old }) => !replaced.some(one => one.old === old && one.service === service))
-    .filter(({ old }) => !change.mounts.some(one => isKept(old, one)))
-    .map(({ service, old }) => ({ service, old, next: storageAt({ ...old, service }, change) }))
-  const succeeded = change.succeeded.map(({ service, old, next }) => ({
-    service,
-    old,
-    next: next ?? storageAt({ ...old, service }, change),
-  }))
-  return [...replaced, ...dropped, ...succeeded].filter(({ old }) => old.isWritable)
+    .filter(
+      ({ old }) => !replaced.some(one => one.old === old) && !change.mounts.some(one => isKept(old, one)),
+    )
+    .map(({ old, isNeeded }) => ({
+      service: old.service,
+      old,
+      next: storageAt(old, change),
+      isDropped: !isNeeded,
+    }))
+  return [...replaced, ...dropped, ...change.succeeded].filter(({ old }) => old.isWritable)
 }
 
-export async function remedyFor({ old, next }: Replacement, { dataDir }: StorageChange): Promise<string> {
+export async function remedyFor(replacement: Replacement, { dataDir }: StorageChange): Promise<string> {
+  const { old, next, guess } = replacement
   if (old.kind !== 'bind') {
     const { name, subpath } = volumeParts(old.source)
     const whole = volumeParts(next?.source ?? '').name === name ? ' and no `subpath`' : ''
     return `mount a volume with \`name: ${name}\`${subpath === '' ? whole : ` and \`subpath: ${subpath}\``} there`
   }
-  if (next !== undefined && next.kind !== 'anonymous') return `move its contents into ${nameOf(next)}`
-  return (await releasePathOf(dataDir, old.source)) === undefined
-    ? 'mount that path there'
-    : 'restore that mount'
+  const mount = (await releasePathOf(dataDir, old.source)) ? 'restore that mount' : 'mount that path there'
+  if (next === undefined || next.kind === 'anonymous') return mount
+  return `${guess === undefined ? '' : `${mount}, or `}move its contents into ${nameOf(next)}`
 }
 
 export function nameOf({ kind, source }: Mount): string {
@@ -168,13 +197,18 @@ function isKept(old: Mount, next: Mount): boolean {
 function replacedBy(mount: Mount, change: StorageChange): readonly Mount[] {
   const { before, retired, transfers } = change
   if (!mount.isWritable || before.some(old => old.isReplaced !== true && isKept(old, mount))) return []
-  const isNear = ({ target, service, kind }: Mount) =>
-    service === mount.service &&
-    (overlaps(target, mount.target) || (kind === 'volume' && mount.kind === 'volume'))
+  const isNear = ({ service, target }: Mount) => service === mount.service && overlaps(target, mount.target)
+  // A volume may change its name and its target at once.
+  const isRetargeted = (old: Mount) =>
+    old.service === mount.service &&
+    old.kind === mount.kind &&
+    old.kind !== 'bind' &&
+    !change.mounts.some(one => isSameSlot(one, old))
   const isMoved = (old: Mount) =>
     transfers.some(({ from, to }) => join(to.path, relative(from.path, old.source)) === mount.source)
   if (before.some(old => isSameSlot(old, mount))) return before.filter(isNear)
-  return [...[...before, ...retired].filter(isNear), ...hiddenBy(mount, change).filter(old => !isMoved(old))]
+  const hidden = hiddenBy(mount, change).filter(old => !isMoved(old))
+  return [...before.filter(old => isNear(old) || isRetargeted(old)), ...retired.filter(isNear), ...hidden]
 }
 
 /** Returns what the service now has at the target of a dropped mount: a folder of an outer mount, or nothing. */

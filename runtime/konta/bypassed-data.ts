@@ -1,21 +1,13 @@
 // Finds data that a service still mounts, but no longer at the path where its program looks for it.
 
-import { isSystemPath, lossOf, nameOf, type StorageChange } from './abandoned-data.ts'
-import type { ComposeModel, ComposeService } from './compose-model.ts'
+import { isSystemPath, type Loss, lossOf, nameOf, type StorageChange } from './abandoned-data.ts'
+import type { ComposeService } from './compose-model.ts'
 import { isWithin, overlaps } from './folder-files.ts'
-import type { ObservedContainer } from './observed-containers.ts'
 import { releasePathOf } from './release-files.ts'
-import type { Release } from './state.ts'
-import { isSameSlot, type Mount } from './storage-record.ts'
+import { isSameSlot, type Mount, slotOf } from './storage-record.ts'
+import type { StorageRequest } from './storage-request.ts'
 import { hasData } from './stored-data.ts'
 import { imageVolumesOf } from './volumes.ts'
-
-interface BypassRequest {
-  readonly project: string
-  readonly model: ComposeModel
-  readonly images: Release['images']
-  readonly containers: readonly ObservedContainer[]
-}
 
 /**
  * A loss: the image's `VOLUME` leaves the data for a new anonymous volume, and no setting of the service follows the
@@ -23,10 +15,10 @@ interface BypassRequest {
  * surrounds it.
  */
 export async function bypassedData(
-  request: BypassRequest,
+  request: StorageRequest,
   change: StorageChange,
-): Promise<Readonly<Record<'losses' | 'doubts', readonly string[]>>> {
-  const [losses, doubts] = [new Set<string>(), new Set<string>()]
+): Promise<{ readonly losses: readonly Loss[]; readonly doubts: readonly string[] }> {
+  const [losses, doubts] = [new Set<Loss>(), new Set<string>()]
   for (const old of change.before.filter(one => one.isWritable && !isSystemPath(one.source))) {
     const { service, source, target } = old
     const own = change.mounts.filter(one => one.service === service)
@@ -37,10 +29,14 @@ export async function bypassedData(
     if (!(await hasData(old, change))) continue
     const next = await volumeInPlaceOf(old, fresh, request, change)
     const outer = fresh.find(one => isWithin(one.target, target))
+    // The storage stays in use, so an entry with its name would also confirm a later typo.
+    const names = [slotOf(next ?? old), source]
     if (next !== undefined && !(await mayFollow(old, request.model.services?.[service] ?? {}, change)))
-      losses.add(lossOf({ service, old, next }, remedyOf(next.target, kept.target)))
+      losses.add(lossOf({ service, old, next }, remedyOf(next.target, kept.target), names))
     else if (await isSwappedForEmpty(old, change))
-      losses.add(lossOf({ service, old, next: undefined }, `mount it at ${target} instead of ${kept.target}`))
+      losses.add(
+        lossOf({ service, old, next: undefined }, `mount it at ${target} instead of ${kept.target}`, names),
+      )
     else if (kept.target !== target)
       doubts.add(`the data that ${service} had at ${target} is now at ${kept.target}, in ${nameOf(old)}`)
     else if ((next ?? outer) !== undefined)
@@ -70,7 +66,7 @@ function remedyOf(volume: string, target: string): string {
 async function volumeInPlaceOf(
   old: Mount,
   fresh: readonly Mount[],
-  { project, model, images, containers }: BypassRequest,
+  { project, model, images, containers }: StorageRequest,
   { before, mounts }: StorageChange,
 ): Promise<Mount | undefined> {
   const { service, target } = old

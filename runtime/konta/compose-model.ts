@@ -14,6 +14,7 @@ import type { ServiceTraits, Traits } from './state.ts'
 /** The parts of the resolved Compose model that konta uses. */
 export interface ComposeModel {
   readonly name?: string
+  readonly 'x-konta'?: { readonly leave?: unknown } | null
   readonly networks?: Readonly<Record<string, NetworkDefinition>>
   readonly volumes?: Readonly<Record<string, VolumeDefinition>>
   readonly services?: Readonly<Record<string, ComposeService>>
@@ -116,6 +117,10 @@ function attachmentsOf(service: ComposeService, model: ComposeModel): Attachment
     ...(settings.length > 0 && { settings: Object.fromEntries(settings) }),
     volumes: Object.fromEntries(volumes),
   }
+}
+
+export function tmpfsTargetsOf({ tmpfs = [] }: ComposeService = {}): readonly string[] {
+  return tmpfs.map(one => one.replace(/\/?(:.*)?$/, ''))
 }
 
 export function replicaCountOf({ scale, deploy }: ComposeService): number {

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
+import { summaryOf } from './abandoned-data.ts'
 import { PASS_MARK } from './leftovers.ts'
 import { networkInUseProblem } from './networks.ts'
 import { withReplacedFolder } from './replaced-folders.ts'
@@ -12,6 +13,7 @@ import {
   contentDigests,
   modelText,
   servicesToRun,
+  tmpfsTargetsOf,
   traitsOf,
   variablesOf,
 } from './compose-model.ts'
@@ -37,6 +39,7 @@ import {
 import { planTransfer, transferFiles } from './release-files.ts'
 import { type RunCompose, startServices, type UpFailure } from './start-services.ts'
 import {
+  isSameSlot,
   type Mount,
   readStorage,
   settledStorage,
@@ -101,7 +104,7 @@ type Override = Pick<Opened, 'app' | 'project'> & {
 
 /** The images and traits of a healthy release, or the reason that it failed. */
 export type UpResult =
-  | (Required<Pick<Release, 'images' | 'names' | 'done'>> & Pick<Release, 'traits'>)
+  | (Required<Pick<Release, 'images' | 'names' | 'done'>> & Pick<Release, 'traits' | 'leftovers'>)
   | UpFailure
 
 /** Another application that has something which a release needs. */
@@ -258,7 +261,8 @@ export class Compose {
         const known = kept[service] === undefined ? name : before.names?.[service]
         return known === undefined ? [] : [[service, known]]
       })
-      return { ...outcome, names: Object.fromEntries(certain), traits: traitsOf(model) }
+      const note = opened.isRestore ? {} : { leftovers: summaryOf(storage.leftovers) }
+      return { ...outcome, ...note, names: Object.fromEntries(certain), traits: traitsOf(model) }
     } catch (thrown) {
       return { problem: (thrown as Error).message, cause: 'could-not-start', hasOtherImages }
     }
@@ -326,9 +330,13 @@ export class Compose {
   async #valuesOf(app: string, names: readonly string[], call: RunCompose): Promise<Record<string, string>> {
     if (names.length === 0) return {}
     const request = Object.fromEntries(names.map(name => [name, `\${${name}-}`]))
-    const file = await this.#write(`${app}.variables`, JSON.stringify({ 'x-konta': request }))
+    const file = await this.#write(`${app}.variables`, JSON.stringify({ 'x-konta-variables': request }))
     const { code, stdout } = await call(['-f', file, 'config', '--format', 'json'])
-    return (code === 0 && (JSON.parse(stdout) as { 'x-konta'?: Record<string, string> })['x-konta']) || {}
+    return (
+      (code === 0 &&
+        (JSON.parse(stdout) as { 'x-konta-variables'?: Record<string, string> })['x-konta-variables']) ||
+      {}
+    )
   }
 
   /** Writes a second Compose file with konta's additions to the application's file. */
@@ -398,12 +406,16 @@ async function recordStorage(
   observed: readonly Mount[],
   changing: Situation['changing'],
 ): Promise<void> {
+  // Compose passes a volume on to the image's `VOLUME`, even if a tmpfs hides it.
+  const visible = observed.filter(one => !tmpfsTargetsOf(model.services?.[one.service]).includes(one.target))
   // The container of a pinned image has an ID in place of the image's name.
-  const mounts = observed.map(mount => {
+  const mounts = visible.map(mount => {
     const image = planned.find(({ service }) => service === mount.service)?.image ?? mount.image
     const standIn = record.mounts.find(({ source }) => source === mount.source)?.standIn
     const device = planned.find(({ source }) => source === mount.source)?.device
-    return withInode(dataDir, { ...mount, image, ...(device && { device }), ...(standIn && { standIn }) })
+    const origin = planned.find(one => isSameSlot(one, mount))?.origin
+    const known = { ...(device && { device }), ...(standIn && { standIn }), ...(origin && { origin }) }
+    return withInode(dataDir, { ...mount, image, ...known })
   })
   const settled = settledStorage(withReplaced(record, replaced), await Promise.all(mounts))
   await writeStorage(dataDir, app, { ...settled, services: programsOf(project, model) })

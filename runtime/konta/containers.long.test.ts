@@ -174,10 +174,7 @@ testWithDocker('files that an application writes next to its Compose file outliv
   const other = app('other')
   write(other)
   commit()
-  // The same service and image under another name is a rename that drops the mounts.
-  t.is((await konta('run', '--prune')).code, FAILED)
-  t.regex((await status(other)).reason, /main would start without its data at \/own/)
-  t.is((await konta('run', other, '--allow-empty')).code, FINE)
+  t.is((await konta('run', '--prune')).code, FINE)
   t.is(readFileSync(join(data, 'shared', name, 'da$ta/db'), 'utf8'), 'mine\n')
   const left = readdirSync(join(data, 'releases', name)).filter(one => !one.endsWith('.json'))
   t.deepEqual(

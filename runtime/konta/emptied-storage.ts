@@ -2,6 +2,7 @@
 
 import {
   isStillMounted,
+  type Loss,
   lossOf,
   losesData,
   remedyFor,
@@ -47,8 +48,8 @@ function isSameMove(one: Move, other: Pick<Move, 'old' | 'next'>): boolean {
 }
 
 /** Names the data that the user has moved out of the release's storage for another release. */
-export async function movedData(moves: readonly Move[], change: StorageChange): Promise<readonly string[]> {
-  const found: string[] = []
+export async function movedData(moves: readonly Move[], change: StorageChange): Promise<readonly Loss[]> {
+  const found: Loss[] = []
   for (const { old, next, hadData } of moves) {
     const back = { service: old.service, old: next, next: old }
     if (!hadData || storageAt(old, change)?.source !== old.source) continue
@@ -62,8 +63,8 @@ export async function movedData(moves: readonly Move[], change: StorageChange): 
 export async function replicaData(
   { model, containers }: { readonly model: ComposeModel; readonly containers: readonly ObservedContainer[] },
   change: StorageChange,
-): Promise<readonly string[]> {
-  const found: string[] = []
+): Promise<readonly Loss[]> {
+  const found: Loss[] = []
   for (const old of change.before.filter(({ kind }) => kind === 'anonymous')) {
     const { service, source } = old
     const count = replicaCountOf(servicesToRun(model)[service] ?? {})
@@ -72,7 +73,9 @@ export async function replicaData(
       continue
     const next = change.mounts.find(one => one.kind === 'anonymous' && isSameSlot(one, old))
     if (next !== undefined && (await hasData(old, change)))
-      found.push(lossOf({ service: `a replica of ${service}`, old, next }, 'save its data and remove it'))
+      found.push(
+        lossOf({ service: `a replica of ${service}`, old, next }, 'save its data and remove it', [source]),
+      )
   }
   return found
 }

@@ -22,15 +22,13 @@ testWithDocker('no rollback across an added mount needs a confirmation', async t
   t.is(inside('db', 'cat /data/x'), 'x')
 })
 
-testWithDocker('asks once if a renamed service loses its mount', async t => {
-  const { name, deploy, inside, konta, now } = oneApp(t)
-  await deploy(release({ db: DB }))
-  inside('db', 'echo orders > /data/table')
-  await deploy(release({ postgres: DB }))
-  await deploy(release({ store: CHECKED }), {}, FAILED)
-  t.regex((await now()).reason, /store would start without its data at \/data/)
-  t.is((await konta('run', name, '--allow-empty')).code, SUCCESS)
-  await deploy({ services: { store: { ...CHECKED, volumes: ['new:/data'] } }, volumes: { new: {} } })
+testWithDocker('a renamed service may drop its mount, but not replace its anonymous volume', async t => {
+  const { deploy, inside, confirm, now } = oneApp(t)
+  await deploy(release({ db: { ...DB, volumes: ['data:/data', '/cache'] } }))
+  inside('db', 'echo orders > /data/table; echo keys > /cache/x')
+  await deploy(release({ store: { ...CHECKED, volumes: ['/cache'] } }), {}, FAILED)
+  t.deepEqual(await confirm(), ['db:/cache'])
+  t.regex((await now()).reason, /the data that db had at \/data stays/)
 })
 
 testWithDocker('names the data of a removed service', async t => {

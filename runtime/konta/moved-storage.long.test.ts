@@ -1,4 +1,4 @@
-import { rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import { CHECKED, FAILED, imageWith, oneApp, sh, SUCCESS } from './one-app.test.kit.ts'
@@ -125,7 +125,7 @@ testWithDocker('a copy that initializes itself and each later removal name the o
 })
 
 testWithDocker('an unreadable record stops only what may need its data, and is named', async t => {
-  const { name, set, run, now, data, home } = await withData(t)
+  const { name, set, run, now, data, home, confirm } = await withData(t)
   const file = join(data, 'storage', 'gone.json')
   const db = { ...DB, volumes: [...DB.volumes, `${home}/repository:/full`] }
   writeFileSync(file, '{}')
@@ -134,8 +134,7 @@ testWithDocker('an unreadable record stops only what may need its data, and is n
   set(name, { main: { ...CHECKED, volumes: ['./new:/new'] }, db })
   await run(FAILED)
   t.regex((await now()).reason, new RegExp(`cannot read ${file}: restore it, or remove it.*--allow-empty`))
-  rmSync(file)
-  await run()
+  t.deepEqual(await confirm(), ['main:/new'])
 })
 
 testWithDocker('a service that moves in two commits waits, and one confirmation is enough', async t => {
@@ -153,15 +152,13 @@ testWithDocker('a service that moves in two commits waits, and one confirmation 
 })
 
 testWithDocker('a copy starts beside a running service, and takes its data only after it stops', async t => {
-  const { name, app, set, run, refuses, kept, inside, konta } = await withData(t)
+  const { name, app, set, run, kept, konta } = await withData(t)
   const copy = app('copy')
   const saving = sh('trap "echo saved > /data/last; exit 0" TERM; sleep 100000 & wait')
   set(name, { main: CHECKED, db: { ...DB, command: saving } })
   set(copy, { db: DB })
   await run()
   set(name, { main: CHECKED })
-  await refuses(name)
-  t.is(inside('db', 'cat /data/table'), 'orders')
   const loading = sh('cat /data/last > /data/seen; trap "exit 0" TERM; sleep 100000 & wait')
   set(copy, { db: { ...DB, command: loading } }, kept)
   t.regex((await konta('run', copy, '--dry-run')).stdout, /block, db of .* still writes to/)
@@ -169,16 +166,14 @@ testWithDocker('a copy starts beside a running service, and takes its data only 
   t.is(docker('exec', `${copy}-db-1`, ...sh('cat /data/table /data/seen')), 'orders\nsaved')
 })
 
-testWithDocker('a renamed application waits although its image, service or mount changes', async t => {
+testWithDocker('a renamed application waits although its image and service change', async t => {
   const { name, app, set, remove, refuses, konta, run, containers } = await withData(t, {
     db: { ...DB, container_name: `fixed-${process.pid}` },
   })
   const [renamed, image] = [app('shop'), imageWith(t, `${name}-fork`, 'LABEL a=fork')]
   remove(name)
-  for (const services of [{ store: { ...DB, image } }, { db: { ...CHECKED, image } }]) {
-    set(renamed, services)
-    await refuses(renamed)
-  }
+  set(renamed, { store: { ...DB, image } })
+  await refuses(renamed)
   // The old container holds the name, so the confirmation must outlast this run.
   set(renamed, { db: { ...DB, image, container_name: `fixed-${process.pid}` } })
   await konta('run', renamed, '--allow-empty')
@@ -193,7 +188,7 @@ testWithDocker('a dry run expects the VOLUME of an image that it has not pulled'
   remove(name)
   set(renamed, { db })
   const { stdout } = await konta('run', '--dry-run')
-  t.regex(stdout, /block, db would start without its data at \/data/)
+  t.regex(stdout, /block, .*if db replaces .* without its data at \/data/)
   t.regex(stdout, new RegExp(`${name}: block, .*kept until`))
   write(renamed, { files: { 'compose.yaml': JSON.stringify({ name, services: { db } }) } })
   commit()
@@ -212,8 +207,8 @@ testWithDocker('a dry run judges a missing image by another tag, and reports the
   t.teardown(() => void docker('rmi', '-f', next.image))
   docker('exec', `${name}-db-1`, ...sh('echo x > /extra/x'))
   set(name, { main: CHECKED, db: { ...DB, image: next.image } })
-  const { stdout, stderr } = await konta('run', '--dry-run')
-  t.regex(stdout, /block, db would start without its data at \/extra/)
+  const { stderr } = await konta('run', '--dry-run')
+  t.regex(stderr, /the data that db had at \/extra stays/)
   t.regex(stderr, /:2 is not on this server yet/)
   set(name, { main: CHECKED })
   await run()
@@ -222,20 +217,22 @@ testWithDocker('a dry run judges a missing image by another tag, and reports the
   await refuses(other)
 })
 
-testWithDocker('services that are renamed together cannot drop a mount', async t => {
-  const { name, set, refuses, run } = await withData(t)
-  set(name, { front: CHECKED, store: CHECKED })
-  await refuses(name)
-  set(name, { front: CHECKED, store: DB })
-  await run()
+testWithDocker('a commit lets a moved service start empty', async t => {
+  const { name, app, set, run, confirm, kept, now } = await withData(t)
+  const other = app('z')
+  set(name, { main: CHECKED })
+  set(other, { db: DB })
+  await run(FAILED)
+  t.deepEqual(await confirm(other), [kept.name])
+  t.regex((await now()).reason, new RegExp(`stays in volume ${kept.name}`))
 })
 
 testWithDocker('a run that refuses a release repairs the current one', async t => {
   const { name, set, run, inside, now } = await withData(t)
-  set(name, { main: CHECKED, db: CHECKED })
+  set(name, { main: CHECKED, db: DB }, { name: `${name}_typo` })
   docker('rm', '-f', `${name}-db-1`)
   await run(FAILED)
   t.like(await now(), { state: 'failed' })
-  t.regex((await now()).reason, /^db would start without its data(?!.*is missing)/)
+  t.regex((await now()).reason, /Cause: db would start without its data(?!.*is missing)/)
   t.is(inside('db', 'cat /data/table'), 'orders')
 })

@@ -61,6 +61,7 @@ function notificationsOf(result: SyncResult): {
     const common = { app, repository: (now ?? was)?.repository ?? '', why: reasonOfStep(step, was) }
     const wasFailing = failing.delete(app)
     const runs = (now?.pin ?? now?.good)?.commit.slice(0, 12)
+    const note = step.do === 'deploy' && now?.good?.leftovers ? `; ${now.good.leftovers}` : ''
     if (now === undefined)
       notifications.push({ ...common, event: 'app.removed', message: `${app} was removed` })
     else if (isFailing(now)) {
@@ -69,9 +70,17 @@ function notificationsOf(result: SyncResult): {
       if (!wasFailing || done.newlyFailed.includes(app))
         notifications.push({ ...common, event: 'app.failed', message })
     } else if (wasFailing || (done.done.includes(app) && common.why === 'drift'))
-      notifications.push({ ...common, event: 'app.recovered', message: `${app} recovered and runs ${runs}` })
+      notifications.push({
+        ...common,
+        event: 'app.recovered',
+        message: `${app} recovered and runs ${runs}${note}`,
+      })
     else if (done.done.includes(app))
-      notifications.push({ ...common, event: 'app.updated', message: `${app} runs ${runs}: ${step.reason}` })
+      notifications.push({
+        ...common,
+        event: 'app.updated',
+        message: `${app} runs ${runs}: ${step.reason}${note}`,
+      })
   }
   return {
     notifications,

@@ -1,6 +1,8 @@
 import { execFileSync } from 'node:child_process'
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
+import { parse, stringify } from 'yaml'
 import { docker, IMAGE, kontaServer } from './server.test.kit.ts'
 
 /** Exit codes that konta guarantees. */
@@ -44,6 +46,17 @@ export function oneApp(t: ExecutionContext, deploy = 'health_timeout: 8') {
       server.write(name, { files: { 'compose.yaml': JSON.stringify(model), ...files } })
       server.commit()
       return run(code)
+    },
+    /** Commits the line of a refusal, expects a healthy release, and returns the line's entries. */
+    async confirm(app = name): Promise<readonly string[]> {
+      const [, line = ''] = /`(x-konta: .*?)`/.exec((await server.status(app)).reason) ?? []
+      const file = join(server.repository, 'apps', app, 'compose.yaml')
+      const model = parse(readFileSync(file, 'utf8')) as object
+      writeFileSync(file, stringify({ ...model, 'x-konta': undefined }) + line)
+      server.commit()
+      await run()
+      t.like(await server.status(app), { state: 'healthy' })
+      return (parse(line) as { 'x-konta': { leave: string[] } })['x-konta'].leave
     },
     inside: (service: string, script: string) => docker('exec', `${name}-${service}-1`, ...sh(script)),
     field: (service: string, path: string) => docker('inspect', '-f', `{{${path}}}`, `${name}-${service}-1`),

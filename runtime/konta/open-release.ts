@@ -16,6 +16,7 @@ import {
 import { contentFilesOf, parseModel, variablesOf } from './compose-model.ts'
 import { envErrorIn } from './env-file.ts'
 import { isWithin } from './folder-files.ts'
+import { leaveListOf } from './leave-list.ts'
 import { PASS_MARK } from './leftovers.ts'
 import { checkNetworks, networkInUseProblem, type NetworkUser } from './networks.ts'
 import {
@@ -26,10 +27,11 @@ import {
   projectContainers,
 } from './observed-containers.ts'
 import { otherApps } from './other-apps.ts'
-import { programsOf, type StorageRequest } from './plan-storage.ts'
+import { programsOf } from './plan-storage.ts'
 import { missingFileProblem, strandedFilesProblem } from './server-files.ts'
 import type { RunCompose } from './start-services.ts'
 import { readStorage, type StorageRecord, writeStorage } from './storage-record.ts'
+import type { StorageRequest } from './storage-request.ts'
 import { projectHasVolumes } from './volumes.ts'
 
 const MISSING_ENV_FILE = /env file (\/.*?) not found/
@@ -132,6 +134,8 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
   })
   const options = {
     networkUser,
+    leave: leaveListOf(model),
+    isNewest: !isRestore || !(request.isPinned || request.isRollback || changing.includes(app)),
     isRestore,
     allowEmpty,
     isDryRun,

@@ -12,7 +12,7 @@ import { type KontaState, NEW_APP } from './state.ts'
 import { type Mount, settledStorage, type StorageRecord } from './storage-record.ts'
 import { successorsOf } from './successors.ts'
 
-const NO_HISTORY = { succeeded: [], handedOver: [], declined: [], expected: [], declared: [] }
+const NO_HISTORY = { succeeded: [], declined: [], expected: [], declared: [] }
 
 const read = ({ source }: Mount, name: string) => readFileSync(join(source, name), 'utf8')
 
@@ -39,11 +39,12 @@ function server(t: ExecutionContext) {
     },
     async problem(old: Mount, next: Mount, pending: Mount[] = []): Promise<string> {
       const placed = await placeMounts(dataDir, [next], { mounts: [old], pending })
-      const candidates = placed.mounts.map(one => ({ ...one, project: 'a', next: one }))
-      const successors = successorsOf({ old, project: 'a', isRelated: true }, candidates)
-      const succeeded = successors.filter(one => one.service !== old.service).map(one => ({ ...one, old }))
+      const successors = successorsOf({ old, project: 'a', isRelated: true }, 'a', placed.mounts)
+      const succeeded = successors
+        .filter(one => one.service !== old.service)
+        .map(one => ({ ...one, old, next: one }))
       const rest = { ...NO_HISTORY, succeeded, retired: [], volumes: new Map() }
-      return (await abandonedData({ ...placed, ...rest, dataDir, before: [old] })) ?? ''
+      return (await abandonedData({ ...placed, ...rest, dataDir, before: [old] }))[0]?.text ?? ''
     },
   }
 }
@@ -188,7 +189,7 @@ test('an empty volume cannot replace one that an earlier release dropped, or hid
   const volumes = new Map([['old', { name: 'old', project: 'a', mountpoint: join(dataDir, 'old') }]])
   const rest = { ...NO_HISTORY, dataDir, volumes, transfers: [] }
   const problem = async ({ mounts: before, retired = [] }: StorageRecord, ...mounts: Mount[]) =>
-    (await abandonedData({ ...rest, before, retired, mounts })) ?? ''
+    (await abandonedData({ ...rest, before, retired, mounts }))[0]?.text ?? ''
   const [record, next] = [{ mounts: [old] }, { ...old, source: 'new' }]
   const dropped = settledStorage(record, [])
   t.regex(await problem(dropped, next), /in volume old/)

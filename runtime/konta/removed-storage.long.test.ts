@@ -32,7 +32,10 @@ testWithDocker('an application that returns under another name waits for its dat
   add(unrelated, { services: { db: { ...mounting('orders:/data'), image } }, volumes: { orders: {} } })
   await run()
   add(renamed, model)
-  t.regex((await konta('run', '--dry-run')).stdout, new RegExp(`block, db would start .*${name}_data`))
+  t.regex(
+    (await konta('run', '--dry-run')).stdout,
+    new RegExp(`block, .*if db replaces db of .*${name}_data`),
+  )
   await run(FAILED)
   t.is(containers(renamed), '')
   docker('volume', 'rm', `${name}_data`)
@@ -69,20 +72,21 @@ testWithDocker('a service that returns waits for its data, also if a backup kept
   inside('db', 'echo orders > /data/v1/table')
   await deploy(release({}))
   await deploy(release({ postgres: mounting('new:/data') }), {}, FAILED)
-  t.regex((await now()).reason, /postgres would start without its data.*_old/)
-  await deploy(release({ db: CHECKED }), {}, FAILED)
-  t.regex((await konta('run', '--dry-run')).stdout, /block, db would start without its data.*_old/)
+  t.regex((await now()).reason, /if postgres replaces db of .* would start without its data.*_old/)
+  await deploy(release({ db: mounting('./db:/data/v1') }), {}, FAILED)
+  t.regex((await konta('run', '--dry-run')).stdout, /block, .*db would start without its data.*_old/)
   t.is((await konta('run', name, '--allow-empty')).code, SUCCESS)
   await deploy(release({ db: mounting('new:/data/v1') }))
 })
 
-testWithDocker('refuses to drop a mount that has data, and no other mount', async t => {
+testWithDocker('refuses to drop a mount that has data in a VOLUME, and no other mount', async t => {
   const { name, deploy, inside, konta, now, home } = oneApp(t)
   const socket = createServer().listen(join(home, 'app.sock'))
   t.teardown(() => void socket.close())
   writeFiles(home, { 'media/film': 'x' })
+  const image = imageWith(t, `${name}-database`, 'VOLUME /data')
   const release = (...mounts: string[]) => ({
-    services: { db: mounting(...mounts), sidecar: { ...CHECKED, volumes_from: ['db'] } },
+    services: { db: { ...mounting(...mounts), image }, sidecar: { ...CHECKED, volumes_from: ['db'] } },
     volumes: { data: {}, empty: {}, inner: {} },
   })
   const harmless = [`${home}/media:/media:ro`, `${home}/app.sock:/app.sock`, '/usr/share/doc:/doc']
@@ -92,7 +96,7 @@ testWithDocker('refuses to drop a mount that has data, and no other mount', asyn
   await deploy(release('data:/data'), {}, FAILED)
   t.regex((await now()).reason, /db would start without its data at \/data\/db.*_inner/)
   await deploy(release(), {}, FAILED)
-  t.regex((await konta('run', '--dry-run')).stdout, /block, db would start without its data/)
+  t.regex((await konta('run', '--dry-run')).stdout, /block, .*db would start without its data/)
   t.is(inside('db', 'cat /data/db/table'), 'orders')
   t.is((await konta('run', name, '--allow-empty')).code, SUCCESS)
   await deploy(release(), { README: '' })

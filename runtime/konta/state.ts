@@ -57,6 +57,8 @@ export interface Release {
   readonly done?: readonly string[]
   /** An older konta did not store traits. */
   readonly traits?: Traits
+  /** Names the data that the previous release used, and this one does not. */
+  readonly leftovers?: string
 }
 
 /** What a release's Compose file declares about each service that has containers. */

@@ -89,8 +89,9 @@ function currentStateOf(
     return { state, reason: `${reason}; now ${drift}` }
   if (state !== 'healthy' && state !== 'pinned') return { state, reason }
   if (drift !== undefined) return { state: 'drifted', reason: drift }
+  const notes = [pin === null && good?.leftovers, extraNetworkNote(name, current, containers)]
   if (repositoryProblem === undefined || state === 'pinned')
-    return { state, reason: reason || extraNetworkNote(name, current, containers) }
+    return { state, reason: reason || notes.filter(Boolean).join('; ') }
   const isPersistent = Date.now() - Date.parse(repositoryProblem.since) > TRANSIENT_MS
   return {
     state: isPersistent ? 'blocked' : state,

@@ -17,6 +17,8 @@ export interface Mount {
   readonly isWritable: boolean
   /** A healthy release has taken its place, with the data or with the user's consent. */
   readonly isReplaced?: boolean
+  /** Set for an anonymous volume that the Compose file does not list. An older konta did not record it. */
+  readonly origin?: 'image' | 'earlier-image'
   /** The folder of the server that a volume binds with its `driver_opts`. */
   readonly device?: string
   /** Identifies the folder of the server in which konta last saw the data. */
@@ -128,6 +130,10 @@ export function retiredOf({ mounts, retired = [] }: StorageRecord): readonly Mou
 
 export function isSameSlot(one: Mount, other: Mount): boolean {
   return one.service === other.service && one.target === other.target
+}
+
+export function slotOf({ service, target }: Mount): string {
+  return `${service}:${target}`
 }
 
 /** Identifies a volume, or one of its folders. A volume's name has no slash. */

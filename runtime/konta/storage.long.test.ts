@@ -20,7 +20,7 @@ testWithDocker(
     await deploy({ name: `${name}-later`, ...withVolume('new', { name: `${name}_old` }) })
     t.is(inside('db', 'cat /data/table'), 'orders')
     await deploy(withVolume('new'), {}, FAILED)
-    t.regex((await konta('run', '--dry-run')).stdout, /block, db would start without its data.*_old/)
+    t.regex((await konta('run', '--dry-run')).stdout, /block, .*db would start without its data.*_old/)
     t.is((await konta('run', name, '--allow-empty')).code, SUCCESS)
     t.is(inside('db', 'ls /data'), '')
     t.is((await konta('rollback', name)).code, SUCCESS)

@@ -23,7 +23,7 @@ export async function hasData(
   inner: readonly Mount[] = [],
 ): Promise<boolean> {
   if (isUnreadableVolume(mount, known)) return true
-  if (definitionOf(mount, known)?.driver_opts?.['type'] === 'tmpfs') return false
+  if (isTmpfs(mount, known)) return false
   const path = pathOf(mount, known)
   return (
     path !== undefined &&
@@ -55,6 +55,10 @@ export async function holdsData(path: string, except: readonly string[] = []): P
   const stats = await stat(path).catch(() => undefined)
   // A socket or a device has no size.
   return stats?.isDirectory() === false ? stats.size > 0 : hasFiles(path, except)
+}
+
+export function isTmpfs(mount: Mount, known: KnownStorage): boolean {
+  return definitionOf(mount, known)?.driver_opts?.['type'] === 'tmpfs'
 }
 
 export function isUnreadableVolume(mount: Mount, known: KnownStorage): boolean {

@@ -1,12 +1,12 @@
-// The rule that decides whether a service or a mount may be the successor of abandoned data.
+// The rule that decides whether a mount may be the successor of abandoned data.
 
 import { basename } from 'node:path'
 import { overlaps } from './folder-files.ts'
 import { type Mount, withoutTag } from './storage-record.ts'
 
 /**
- * The weight of each sign. `related`: the data is from the same application, or from one that it replaces. Any other
- * sign then suffices. Otherwise it takes the program and one more sign, or the service, the target and the name.
+ * The weight of each sign. `related`: the data is from the current release of the same application, or of one that it
+ * replaces. Any other sign then suffices. Otherwise it takes the program and one more sign, or the other three.
  */
 const WEIGHTS = { related: 2, program: 2, unknownProgram: 1, service: 1, target: 1, name: 1 }
 const ENOUGH = 3
@@ -20,23 +20,12 @@ export interface Abandoned {
   readonly isRelated: boolean
 }
 
-export interface Candidate {
-  readonly project: string
-  readonly service: string
-  readonly image: string | undefined
-  /** Undefined for the service itself, which may have dropped the mount. */
-  readonly next: Mount | undefined
-}
-
 /** Returns the candidates that resemble the data's service and mount the most, if they resemble them enough. */
-export function successorsOf<One extends Candidate>(
-  data: Abandoned,
-  candidates: readonly One[],
-): readonly One[] {
-  const scores = candidates.map(one => likeness(data, one))
+export function successorsOf(data: Abandoned, project: string, candidates: readonly Mount[]): Mount[] {
+  const scores = candidates.map(next => likeness(data, project, next))
   const best = Math.max(ENOUGH, ...scores)
   const closest = candidates.filter((_, index) => scores[index] === best)
-  const heirs = closest.filter(({ next }) => next?.source === data.old.source)
+  const heirs = closest.filter(next => next.source === data.old.source)
   return heirs.length > 0 ? heirs : closest
 }
 
@@ -45,22 +34,19 @@ export function programOf(project: string, service: string, image = `${project}-
   return withoutTag(image) === `${project}-${service}` ? '' : basename(withoutTag(image))
 }
 
-function likeness({ old, project, isRelated }: Abandoned, candidate: Candidate): number {
-  const { service, image, next } = candidate
-  const [before, now] = [
-    programOf(project, old.service, old.image),
-    programOf(candidate.project, service, image),
-  ]
+function likeness({ old, project, isRelated }: Abandoned, nextProject: string, next: Mount): number {
+  const before = programOf(project, old.service, old.image)
+  const now = programOf(nextProject, next.service, next.image)
   const signs = {
     related: isRelated,
     program: before === now && now !== '',
     unknownProgram: before === PINNED || (before === '' && now === ''),
-    service: old.service === service,
-    target: next !== undefined && overlaps(old.target, next.target),
-    name: next !== undefined && storageName(project, old) === storageName(candidate.project, next),
+    service: old.service === next.service,
+    target: overlaps(old.target, next.target),
+    name: storageName(project, old) === storageName(nextProject, next),
   }
   // A service's other mounts are no evidence for this one.
-  if (next !== undefined && !signs.target && !signs.name && next.source !== old.source) return 0
+  if (!signs.target && !signs.name && next.source !== old.source) return 0
   const names = Object.keys(WEIGHTS) as (keyof typeof WEIGHTS)[]
   return names.reduce((sum, name) => sum + (signs[name] ? WEIGHTS[name] : 0), 0)
 }

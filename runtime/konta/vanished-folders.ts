@@ -2,7 +2,7 @@
 
 import { readdir, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isSystemPath } from './abandoned-data.ts'
+import { isSystemPath, type Loss } from './abandoned-data.ts'
 import { isWithin } from './folder-files.ts'
 import { type ObservedContainer, earlierStartsOf } from './observed-containers.ts'
 import type { Mount } from './storage-record.ts'
@@ -74,12 +74,14 @@ export async function vanishedMounts(
 export async function vanishedData(
   before: readonly Mount[],
   mounts: readonly Mount[],
-): Promise<readonly string[]> {
+): Promise<readonly Loss[]> {
   const vanished = await vanishedMounts(before)
   return mounts.flatMap(({ service, source, target }) => {
     const lost = vanished.find(one => one.source === source)
     if (lost === undefined) return []
-    return `${service} would start without its data at ${target}, because ${serverPathOf(lost)} is missing or is a new folder without that data: mount its disk or restore the folder`
+    const text = `${service} would start without its data at ${target}, because ${serverPathOf(lost)} is missing or is a new folder without that data: mount its disk or restore the folder`
+    // The path stays in use, so the entry names only the folder that has vanished.
+    return { text, names: [`${serverPathOf(lost)}@${lost.inode}`] }
   })
 }
 
