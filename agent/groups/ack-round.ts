@@ -11,6 +11,8 @@ export interface AckRound {
   readonly deadlineMs: number
   /** The process of each instance that has yet to acknowledge, by instance key. */
   readonly pending: ReadonlyMap<string, string>
+  /** The value of `pending` when the round opened. */
+  readonly initial: ReadonlyMap<string, string>
   /** Instances that acknowledged. They need not do so again after a reconnect. */
   readonly settled: ReadonlySet<string>
   /** Processes with at least one instance that acknowledged. */
@@ -59,6 +61,7 @@ export function openRound(
     activation,
     deadlineMs,
     pending,
+    initial: pending,
     settled: new Set(),
     acceptedBy: new Set(),
     orphaned: new Map(),
@@ -118,9 +121,16 @@ export function withInstanceResponse(round: AckRound, key: string, result: Round
  */
 export function withInstanceExited(round: AckRound, key: string, nowMs: number): AckRound {
   if (round.result !== null || !round.pending.has(key)) return round
-  if (round.isLate || round.restarts.get(key)?.is === 'leaving')
-    return withInstanceDisconnected(round, key, nowMs)
+  if (round.isLate || isInRestart(round, key)) return withInstanceDisconnected(round, key, nowMs)
   return finished({ ...round, pending: without(round.pending, key) })
+}
+
+/** Whether the pending instance has its turn, or is a replacement that has yet to prove the revision. */
+function isInRestart({ restarts, pending, acceptedBy }: AckRound, key: string): boolean {
+  if (restarts.has(key)) return restarts.get(key)?.is === 'leaving'
+  return [...restarts.values()].some(
+    ({ process, is }) => is === 'replaced' && process === pending.get(key) && !acceptedBy.has(process),
+  )
 }
 
 /** Passes a disconnected instance's pending acknowledgement to its process, for as long as a restart may take. */

@@ -99,3 +99,67 @@ test('a rollback does not wait for the replacement, and grants no turn', t => {
   driver.acknowledge(sibling, RESTART)
   t.deepEqual([driver.report.progress, hasTurn(sibling)], [{ revision: 3, phase: 'applied' }, false])
 })
+
+test('a replacement that stops before it has started gives no sibling a turn', t => {
+  const { driver, hasTurn, leave, status } = inTrial([old, sibling])
+  for (const one of [old, sibling]) driver.acknowledge(one, RESTART)
+  leave(old)
+  driver.register(fresh)
+  leave(fresh)
+  t.deepEqual([status(), hasTurn(sibling)], ['rejected idle', false])
+})
+
+for (const isRunning of [true, false])
+  test(`an instance that a deploy started first is the replacement if it still runs: ${isRunning}`, t => {
+    const { driver, leave, status } = inTrial([old])
+    driver.register(fresh)
+    driver.acknowledge(old, RESTART)
+    driver.acknowledge(fresh)
+    if (!isRunning) driver.send({ type: 'BYE', registration: fresh })
+    leave(old)
+    t.is(status(), isRunning ? 'applied baking' : 'activated baking')
+    driver.pass(BAKE_MS)
+    t.is(status(), isRunning ? 'applied idle' : 'activated baking')
+  })
+
+test('a sibling that ran before the trial is no replacement', t => {
+  const { driver, leave, status } = inTrial([old, sibling])
+  driver.acknowledge(sibling)
+  driver.acknowledge(old, RESTART)
+  leave(old)
+  t.is(status(), 'activated baking')
+})
+
+for (const returns of [true, false])
+  test(`after an agent restart, a turn waits for a missing sibling that returns: ${returns}`, t => {
+    const { driver, hasTurn, leave, status } = inTrial([old, sibling])
+    for (const one of [old, sibling]) driver.acknowledge(one, RESTART)
+    leave(old)
+    const desired = { ...driver.state.desire }
+    driver.crash()
+    driver.send({ type: 'LINK_UP' })
+    driver.desire(desired)
+    driver.send({ type: 'REGISTERED', registration: sibling, heldActivation: 2 })
+    driver.acknowledge(sibling, RESTART)
+    driver.pass(APPLY_TIMEOUT_MS - 1)
+    t.false(hasTurn(sibling))
+    if (returns) {
+      driver.register(fresh)
+      driver.acknowledge(fresh)
+    } else driver.pass(1)
+    t.deepEqual([status(), hasTurn(sibling)], ['activated baking', true])
+  })
+
+test('an agent restart does not turn the requested exit into a crash', t => {
+  const { driver, leave, status } = inTrial([old])
+  driver.acknowledge(old, RESTART)
+  leave(old)
+  const desired = { ...driver.state.desire }
+  driver.crash()
+  driver.send({ type: 'LINK_UP' })
+  driver.desire(desired)
+  driver.pass(APPLY_TIMEOUT_MS - 1)
+  driver.register(fresh)
+  driver.acknowledge(fresh)
+  t.is(status(), 'applied baking')
+})

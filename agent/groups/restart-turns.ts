@@ -4,8 +4,8 @@
  *
  *     ack with `restart`  ->  waiting  ->  event `restart`  ->  leaving  ->  a new instance connects  ->  replaced
  */
-import { type AckRound, openRound, type Restart } from './ack-round.ts'
-import { withRestart } from './bake.ts'
+import { type AckRound, openRound, type Restart, withAckWaived } from './ack-round.ts'
+import { withAcknowledgement, withRestart } from './bake.ts'
 import type { Registration } from './group-service.ts'
 import { change, type Draft, type GroupState, type InputOf, instanceKey } from './group-state.ts'
 
@@ -29,11 +29,11 @@ export function queueRestart(
 
 /** An instance gets its turn when each sibling has accepted the trial or waits too. */
 export function grantRestarts(draft: Draft): void {
+  adoptReplacements(draft)
   for (const [key, { process }] of restartsOf(draft.state)) {
     const { applying: round, bake, record } = draft.state
-    if (round === null || !round.pending.has(key) || round.orphaned.has(process)) continue
-    const siblings = [...round.pending].filter(([, name]) => name === process)
-    if (siblings.some(([one]) => round.restarts.get(one)?.is !== 'waiting')) continue
+    if (round === null || !round.pending.has(key) || !areAllWaiting(round, process)) continue
+    if (isExpected(round, process)) continue
     // No sibling's acknowledgement may count for the replacement.
     const acceptedBy = new Set([...round.acceptedBy].filter(name => name !== process))
     change(draft, {
@@ -41,6 +41,35 @@ export function grantRestarts(draft: Draft): void {
       bake: bake && withRestart(bake, process, draft.now),
     })
     draft.actions.push({ do: 'push', event: { event: 'restart', group: record.group }, to: [key] })
+  }
+}
+
+function areAllWaiting({ pending, orphaned, restarts }: AckRound, process: string): boolean {
+  const keys = [...pending.keys()].filter(key => pending.get(key) === process)
+  return !orphaned.has(process) && keys.length > 0 && keys.every(key => restarts.get(key)?.is === 'waiting')
+}
+
+/** Whether an instance may still connect, for example after an agent restart. */
+function isExpected({ absences }: AckRound, process: string): boolean {
+  return absences.some(one => one.process === process || one.process === null)
+}
+
+/**
+ * A deploy starts the new instance first, and the old one never returns. Its turn ends if the node has as many
+ * instances as before the trial, and one of them has accepted it.
+ */
+function adoptReplacements(draft: Draft): void {
+  for (const [key, { process, is }] of restartsOf(draft.state)) {
+    const { applying: round, bake, registrations } = draft.state
+    if (is !== 'leaving' || !round?.initial.has(key)) continue
+    if (round.pending.has(key) || isExpected(round, process)) continue
+    const running = [...registrations].filter(([, one]) => one.process === process)
+    const before = [...round.initial.values()].filter(name => name === process)
+    if (running.length < before.length || !running.some(([one]) => round.settled.has(one))) continue
+    change(draft, {
+      applying: withAckWaived(withStage(round, key, { process, is: 'replaced' }), process),
+      bake: bake && withAcknowledgement(bake, process, draft.now),
+    })
   }
 }
 
@@ -57,9 +86,13 @@ export function isLeaving(state: GroupState, registration: Registration): boolea
   return restartsOf(state).get(instanceKey(registration))?.is === 'leaving'
 }
 
-/** Returns the processes that wait for their supervisor. Only the rollout's own timeout limits that time. */
+/** Returns the processes that wait for their supervisor, or for a missing sibling. The apply timeout stops for them. */
 export function leavingProcesses(state: GroupState): readonly string[] {
-  return [...restartsOf(state).values()].flatMap(({ process, is }) => (is === 'leaving' ? process : []))
+  const { applying } = state
+  if (applying === null) return []
+  return [...restartsOf(state).values()].flatMap(({ process, is }) =>
+    is === 'leaving' || (isExpected(applying, process) && areAllWaiting(applying, process)) ? process : [],
+  )
 }
 
 /** Returns the processes that restart in the open round. */
