@@ -12,6 +12,8 @@ import {
 import type { ReadingOptions } from './read-values.ts'
 
 const EXPECTED = 'expected the output of `consul kv export`: a list of objects with "key" and "value"'
+const AS_DOCUMENT =
+  'imported as one string; if Spring Cloud Consul reads it as a document, save it to a file and import that'
 
 /** Reads the output of `consul kv export`. Each folder becomes a ConfigSet: `shop/db/port` is `port` in `/shop/db`. */
 export function readConsul(
@@ -35,6 +37,8 @@ export function readConsul(
         seen.add(key)
         if (flags !== 0) findings.warn(key, 'imported without its flags')
         if (isBinary(bytes)) findings.warn(key, AS_BASE64)
+        else if (/(^|\/)data$/.test(key) && /^[\w.-]+ *(=|:\s)/m.test(bytes.toString()))
+          findings.warn(key, AS_DOCUMENT)
         const [below, name] =
           options.nested === 'dots' ? ['', key.replaceAll('/', '.')] : splitConsulKey(key, findings)
         const entries = sets.get(below) ?? new Map<string, unknown>()

@@ -123,6 +123,7 @@ test('an import warns where it changes the meaning of its source', async t => {
   const cases = [
     ['properties', 'brokers[0]=a', /^brokers\[0\]: .*--nested dots/],
     ['consul', consul({ 'db/host': 'a', 'redis/host': 'b' }), /^host: in several ConfigSets/],
+    ['consul', consul({ 'shop/data': 'server:\n  port: 81' }), /^shop\/data: imported as one string/],
     ['yaml', 'db: { password: "{cipher}00ff" }', /^db.password: \{cipher\} values stay encrypted[^0]*$/],
     ['yaml', 'spring: { config.activate.on-profile: prod }', /on-profile: has no effect/],
   ] as const
