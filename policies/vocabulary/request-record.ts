@@ -96,8 +96,9 @@ export function withWatchResult(record: RequestRecord, { isSuspect, ...result }:
   return { ...withoutStatus(record), ...result, ...(isSuspect && { status: 'suspect' }) }
 }
 
-export function withoutStatus({ status: _, ...record }: RequestRecord): RequestRecord {
-  return record
+export function withoutStatus(record: RequestRecord): RequestRecord {
+  const { status: _, ...rest } = record
+  return rest
 }
 
 /** Merges the two neighbours of one wave that cover the least time. Without such a pair, drops the oldest sample. */
