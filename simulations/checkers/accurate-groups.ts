@@ -35,7 +35,12 @@ function wrongRollout(history: RolloutHistory, { seq }: ViewSample, view: GroupV
       state: [state, isPausedAfter(step, seq) ? 'paused' : 'rolling'],
       candidate: [candidate?.revision, step.revision],
     }),
-    ...(step && step.wave > 0 && { wave: [rollout?.wave?.index, step.wave] }),
+    // A repeating wave is announced with its selection, which a rollback can precede.
+    ...(step &&
+      step.wave > 0 &&
+      !(step.plan && step.to?.seq === seq + 1 && step.to.type === 'rollout.undone') && {
+        wave: [rollout?.wave?.index, step.wave],
+      }),
   }
   return Object.entries(shown)
     .filter(([, [one, other]]) => one !== other)

@@ -147,9 +147,15 @@ function outcomeRules(
   const isRejected = history
     .ofType('subscription.rejected')
     .some(one => one.group === group && one.revision === revision && one.seq <= end.seq)
+  // A user rolled back the batch that carried the job, before the job learned of its commit.
+  const isReverted =
+    reason === 'rolled-back' &&
+    history
+      .ofType('group.committed')
+      .some(one => one.group === group && one.data['kind'] === 'rollback' && one.revision <= (revision ?? 0))
   return {
     'has the reason of an event':
-      isFine || outcome === 'failed' || stop !== undefined || (isAtomic && reason === null),
+      isFine || isReverted || outcome === 'failed' || stop !== undefined || (isAtomic && reason === null),
     'distinguishes an abort from a rollback':
       stop === undefined || outcome === (isAborted ? 'aborted' : 'rolled-back'),
     'is unchanged only without a commit': outcome !== 'unchanged' || !hasCommitted,
