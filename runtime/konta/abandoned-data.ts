@@ -27,8 +27,6 @@ const SYSTEM_PATHS = [
   /^\/var\/lib\/(containerd|dbus|docker)(?!\/volumes\/)(\/|$)/,
 ]
 
-/** Limits the warnings about copies. */
-const NAMED_MAX = 10
 const SUMMARY_LENGTH_MAX = 2_000
 
 /** An earlier mount and the storage that takes its place. Without one, the service writes into its container. */
@@ -38,7 +36,7 @@ export interface Replacement {
   readonly next: Mount | undefined
   /** The earlier service and its application, if it is only a guess that `service` replaces it. */
   readonly guess?: string | undefined
-  /** Whether the release only drops the mount, which needs no confirmation. */
+  /** Whether the release leaves no storage of its own at the mount's target. */
   readonly isDropped?: boolean
 }
 
@@ -51,8 +49,8 @@ export interface Loss {
 export interface MountChange extends Placement, KnownStorage {
   /** The application's recorded mounts. */
   readonly before: readonly Mount[]
-  /** Those of the services that stay. A `VOLUME` of the image or another mount at the target makes one needed. */
-  readonly expected: readonly { readonly old: Mount; readonly isNeeded: boolean }[]
+  /** Those of the services that stay. One is dropped unless a `VOLUME` of the image or a mount has its target. */
+  readonly expected: readonly Pick<Replacement, 'old' | 'isDropped'>[]
 }
 
 export interface StorageChange extends MountChange {
@@ -77,20 +75,25 @@ export async function abandonedData(change: StorageChange): Promise<readonly Los
     const text = `an interrupted deployment left both ${change.duplicates.join(' and ')}: move the unwanted one away`
     losses.push({ text, names: change.duplicates })
   }
-  for (const replacement of replacements(change)) {
-    const { old, next, isDropped = false } = replacement
-    if (isDropped || change.declined.includes(old.source) || (next && isTmpfs(next, change))) continue
+  // A dropped mount needs no confirmation, unless its service gets other storage in the same commit.
+  const added = change.mounts.filter(
+    one => one.isWritable && !change.before.some(old => isSameSlot(old, one)),
+  )
+  const withAdded = (one: Replacement) =>
+    added
+      .filter(next => next.service === one.service && !isSystemPath(next.source))
+      .map(next => ({ ...one, next }))
+  for (const replacement of replacements(change).flatMap(one => (one.isDropped ? withAdded(one) : one))) {
+    const { old, next } = replacement
+    if (change.declined.includes(old.source) || (next && isTmpfs(next, change))) continue
     if (isUncheckedMove(replacement, change) || (await losesData(replacement, change)))
-      losses.push(lossOf(replacement, await remedyFor(replacement, change)))
+      losses.push(lossOf(replacement))
   }
   return losses
 }
 
-export function lossOf(
-  { service, old, next, guess }: Replacement,
-  remedy: string,
-  names = namesOf(old),
-): Loss {
+export function lossOf(lost: Replacement, remedy = remedyFor(lost), names = namesOf(lost.old)): Loss {
+  const { service, old, next, guess } = lost
   const subject = guess === undefined ? service : `if ${service} replaces ${guess}, it`
   const text = `${subject} would start without its data at ${(next ?? old).target}, which is in ${nameOf(old)}: ${remedy}`
   return { text, names }
@@ -132,25 +135,6 @@ export async function leftoverData(change: MountChange): Promise<readonly string
   return [...found]
 }
 
-/** Names the data that another application keeps, and that a copy of its service starts without. */
-export async function uncopiedData(
-  copies: readonly Replacement[],
-  change: MountChange,
-): Promise<readonly string[]> {
-  const found: string[] = []
-  for (const copy of copies)
-    if (found.length < NAMED_MAX && (await losesData(copy, change)))
-      found.push(
-        `${copy.service} starts on empty storage: if it is a copy, its data is in ${nameOf(copy.old)}`,
-      )
-  return found
-}
-
-/** Whether a mount has data that is not from Git, so that it needs no other. */
-export async function hasOwnData(mount: Mount, change: MountChange): Promise<boolean> {
-  return (await releasePathOf(change.dataDir, mount.source)) === undefined && hasData(mount, change)
-}
-
 /** Lists the earlier writable mounts that the release replaces or drops. */
 export function replacements(change: StorageChange): readonly Replacement[] {
   const replaced = change.mounts.flatMap(next =>
@@ -160,25 +144,18 @@ export function replacements(change: StorageChange): readonly Replacement[] {
     .filter(
       ({ old }) => !replaced.some(one => one.old === old) && !change.mounts.some(one => isKept(old, one)),
     )
-    .map(({ old, isNeeded }) => ({
-      service: old.service,
-      old,
-      next: storageAt(old, change),
-      isDropped: !isNeeded,
-    }))
+    .map(one => ({ ...one, service: one.old.service, next: storageAt(one.old, change) }))
   return [...replaced, ...dropped, ...change.succeeded].filter(({ old }) => old.isWritable)
 }
 
-export async function remedyFor(replacement: Replacement, { dataDir }: StorageChange): Promise<string> {
-  const { old, next, guess } = replacement
+function remedyFor({ old, next }: Replacement): string {
   if (old.kind !== 'bind') {
     const { name, subpath } = volumeParts(old.source)
     const whole = volumeParts(next?.source ?? '').name === name ? ' and no `subpath`' : ''
     return `mount a volume with \`name: ${name}\`${subpath === '' ? whole : ` and \`subpath: ${subpath}\``} there`
   }
-  const mount = (await releasePathOf(dataDir, old.source)) ? 'restore that mount' : 'mount that path there'
-  if (next === undefined || next.kind === 'anonymous') return mount
-  return `${guess === undefined ? '' : `${mount}, or `}move its contents into ${nameOf(next)}`
+  if (next === undefined || next.kind === 'anonymous') return 'mount that folder again'
+  return `mount that folder again, or move its contents into ${nameOf(next)}`
 }
 
 export function nameOf({ kind, source }: Mount): string {
@@ -255,14 +232,7 @@ export async function losesData(replacement: Replacement, change: MountChange): 
   // Written files follow their folder, even if its path is a symlink.
   if (next !== undefined && change.transfers.some(({ from }) => from.path === old.source)) return false
   if (old.source === change.dataDir || isSystemPath(old.source)) return false
-  // The parts of a split mount keep their files at the same paths in the container.
-  const parts = change.mounts.filter(
-    one =>
-      one.service === replacement.service &&
-      isWithin(old.target, one.target) &&
-      folderOf(old, one.target, change)?.source === pathOf(one, change),
-  )
-  if (!(await hasWrittenData(old, change, parts))) return false
+  if (!(await hasWrittenData(old, change))) return false
   if (next === undefined) return true
   const isFromGit = (await releasePathOf(change.dataDir, next.source)) !== undefined
   const [from, to] = [pathOf(old, change), pathOf(next, change)]

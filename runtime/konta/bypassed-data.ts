@@ -1,9 +1,7 @@
 // Finds data that a service still mounts, but no longer at the path where its program looks for it.
 
 import { isSystemPath, type Loss, lossOf, nameOf, type StorageChange } from './abandoned-data.ts'
-import type { ComposeService } from './compose-model.ts'
 import { isWithin, overlaps } from './folder-files.ts'
-import { releasePathOf } from './release-files.ts'
 import { isSameSlot, type Mount, slotOf } from './storage-record.ts'
 import type { StorageRequest } from './storage-request.ts'
 import { hasData } from './stored-data.ts'
@@ -28,21 +26,16 @@ export async function bypassedData(
     if (kept === undefined || (kept.target === target && fresh.length === 0)) continue
     if (!(await hasData(old, change))) continue
     const next = await volumeInPlaceOf(old, fresh, request, change)
-    const outer = fresh.find(one => isWithin(one.target, target))
+    const surrounding = fresh.find(one => isWithin(one.target, target))
+    const path = (next ?? old).target
+    const remedy = `mount it at ${path}, unless the program reads ${kept.target}`
     // The storage stays in use, so an entry with its name would also confirm a later typo.
-    const names = [slotOf(next ?? old), source]
-    if (next !== undefined && !(await mayFollow(old, request.model.services?.[service] ?? {}, change)))
-      losses.add(lossOf({ service, old, next }, remedyOf(next.target, kept.target), names))
-    else if (await isSwappedForEmpty(old, change))
-      losses.add(
-        lossOf({ service, old, next: undefined }, `mount it at ${target} instead of ${kept.target}`, names),
-      )
+    if (next !== undefined || (await isSwappedForEmpty(old, change)))
+      losses.add(lossOf({ service, old, next }, remedy, [slotOf(next ?? old), source]))
     else if (kept.target !== target)
       doubts.add(`the data that ${service} had at ${target} is now at ${kept.target}, in ${nameOf(old)}`)
-    else if ((next ?? outer) !== undefined)
-      doubts.add(
-        `${service} gets an empty volume at ${(next ?? outer)?.target}: its data is at ${target}, in ${nameOf(old)}`,
-      )
+    else if (surrounding !== undefined)
+      doubts.add(`${service} gets an empty volume at ${surrounding.target}, around its data at ${target}`)
   }
   return { losses: [...losses], doubts: [...doubts] }
 }
@@ -54,15 +47,7 @@ async function isSwappedForEmpty(old: Mount, change: StorageChange): Promise<boo
   return next !== undefined && wasMounted && !(await hasData(next, change))
 }
 
-/** An image with a wider `VOLUME` may still read the earlier path, where a moved mount would hide the data. */
-function remedyOf(volume: string, target: string): string {
-  const move = `mount it at ${volume} instead of ${target}`
-  return isWithin(volume, target)
-    ? `check the image's layout. If it still reads ${target}, keep that mount and add a named volume at ${volume}. Otherwise ${move}`
-    : move
-}
-
-/** Returns the new anonymous volume of the image, if the data was at a `VOLUME` before and is at none now. */
+/** Returns the image's new anonymous volume, if the data has left its `VOLUME` and no setting names its path. */
 async function volumeInPlaceOf(
   old: Mount,
   fresh: readonly Mount[],
@@ -72,28 +57,15 @@ async function volumeInPlaceOf(
   const { service, target } = old
   const image = images[service] ?? model.services?.[service]?.image ?? `${project}-${service}`
   const paths = await imageVolumesOf(image)
-  if (paths.some(path => leadsTo(old, path, mounts))) return undefined
+  const { environment, command, entrypoint, working_dir: folder } = model.services?.[service] ?? {}
+  const settings = JSON.stringify([environment, command, entrypoint, folder]).match(/\/[\w./-]+/g) ?? []
+  if ([...paths, ...settings].some(path => leadsTo(old, path, mounts))) return undefined
   const added = fresh.filter(one => paths.includes(one.target))
   const near = added.find(one => overlaps(one.target, target))
   const container = containers.find(one => one.service === service)
   if (container === undefined) return near
   const earlier = await imageVolumesOf(container.image)
   return earlier.some(path => leadsTo(old, path, before)) ? (near ?? added[0]) : undefined
-}
-
-/** Whether a setting names a path in the data, or may do so in a config or a changed file from Git. */
-async function mayFollow(
-  old: Mount,
-  { environment, command, entrypoint, working_dir: folder, configs = [] }: ComposeService,
-  { dataDir, before, mounts }: StorageChange,
-): Promise<boolean> {
-  const paths = JSON.stringify([environment, command, entrypoint, folder]).match(/\/[\w./-]+/g) ?? []
-  if (configs.length > 0 || paths.some(path => leadsTo(old, path, mounts))) return true
-  for (const { service, source } of mounts.filter(one => one.kind === 'bind')) {
-    const isNew = service === old.service && before.every(one => one.source !== source)
-    if (isNew && (await releasePathOf(dataDir, source)) !== undefined) return true
-  }
-  return false
 }
 
 /** Whether the service finds the mount's storage at a path. */

@@ -93,7 +93,10 @@ testWithDocker('data may swap targets with other data, but not with empty storag
   await deploy(release(['data:/data', 'logs:/logs']))
   inside('db', 'echo orders > /data/table')
   await deploy(release(['logs:/data', 'data:/logs']), {}, FAILED)
-  t.regex((await now()).reason, /without its data at \/data, .* mount it at \/data instead of \/logs/)
+  t.regex(
+    (await now()).reason,
+    /without its data at \/data, .* mount it at \/data, unless the program reads \/logs/,
+  )
   inside('db', 'echo orders > /logs/table')
   await run()
   t.like(await now(), { state: 'healthy' })
@@ -245,14 +248,14 @@ testWithDocker('folders: the newer release waits for data that was moved for a r
   t.is(inside('db', 'cat /data/table'), 'orders')
 })
 
-testWithDocker('folders: a wider VOLUME names both remedies', async t => {
+testWithDocker('folders: a wider VOLUME is refused, also with a new file from Git', async t => {
   const { name, deploy, inside, now } = oneApp(t)
   const image = imageWith(t, `${name}:17`, 'VOLUME /pg/data')
   const wider = imageWith(t, `${name}:18`, 'VOLUME /pg')
   await deploy(release(['data:/pg/data'], { image }))
   inside('db', 'echo orders > /pg/data/table')
-  await deploy(release(['data:/pg/data'], { image: wider }), {}, FAILED)
-  t.regex((await now()).reason, /image's layout.* add a named volume at \/pg\. Otherwise mount it at \/pg /)
+  await deploy(release(['data:/pg/data', './a.sql:/a.sql:ro'], { image: wider }), { 'a.sql': 'x' }, FAILED)
+  t.regex((await now()).reason, /mount it at \/pg, unless the program reads \/pg\/data/)
   await deploy(release(['data:/pg/data', 'logs:/pg'], { image: wider }))
   t.is(inside('db', 'cat /pg/data/table'), 'orders')
 })

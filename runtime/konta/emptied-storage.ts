@@ -5,16 +5,15 @@ import {
   type Loss,
   lossOf,
   losesData,
-  remedyFor,
   replacements,
   storageAt,
   type StorageChange,
 } from './abandoned-data.ts'
-import { type ComposeModel, replicaCountOf, servicesToRun } from './compose-model.ts'
+import { replicaCountOf, servicesToRun } from './compose-model.ts'
 import { isWithin } from './folder-files.ts'
-import type { ObservedContainer } from './observed-containers.ts'
 import { releasePathOf } from './release-files.ts'
 import { isSameSlot, type Mount, type Move } from './storage-record.ts'
+import type { StorageRequest } from './storage-request.ts'
 import { contains, hasData, hasWrittenData } from './stored-data.ts'
 
 /** Limits the moves of earlier releases. */
@@ -31,7 +30,7 @@ export async function plannedMoves(known: readonly Move[], change: StorageChange
     const seen = known.find(one => isSameMove(one, { old, next }))
     // After the first attempt, the new storage may have only what a failed release wrote.
     const hadData =
-      (await hasWrittenData(old, change, [next])) || (seen?.hadData ?? (await seemsMoved(old, next, change)))
+      (await hasWrittenData(old, change, next)) || (seen?.hadData ?? (await seemsMoved(old, next, change)))
     moves.push({ old, next, hadData })
   }
   return [...moves, ...known.filter(one => !moves.some(other => isSameMove(one, other))).slice(0, MOVES_MAX)]
@@ -53,15 +52,15 @@ export async function movedData(moves: readonly Move[], change: StorageChange): 
   for (const { old, next, hadData } of moves) {
     const back = { service: old.service, old: next, next: old }
     if (!hadData || storageAt(old, change)?.source !== old.source) continue
-    if (!(await hasWrittenData(old, change, [next])) && (await losesData(back, change)))
-      found.push(lossOf(back, await remedyFor(back, change)))
+    if (!(await hasWrittenData(old, change, next)) && (await losesData(back, change)))
+      found.push(lossOf(back))
   }
   return found
 }
 
 /** Names the anonymous volumes of removed replicas. Compose cannot give a volume to only one replica. */
 export async function replicaData(
-  { model, containers }: { readonly model: ComposeModel; readonly containers: readonly ObservedContainer[] },
+  { model, containers }: StorageRequest,
   change: StorageChange,
 ): Promise<readonly Loss[]> {
   const found: Loss[] = []

@@ -112,7 +112,7 @@ testWithDocker('a copy that initializes itself and each later removal name the o
     t.true(stderr.includes(text), stderr)
   }
   set(copy, { db: DB })
-  await logs(`db starts on empty storage: if it is a copy, its data is in volume ${name}_data`)
+  await logs(`without its data at /data, which is in volume ${name}_data: copy it`)
   docker('exec', `${copy}-db-1`, ...sh('echo new > /data/table'))
   set(name, { main: CHECKED })
   await logs(`stays in volume ${name}_data`)
@@ -125,9 +125,9 @@ testWithDocker('a copy that initializes itself and each later removal name the o
 })
 
 testWithDocker('an unreadable record stops only what may need its data, and is named', async t => {
-  const { name, set, run, now, data, home, confirm } = await withData(t)
+  const { name, set, run, now, data, confirm } = await withData(t)
   const file = join(data, 'storage', 'gone.json')
-  const db = { ...DB, volumes: [...DB.volumes, `${home}/repository:/full`] }
+  const db = { ...DB, environment: { A: '1' } }
   writeFileSync(file, '{}')
   set(name, { main: CHECKED, db })
   await run()

@@ -2,7 +2,7 @@
 
 import process from 'node:process'
 import { appFailedError } from '../lib/git/commit-files.ts'
-import { leftoverData, replacements, uncopiedData } from './abandoned-data.ts'
+import { leftoverData, losesData, lossOf, replacements, summaryOf } from './abandoned-data.ts'
 import { declaresDriver, driverDigest, outdatedVolumeProblem } from './attachments.ts'
 import { type ComposeModel, type ComposeVolume, replicaCountOf, servicesToRun } from './compose-model.ts'
 import { isWithin } from './folder-files.ts'
@@ -71,8 +71,12 @@ export async function planStorage(request: StorageRequest): Promise<StoragePlan>
   }
   const moves = await requireData(request, change)
   const leftovers = await leftoverData(change)
-  const copies = similar.filter(({ isKept }) => isKept)
-  for (const text of [...leftovers, ...(await uncopiedData(copies, change))]) request.warn(text)
+  for (const text of leftovers) request.warn(text)
+  // The other application keeps its data, so a copy of its service may start empty.
+  const copies: string[] = []
+  for (const one of similar)
+    if (one.isKept && (await losesData(one, change))) copies.push(lossOf(one, 'copy it').text)
+  if (copies.length > 0) request.warn(summaryOf(copies))
   const inherited = change.succeeded.filter(one => one.owner !== undefined && isTaken(request, one))
   return {
     mounts: mounts.map(one => withDevice(one, change)),

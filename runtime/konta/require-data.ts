@@ -1,7 +1,7 @@
 // Refuses a release whose services would start without their data, unless the user has confirmed that.
 
 import { appFailedError } from '../lib/git/commit-files.ts'
-import { abandonedData, hasOwnData, type Loss, type StorageChange, summaryOf } from './abandoned-data.ts'
+import { abandonedData, type Loss, type StorageChange, summaryOf } from './abandoned-data.ts'
 import { bypassedData } from './bypassed-data.ts'
 import { movedData, plannedMoves, replicaData } from './emptied-storage.ts'
 import { leaveLine, portableName } from './leave-list.ts'
@@ -21,12 +21,7 @@ export async function requireData(request: StorageRequest, change: StorageChange
   const found = allowEmpty && !isRollback ? [] : [...(await movedData(known, change))]
   if (!allowEmpty) found.push(...(await vanishedData(change.before, change.mounts)))
   if (!allowEmpty && !isRollback)
-    found.push(
-      ...losses,
-      ...replicas,
-      ...(await abandonedData(change)),
-      ...(await unknownData(request, change)),
-    )
+    found.push(...losses, ...replicas, ...(await abandonedData(change)), ...unknownData(request, change))
   const problem = await refusalOf(request, found)
   if (problem !== undefined) {
     if (!isDryRun) await writeStorage(dataDir, app, { ...record, moves })
@@ -57,13 +52,10 @@ export async function refusalOf(
   return `it would leave data behind. If that is intended, set \`${leaveLine(leave, needed)}\` in the Compose file. Cause: ${problem}`
 }
 
-/** An unreadable record may name data for any new mount that has none. */
-async function unknownData(request: StorageRequest, change: StorageChange): Promise<readonly Loss[]> {
+/** An unreadable record may name data for any new mount. */
+function unknownData(request: StorageRequest, change: StorageChange): readonly Loss[] {
   const { failure } = request.others
-  const found: Loss[] = []
-  for (const next of failure === undefined ? [] : addedMounts(request, change.mounts)) {
-    const text = `${next.service} may need data of another application: ${failure?.message}`
-    if (!(await hasOwnData(next, change))) found.push({ text, names: [slotOf(next)] })
-  }
-  return found
+  if (failure === undefined) return []
+  const text = `a new mount may need data of another application: ${failure.message}`
+  return addedMounts(request, change.mounts).map(next => ({ text, names: [slotOf(next)] }))
 }

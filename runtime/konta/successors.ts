@@ -4,11 +4,6 @@ import { basename } from 'node:path'
 import { overlaps } from './folder-files.ts'
 import { type Mount, withoutTag } from './storage-record.ts'
 
-/**
- * The weight of each sign. `related`: the data is from the current release of the same application, or of one that it
- * replaces. Any other sign then suffices. Otherwise it takes the program and one more sign, or the other three.
- */
-const WEIGHTS = { related: 2, program: 2, unknownProgram: 1, service: 1, target: 1, name: 1 }
 const ENOUGH = 3
 
 /** An older konta recorded this in place of the name of a pinned image. It may be any program. */
@@ -34,21 +29,21 @@ export function programOf(project: string, service: string, image = `${project}-
   return withoutTag(image) === `${project}-${service}` ? '' : basename(withoutTag(image))
 }
 
+/**
+ * Weighs the signs. Related data is from the current release of the same application, or of one that it replaces.
+ * Any other sign then suffices. Otherwise it takes the program and one more sign, or the other three.
+ */
 function likeness({ old, project, isRelated }: Abandoned, nextProject: string, next: Mount): number {
   const before = programOf(project, old.service, old.image)
   const now = programOf(nextProject, next.service, next.image)
-  const signs = {
-    related: isRelated,
-    program: before === now && now !== '',
-    unknownProgram: before === PINNED || (before === '' && now === ''),
-    service: old.service === next.service,
-    target: overlaps(old.target, next.target),
-    name: storageName(project, old) === storageName(nextProject, next),
-  }
+  const hasTarget = overlaps(old.target, next.target)
+  const hasName = storageName(project, old) === storageName(nextProject, next)
   // A service's other mounts are no evidence for this one.
-  if (!signs.target && !signs.name && next.source !== old.source) return 0
-  const names = Object.keys(WEIGHTS) as (keyof typeof WEIGHTS)[]
-  return names.reduce((sum, name) => sum + (signs[name] ? WEIGHTS[name] : 0), 0)
+  if (!hasTarget && !hasName && next.source !== old.source) return 0
+  const isUnknownProgram = before === PINNED || (before === '' && now === '')
+  const strong = [isRelated, before === now && now !== '']
+  const weak = [isUnknownProgram, old.service === next.service, hasTarget, hasName]
+  return 2 * strong.filter(Boolean).length + weak.filter(Boolean).length
 }
 
 function storageName(project: string, { kind, source, target }: Mount): string {

@@ -51,7 +51,7 @@ export async function wantedMounts(
     }
     for (const old of before) {
       const isInVolume = !taken.includes(old.target) && paths.some(path => isWithin(path, old.target))
-      expected.push({ old, isNeeded: isInVolume || mounts.some(one => isSameSlot(one, old)) })
+      expected.push({ old, isDropped: !isInVolume && !mounts.some(one => isSameSlot(one, old)) })
     }
   }
   return { mounts, expected }
