@@ -74,10 +74,12 @@ test('an empty folder at another target replaces a dropped mount, and the folder
   t.is(await problem(folder('a'), { ...folder('b'), service: 'web' }), '')
 })
 
-test('a volume that splits into subpaths needs a confirmation', async t => {
-  const { change } = server(t, { table: 'orders', 'a/log': 'started', 'b/.keep': '' })
+test('a volume may split into subpaths, if they keep every file at its path', async t => {
+  const { change, move } = server(t, { 'a/table': 'orders', 'a/log': 'started', 'b/.keep': '' })
   const mounts = ['a', 'b'].map(name => ({ ...volume(name), target: `/data/${name}` }))
   const split = { ...change(volume(), volume()), mounts }
+  t.deepEqual(await abandonedData(split), [])
+  move('a/table', 'table')
   t.regex(textOf(await abandonedData(split)), /which is in volume big:/)
 })
 

@@ -232,7 +232,14 @@ export async function losesData(replacement: Replacement, change: MountChange): 
   // Written files follow their folder, even if its path is a symlink.
   if (next !== undefined && change.transfers.some(({ from }) => from.path === old.source)) return false
   if (old.source === change.dataDir || isSystemPath(old.source)) return false
-  if (!(await hasWrittenData(old, change))) return false
+  // The parts of a split mount keep their files at the same paths in the container.
+  const parts = change.mounts.filter(
+    one =>
+      one.service === replacement.service &&
+      isWithin(old.target, one.target) &&
+      folderOf(old, one.target, change)?.source === pathOf(one, change),
+  )
+  if (!(await hasWrittenData(old, change, parts))) return false
   if (next === undefined) return true
   const isFromGit = (await releasePathOf(change.dataDir, next.source)) !== undefined
   const [from, to] = [pathOf(old, change), pathOf(next, change)]

@@ -30,7 +30,7 @@ export async function plannedMoves(known: readonly Move[], change: StorageChange
     const seen = known.find(one => isSameMove(one, { old, next }))
     // After the first attempt, the new storage may have only what a failed release wrote.
     const hadData =
-      (await hasWrittenData(old, change, next)) || (seen?.hadData ?? (await seemsMoved(old, next, change)))
+      (await hasWrittenData(old, change, [next])) || (seen?.hadData ?? (await seemsMoved(old, next, change)))
     moves.push({ old, next, hadData })
   }
   return [...moves, ...known.filter(one => !moves.some(other => isSameMove(one, other))).slice(0, MOVES_MAX)]
@@ -52,7 +52,7 @@ export async function movedData(moves: readonly Move[], change: StorageChange): 
   for (const { old, next, hadData } of moves) {
     const back = { service: old.service, old: next, next: old }
     if (!hadData || storageAt(old, change)?.source !== old.source) continue
-    if (!(await hasWrittenData(old, change, next)) && (await losesData(back, change)))
+    if (!(await hasWrittenData(old, change, [next])) && (await losesData(back, change)))
       found.push(lossOf(back))
   }
   return found

@@ -17,16 +17,29 @@ export interface KnownStorage {
 }
 
 /** Storage that konta cannot read, such as a network share, counts as having data. Files of `inner` do not count. */
-export async function hasData(mount: Mount, known: KnownStorage, inner?: Mount): Promise<boolean> {
+export async function hasData(
+  mount: Mount,
+  known: KnownStorage,
+  inner: readonly Mount[] = [],
+): Promise<boolean> {
   if (isUnreadableVolume(mount, known)) return true
   if (isTmpfs(mount, known)) return false
   const path = pathOf(mount, known)
-  const except = inner && pathOf(inner, known)
-  return path !== undefined && holdsData(path, except === undefined ? [] : [except])
+  return (
+    path !== undefined &&
+    holdsData(
+      path,
+      inner.flatMap(one => pathOf(one, known) ?? []),
+    )
+  )
 }
 
 /** Like `hasData`, but the files from Git do not count. */
-export async function hasWrittenData(mount: Mount, known: KnownStorage, inner?: Mount): Promise<boolean> {
+export async function hasWrittenData(
+  mount: Mount,
+  known: KnownStorage,
+  inner: readonly Mount[] = [],
+): Promise<boolean> {
   const place = await releasePathOf(known.dataDir, mount.source)
   return place === undefined ? hasData(mount, known, inner) : (await writtenData(place)).length > 0
 }
