@@ -143,3 +143,17 @@ for (const [name, step] of Object.entries(BOTS))
     await pipeline.finish()
     t.like(await pipeline.committed('prod'), await pipeline.declared())
   })
+
+test('a queued write ends although its only group was deleted', async t => {
+  const pipeline = await Pipeline.start(t)
+  const set = (n: number) => pipeline.core.set({ n }, '/prod')
+  for (const n of [1, 2, 3]) await set(n)
+  await pipeline.core.deleteGroup('prod')
+  // The fourth write frees the lock for the deletion. The others arrive before it has a new plan.
+  const jobs = await Promise.all([4, 5, 6].map(set))
+  await pipeline.wait(MINUTE)
+  t.deepEqual(
+    jobs.map(id => pipeline.core.job(id).state),
+    Array(3).fill('succeeded'),
+  )
+})

@@ -278,8 +278,11 @@ function overlapping(
     for (const tied of tiedJobs(view, job, isAhead)) all.set(tied.id, tied)
   }
   for (const { id } of ahead) all.delete(id)
+  // A queued job whose groups were deleted must lose its place too, or nothing would release it.
+  const isOpen = (job: JobContext): boolean =>
+    job.behind !== undefined || job.groups.some(group => mayStillDeliver(view, job, group))
   return [...all.values()]
-    .filter(job => !own.isSuperseded(job) && job.groups.some(group => mayStillDeliver(view, job, group)))
+    .filter(job => !own.isSuperseded(job) && isOpen(job))
     .sort((a, b) => a.createdSeq - b.createdSeq)
 }
 
