@@ -160,8 +160,9 @@ function inheritsStoppedValue(evidence: Evidence, { owner, family, until }: Job)
     .filter(one => !family.includes(one) && endOf(one) < until && one.end?.state !== 'succeeded')
   return stopped.some(other =>
     Object.entries(other.changes).some(([key, value]) =>
-      family.some(({ operation, changes, repeats, behind }) => {
+      family.some(({ operation, changes, repeats, behind, at }) => {
         if (operation.do === 'revert') return has(changes, key, value)
+        if (other.at < at && at < endOf(other) && has(changes, key, value)) return true
         const wasRejected = evidence.history.groups.some(group => evidence.isBad(value, group))
         const wasCanceledInQueue = other.behind && other.end?.state === 'cancelled' && endOf(other) < owner.at
         return (
