@@ -1,3 +1,4 @@
+import { carriesJobsAhead } from './batches.ts'
 import type { JobInput } from '../../../../actors/job/context.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
@@ -40,6 +41,8 @@ export function prepareRetry(
   const delivery: Delivery = {
     job: { id: request.id, createdSeq: Infinity, ...flags },
     changeOf: path => changes.get(path),
+    // The requests of other jobs must still be judged.
+    ...(!flags.ignoresRequests && { carries: carriesJobsAhead(preparation.view, changes) }),
   }
   const compiled = isUnderWay
     ? undefined
