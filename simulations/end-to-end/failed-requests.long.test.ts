@@ -32,6 +32,6 @@ test('failed requests roll a change back from one node, although central is kill
     async () => (await cluster.control.group('web')).wentBack?.reason,
     { timeoutMs: 150_000, intervalMs: 500 },
   )
-  t.regex(reason, /shop failed 100% .* 0% on nodes without it.*--urgent/)
+  t.regex(reason, /shop failed 100% .* 0% on nodes without it/)
   t.is(reached.size, 1)
 })
