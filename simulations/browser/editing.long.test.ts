@@ -56,7 +56,7 @@ const infersTypesLikeTheCli: Scenario = async (t, { ben, person, page }) => {
   for (const [key, text] of Object.entries({ ...texts, batch: '50' }))
     t.deepEqual((await ben('GET', `config/typed/${key}`)).body.value, typedValue(text), key)
   await person.goTo('/config/typed')
-  t.regex(await page.locator('.entries').innerText(), /batch\s+50\s+number[^]*port\s+"8080"\s+text/)
+  t.regex(await page.locator('.entries').innerText(), /batch\s+50\s+number[^]*port edited\s+"8080"\s+text/)
 }
 
 const editsAGroup: Scenario = async (t, { ben, person, page }) => {

@@ -106,7 +106,7 @@ function selectionRules(
     'has as many nodes as it wants': members.length >= wanted,
     'has a control node with a process, if one is left':
       step.policy.uses !== 'canary' ||
-      readers.filter(mayControl).every(node => members.includes(node)) ||
+      readers.filter(mayControl).every(node => members.includes(node) || excusable.includes(node)) ||
       controls.some(node => readers.includes(node)),
     'covers the labels that it names':
       step.earlier !== undefined || !history.hasPlannedLabels(atMs) || nodes.every(isCovered),

@@ -97,7 +97,8 @@ export const FLAG_BOUNDARIES: readonly Boundary[] = [
     title: 'an idle service fails requests during a soak',
     isIdle: true,
     onLoad: failing(1, 10, 55),
-    ...expect('commits', 75, 96),
+    // Without a baseline, the recovery starts with an interval in which up to half of the requests failed.
+    ...expect('commits', 72, 96),
   },
   {
     ...SOAKS,
