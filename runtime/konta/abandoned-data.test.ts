@@ -59,21 +59,6 @@ test('the folder around the data does not take its place', async t => {
   t.is(await problem(volume('a'), volume()), '')
 })
 
-test('an empty folder at another target replaces a dropped mount, and the folder around it does not', async t => {
-  const { change, folder } = server(t, { 'a/table': 'orders' })
-  const problem = async (old: Mount, next: Mount) =>
-    textOf(
-      await abandonedData({
-        ...change(old, { ...next, target: '/pg' }),
-        expected: [{ old, isDropped: true }],
-      }),
-    )
-  for (const old of [folder('a'), volume('a')])
-    t.regex(await problem(old, folder('b')), /without its data at \/pg/)
-  t.is(await problem(folder('a'), folder('')), '')
-  t.is(await problem(folder('a'), { ...folder('b'), service: 'web' }), '')
-})
-
 test('a volume may split into subpaths, if they keep every file at its path', async t => {
   const { change, move } = server(t, { 'a/table': 'orders', 'a/log': 'started', 'b/.keep': '' })
   const mounts = ['a', 'b'].map(name => ({ ...volume(name), target: `/data/${name}` }))

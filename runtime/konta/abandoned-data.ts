@@ -6,7 +6,7 @@ import { join, relative } from 'node:path'
 import { isWithin, overlaps } from './folder-files.ts'
 import type { Placement } from './place-mounts.ts'
 import { releasePathOf } from './release-files.ts'
-import { hasStorageOf, isSameSlot, type Mount, slotOf, volumeParts } from './storage-record.ts'
+import { hasStorageOf, isSameSlot, type Mount, mountAt, slotOf, volumeParts } from './storage-record.ts'
 import {
   contains,
   hasData,
@@ -36,7 +36,7 @@ export interface Replacement {
   readonly next: Mount | undefined
   /** The earlier service and its application, if it is only a guess that `service` replaces it. */
   readonly guess?: string | undefined
-  /** Whether the release leaves no storage of its own at the mount's target. */
+  /** Whether the release only drops the mount, which needs no confirmation. */
   readonly isDropped?: boolean
 }
 
@@ -49,7 +49,7 @@ export interface Loss {
 export interface MountChange extends Placement, KnownStorage {
   /** The application's recorded mounts. */
   readonly before: readonly Mount[]
-  /** Those of the services that stay. One is dropped unless a `VOLUME` of the image or a mount has its target. */
+  /** Those of the services that stay. One is dropped unless a `VOLUME` of the image or a mount takes its place. */
   readonly expected: readonly Pick<Replacement, 'old' | 'isDropped'>[]
 }
 
@@ -75,15 +75,7 @@ export async function abandonedData(change: StorageChange): Promise<readonly Los
     const text = `an interrupted deployment left both ${change.duplicates.join(' and ')}: move the unwanted one away`
     losses.push({ text, names: change.duplicates })
   }
-  // A dropped mount needs no confirmation, unless its service gets other storage in the same commit.
-  const added = change.mounts.filter(
-    one => one.isWritable && !change.before.some(old => isSameSlot(old, one)),
-  )
-  const withAdded = (one: Replacement) =>
-    added
-      .filter(next => next.service === one.service && !isSystemPath(next.source))
-      .map(next => ({ ...one, next }))
-  for (const replacement of replacements(change).flatMap(one => (one.isDropped ? withAdded(one) : one))) {
+  for (const replacement of replacements(change).filter(({ isDropped }) => isDropped !== true)) {
     const { old, next } = replacement
     if (change.declined.includes(old.source) || (next && isTmpfs(next, change))) continue
     if (isUncheckedMove(replacement, change) || (await losesData(replacement, change)))
@@ -172,27 +164,26 @@ function isKept(old: Mount, next: Mount): boolean {
 
 /** Returns the mounts of the same service whose place a mount takes. */
 function replacedBy(mount: Mount, change: StorageChange): readonly Mount[] {
-  const { before, retired, transfers } = change
+  const before = change.before.filter(({ service }) => service === mount.service)
   if (!mount.isWritable || before.some(old => old.isReplaced !== true && isKept(old, mount))) return []
   const isNear = ({ service, target }: Mount) => service === mount.service && overlaps(target, mount.target)
   // A volume may change its name and its target at once.
   const isRetargeted = (old: Mount) =>
-    old.service === mount.service &&
-    old.kind === mount.kind &&
-    old.kind !== 'bind' &&
-    !change.mounts.some(one => isSameSlot(one, old))
+    old.kind === mount.kind && old.kind !== 'bind' && !change.mounts.some(one => isSameSlot(one, old))
   const isMoved = (old: Mount) =>
-    transfers.some(({ from, to }) => join(to.path, relative(from.path, old.source)) === mount.source)
+    change.transfers.some(({ from, to }) => join(to.path, relative(from.path, old.source)) === mount.source)
   if (before.some(old => isSameSlot(old, mount))) return before.filter(isNear)
-  const hidden = hiddenBy(mount, change).filter(old => !isMoved(old))
-  return [...before.filter(old => isNear(old) || isRetargeted(old)), ...retired.filter(isNear), ...hidden]
+  // A new mount inside an earlier one hides a folder of it.
+  const hidden = before
+    .filter(old => old.isWritable && isWithin(old.target, mount.target))
+    .flatMap(old => folderOf(old, mount.target, change) ?? [])
+    .filter(folder => existsSync(folder.source) && !isMoved(folder))
+  return before.filter(old => isNear(old) || isRetargeted(old)).concat(change.retired.filter(isNear), hidden)
 }
 
 /** Returns what the service now has at the target of a dropped mount: a folder of an outer mount, or nothing. */
 export function storageAt({ service, target }: Mount, change: StorageChange): Mount | undefined {
-  const [outer] = change.mounts
-    .filter(one => one.service === service && isWithin(one.target, target))
-    .sort((a, b) => b.target.length - a.target.length)
+  const outer = mountAt(service, target, change.mounts)
   return outer === undefined || outer.target === target ? outer : folderOf(outer, target, change)
 }
 
@@ -208,15 +199,6 @@ function partFor(old: Mount, next: Mount, known: KnownStorage): Mount {
   const isAround =
     old.target !== next.target && isWithin(next.target, old.target) && contains(next, old, known)
   return (isAround ? folderOf(next, old.target, known) : undefined) ?? next
-}
-
-/** A new mount inside an earlier one hides a folder of it. Returns that folder as a bind mount. */
-function hiddenBy(mount: Mount, change: StorageChange): readonly Mount[] {
-  return change.before.flatMap(old => {
-    if (old.service !== mount.service || !old.isWritable || !isWithin(old.target, mount.target)) return []
-    const folder = folderOf(old, mount.target, change)
-    return folder !== undefined && existsSync(folder.source) ? [folder] : []
-  })
 }
 
 /** A service that still mounts the data, for example to migrate it, has not lost it. */

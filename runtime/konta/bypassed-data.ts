@@ -2,7 +2,7 @@
 
 import { isSystemPath, type Loss, lossOf, nameOf, type StorageChange } from './abandoned-data.ts'
 import { isWithin, overlaps } from './folder-files.ts'
-import { isSameSlot, type Mount, slotOf } from './storage-record.ts'
+import { isSameSlot, type Mount, mountAt, slotOf } from './storage-record.ts'
 import type { StorageRequest } from './storage-request.ts'
 import { hasData } from './stored-data.ts'
 import { imageVolumesOf } from './volumes.ts'
@@ -49,27 +49,23 @@ async function isSwappedForEmpty(old: Mount, change: StorageChange): Promise<boo
 
 /** Returns the image's new anonymous volume, if the data has left its `VOLUME` and no setting names its path. */
 async function volumeInPlaceOf(
-  old: Mount,
+  { service, source, target }: Mount,
   fresh: readonly Mount[],
   { project, model, images, containers }: StorageRequest,
   { before, mounts }: StorageChange,
 ): Promise<Mount | undefined> {
-  const { service, target } = old
   const image = images[service] ?? model.services?.[service]?.image ?? `${project}-${service}`
   const paths = await imageVolumesOf(image)
   const { environment, command, entrypoint, working_dir: folder } = model.services?.[service] ?? {}
   const settings = JSON.stringify([environment, command, entrypoint, folder]).match(/\/[\w./-]+/g) ?? []
-  if ([...paths, ...settings].some(path => leadsTo(old, path, mounts))) return undefined
+  if ([...paths, ...settings].some(path => mountAt(service, path, mounts)?.source === source))
+    return undefined
   const added = fresh.filter(one => paths.includes(one.target))
   const near = added.find(one => overlaps(one.target, target))
   const container = containers.find(one => one.service === service)
   if (container === undefined) return near
   const earlier = await imageVolumesOf(container.image)
-  return earlier.some(path => leadsTo(old, path, before)) ? (near ?? added[0]) : undefined
-}
-
-/** Whether the service finds the mount's storage at a path. */
-function leadsTo({ service, source }: Mount, path: string, mounts: readonly Mount[]): boolean {
-  const around = mounts.filter(one => one.service === service && isWithin(one.target, path))
-  return around.sort((a, b) => b.target.length - a.target.length)[0]?.source === source
+  return earlier.some(path => mountAt(service, path, before)?.source === source)
+    ? (near ?? added[0])
+    : undefined
 }

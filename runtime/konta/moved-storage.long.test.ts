@@ -125,9 +125,9 @@ testWithDocker('a copy that initializes itself and each later removal name the o
 })
 
 testWithDocker('an unreadable record stops only what may need its data, and is named', async t => {
-  const { name, set, run, now, data, confirm } = await withData(t)
+  const { name, set, run, now, data, home, confirm } = await withData(t)
   const file = join(data, 'storage', 'gone.json')
-  const db = { ...DB, environment: { A: '1' } }
+  const db = { ...DB, volumes: [...DB.volumes, `${home}/repository:/full`] }
   writeFileSync(file, '{}')
   set(name, { main: CHECKED, db })
   await run()

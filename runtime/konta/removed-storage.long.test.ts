@@ -119,3 +119,13 @@ testWithDocker('asks once before the VOLUME of an image replaces a mount', async
   commit()
   t.regex((await konta('run', '--dry-run')).stdout, /deploy, it changed/)
 })
+
+testWithDocker('a folder at another target replaces a dropped one only in a new VOLUME', async t => {
+  const { name, deploy, inside, now } = oneApp(t)
+  await deploy({ services: { db: mounting('./db:/data', './log:/log') } })
+  inside('db', 'echo orders > /data/table; echo started > /log/today')
+  await deploy({ services: { db: mounting('./db:/data', './cache:/cache') } })
+  const image = imageWith(t, `${name}:2`, 'VOLUME /pg')
+  await deploy({ services: { db: { ...mounting('./pg:/pg', './cache:/cache'), image } } }, {}, FAILED)
+  t.true((await now()).reason.includes('x-konta: { leave: [./db] }'))
+})

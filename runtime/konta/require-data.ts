@@ -7,12 +7,13 @@ import { movedData, plannedMoves, replicaData } from './emptied-storage.ts'
 import { leaveLine, portableName } from './leave-list.ts'
 import { type Move, slotOf, writeStorage } from './storage-record.ts'
 import type { StorageRequest } from './storage-request.ts'
+import { hasWrittenData } from './stored-data.ts'
 import { addedMounts } from './successions.ts'
 import { vanishedData } from './vanished-folders.ts'
 
 /** Throws the refusal, or returns the moves to record. */
 export async function requireData(request: StorageRequest, change: StorageChange): Promise<readonly Move[]> {
-  const { dataDir, app, record, allowEmpty, isRestore, isRollback, isDryRun } = request
+  const { dataDir, app, record, others, allowEmpty, isRestore, isRollback, isDryRun } = request
   const known = allowEmpty && isRestore && !isRollback ? [] : (record.moves ?? [])
   const moves = isRestore && !request.isPinned ? known : await plannedMoves(known, change)
   const { losses = [], doubts = [] } = isRestore ? {} : await bypassedData(request, change)
@@ -20,8 +21,13 @@ export async function requireData(request: StorageRequest, change: StorageChange
   // A confirmation for the failed release does not cover its rollback.
   const found = allowEmpty && !isRollback ? [] : [...(await movedData(known, change))]
   if (!allowEmpty) found.push(...(await vanishedData(change.before, change.mounts)))
-  if (!allowEmpty && !isRollback)
-    found.push(...losses, ...replicas, ...(await abandonedData(change)), ...unknownData(request, change))
+  if (!allowEmpty && !isRollback) {
+    found.push(...losses, ...replicas, ...(await abandonedData(change)))
+    // An unreadable record may name data for any new mount that has none.
+    const text = `a new mount may need data of another application: ${others.failure?.message}`
+    for (const next of others.failure === undefined ? [] : addedMounts(request, change.mounts))
+      if (!(await hasWrittenData(next, change))) found.push({ text, names: [slotOf(next)] })
+  }
   const problem = await refusalOf(request, found)
   if (problem !== undefined) {
     if (!isDryRun) await writeStorage(dataDir, app, { ...record, moves })
@@ -50,12 +56,4 @@ export async function refusalOf(
   if (!isNewest) return problem
   // The line comes first, because central shows only the start of a long status.
   return `it would leave data behind. If that is intended, set \`${leaveLine(leave, needed)}\` in the Compose file. Cause: ${problem}`
-}
-
-/** An unreadable record may name data for any new mount. */
-function unknownData(request: StorageRequest, change: StorageChange): readonly Loss[] {
-  const { failure } = request.others
-  if (failure === undefined) return []
-  const text = `a new mount may need data of another application: ${failure.message}`
-  return addedMounts(request, change.mounts).map(next => ({ text, names: [slotOf(next)] }))
 }

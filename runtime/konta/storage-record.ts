@@ -132,6 +132,12 @@ export function isSameSlot(one: Mount, other: Mount): boolean {
   return one.service === other.service && one.target === other.target
 }
 
+/** Returns the innermost mount of a service that contains a path. */
+export function mountAt(service: string, path: string, mounts: readonly Mount[]): Mount | undefined {
+  const around = mounts.filter(one => one.service === service && isWithin(one.target, path))
+  return around.sort((a, b) => b.target.length - a.target.length)[0]
+}
+
 export function slotOf({ service, target }: Mount): string {
   return `${service}:${target}`
 }

@@ -25,13 +25,8 @@ export async function hasData(
   if (isUnreadableVolume(mount, known)) return true
   if (isTmpfs(mount, known)) return false
   const path = pathOf(mount, known)
-  return (
-    path !== undefined &&
-    holdsData(
-      path,
-      inner.flatMap(one => pathOf(one, known) ?? []),
-    )
-  )
+  const except = inner.flatMap(one => pathOf(one, known) ?? [])
+  return path !== undefined && holdsData(path, except)
 }
 
 /** Like `hasData`, but the files from Git do not count. */

@@ -40,18 +40,17 @@ export async function wantedMounts(
       old => old.service === service && !isBorrowed(old, definition, record.mounts),
     )
     // An image with a new `VOLUME` may expect the data there.
-    const hasNoNewPath = paths.every(path => before.some(old => old.target === path))
-    for (const target of new Set([
-      ...paths,
-      ...(hasNoNewPath ? await earlierPathsOf(request, before) : []),
-    ])) {
+    const known = [...before.map(old => old.target), ...tmpfsTargetsOf(definition)]
+    const hasNewPath = paths.some(path => !known.includes(path))
+    for (const target of new Set([...paths, ...(hasNewPath ? [] : await earlierPathsOf(request, before))])) {
       const origin = paths.includes(target) ? 'image' : 'earlier-image'
       if (donors === undefined && !taken.includes(target))
         mounts.push({ ...common, target, isWritable: true, kind: 'anonymous', source: '', origin })
     }
     for (const old of before) {
-      const isInVolume = !taken.includes(old.target) && paths.some(path => isWithin(path, old.target))
-      expected.push({ old, isDropped: !isInVolume && !mounts.some(one => isSameSlot(one, old)) })
+      const isInVolume = hasNewPath || paths.some(path => isWithin(path, old.target))
+      const isNeeded = isInVolume && !taken.includes(old.target)
+      expected.push({ old, isDropped: !isNeeded && !mounts.some(one => isSameSlot(one, old)) })
     }
   }
   return { mounts, expected }
