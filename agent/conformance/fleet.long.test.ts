@@ -50,10 +50,14 @@ declare(
     })
     t.deepEqual([await programsOf('n2'), await programsOf('n4')], [['n2 running'], []])
 
-    await programs.get('n3')?.kill()
-    await pollUntil('the process is reported missing', async () =>
-      (await programsOf('n3')).includes('n3 gone'),
-    )
+    // A single broken node of three would be excused.
+    const broken = ['n2', 'n3']
+    for (const node of broken) {
+      await programs.get(node)?.kill()
+      await pollUntil('the process is reported missing', async () =>
+        (await programsOf(node)).includes(`${node} gone`),
+      )
+    }
     const job = await control.submit({
       method: 'PUT',
       path: `/api/v1/config/${GROUP}/limit`,
@@ -62,7 +66,7 @@ declare(
     await pollUntil('the rollout waits for it by name', async () =>
       /n3 on n3 has been down since/.test((await control.group(GROUP)).rollout?.waitsFor ?? ''),
     )
-    programs.set('n3', await start('n3'))
+    for (const node of broken) programs.set(node, await start(node))
     t.is((await control.settled(job ?? '')).state, 'succeeded')
     t.is(await programs.get('n3')?.request('get limit'), '2')
 
