@@ -159,5 +159,5 @@ test('the advice for a hung process is to restart it', async t => {
 
 test('a rejection that only sounds like a hung process gets the advice to fix the value', async t => {
   const reason = 'rejected: n1: app: the broker did not acknowledge the new topic'
-  t.regex(await helpFor(reason), /Fix the value/)
+  t.regex(await helpFor(reason), /Fix the value .* `konor rollout retry payments`/)
 })

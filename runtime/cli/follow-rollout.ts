@@ -6,6 +6,7 @@ import { describeUnhealthyProcess } from '../core/kinds/group/revision-progress.
 import { type Client, retryingClient } from './client/client.ts'
 import { discardCommand, heldText, rolledBackText } from './output/held-text.ts'
 import { withRequestsHelp } from './output/requests-help.ts'
+import { rolloutHelp } from './output/rollout-help.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import { printableItem } from './output/print.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
@@ -61,7 +62,8 @@ export async function followRollout(
     if (wentBack !== undefined) io.note(`${name}: ${rolledBackText(wentBack)}`)
     const state = group.state === 'degraded' ? 'degraded' : 'failing'
     const help = `Run \`konor describe group ${name}\` to see the processes.`
-    const advice = state === 'failing' ? { help } : hungProcessHelp([group.cause])
+    const advice =
+      state === 'failing' ? { help } : { help: rolloutHelp(name), ...hungProcessHelp([group.cause]) }
     throw new KonorError(
       'KONOR_CLI_ROLLOUT_FAILED',
       `${name}: the group is ${state}: ${failure.summary}`,
@@ -80,7 +82,7 @@ function failed(
 ): KonorError {
   const why = reason === undefined ? '' : `: ${reason}`
   const error = new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, {
-    ...(isTimeout(cause) && { help: timeoutHelp([name]) }),
+    help: isTimeout(cause) ? timeoutHelp([name]) : rolloutHelp(name),
     ...hungProcessHelp([cause], name),
   })
   return withRequestsHelp(error, [{ group: name, cause }])

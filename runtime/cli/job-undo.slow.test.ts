@@ -27,6 +27,7 @@ test('job undo previews, passes a freeze, keeps other keys, and exits with 4 on 
   await root('POST', 'freeze')
 
   t.regex((await konor(`job undo ${bad} --dry-run`)).out, /-pool: 666\n\+pool: 10\ngroup\/shop/)
+  t.is((await konor(`job undo job/${bad} --dry-run -o name`)).out, `job/${bad}\n`)
   t.deepEqual(await values(), { pool: 666, region: 'us' })
   const undone = await konor(`job undo ${bad} --wait --message incident -o json`)
   t.like(JSON.parse(undone.out), { state: 'succeeded', undoes: bad, message: 'incident' })

@@ -2,6 +2,7 @@ import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupNodeView, GroupView, JobView } from '../core/contract/views.ts'
 import { nodeClock } from '../lib/ports/node/node-clock.ts'
 import { type Client, retryingClient } from './client/client.ts'
+import { rolloutHelp } from './output/rollout-help.ts'
 import { hungProcessHelp } from './output/hung-process-help.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
@@ -80,6 +81,7 @@ function rejectionError(
   const what = refusing.length === 0 ? reason : `${count} rejected the committed revision`
   return new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}`, {
     errors,
+    help: rolloutHelp(name),
     ...hungProcessHelp([cause, ...refusing.map(({ progress }) => progress?.cause)]),
   })
 }

@@ -50,6 +50,6 @@ testInBrowser('the page of a queued job shows the command that ends its wait', a
   const queued = await put(manifest('ConfigSet', { path: '/web' }, { entries: { a: 1, b: 2 } }))
   const person = await InspectorUser.signIn(await openBrowser(t, chromium), cluster)
   await person.goTo(`/jobs/${queued}`)
-  await person.waitForText('to end the wait, run konor job undo')
+  await person.waitForText('if its change is unwanted, run konor job undo')
   t.deepEqual(person.pageErrors, [])
 })

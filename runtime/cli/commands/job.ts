@@ -84,7 +84,7 @@ function declareUndo(job: CliCommand): void {
     .next('konor get jobs lists the job IDs, newest first.')
     .run(async (session, id: string, options: { readonly wait?: boolean; readonly dryRun?: boolean }) => {
       const route = `${jobRoute(id)}/undo`
-      if (options.dryRun === true) return previewUndo(session, `job/${id}`, route)
+      if (options.dryRun === true) return previewUndo(session, id.replace(/^(job\/)?/, 'job/'), route)
       await submitJob(session, route, undefined, options)
     })
 }

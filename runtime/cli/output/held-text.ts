@@ -6,6 +6,7 @@ import type { Session } from '../session.ts'
 import { jobRoute } from '../client/routes.ts'
 import { versionText } from '../../lib/text/version-text.ts'
 import { commandOf, REVERSALS, statusOf } from '../../core/contract/group-status.ts'
+import { rolloutHelp } from './rollout-help.ts'
 
 /** Describes a held path in one line: the head version, why it is not running, and the version that nodes run. */
 export function heldText({ path, pinned, head, job, plus, missingJob }: HeldView, isStopped = false): string {
@@ -173,5 +174,5 @@ export async function refuseHeld(
   const errors = held.map(({ job: _ended, ...one }) => ({
     message: `${one.group}: ${heldText(one)}. Retry with: konor rollout retry ${one.group}`,
   }))
-  throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', what, { errors })
+  throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', what, { errors, help: rolloutHelp(first.group) })
 }

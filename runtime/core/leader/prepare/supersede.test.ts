@@ -124,11 +124,14 @@ test('a queued job names the job that blocks it and the command that ends the wa
   const queued = await set({ b: 3 })
   const lock = `waiting for the lock group/web, held by job ${rolling}`
   t.like(reads.job(queued), {
-    reason: `${lock}, which is rolling out revision 2 (to end the wait, run konor job undo ${rolling})`,
+    reason: `${lock}, which is rolling out revision 2 (the wait ends with that job; if its change is unwanted, run konor job undo ${rolling})`,
     blockedBy: { job: rolling, group: 'web', command: `konor job undo ${rolling}` },
   })
   await writes.rollout('web', 'pause', ADMIN)
-  t.is(reads.job(queued).reason, `${lock}, which is paused (to end the wait, run konor job undo ${rolling})`)
+  t.is(
+    reads.job(queued).reason,
+    `${lock}, which is paused (the wait ends with that job; if its change is unwanted, run konor job undo ${rolling})`,
+  )
   await writes.rollout('web', 'abort', ADMIN)
   t.is(reads.job(queued).reason, `${lock}, which is rolling back (the wait ends automatically)`)
   await core.stop()

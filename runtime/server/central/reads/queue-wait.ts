@@ -54,12 +54,11 @@ export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWai
     const next: LockWait | undefined = depth < CHAIN_MAX ? lockAwaited(view, holder) : undefined
     if (next === undefined) {
       const { activity, command } = activityOf(view, holder, group)
-      const end = command === undefined ? 'the wait ends automatically' : `to end the wait, run ${command}`
       const blockedBy = { job: job.id, group, ...(command !== undefined && { command }) }
       const shared = carrierText(view, contextOf(record).id, group)
       if (shared !== undefined)
         return { reason: `${shared}. That job ${activity}`, blockedBy: { job: job.id, group } }
-      return { reason: `${reason}, which ${activity} (${end})`, blockedBy }
+      return { reason: `${reason}, which ${activity} (${adviceFor(command)})`, blockedBy }
     }
     reason += `, which is waiting for the lock ${next.resource}`
     wait = next
@@ -67,12 +66,19 @@ export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWai
   return { reason }
 }
 
+/** The job ahead may be a colleague's, so the advice states when a command would stop it. */
+function adviceFor(command: string | undefined): string {
+  if (command === undefined) return 'the wait ends automatically'
+  if (command.startsWith('konor rollout skip-wait')) return `to end the wait, run ${command}`
+  return `the wait ends with that job; if its change is unwanted, run ${command}`
+}
+
 function waitForJobAhead(view: StateView, { behind: [job = ''] = [] }: JobContext): QueueWait {
   const { outcomes = [], groups = [] } = contextAt(view, jobAddress(job)) ?? {}
   const group = outcomes.find(({ outcome }) => outcome === 'pending')?.group ?? groups[0] ?? ''
   const command = `konor job cancel ${job} --abort`
   return {
-    reason: `waiting for job ${job}, which delivers an earlier value of the same key (to end the wait, run ${command})`,
+    reason: `waiting for job ${job}, which delivers an earlier value of the same key (${adviceFor(command)})`,
     blockedBy: { job, group, command },
   }
 }
