@@ -13,6 +13,7 @@ const AT_ONCE = 3
  * @type {readonly (readonly [string, string, ...string[]])[]}
  */
 const TESTS = [
+  ['environments', 'simulations/end-to-end/manual-path'],
   ['go', 'runtime/go/modules'],
   ['go', 'agent/go/modules'],
   ['simulator', 'simulations/run/simulate-sweep'],
@@ -32,7 +33,6 @@ const TESTS = [
   ['upgrades', 'simulations/end-to-end/upgrades'],
   ['guarded', 'simulations/end-to-end/failed-requests'],
   ['terraform', 'agent/engines/terraform/terraform'],
-  ['environments', 'simulations/end-to-end/environments'],
   ['environments', 'simulations/end-to-end/stopping'],
   ['flags', 'agent/conformance/flags/flags'],
   ['flags', 'simulations/end-to-end/flag-commands'],

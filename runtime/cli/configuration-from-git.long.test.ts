@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process'
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import test, { type ExecutionContext } from 'ava'
-import { parse } from 'yaml'
+import { blockOfPage, scriptsOfPipeline } from '../../simulations/kit/tutorial-shell.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
 import { CONFIG_MAPS, CONSUL_EXPORT } from './formats/exports.test.kit.ts'
@@ -13,16 +13,13 @@ import { CrashCluster } from '../../simulations/crash/crash-cluster.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import type { EffectiveView } from '../core/contract/diff-views.ts'
 
-const GUIDE = readFileSync(
-  new URL('../../../docs/guides/operate/configuration-from-git.md', import.meta.url),
-  'utf8',
-)
+const GUIDE = 'docs/guides/operate/configuration-from-git.md'
 const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
 
-function blockWith(text: string): string {
-  const blocks = [...GUIDE.matchAll(/^```\w+\n(.*?)^```/gms)].map(([, block = '']) => block)
-  return blocks.find(block => block.includes(text)) ?? `echo the guide has no block with ${text}; exit 1`
-}
+const blockWith = (text: string): string => blockOfPage('docs/reference/applying-manifests.md', text)
+const PIPELINE = scriptsOfPipeline(blockOfPage(GUIDE, '# .github/workflows'))
+/** These tests need no bakes. */
+const MANIFESTS = blockWith('# config/shop.yaml').replace('policy: guarded', 'policy: eventual')
 
 async function checkout(t: ExecutionContext) {
   const central = await startTestCentral(t)
@@ -34,7 +31,7 @@ function repository(t: ExecutionContext, central: { readonly url: string; readon
   const cwd = tempDir(t)
   mkdirSync(join(cwd, 'config'))
   const write = (file: string, text: string): void => writeFileSync(join(cwd, file), text)
-  write('config/shop.yaml', blockWith('# config/shop.yaml'))
+  write('config/shop.yaml', MANIFESTS)
   write('config/nginx.conf', 'server {}\n')
   write('config/shop.env', 'PORT=8080\n')
   const sh = (script: string, key = central.rootKey): Promise<RunResult> =>
@@ -53,30 +50,23 @@ function repository(t: ExecutionContext, central: { readonly url: string; readon
   return { cwd, write, sh, ok }
 }
 
-type Job = { readonly steps?: readonly { readonly run?: string }[]; readonly script?: readonly string[] }
-
-function scriptsOf(file: string): Readonly<Record<'diff' | 'apply' | 'wait', string>> {
-  const pipeline = parse(blockWith(file))
-  const { diff, apply, wait }: Record<'diff' | 'apply' | 'wait', Job> = pipeline.jobs ?? pipeline
-  const textOf = ({ steps = [], script = steps.flatMap(({ run }) => run ?? []) }: Job) => script.join('\n')
-  return {
-    diff: textOf(diff),
-    apply: textOf(apply).trim().replace('"$GITHUB_OUTPUT"', 'job.env'),
-    wait: textOf(wait),
-  }
-}
-
 test("the guide's pipelines diff with a read-only key, and apply and prune on merge", async t => {
   const { root, cwd, write, sh, ok } = await checkout(t)
-  const { diff, apply, wait } = scriptsOf('# .github/workflows')
-  t.deepEqual(scriptsOf('# .gitlab-ci.yml'), { diff, apply, wait }, 'both pipelines run the same commands')
+  const { diff, apply, wait } = PIPELINE
+  t.deepEqual(
+    scriptsOfPipeline(blockWith('# .gitlab-ci.yml')),
+    { diff, apply, wait },
+    'both pipelines run the same commands',
+  )
   await root('POST', 'apply', manifests('Namespace /shop { roles: { admin: [shop-ci] }, approvals: 0 }'))
-  const [diffKey = '', applyKey = ''] = (await ok(blockWith('key create ci-diff'))).trim().split('\n')
+  const [diffKey = '', applyKey = ''] = (await ok(blockOfPage(GUIDE, 'key create ci-diff')))
+    .trim()
+    .split('\n')
   write('password.txt', 'correct horse battery')
-  const sealed = await ok(blockWith('konor seal value'), diffKey)
+  const sealed = await ok('konor seal value /shop/prod db-password=@password.txt', diffKey)
   write(
     'config/shop.yaml',
-    blockWith('# config/shop.yaml').replace('  entries:\n', () => `  entries:\n    ${sealed}`),
+    MANIFESTS.replace('  entries:\n', () => `  entries:\n    ${sealed}`),
   )
   write('config/old.yaml', manifests('ConfigSet /shop/old { entries: { a: 1 } }'))
   await ok(`${blockWith('policy schema')}cp konor.schema.json config/`)
@@ -107,7 +97,7 @@ test("the guide's pipelines diff with a read-only key, and apply and prune on me
   t.is((await root('GET', 'history/shop/prod')).body.items.length, 1)
 })
 
-test("the guide's commands keep a kill switch and an undo, and a revert passes a soaking merge", async t => {
+test("in the guide's pipeline, a revert passes a soaking merge", async t => {
   t.timeout(5 * 60_000)
   const cluster = await CrashCluster.start(t, {
     groups: [{ name: 'staging', uses: 'eventual' }],
@@ -115,35 +105,21 @@ test("the guide's commands keep a kill switch and an undo, and a revert passes a
     processesPerNode: 1,
   })
   const { write, sh, ok } = repository(t, { url: cluster.control.url, rootKey: cluster.control.apiKey() })
-  const { diff, apply, wait } = scriptsOf('# .github/workflows')
-  const [diffKey, applyKey] = (await ok(blockWith('key create ci-diff'))).trim().split('\n')
+  const { apply, wait } = PIPELINE
+  const [diffKey, applyKey] = (await ok(blockOfPage(GUIDE, 'key create ci-diff'))).trim().split('\n')
   const merge = async (change: string) => {
     const { code, out, err } = await sh(
       `${change}\ngit add config\ngit commit -qm Merge\n${apply}\ntail -1 job.env`,
       applyKey,
     )
     t.is(code, 0, err)
-    return { err, id: out.trim().replace('job=job/', ''), wait: () => ok(out + wait, diffKey) }
+    return { wait: () => ok(out + wait, diffKey) }
   }
   const replace = (from: string, to: string) => merge(`sed -i 's/${from}/${to}/' config/shop.*`)
   const running = async (group: string) =>
     (await cluster.control.send<EffectiveView>('GET', `/api/v1/groups/${group}/effective`)).body.entries
   write('config/staging.yaml', manifests('Group staging { sets: [/shop/prod], policy: eventual }'))
   await (await merge('git init -q; git config user.name a; git config user.email a@example.com')).wait()
-
-  await ok(blockWith('checkout=false'))
-  t.regex(await ok(diff, diffKey), /^no changes$/m)
-  const bad = await replace('limit: 1000', 'limit: 5')
-  t.regex(bad.err, /keeping the edit of checkout \(job \w+ by /)
-  await bad.wait()
-  t.like(await running('shop-prod'), { checkout: false, 'rate-limit': 5 })
-
-  await ok(`id=${bad.id}\n${blockWith('job undo')}`)
-  await (await replace('8080', '9090')).wait()
-  t.like(await running('shop-prod'), { checkout: false, 'rate-limit': 1000, PORT: 9090 })
-  t.notRegex((await merge('git revert -n HEAD~')).err, /rate-limit/)
-  t.regex(await ok(blockWith('diff -f config/ ||')), /^-checkout: false$/m)
-  t.notRegex((await replace('checkout: true', 'checkout: false')).err, /edit/)
 
   await (await replace('policy: eventual', '&, after: { groups: [staging], soak: 1h }')).wait()
   const { committed } = await cluster.control.group('shop-prod')

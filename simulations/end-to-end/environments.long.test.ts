@@ -4,20 +4,16 @@ import test from 'ava'
 import type { JobView } from '../../runtime/core/contract/job-views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
-import { stepsOfPage, TutorialShell } from '../kit/tutorial-shell.test.kit.ts'
+import { TutorialShell } from '../kit/tutorial-shell.test.kit.ts'
+import { START_ENVIRONMENTS } from './ordered-environments.test.kit.ts'
 
 const PATIENT = { timeoutMs: 120_000 }
 
-test('the tutorial works, and a bad value stops in staging although central is killed at each step', async t => {
+test('a bad value stops in staging although central is killed at each step', async t => {
   t.timeout(8 * 60_000)
-  // The test runs central itself, and stops all processes when it ends.
-  const steps = stepsOfPage('docs/tutorials/environments.md').slice(1, -1)
   const { central, control, directory } = await CrashCluster.start(t, { groups: [], nodes: 0 })
   const shell = new TutorialShell(t, directory, { KONOR_URL: control.url, KONOR_API_KEY: control.apiKey() })
-  for (const { commands, output } of steps) {
-    const printed = await shell.run(commands)
-    t.true(printed.includes(output), `${commands}\nprinted:\n${printed}`)
-  }
+  await shell.run(START_ENVIRONMENTS)
 
   /** Changes the shared base, and kills central whenever the job reaches a new step. Returns the steps. */
   const changeWithCrashes = async (pool: number) => {
@@ -51,6 +47,6 @@ test('the tutorial works, and a bad value stops in staging although central is k
   t.is((await changeWithCrashes(18)).state, 'succeeded')
   for (const node of ['prod-eu', 'prod-us']) {
     const pools = [...logOf(node).matchAll(/^started with pool=(\d+)/gm)].map(([, pool]) => pool)
-    t.deepEqual([...new Set(pools)], ['10', '15', '18'], node)
+    t.deepEqual([...new Set(pools)], ['10', '18'], node)
   }
 })

@@ -4,7 +4,8 @@ import test from 'ava'
 import type { JobView } from '../../runtime/core/contract/job-views.ts'
 import { CrashCluster } from '../crash/crash-cluster.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
-import { stepsOfPage, TutorialShell } from '../kit/tutorial-shell.test.kit.ts'
+import { TutorialShell } from '../kit/tutorial-shell.test.kit.ts'
+import { START_ENVIRONMENTS } from './ordered-environments.test.kit.ts'
 
 const PATIENT = { timeoutMs: 120_000 }
 const NODES = ['dev', 'staging', 'prod-eu', 'prod-us']
@@ -15,9 +16,7 @@ test('a bad value is undone during a freeze and a later change stays, although c
   const cluster = await CrashCluster.start(t, { groups: [], nodes: 0 })
   const { central, control, directory } = cluster
   const shell = new TutorialShell(t, directory, { KONOR_URL: control.url, KONOR_API_KEY: control.apiKey() })
-  // The tutorial declares three ordered environments, and starts the service on four nodes.
-  for (const { commands } of stepsOfPage('docs/tutorials/environments.md').slice(1, 3))
-    await shell.run(commands)
+  await shell.run(START_ENVIRONMENTS)
 
   /** Every value of a key that a node's service has started with, in order. */
   const seen = (node: string, key: string): string[] => {

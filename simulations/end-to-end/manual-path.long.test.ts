@@ -1,0 +1,123 @@
+// Follows the manual's path in one shell, with the pages' own commands. Only the ports and the checklist's times differ.
+import { mkdirSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import type { JobView } from '../../runtime/core/contract/job-views.ts'
+import { freePort } from '../kit/free-port.test.kit.ts'
+import { tempDir } from '../kit/temp-dir.test.kit.ts'
+import { blockOfPage, scriptsOfPipeline, stepsOfPage, TutorialShell } from '../kit/tutorial-shell.test.kit.ts'
+import { MANUAL_PATH } from '../tidy/manual-path.ts'
+import { findProjectRoot } from '../tidy/project-files.ts'
+
+/** The README's commands install Konorkestra, which `openTerminal` replaces with a link to this checkout. */
+const STEPS = MANUAL_PATH.slice(1).flatMap(stepsOfPage)
+const CLEAN_UP = blockOfPage('docs/tutorials/first-rollout.md', 'kill $(jobs -p)')
+const PIPELINE = scriptsOfPipeline(blockOfPage('docs/guides/operate/configuration-from-git.md', '# .github'))
+const KILL_SWITCH = blockOfPage('docs/guides/operate/stop-a-change.md', '--urgent')
+const UNDO = blockOfPage('docs/guides/operate/stop-a-change.md', 'konor job undo')
+const PRODUCTION = blockOfPage('docs/guides/operate/production-checklist.md', 'kind: Policy')
+  .replace('bake: 5m', 'bake: 2s')
+  .replace('bake: 10m', 'bake: 10s')
+  .replace('soak: 30m', 'soak: 5s')
+
+/** Runs commands, checks that their standard output contains `expected`, and returns that output. */
+type Run = (commands: string, expected?: string) => Promise<string>
+
+test("the path's commands work, and the checklist's policy survives a day in production", async t => {
+  t.timeout(20 * 60_000)
+  const { shell, run } = await openTerminal(t)
+  for (const { commands, output } of STEPS) {
+    if (commands === CLEAN_UP) continue
+    const printed = await run(commands, output)
+    if (commands.includes('konor describe group')) t.regex(printed, /\bprotected\b/)
+    if (commands.includes('konor key create'))
+      await run(`read diff_key apply_key <<< '${printed.trim().replace('\n', ' ')}'`)
+  }
+  t.regex(shell.stderr, /limit must be positive/)
+  t.regex(shell.stderr, /shop failed [\d.]+% of \d+ requests/)
+  t.regex(shell.stderr, /keeping the edit of checkout/)
+
+  await operateProduction(t, run)
+  await run(CLEAN_UP)
+})
+
+async function operateProduction(t: ExecutionContext, run: Run): Promise<void> {
+  const inCi = (key: string, script: string) =>
+    `(unset KONOR_API_KEY_FILE; export KONOR_API_KEY=$${key}\n${script}\n)`
+  const merge = async (edit: string) => {
+    await run(`${edit}\n${inCi('diff_key', PIPELINE.diff)}`)
+    await run(`git commit -qam Merge\n${inCi('apply_key', PIPELINE.apply)}\nsource job.env`)
+  }
+  const mergeValue = (key: string, value: string) =>
+    merge(`sed -i 's/${key}: .*/${key}: ${value}/' config/base.yaml`)
+  const pipelineExits = (code: number) =>
+    run(`code=0; ${inCi('diff_key', PIPELINE.wait)} || code=$?; echo "exit $code."`, `exit ${code}.`)
+  const showJob = async () => JSON.parse(await run('konor job show "$job" -o json')) as JobView
+  const allServe = (answer: string) => run('curl -fs 127.0.0.1:{3001,3002,3004}', `${answer}\n`.repeat(3))
+
+  // After this deploy, web-2 also logs each change.
+  await run('deploy web-2 shop-prod 3002')
+  await merge(`cat > config/prod.yaml <<'END'\n${PRODUCTION}END`)
+  await pipelineExits(0)
+
+  // One node is broken, and a deploy restarts the others after the first wave has the change.
+  await run('kill -9 "$(cat web-3.pid)"')
+  await mergeValue('limit', '600')
+  await run(`until grep -q 'limit is now 600' web-[12].log; do sleep 0.2; done
+    deploy web-1 shop-prod 3001; deploy web-2 shop-prod 3002`)
+  await pipelineExits(0)
+  await allServe('limit=600 checkout=true')
+  const good = await showJob()
+  t.regex(good.note ?? '', /excused .*web-3/)
+
+  // Staging's layer hides this key, so only production's first wave can stop the change.
+  await mergeValue('database', 'db.example')
+  await pipelineExits(1)
+  const bad = (await showJob()).groups.find(({ group }) => group === 'shop-prod')
+  t.is(bad?.outcome, 'rolled-back')
+  t.regex(bad?.reason ?? '', /shop failed [\d.]+% of \d+ requests/)
+  t.regex((await run("grep -l 'database is now db.example' web-?.log")).trim(), /^web-\d\.log$/)
+
+  await run(UNDO)
+  await run(`job=${good.id}\n${UNDO}`)
+  await allServe('limit=500 checkout=true')
+
+  // The kill switch reaches the healthy nodes, but its job waits for the broken one.
+  await run(`(${KILL_SWITCH}) > urgent.log 2>&1 & urgent=$!
+    for port in 3001 3002 3004; do until curl -s 127.0.0.1:$port | grep checkout=false; do sleep 0.2; done; done
+    until hint=$(grep -om1 'konor node forget [^)]*' urgent.log); do sleep 0.2; done
+    $hint
+    wait $urgent`)
+
+  // Git still has both undone values and `checkout: true`.
+  await merge("echo '# The shop' >> config/base.yaml")
+  await pipelineExits(0)
+  await allServe('limit=500 checkout=false')
+  await run('rm web-3.pid; deploy web-3 shop-prod 3003', 'limit=500 checkout=false')
+}
+
+/** Opens the shell of a user who has installed this checkout globally. */
+async function openTerminal(t: ExecutionContext): Promise<{ shell: TutorialShell; run: Run }> {
+  const home = tempDir(t)
+  mkdirSync(join(home, 'lib/node_modules'), { recursive: true })
+  symlinkSync(findProjectRoot(), join(home, 'lib/node_modules/konorkestra'))
+  const [api, link, ...shops] = await Promise.all(Array.from({ length: 6 }, () => freePort()))
+  const shell = new TutorialShell(t, home, {
+    HOME: home,
+    npm_config_prefix: home,
+    npm_config_update_notifier: 'false',
+    KONOR_URL: `http://127.0.0.1:${api}`,
+    KONOR_HTTP: `127.0.0.1:${api}`,
+    KONOR_LINK: `127.0.0.1:${link}`,
+    KONOR_GOSSIP: '127.0.0.1:0',
+    GIT_AUTHOR_NAME: 'Ada',
+    GIT_COMMITTER_NAME: 'Ada',
+    EMAIL: 'ada@example.com',
+  })
+  const run: Run = async (commands, expected = '') => {
+    const printed = await shell.run(commands.replaceAll(/\b300([1-4])\b/g, (_, nth) => `${shops[nth - 1]}`))
+    t.true(printed.includes(expected), `${commands}\nprinted:\n${printed}`)
+    return printed
+  }
+  return { shell, run }
+}
