@@ -1,4 +1,4 @@
-// Follows the manual's path in one shell, with the pages' own commands. Only the ports and the checklist's times differ.
+// Follows the manual's path in one shell, with the pages' own commands. Only ports and the checklist's times differ.
 import { mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
