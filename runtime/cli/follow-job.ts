@@ -136,10 +136,11 @@ function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy, undoes }
   // The ConfigSet has the values of the later job, and not those of this one.
   const later = undoneBy ?? supersededBy
   if (later !== undefined) return { help: `For details, run \`konor job show ${later}\`.` }
+  const group = (groups.find(({ outcome }) => outcome === 'failed') ?? groups[0])?.group ?? 'GROUP'
   // An undo of this job would bring the undone values back.
   if (undoes !== undefined)
     return {
-      help: 'To find the nodes that failed, run `konor describe group GROUP`. To try again, run `konor rollout retry GROUP`.',
+      help: `To find the nodes that failed, run \`konor describe group ${group}\`. To try again, run \`konor rollout retry ${group}\`.`,
     }
   // A retry that started no rollout has nothing to undo.
   const isEmpty = kind === 'retry' && groups.every(({ revision }) => revision === null)
@@ -154,7 +155,6 @@ function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy, undoes }
       help: `Run \`konor describe job ${id}\` to see each group's outcome. To remove the job's values from every group and ConfigSet, run \`${undo}\`.`,
     }
   if (kind === 'rollback' || groups.length !== 1 || only?.outcome !== 'rolled-back') return {}
-  const { group } = only
   return {
     help: `The ConfigSet still has the rolled-back values. Correct them, or run \`konor rollout retry ${group}\` to try again, or \`${undo ?? `konor rollout keep ${group}`}\` to discard them.`,
   }
