@@ -82,12 +82,8 @@ async function operateProduction(t: ExecutionContext, run: Run): Promise<void> {
   await run(`job=${good.id}\n${UNDO}`)
   await allServe('limit=500 checkout=true')
 
-  // The kill switch reaches the healthy nodes, but its job waits for the broken one.
-  await run(`(${KILL_SWITCH}) > urgent.log 2>&1 & urgent=$!
-    for port in 3001 3002 3004; do until curl -s 127.0.0.1:$port | grep checkout=false; do sleep 0.2; done; done
-    until hint=$(grep -om1 'konor node forget [^)]*' urgent.log); do sleep 0.2; done
-    $hint
-    wait $urgent`)
+  await run(KILL_SWITCH)
+  await allServe('limit=500 checkout=false')
 
   // Git still has both undone values and `checkout: true`.
   await merge("echo '# The shop' >> config/base.yaml")

@@ -159,7 +159,11 @@ export class TestCore {
     path = '/a',
     options: ApplyOptions = {},
   ): Promise<string> {
-    const request = this.request('config.change', options)
+    const request = this.request(
+      'config.change',
+      options,
+      options.urgent ? { ...ADMIN, message: 'outage' } : undefined,
+    )
     await this.leader.submit(preparation => prepareEntries(preparation, request, { path, set, remove: [] }))
     return request.id
   }

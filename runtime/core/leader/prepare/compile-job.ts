@@ -34,6 +34,7 @@ import { pauseFields } from './paused-values.ts'
 import { pinnedEntries } from '../committed-values.ts'
 import type { Pin } from '../../../../actors/domain/revision.ts'
 import { eventualPolicy, urgentPolicy } from './immediate-jobs.ts'
+import { excusedPercent } from './preview-waves.ts'
 import { needsImmediateRevision } from './replacing-plans.ts'
 import { runAtOnce, type Sliced } from '../../kernel/slices.ts'
 
@@ -189,9 +190,10 @@ function* compileUnordered(
   if ((request.skipsPolicyIfSame === true || isCorrection) && keepsEveryBundle(regular))
     return yield* compilePlanSliced({ ...desired, policyFor: () => eventualPolicy() }, observed, entriesOf)
   if (immediate !== 'undo') refuseTooManyNodes(view, regular.groupPlans)
-  return immediate === 'urgent'
-    ? yield* compilePlanSliced({ ...desired, policyFor: urgentPolicy }, observed, entriesOf)
-    : regular
+  if (immediate !== 'urgent') return regular
+  const broken = new Map(regular.groupPlans.map(plan => [plan.group, excusedPercent(view, plan)]))
+  const policyFor: Desired['policyFor'] = (own, group) => urgentPolicy(own, broken.get(group) ?? 0)
+  return yield* compilePlanSliced({ ...desired, policyFor }, observed, entriesOf)
 }
 
 /** Keeps the waves, bakes and checks of every policy in the chain. */

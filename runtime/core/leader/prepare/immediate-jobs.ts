@@ -119,13 +119,15 @@ export function eventualPolicy(options: ResolvedPolicy['options'] = {}): Resolve
 
 /**
  * Returns a policy without windows, waves or bakes. A final `strong` or `eventual` policy has none. Any other is
- * replaced by one that needs every live node, less a `failureBudget` in percent.
+ * replaced by one that needs every live node, less a `failureBudget` in percent and the share of the nodes that are
+ * already broken. One unhealthy node would otherwise roll a kill switch back.
  */
-export function urgentPolicy(own: ResolvedPolicy): ResolvedPolicy {
+export function urgentPolicy(own: ResolvedPolicy, brokenPercent: number): ResolvedPolicy {
   const last = chainOf(own).at(-1) ?? own
   if (/^policy:(strong|eventual)@/.test(last.chart)) return last
   const budget = last.options.failureBudget
-  const tolerated = typeof budget === 'string' ? Math.min(99, Number.parseInt(budget, 10) || 0) : 0
+  const budgetPercent = typeof budget === 'string' ? Number.parseInt(budget, 10) || 0 : 0
+  const tolerated = Math.min(99, budgetPercent + brokenPercent)
   const timeouts = URGENT_TIMEOUTS.flatMap(option => {
     const value = longest(own, option)
     return value === undefined ? [] : [[option, value] as const]

@@ -41,6 +41,14 @@ export function previewWaves(view: StateView, principal: string, plans: Plans) {
   })
 }
 
+/** Returns the share of a quorum's nodes that the plan's waves would excuse, rounded up. */
+export function excusedPercent(view: StateView, plan: Plan): number {
+  const live = nodesAtOffer(view, plan).filter(
+    one => one.isExcused || (!one.offline && one.programs !== 'none'),
+  )
+  return Math.ceil((100 * live.filter(one => one.isExcused).length) / Math.max(1, live.length))
+}
+
 /** Returns the nodes as the first selection of the plan's rollout would see them now. */
 function nodesAtOffer(view: StateView, plan: Plan): readonly EligibleNode[] {
   const { group, policy, digest } = plan

@@ -160,9 +160,9 @@ export class LivingFleet {
     await this.sync()
   }
 
-  async write(path = '/living'): Promise<void> {
+  async write(path = '/living', options = {}): Promise<void> {
     await this.run(STEP_MS)
-    await this.core.set({ value: this.revision + 1 }, path)
+    await this.core.set({ value: this.revision + 1 }, path, options)
     await this.core.quiet()
     this.revision = this.core.group(GROUP).lastRevision
     await this.sync()

@@ -62,6 +62,21 @@ for (const [fault, inject] of Object.entries(FAULTS)) {
     t.is(unwritableDisks.evaluate(fleet.core.leader.view)?.length, Number(fault.endsWith('disk')))
   })
 
+  test(`an urgent change commits although ${fault} on one node, unless another rejects it`, async t => {
+    const { fleet, host } = await start(t, 3)
+    inject(host)
+    for (const options of [{ urgent: true }, { urgent: true }, {}]) {
+      await fleet.write('/living', options)
+      t.is(await fleet.finish(options.urgent ? 0 : LONG_MS), 'committed')
+      await fleet.run(2 * MINUTE_MS)
+      t.true(fleet.hosts.slice(1).every(one => fleet.updated.includes(one)))
+    }
+    t.is(fleet.view.state, 'steady')
+    fleet.hosts[1]?.rejecting.add('web')
+    await fleet.write('/living', { urgent: true })
+    t.is(await fleet.finish(LONG_MS), 'rolled-back')
+  })
+
   test(`one node of two is not excused because ${fault}`, async t => {
     const { fleet, host } = await start(t, 2)
     inject(host)

@@ -135,8 +135,6 @@ test('an urgent change passes the wait for lost first waves', async t => {
   const fleet = await start(t)
   for (let write = 0; write < 2; write++) await fleet.kill(await fleet.write())
   await fleet.core.quiet()
-  const request = fleet.core.request.bind(fleet.core)
-  fleet.core.request = (action, options) => request(action, options, { ...ADMIN, message: 'outage' })
   await fleet.write({ urgent: true })
   t.is(fleet.offered.length, 2)
 })
