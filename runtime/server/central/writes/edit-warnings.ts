@@ -21,7 +21,7 @@ type Reading = Pick<Leader, 'view' | 'getBlob'>
 const OUTCOMES = [
   ['reverted', 'the manifest reverts', '. To keep edits, add --keep-edits'],
   ['overwritten', 'the changed manifest overwrites', ''],
-  ['kept', 'keeping', '. To end the edit, copy it into the manifest'],
+  ['kept', 'keeping', '. To end the edit, copy it into the manifest or revert it'],
 ] as const
 
 export async function editWarnings(

@@ -43,7 +43,7 @@ for (const keepEdits of [true, false])
       [
         `/dev: the changed manifest overwrites the edit of other (job ${later} by ${ADMIN.principal})`,
         keepEdits
-          ? `/dev: keeping ${edit}. To end the edit, copy it into the manifest`
+          ? `/dev: keeping ${edit}. To end the edit, copy it into the manifest or revert it`
           : `/dev: the manifest reverts ${edit}. To keep edits, add --keep-edits`,
       ].sort(),
     )
