@@ -92,13 +92,11 @@ export function decodeKeys(file: string, stored: Uint8Array): ClusterKeys {
     const { publicKey, secretKey, tokenSecret } = decodeCanonical(encoded) as Readonly<
       Record<string, CborValue>
     >
-    if (
-      !(
-        publicKey instanceof Uint8Array &&
-        secretKey instanceof Uint8Array &&
-        tokenSecret instanceof Uint8Array
-      )
-    ) {
+    if (!(
+      publicKey instanceof Uint8Array &&
+      secretKey instanceof Uint8Array &&
+      tokenSecret instanceof Uint8Array
+    )) {
       throw new TypeError('a key is missing')
     }
     // The link library requires Buffers.
