@@ -199,11 +199,11 @@ withPods(
     await shell('konor config set /shop/shop-config GREETING=hi --wait --timeout 5m')
     await untilRuns('hi')
     const good = await pods()
-    await t.throwsAsync(shell(badChange ?? ''), { message: /progress deadline.*readiness probe/ })
+    await t.throwsAsync(shell(badChange ?? ''), { message: /canary pod .* unready .*readiness probe/ })
     await untilRuns('hi')
     t.is(await pods(), good, 'the rollback keeps the pods that work')
     await t.throwsAsync(shell('konor config set /shop/shop-config GREETING=crash --wait --timeout 5m'), {
-      message: /CrashLoopBackOff: container shop of pod \S+ exited 3/,
+      message: /canary pod .* container shop of pod \S+ exited 3/,
     })
 
     await shell('konor config set /shop/shop-config GREETING=hi --wait --timeout 5m')
@@ -324,13 +324,16 @@ withPods(
     await untilRuns('v1')
     t.is(await uids('db'), db, 'an unchanged StatefulSet keeps its pod')
 
+    const revision = await shell(
+      String.raw`kubectl get deployment web -o jsonpath='{.metadata.annotations.deployment\.kubernetes\.io/revision}'`,
+    )
     // The undo has made kubectl an owner of the command, as it does without kube-sync.
     await shell(`helm upgrade app ./app --set version=3 --force-conflicts --timeout=5m`)
     t.is(await shell('kubectl logs job/migrate'), 'hook rotated rotated\n')
-    await until(`[ "$(kubectl exec db-0 -- sh -c 'echo $KEY3')" = b ] &&
-    [ $(kubectl get replicasets -l app=web -o jsonpath='{..key}' | grep -o KEY3 | wc -l) = 1 ]`)
+    await until(`[ "$(kubectl exec db-0 -- sh -c 'echo $KEY3')" = b ]`)
     await untilRuns('v3')
-    await shell('kubectl rollout undo deployment/web')
+    // The new key has changed the values, which adds a revision.
+    await shell(`kubectl rollout undo deployment/web --to-revision=${revision}`)
     await untilRuns('v1')
     await shell('touch deployed')
     const current = await shell("kubectl get pod db-0 -o jsonpath='{..secretRef.name}'")

@@ -72,8 +72,8 @@ export const BOUNDARY_BUGS: readonly PlantedBug[] = [
     consequence: 'a short bake passes a change that fails requests',
     guarantee: 20,
     file: 'policies/gradual',
-    before: "target: 'confirming'",
-    after: "target: 'baked'",
+    before: "watchesRequests, target: 'confirming'",
+    after: "watchesRequests, target: 'baked'",
     detectedBy,
   },
   {
