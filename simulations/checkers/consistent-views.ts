@@ -68,9 +68,11 @@ function progressRules(
   const [, done, required] = (/on (\S+) of (\S+) required/.exec(waitsFor) ?? []).map(Number)
   const lost = rollout.waitCause?.code === 'blocked' ? rollout.waitCause.lost : undefined
   // A policy learns of a removal with the next selection, which is a later record.
-  const justRemoved = history
-    .ofType('node.removed')
-    .filter(one => one.seq <= seq && one.atMs > atMs - 100).length
+  const removals = history
+    .ofType('node.removed', 'subscription.left')
+    .filter(one => one.type === 'node.removed' || one.group === name)
+    .filter(one => one.seq <= seq && one.atMs > atMs - 100)
+  const justRemoved = new Set(removals.map(({ data }) => data['node'])).size
   const isWaitingForNodes = ['staging', 'applying', 'listening'].includes(phase) && wave?.nodes !== 0
   return {
     'shows the reason of its pause':

@@ -52,7 +52,26 @@ function harmfulCommit(evidence: Evidence, { id, harm, exposedMs, readers, until
     commitsUntil(evidence, atMs).some(one => readers.some(({ revision }) => revision === one['revision']))
   // A rollout does not wait for a node that was offline before the offer, and that node may have the only worker.
   if (harm?.process === WORKER && hasCommitted((exposedMs ?? untilMs) + PROMPT_MS)) return []
+  // Once its machines are gone, an unlisted worker that exits cleanly at its first start looks like a script.
+  const isLikeScript =
+    harm?.process === WORKER &&
+    harm.effect === 'exit' &&
+    harm.afterMs === 0 &&
+    evidence.topology.groups[0]?.processes === undefined
+  if (isLikeScript && !hasCommitted(Math.min(untilMs, workersRemovedMs(evidence, readers)))) return []
   return hasCommitted(untilMs) ? [`the harmful value ${id} had committed ${timeOf(untilMs)}`] : []
+}
+
+/** Returns when the last of the earlier machines with a worker was removed, or `Infinity`. */
+function workersRemovedMs({ reactions, records }: Evidence, readers: DrillValue['readers']): number {
+  const removedMs = (node: string): number =>
+    records.find(({ outputs }) =>
+      outputs.some(one => one.type === 'node.removed' && one.data['node'] === node),
+    )?.atMs ?? Infinity
+  const hosts = readers.filter(
+    ({ node, isNew }) => !isNew && reactions.some(one => one.node === node && one.process === WORKER),
+  )
+  return hosts.length === 0 ? Infinity : Math.max(...hosts.map(({ node }) => removedMs(node)))
 }
 
 function excessReach(

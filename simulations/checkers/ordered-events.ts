@@ -65,8 +65,10 @@ function startRules(history: RolloutHistory, event: JournalEvent, earlier: reado
   const job = history.jobs.find(({ id }) => id === event.job)
   const own = earlier.filter(one => one.job === event.job)
   const undone = lastOf(own, 'rollout.undone')
+  // A resume that rolls back at once appears after that rollback, in the same record.
   const wasPaused =
     undone !== undefined &&
+    !earlier.some(one => one.type === 'rollout.resumed' && one.seq === undone.seq) &&
     lastOf(earlier.slice(0, earlier.indexOf(undone)), 'rollout.started', 'rollout.paused', 'rollout.resumed')
       ?.type === 'rollout.paused'
   const isPaused = history.ofType('rollout.paused').some(one => one.group === group && one.seq === seq)

@@ -223,8 +223,11 @@ export class RolloutHistory extends ChangeHistory {
     const unhealthy = [...new Map(earlier.map(one => [one.node, one])).values()].filter(
       one => one.behaviour === 'unhealthy',
     )
+    // After a crash at startup, the recovery begins only when the process next reads a value.
+    const recoversFromMs = ({ node, phase, atMs }: (typeof earlier)[number]): number =>
+      phase === 'start' ? (earlier.find(one => one.node === node && one.atMs > atMs)?.atMs ?? atMs) : atMs
     const crashed = earlier.filter(
-      one => one.behaviour.startsWith('crash') && one.atMs > start.atMs - RECOVERY_MS,
+      one => one.behaviour.startsWith('crash') && recoversFromMs(one) > start.atMs - RECOVERY_MS,
     )
     return [...unhealthy, ...crashed].map(({ node }) => node)
   }
