@@ -41,7 +41,7 @@ export async function wantedMounts(
     )
     // An image with a new `VOLUME` may expect the data there.
     const known = [...before.map(old => old.target), ...tmpfsTargetsOf(definition)]
-    const hasNewPath = paths.some(path => !known.includes(path))
+    const hasNewPath = donors === undefined && paths.some(path => !known.includes(path))
     for (const target of new Set([...paths, ...(hasNewPath ? [] : await earlierPathsOf(request, before))])) {
       const origin = paths.includes(target) ? 'image' : 'earlier-image'
       if (donors === undefined && !taken.includes(target))
