@@ -43,9 +43,9 @@ export function previewWaves(view: StateView, principal: string, plans: Plans) {
 
 /** Returns the share of a quorum's nodes that the plan's waves would excuse, rounded up. */
 export function excusedPercent(view: StateView, plan: Plan): number {
-  const live = nodesAtOffer(view, plan).filter(
-    one => one.isExcused || (!one.offline && one.programs !== 'none'),
-  )
+  const all = nodesAtOffer(view, plan)
+  const serving = all.filter(one => one.programs !== 'none')
+  const live = (serving.length > 0 ? serving : all).filter(one => !one.offline)
   return Math.ceil((100 * live.filter(one => one.isExcused).length) / Math.max(1, live.length))
 }
 
