@@ -398,23 +398,16 @@ function report<Phase extends string>(phase: Phase) {
   } as const
 }
 
+/** Runs twice per report, so it must not copy the context. */
 function currentStatus(context: SubscriptionContext): CountedNode {
-  const status = statusOf({ ...context, requests: requestStatusOf(context.known) })
-  return context.faults === undefined ? status : { ...status, condition: conditionOf(context) }
+  return statusOf(context, requestStatusOf(context.known), context.faults && conditionOf(context))
 }
 
-function statusOf({
-  offline,
-  active,
-  digest,
-  progress,
-  programs,
-  owes,
-  runs,
-  baked,
-  requests,
-  condition,
-}: CountedNode): CountedNode {
+function statusOf(
+  { offline, active, digest, progress, programs, owes, runs, baked }: CountedNode,
+  requests: CountedNode['requests'],
+  condition: CountedNode['condition'],
+): CountedNode {
   return {
     offline,
     active,
@@ -448,5 +441,5 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
 
 /** Converts a node status to event data. */
 function toEventData(node: CountedNode): CountedNode {
-  return { ...statusOf(node), progress: node.progress && { ...node.progress } }
+  return { ...statusOf(node, node.requests, node.condition), progress: node.progress && { ...node.progress } }
 }
