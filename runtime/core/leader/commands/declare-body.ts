@@ -231,7 +231,8 @@ export function packPlan(plan: JobPlan): RecordedPlan {
       base,
       digest,
       sizeBytes,
-      policies.intern(`${policy.name} ${policy.digest}`, policy),
+      // The digest of an urgent policy omits its allowance for broken nodes.
+      policies.intern(`${policy.name} ${policy.digest} ${policy.options.quorum}`, policy),
       places,
     ] as const
     const { isBatch, carries, isPaused, lastPause } = rest

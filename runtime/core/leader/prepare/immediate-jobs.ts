@@ -127,12 +127,14 @@ export function urgentPolicy(own: ResolvedPolicy, brokenPercent: number): Resolv
   if (/^policy:(strong|eventual)@/.test(last.chart)) return last
   const budget = last.options.failureBudget
   const budgetPercent = typeof budget === 'string' ? Number.parseInt(budget, 10) || 0 : 0
-  const tolerated = Math.min(99, budgetPercent + brokenPercent)
   const timeouts = URGENT_TIMEOUTS.flatMap(option => {
     const value = longest(own, option)
     return value === undefined ? [] : [[option, value] as const]
   })
-  return eventualPolicy({ quorum: `${100 - tolerated}%`, ...Object.fromEntries(timeouts) })
+  const tolerating = (percent: number): ResolvedPolicy =>
+    eventualPolicy({ quorum: `${100 - Math.min(99, percent)}%`, ...Object.fromEntries(timeouts) })
+  // Nodes break and recover during an incident. That must not invalidate a confirmed plan.
+  return { ...tolerating(budgetPercent + brokenPercent), digest: tolerating(budgetPercent).digest }
 }
 
 /** Returns the `settleMs` field of a job that restores content in these groups. */

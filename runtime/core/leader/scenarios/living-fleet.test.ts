@@ -405,3 +405,13 @@ test('a deploy that removes the only hung mailer does not end the bake', async t
   await fleet.join()
   t.is(await fleet.finish(LONG_MS), 'rolled-back')
 })
+
+test('an urgent plan stays valid when a node breaks after it was confirmed', async t => {
+  const { fleet: healthy } = await start(t, 3)
+  await healthy.write('/living', { urgent: true })
+  const { digest: planDigest } = healthy.core.job(healthy.rollout.job).plan ?? t.fail()
+  const { fleet, host } = await start(t, 3)
+  host.setHealth(false)
+  await fleet.write('/living', { urgent: true, planDigest })
+  t.is(await fleet.finish(0), 'committed')
+})
