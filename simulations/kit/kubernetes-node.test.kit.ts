@@ -15,7 +15,8 @@ const PROGRAMS = 'kubelet kube-scheduler kube-proxy coredns containerd ctr runc 
 )
 const FILES = ['/bin/busybox', '/usr/lib/cni/bridge']
 const START_TIMEOUT_MS = 300_000
-const VOLUMES = 8
+/** A volume is never reused, so this must cover the claims of all tests on one node. */
+const VOLUMES = 32
 const { address, pods, services } = NODE_NETWORK
 
 export interface KubernetesNode {
@@ -36,7 +37,7 @@ export function missingForKubernetesNode(): string | undefined {
   return `The tests with pods need ${missing.join(', ')}: docs/CONTRIBUTING.md explains how to install them.`
 }
 
-/** Resolves when a pod has reached a Service by name. The node has the image `busybox:1.37` and eight volumes. */
+/** Resolves when a pod has reached a Service by name. The node has the image `busybox:1.37` and local volumes. */
 export async function startKubernetesNode(t: TeardownContext): Promise<KubernetesNode> {
   const folder = tempDir(t)
   const [enter, ...prefix] = await isolateNode(t, folder)
