@@ -129,3 +129,16 @@ testWithDocker('a folder at another target replaces a dropped one only in a new 
   await deploy({ services: { db: { ...mounting('./pg:/pg', './cache:/cache'), image } } }, {}, FAILED)
   t.true((await now()).reason.includes('x-konta: { leave: [./db] }'))
 })
+
+testWithDocker('a service that borrows its VOLUME may drop an unrelated mount', async t => {
+  const { name, deploy, inside } = oneApp(t)
+  const image = imageWith(t, `${name}-database`, 'VOLUME /data')
+  const release = (...mounts: string[]) => ({
+    services: { db: mounting('data:/data'), backup: { ...mounting(...mounts), image, volumes_from: ['db'] } },
+    volumes: { data: {} },
+  })
+  await deploy(release('./log:/log'))
+  inside('backup', 'echo orders > /data/table; echo done > /log/backup')
+  await deploy(release())
+  t.is(inside('backup', 'cat /data/table'), 'orders')
+})

@@ -415,3 +415,16 @@ test('an urgent plan stays valid when a node breaks after it was confirmed', asy
   await fleet.write('/living', { urgent: true, planDigest })
   t.is(await fleet.finish(0), 'committed')
 })
+
+test('in a group without processes, one full disk lowers an urgent quorum by one node', async t => {
+  const { fleet, host } = await start(t, 4, {})
+  for (const one of fleet.hosts) one.stop()
+  await fleet.run(2 * LONG_MS)
+  host.agent.holding = true
+  // An agent notices a full disk when it stores a candidate.
+  await fleet.write()
+  t.is(await fleet.finish(LONG_MS), 'committed')
+  await fleet.run(MINUTE_MS)
+  await fleet.write('/living', { urgent: true })
+  t.is(fleet.core.job(fleet.rollout.job).plan?.groups[0]?.policy.options.quorum, '75%')
+})
