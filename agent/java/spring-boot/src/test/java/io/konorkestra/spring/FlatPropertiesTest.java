@@ -3,7 +3,9 @@ package io.konorkestra.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -82,6 +84,16 @@ class FlatPropertiesTest {
     assertEquals(7, ofGroup("app: { rate_limit: 7 }").getProperty("app[rate_limit]"));
     assertEquals(Map.of("/api/**", "open", "a.b", "c"), bind(ofGroup("app: { /api/**: open, a.b: c }"), String.class));
     assertEquals(Map.of("eu.example", new Host(3)), bind(ofGroup("app: { eu.example: { max_size: 3 } }"), Host.class));
+  }
+
+  @Test
+  void keepsMapKeysWithDotsWhateverTheValueType() {
+    assertEquals(
+        Map.of("api.example.com", Duration.ofSeconds(5), "local", Duration.ofSeconds(1)),
+        bind(ofGroup("app: { api.example.com: 5s, local: 1s }"), Duration.class));
+    assertEquals(Map.of("eu.example", URI.create("/eu")), bind(ofGroup("app: { eu.example: /eu }"), URI.class));
+    assertEquals(
+        Map.of("bootstrap.servers", "k", "bootstrap", Map.of("servers", "k")), bind(ofGroup("app: { bootstrap.servers: k }"), Object.class));
   }
 
   @Test
