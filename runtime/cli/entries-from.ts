@@ -15,7 +15,7 @@ import { readDocuments } from '../core/manifest/read-documents.ts'
 import { KINDS } from '../kinds.ts'
 import { isWithin } from '../platform/sources/disk/is-within.ts'
 import { listFolder, readFolderFile } from './folder-files.ts'
-import { readImport } from './formats/read-import.ts'
+import { readImport, type WarningListener } from './formats/read-import.ts'
 import type { Values } from './formats/read-values.ts'
 import { ManifestFolders } from './manifest-folders.ts'
 import { readText } from './text-file.ts'
@@ -51,7 +51,7 @@ const WRITTEN_KINDS: readonly DocumentKind[] = KINDS.map((kind: DocumentKind): D
 export async function withEntriesFrom(
   found: readonly ManifestSource[],
   named: readonly string[],
-  note: (text: string) => void,
+  note: WarningListener,
 ): Promise<readonly ExpandedSource[]> {
   const reader = new EntriesReader(new ManifestFolders(named), note)
   const expanded = new Map<ManifestSource, ExpandedSource>()
@@ -99,11 +99,11 @@ function sourcesOf({ value }: ReadDocument): readonly EntriesSource[] | undefine
 /** Reads the files of one command, within one size limit. */
 class EntriesReader {
   readonly #folders: ManifestFolders
-  readonly #note: (text: string) => void
+  readonly #note: WarningListener
   readonly #read = new Set<string>()
   #sizeBytes = 0
 
-  constructor(folders: ManifestFolders, note: (text: string) => void) {
+  constructor(folders: ManifestFolders, note: WarningListener) {
     this.#folders = folders
     this.#note = note
   }
@@ -156,7 +156,7 @@ class EntriesReader {
     const file = this.#resolveAllowedFile(manifest, source.file ?? source.import ?? '')
     if (source.file !== undefined) return { [source.key ?? basename(file)]: readText(file, 'the value') }
     const { as, string: asText = false, expand: isExpanded = false, nested, comments } = source
-    const note = (text: string): void => this.#note(`${file}: ${withFieldNames(text)}`)
+    const note: WarningListener = (text, level) => this.#note(`${file}: ${withFieldNames(text)}`, level)
     const [set, other] = await readImport(file, { as, asText, isExpanded, nested, comments, note })
     if (set !== undefined && other === undefined) return set.values
     throw unreadableError(`${file} has the keys of several ConfigSets: split it into one file for each`)

@@ -11,6 +11,7 @@ import type { ManifestSource } from '../core/manifest/manifest-document.ts'
 import type { Body } from './client/client.ts'
 import type { CliIo } from './cli-io.ts'
 import type { ExpandedSource } from './entries-from.ts'
+import type { WarningListener } from './formats/read-import.ts'
 import { reachesOutOfRepository, repositoryGuard } from './manifest-folders.ts'
 import type { ManifestFlags } from './manifest-options.ts'
 import { readText, decodeFileText } from './text-file.ts'
@@ -41,7 +42,7 @@ const OUR_VERSION = /(^\W{0,3}(?<![ \t#])apiVersion'?|"apiVersion")\s*:\s*["']?k
 interface LoadOptions {
   /** Missing manifests cause deletions, so an empty file, an empty subdirectory or a broken link is an error. */
   readonly isPruning?: boolean
-  readonly note?: (text: string) => void
+  readonly note?: WarningListener
 }
 
 interface Search {

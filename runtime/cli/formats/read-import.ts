@@ -22,7 +22,11 @@ const STORE_READERS: ReadonlyMap<string, StoreReader> = new Map([
 
 export const IMPORT_FORMATS: readonly string[] = [...FILE_FORMATS, ...STORE_READERS.keys()]
 
+/** Receives a warning. An advisory one concerns input that may be correct, so `validate --strict` passes with it. */
+export type WarningListener = (text: string, level?: 'advisory') => void
+
 export interface ImportReading extends ReadingOptions {
+  readonly note?: WarningListener
   /** One of `IMPORT_FORMATS`. By default, the file name indicates the format. */
   readonly as?: string | undefined
 }
@@ -32,7 +36,7 @@ export async function readImport(file: string, options: ImportReading): Promise<
   const found = await readSets(file, options)
   const isDotted = options.nested === 'dots'
   const sets = isDotted ? [{ below: '', values: dottedValues(found) }] : found
-  for (const warning of meaningWarnings(sets, isDotted)) options.note?.(warning)
+  for (const warning of meaningWarnings(sets, isDotted)) options.note?.(warning, 'advisory')
   return sets
 }
 

@@ -56,6 +56,25 @@ test('a missing resource and a plain secret are warnings, and errors with --stri
   await t.throwsAsync(validateManifests([root], true), { code: 'KONOR_MANIFEST_INVALID' })
 })
 
+test('--strict passes with warnings about imported keys that may be correct', async t => {
+  const root = directoryWith(t, {
+    'a.properties': 'spring.profiles.active=prod\nhosts[0]=a\npages[404]=x\n',
+    'a.yaml': manifests('ConfigSet /shop { entriesFrom: [{ import: a.properties }] }'),
+  })
+  const warnings = (await validateManifests([root], true)).warnings.join('\n')
+  t.regex(warnings, /a\.properties: .*imported as separate keys/)
+  t.regex(warnings, /a\.properties: .*has no effect through the Spring Boot starter/)
+})
+
+test('--strict fails on a file that a folder skips', async t => {
+  const root = directoryWith(t, {
+    'conf/site': 'a',
+    'conf/site~': 'b',
+    'a.yaml': manifests('ConfigSet /shop { entriesFrom: [{ folder: conf }] }'),
+  })
+  await t.throwsAsync(validateManifests([root], true), { message: /site~/ })
+})
+
 test('validate rejects a cycle of policies', async t => {
   const text = manifests('Policy a { uses: constrained, with: { every: 1m, then: a } }')
   await t.throwsAsync(validateManifests([directoryWith(t, { 'a.yaml': text })], false), {

@@ -6,6 +6,7 @@ import type { ReadDocument } from '../../core/manifest/read-document.ts'
 import { readDocuments } from '../../core/manifest/read-documents.ts'
 import { KINDS } from '../../kinds.ts'
 import type { ExpandedSource } from '../entries-from.ts'
+import type { WarningListener } from '../formats/read-import.ts'
 import { loadManifests, withOffers } from '../manifest-files.ts'
 import { type Finding, collectFindings } from './document-findings.ts'
 
@@ -18,7 +19,8 @@ export interface Validation {
 /** Runs every check that needs no central on the manifests that `-f` names. Throws `KONOR_MANIFEST_INVALID`. */
 export async function validateManifests(named: readonly string[], isStrict: boolean): Promise<Validation> {
   const notes: string[] = []
-  const note = (text: string): void => void notes.push(text)
+  const advisories: string[] = []
+  const note: WarningListener = (text, level) => void (level === 'advisory' ? advisories : notes).push(text)
   const loaded = await loadManifests(named, { note })
   const documents = parseManifests(await withOffers(loaded, named, note), KINDS)
   const warnings = refuseInvalid(loaded, documents, await collectFindings(documents), isStrict)
@@ -26,7 +28,7 @@ export async function validateManifests(named: readonly string[], isStrict: bool
     throw new KonorError('KONOR_MANIFEST_INVALID', `Nothing was changed: ${notes[0]}`, {
       errors: notes.map((message): ErrorDetail => ({ message })),
     })
-  return { resources: documents.map(addressOfDocument), warnings: [...notes, ...warnings] }
+  return { resources: documents.map(addressOfDocument), warnings: [...notes, ...advisories, ...warnings] }
 }
 
 /** Throws `KONOR_MANIFEST_INVALID` for the errors among the findings, and returns the warnings. */
