@@ -4,7 +4,7 @@ import { isLive } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import type { JoinMessage, MemberAddress, Sender, WelcomeMessage } from './messages.ts'
 import { sendRecordToSubject, sendDatagram } from './send.ts'
-import { recordsIn, importRecords } from './synchronise.ts'
+import { importRecords, shareableRecords } from './synchronise.ts'
 
 /** Maximum seeds contacted. More than a few add nothing. */
 export const SEEDS_MAX = 16
@@ -25,7 +25,7 @@ export function contactSeeds(state: MemberState): void {
   for (const seed of seeds) sendDatagram(state, seed, message)
 }
 
-/** Sends the full membership to a new or returning member, on a stream to the address in its own record. */
+/** Sends the live members to a new or returning member, on a stream to the address in its own record. */
 export function answerJoin(state: MemberState, from: Sender, { record }: JoinMessage): void {
   if (record.id !== from.id || record.state !== 'alive') return
   applyUpdate(state, record, 'subject')
@@ -35,7 +35,7 @@ export function answerJoin(state: MemberState, from: Sender, { record }: JoinMes
   if (joined === undefined || !isLive(joined)) return
   const quietMs = WELCOME_QUIET_PERIODS * state.config.probeIntervalMs
   if (!state.notices.mayRepeat(`welcome/${from.id}`, state.nowMs, quietMs)) return
-  const records = recordsIn(state)
+  const records = shareableRecords(state, isLive)
   state.outputs.push({ kind: 'stream', to: joined.address, message: { kind: 'welcome', records } })
 }
 

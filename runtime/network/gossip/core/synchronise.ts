@@ -9,7 +9,7 @@ import {
   type SyncMessage,
   type Update,
 } from './messages.ts'
-import { bucketOf, isLive } from './member-record.ts'
+import { bucketOf, isLive, type MemberRecord } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import { pickMembers, sendDatagram } from './send.ts'
 import { digestIntervalMs } from './config.ts'
@@ -87,11 +87,20 @@ export function applySync(state: MemberState, from: Sender, sync: SyncMessage): 
 }
 
 /** Merges another member's records. A few new ones are gossiped, but many spread only by view comparison. */
-export function importRecords(state: MemberState, records: readonly Update[]): void {
+export function importRecords(state: MemberState, received: readonly Update[]): void {
+  const records = received.filter(update => !isUnknownTombstone(state, update))
   state.isImportingView =
     records.filter(({ id }) => state.table.get(id)?.joined !== true).length > BULK_THRESHOLD
   for (const update of records) applyUpdate(state, update, 'sync')
   state.isImportingView = false
+}
+
+/**
+ * A record has no age, so each import would restart the retention of such a tombstone. Views converge without it,
+ * because digests cover only live members. A member is in its own table, so it still refutes its own tombstone.
+ */
+function isUnknownTombstone({ table }: MemberState, { id, state }: Update): boolean {
+  return (state === 'left' || state === 'dead') && table.get(id) === undefined
 }
 
 /** Schedules an early view comparison after many members joined at once. */
@@ -104,13 +113,21 @@ export function scheduleSyncAfterBulkJoin(state: MemberState): void {
   schedule.digestAtMs = Math.min(schedule.digestAtMs, wantedMs)
 }
 
-/** Returns the shareable records of some buckets, or of all. */
-export function recordsIn(state: MemberState, buckets?: readonly number[]): readonly Update[] {
-  const wanted = buckets === undefined ? undefined : new Set(buckets)
+/** Returns the records of some buckets. They include tombstones, because the peer may have missed a departure. */
+function recordsIn(state: MemberState, buckets: readonly number[]): readonly Update[] {
+  const wanted = new Set(buckets)
+  return shareableRecords(state, ({ id }) => wanted.has(bucketOf(id)))
+}
+
+/** Returns the wanted records that may be shared, up to the limit of one message. */
+export function shareableRecords(
+  state: MemberState,
+  isWanted: (record: MemberRecord) => boolean,
+): readonly Update[] {
   const records: Update[] = []
   for (const record of state.table.records()) {
     if (records.length >= SYNC_RECORDS_MAX) break
-    if (wanted !== undefined && !wanted.has(bucketOf(record.id))) continue
+    if (!isWanted(record)) continue
     const update = shareableUpdateOf(state, record)
     if (update !== undefined) records.push(update)
   }
