@@ -1,5 +1,5 @@
 import { OUTPUTS_ACTION, SEAL_ACTION, WITHDRAW_ACTION } from '../core/leader/commands/declare-body.ts'
-import { documentAt } from '../core/leader/prepare/edited-set.ts'
+import { documentAt } from '../core/leader/prepare/versions/edited-set.ts'
 import { checkDeclaration, DOCUMENT_RULES } from './access-rules.ts'
 import { placeOrder } from './deployments/commands.ts'
 import { ordersOf, refuseEditedOutputs, withOutputsKept } from './deployments/orders.ts'

@@ -80,7 +80,7 @@ export const BOUNDARY_BUGS: readonly PlantedBug[] = [
     name: 'a busy key is replaced once more',
     consequence: 'a key that keeps changing arrives late',
     guarantee: 17,
-    file: 'runtime/core/leader/prepare/busy-keys',
+    file: 'runtime/core/leader/prepare/versions/busy-keys',
     before: 'streak.count < REPLACEMENTS_MAX',
     after: 'streak.count <= REPLACEMENTS_MAX',
     detectedBy,

@@ -1,8 +1,8 @@
 import test from 'ava'
 import { ADMIN } from './core.test.kit.ts'
 import { groupNames, groupText, setLevel, setText, SHARED, startFleet } from './growth.test.kit.ts'
-import { plainJob } from './prepare/job-input.ts'
-import { SET_GROUPS_MAX } from './prepare/job-limits.ts'
+import { plainJob } from './prepare/plan/job-input.ts'
+import { SET_GROUPS_MAX } from './prepare/checks/job-limits.ts'
 
 test('rejects a group above the limit, but a ConfigSet already above it can still change', async t => {
   t.timeout(600_000)

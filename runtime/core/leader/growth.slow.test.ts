@@ -1,6 +1,6 @@
 import test from 'ava'
 import { jobView } from '../../server/central/reads/job-view.ts'
-import { prepareConfigUndo } from './prepare/config-undo.ts'
+import { prepareConfigUndo } from './prepare/undo/config-undo.ts'
 import { jobAddress } from '../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { encodeState } from '../kernel/state-codec.ts'
@@ -17,7 +17,7 @@ import {
 } from './growth.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
 import { prepareDeleteSet } from './prepare/prepare-delete.ts'
-import { SET_BUNDLES_BYTES_MAX, SET_PLAN_BYTES_MAX } from './prepare/job-limits.ts'
+import { SET_BUNDLES_BYTES_MAX, SET_PLAN_BYTES_MAX } from './prepare/checks/job-limits.ts'
 import { RESULTS_WAITING_MAX } from './step-runner.ts'
 import { REGISTRY } from '../../modules.ts'
 

@@ -1,7 +1,7 @@
 import test from 'ava'
 import { groupAddress } from '../../../actors/domain/addresses.ts'
 import { encodeState } from '../kernel/state-codec.ts'
-import { jobDeliveringHead } from './prepare/baseline.ts'
+import { jobDeliveringHead } from './prepare/versions/baseline.ts'
 import { ADMIN, declare, TestCore } from './core.test.kit.ts'
 import { openKernel } from './open-kernel.ts'
 import { mapInBlob } from '../manifest/canonical-entries.ts'

@@ -3,7 +3,7 @@ import type { RequestNotification } from '../../../actors/request-notification/s
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { ADMIN, TestCore } from '../../core/leader/core.test.kit.ts'
-import { plainJob } from '../../core/leader/prepare/job-input.ts'
+import { plainJob } from '../../core/leader/prepare/plan/job-input.ts'
 import { webhookId, findWebhook } from '../../core/governance/webhooks.ts'
 import type { Effect } from '../../core/kernel/kernel-state.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'

@@ -28,7 +28,7 @@ import {
   declaredSet,
   documentContent,
   documentDigest,
-} from '../../core/leader/prepare/documents-to-changes.ts'
+} from '../../core/leader/prepare/versions/documents-to-changes.ts'
 import { acceptedValues, rejectInvalidValues, withDefaults } from '../offers/form-values.ts'
 import { groupNamed, declaredDocument } from '../../core/leader/state-queries.ts'
 import { withReferencesChecked } from './references.ts'

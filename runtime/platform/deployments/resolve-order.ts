@@ -20,7 +20,7 @@ import {
 import type { Entries } from '../../core/manifest/manifest-document.ts'
 import { isSealed, SEALED_KEY, type SealedValue } from '../../lib/sealing/sealed-value.ts'
 import { currentOutputsDigest, isOutdated } from './dependencies.ts'
-import { declaredSet } from '../../core/leader/prepare/documents-to-changes.ts'
+import { declaredSet } from '../../core/leader/prepare/versions/documents-to-changes.ts'
 import { acceptedValues, rejectInvalidValues } from '../offers/form-values.ts'
 import { type OfferContent, decodeOffer } from './orders.ts'
 import { noSuchOutput } from './references.ts'

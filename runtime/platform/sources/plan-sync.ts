@@ -2,7 +2,7 @@ import { type Address, addressNamed, pathAfterKind } from '../../../actors/domai
 import type { SourceProblem } from '../../core/contract/source-views.ts'
 import { type OwnedDocument, owningSource, syncStateOf } from '../../core/governance/sync-state.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { isDeclared } from '../../core/leader/prepare/documents-to-changes.ts'
+import { isDeclared } from '../../core/leader/prepare/versions/documents-to-changes.ts'
 import { addressOfDocument, type ManifestDocument } from '../../core/manifest/manifest-document.ts'
 import { type BadFile, type CheckedFiles, type GoodFile, problemAt } from './check-files.ts'
 import { namespacesOf } from '../../core/governance/namespaces.ts'

@@ -10,7 +10,7 @@ import {
   documentDigest,
   sealPlainDocument,
   isDeclared,
-} from '../../core/leader/prepare/documents-to-changes.ts'
+} from '../../core/leader/prepare/versions/documents-to-changes.ts'
 import { inputOf, declarationOf } from '../../core/leader/input-of.ts'
 import { prepareApply } from '../../core/leader/prepare/prepare-apply.ts'
 import { type DocumentChange, versionOf } from '../../core/leader/commands/declare-body.ts'

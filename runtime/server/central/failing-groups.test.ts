@@ -1,7 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { groupAddress, jobAddress } from '../../../actors/domain/addresses.ts'
 import type { ProcessReport } from '../../../actors/domain/report.ts'
-import { prepareUndo } from '../../core/leader/prepare/prepare-undo.ts'
+import { prepareUndo } from '../../core/leader/prepare/undo/prepare-undo.ts'
 import { groupNamed } from '../../core/leader/state-queries.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { startAnalytics } from './analytics.test.kit.ts'

@@ -2,7 +2,7 @@ import test from 'ava'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { WIDE_PLAN_GROUPS } from '../../../../actors/job/context.ts'
 import { resolvePolicy } from '../../../../policies/resolve-policy.ts'
-import { urgentPolicy } from '../prepare/immediate-jobs.ts'
+import { urgentPolicy } from '../prepare/plan/immediate-jobs.ts'
 import { packPlan, unpackPlan } from './declare-body.ts'
 
 test("a packed urgent plan keeps each group's quorum", t => {

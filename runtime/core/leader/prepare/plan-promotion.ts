@@ -31,8 +31,8 @@ import { mergedValue, sameValue } from '../../planner/resolve-bundle.ts'
 import { hasOtherKeys, keyOfName, withPromotedPart } from './promoted-value.ts'
 import { completingGroups } from '../../governance/merged-values.ts'
 import { groupsLayering } from '../state-queries.ts'
-import { editedSet } from './edited-set.ts'
-import { declaredSet } from './documents-to-changes.ts'
+import { editedSet } from './versions/edited-set.ts'
+import { declaredSet } from './versions/documents-to-changes.ts'
 import { versionText } from '../../../lib/text/version-text.ts'
 
 export interface PromotionPlan {

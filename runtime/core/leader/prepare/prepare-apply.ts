@@ -6,13 +6,13 @@ import { firstHiddenSet, readerOf } from '../../governance/reader.ts'
 import type { SealEntriesOptions } from '../../governance/seal-entries.ts'
 import type { Entries, ManifestDocument } from '../../manifest/manifest-document.ts'
 import type { Compiled } from '../../planner/planning.ts'
-import { addedReferences, refuseHidden } from './added-references.ts'
-import { baselineOf, groupsToRetry } from './baseline.ts'
-import { pauseWarnings } from './paused-values.ts'
-import { restOfCorrectedJobs } from './corrected-jobs.ts'
-import { queueWarnings } from './busy-keys.ts'
-import { declaredPolicies } from './compile-job.ts'
-import { intentOf, planJob, type JobIntent, type PlannedJob } from './plan-job.ts'
+import { addedReferences, refuseHidden } from './checks/added-references.ts'
+import { baselineOf, groupsToRetry } from './versions/baseline.ts'
+import { pauseWarnings } from './delivery/paused-values.ts'
+import { restOfCorrectedJobs } from './plan/corrected-jobs.ts'
+import { queueWarnings } from './versions/busy-keys.ts'
+import { declaredPolicies } from './plan/compile-job.ts'
+import { intentOf, planJob, type JobIntent, type PlannedJob } from './plan/plan-job.ts'
 import {
   declaredGroups,
   declaredSet,
@@ -21,8 +21,8 @@ import {
   offerBlobs,
   plannedDocuments,
   sealedDocuments,
-} from './documents-to-changes.ts'
-import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './edited-set.ts'
+} from './versions/documents-to-changes.ts'
+import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './versions/edited-set.ts'
 import { adoptedGroups } from '../own-history.ts'
 import {
   type AddedReference,
@@ -35,21 +35,25 @@ import {
 import { authorizeCommand } from '../commands/authorize.ts'
 import { refuseFailedChecks } from '../../manifest/deferred-checks.ts'
 import type { Preparation, Prepared, PreparedOrder, JobRequest } from '../preparation.ts'
-import { gateWarnings, refuseDependentUrgency } from './gate.ts'
-import { refuseBadOrder } from './group-order.ts'
-import { refuseChangedSpec } from './declared-spec.ts'
-import { prunedManifests, prunedSets, refuseEditedPrune } from './pruned-sets.ts'
+import { gateWarnings, refuseDependentUrgency } from './checks/gate.ts'
+import { refuseBadOrder } from './delivery/group-order.ts'
+import { refuseChangedSpec } from './versions/declared-spec.ts'
+import { prunedManifests, prunedSets, refuseEditedPrune } from './manifests/pruned-sets.ts'
 import { declareInput } from '../input-of.ts'
-import { validateValues } from './validate-values.ts'
+import { validateValues } from './checks/validate-values.ts'
 import { runAtOnce, type Sliced } from '../../kernel/slices.ts'
-import { refuseInvalidFlags } from './refuse-invalid-flags.ts'
-import { recordEarlierSpecs } from './earlier-specs.ts'
-import { weakerPolicyWarnings } from './weaker-policies.ts'
-import { refuseTooManyWaves, unmatchedWaveWarnings, untestedOverrideWarnings } from './preview-waves.ts'
-import { jobOf, prepareDenied } from './job-input.ts'
-import { type NewVersions, newVersions, pathsToRedeclare, refuseChangedVersion } from './new-versions.ts'
+import { refuseInvalidFlags } from './checks/refuse-invalid-flags.ts'
+import { recordEarlierSpecs } from './versions/earlier-specs.ts'
+import { weakerPolicyWarnings } from './checks/weaker-policies.ts'
+import {
+  refuseTooManyWaves,
+  unmatchedWaveWarnings,
+  untestedOverrideWarnings,
+} from './delivery/preview-waves.ts'
+import { jobOf, prepareDenied } from './plan/job-input.ts'
+import { type NewVersions, newVersions, pathsToRedeclare, refuseChangedVersion } from './plan/new-versions.ts'
 import { canonicalForm } from '../../manifest/canonical-entries.ts'
-import { type PathEntries, recordChanges, recordSealedLike } from './manifest-records.ts'
+import { type PathEntries, recordChanges, recordSealedLike } from './manifests/manifest-records.ts'
 import {
   manifestsAmong,
   mergeManifests,
@@ -59,7 +63,7 @@ import {
   refuseUnrecorded,
   submittedEntries,
   withKeptEdits,
-} from './merge-edits.ts'
+} from './manifests/merge-edits.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {

@@ -3,15 +3,15 @@
 import { addressNamed } from '../../../../actors/domain/address.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { firstHiddenSet } from '../../governance/reader.ts'
-import { headOf } from './compile-job.ts'
-import { intentOf, planJob } from './plan-job.ts'
-import { documentAt } from './edited-set.ts'
+import { headOf } from './plan/compile-job.ts'
+import { intentOf, planJob } from './plan/plan-job.ts'
+import { documentAt } from './versions/edited-set.ts'
 import type { Preparation, Prepared, JobRequest } from '../preparation.ts'
 import { declareInput } from '../input-of.ts'
 import { runAtOnce } from '../../kernel/slices.ts'
 import { declaredDocument } from '../state-queries.ts'
-import { jobOf, plainJob, prepareDenied } from './job-input.ts'
-import { versionConflictError } from './new-versions.ts'
+import { jobOf, plainJob, prepareDenied } from './plan/job-input.ts'
+import { versionConflictError } from './plan/new-versions.ts'
 
 /**
  * Deletes a path by writing a tombstone. With `force`, it also deletes a path that groups use, and the deletion rolls

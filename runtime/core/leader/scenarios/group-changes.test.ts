@@ -1,6 +1,6 @@
 import test from 'ava'
 import { ADMIN, declare, TestCore } from '../core.test.kit.ts'
-import { plainJob } from '../prepare/job-input.ts'
+import { plainJob } from '../prepare/plan/job-input.ts'
 
 /** Starts group web on /a and group web2 on /b, each with a node that applied the first revision. */
 async function neighbours(): Promise<TestCore> {

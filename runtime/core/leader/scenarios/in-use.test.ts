@@ -2,7 +2,7 @@ import test from 'ava'
 import { addressNamed } from '../../../../actors/domain/address.ts'
 import { isInState } from '../../kernel/actor-record.ts'
 import { ADMIN, declare, TestCore } from '../core.test.kit.ts'
-import { plainJob } from '../prepare/job-input.ts'
+import { plainJob } from '../prepare/plan/job-input.ts'
 import { prepareDeleteDocument, prepareDeleteSet } from '../prepare/prepare-delete.ts'
 
 test('deleting a resource that processes still use requires force', async t => {

@@ -15,7 +15,7 @@ import { encodeCanonical } from '../../../../actors/domain/canonical/encode-cano
 import { countChanges, diagnosticText } from '../../../../actors/domain/engine-plan.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { EnginePreview } from '../../../core/contract/deployment-views.ts'
-import { declaredSet } from '../../../core/leader/prepare/documents-to-changes.ts'
+import { declaredSet } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed, groupsLayering } from '../../../core/leader/state-queries.ts'
 import type { OfferContent } from '../orders.ts'

@@ -6,7 +6,7 @@ import type { DeclaredPolicy } from '../../../../policies/resolve-policy.ts'
 import { statechartNameOf } from '../../../../policies/vocabulary/policy-definition.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { type ManifestDocument, plainDocumentsOfKind } from '../../../core/manifest/manifest-document.ts'
-import { policyNamed } from '../../../core/leader/prepare/policy-named.ts'
+import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.ts'
 import { isRepeating } from '../../../../actors/domain/cohort.ts'
 
 /**

@@ -3,7 +3,7 @@ import { groupAddress, subscriptionAddress } from '../../../../actors/domain/add
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { inputOf } from '../../../core/leader/input-of.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import { plainJob } from '../../../core/leader/prepare/job-input.ts'
+import { plainJob } from '../../../core/leader/prepare/plan/job-input.ts'
 import {
   type AdoptBody,
   isFromLostHistory,

@@ -11,7 +11,7 @@ import type {
   RunningView,
 } from '../../../core/contract/views.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
-import { groupsBehindHead, runningGroups } from '../../../core/leader/prepare/baseline.ts'
+import { groupsBehindHead, runningGroups } from '../../../core/leader/prepare/versions/baseline.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { sameValue } from '../../../core/planner/resolve-bundle.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'
@@ -29,7 +29,7 @@ import { violationWarnings, type SchemaReading, valueWarnings, type Warnings } f
 import { versionEffectsOf } from './overridden-versions.ts'
 import { requestField } from './published-request.ts'
 import { plusField } from '../../../core/leader/committed-values.ts'
-import { keysEditedSince } from '../../../core/leader/prepare/manifest-records.ts'
+import { keysEditedSince } from '../../../core/leader/prepare/manifests/manifest-records.ts'
 
 /** Maximum versions per page of changes. The entries of each version must be read. */
 const CHANGES_PAGE_MAX = 20

@@ -4,7 +4,12 @@ import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { ControlReads } from '../../../core/contract/reads.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { whyTokenInvalid } from '../../../core/leader/commands/token-validity.ts'
-import { blockerAt, deniedJobActions, mayUndo, stepBlockers } from '../../../core/leader/prepare/blockers.ts'
+import {
+  blockerAt,
+  deniedJobActions,
+  mayUndo,
+  stepBlockers,
+} from '../../../core/leader/prepare/checks/blockers.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { ResetView, TokenView } from '../../../core/contract/views.ts'
 import { readerOf } from '../../../core/governance/reader.ts'

@@ -14,7 +14,7 @@ import {
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { activeStates, awaitsPromotion, awaitsRefill } from '../../../core/leader/awaits-user.ts'
 import { waitsOf } from '../../../core/leader/commands/waits.ts'
-import { undoOf } from '../../../core/leader/prepare/prepare-undo.ts'
+import { undoOf } from '../../../core/leader/prepare/undo/prepare-undo.ts'
 import { isWaitPaused } from '../../../core/leader/stalled-waits.ts'
 import { lastChange } from '../../../core/leader/suspected-change.ts'
 import { frozenJob } from './explain-rollout-wait.ts'

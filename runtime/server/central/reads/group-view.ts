@@ -24,7 +24,7 @@ import { revisionCause, rolloutView, type TimeReference } from './rollout-view.t
 import { stateText } from './lookup.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import { specOfLayers } from '../../../../actors/domain/layering.ts'
-import { specDigestOf } from '../../../core/leader/prepare/declared-spec.ts'
+import { specDigestOf } from '../../../core/leader/prepare/versions/declared-spec.ts'
 import { waitView } from './wait-view.ts'
 import { FOLD_VERSION } from '../../../../actors/domain/fold-version.ts'
 import { storedText } from '../../../../actors/domain/stored-text.ts'

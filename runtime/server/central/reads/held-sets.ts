@@ -7,7 +7,7 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { plusField } from '../../../core/leader/committed-values.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
-import { heldPaths, jobDeliveringHead } from '../../../core/leader/prepare/baseline.ts'
+import { heldPaths, jobDeliveringHead } from '../../../core/leader/prepare/versions/baseline.ts'
 
 /** Computed on read, so that it never contradicts the heads. */
 export function heldSets(view: StateView, group: GroupContext): readonly HeldView[] {

@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava'
 import { ADMIN } from '../../../core/leader/core.test.kit.ts'
 import { loopingPolicy } from '../../../core/leader/scenarios/looping-policy.test.kit.ts'
 import { gradualWith, TestFleet } from '../../../core/leader/scenarios/lost-nodes.test.kit.ts'
-import { previewWaves, unmatchedWaveWarnings } from '../../../core/leader/prepare/preview-waves.ts'
+import { previewWaves, unmatchedWaveWarnings } from '../../../core/leader/prepare/delivery/preview-waves.ts'
 import { rolloutView } from './rollout-view.ts'
 
 const REPLICAS = { where: { role: 'replica' }, step: 1 }

@@ -1,9 +1,9 @@
 import { addressNamed } from '../../../../actors/domain/address.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
 import type { ControlWrites, EntryChange, ImportedEntries } from '../../../core/contract/writes.ts'
-import { declaredGroups } from '../../../core/leader/prepare/documents-to-changes.ts'
+import { declaredGroups } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
-import { plainJob } from '../../../core/leader/prepare/job-input.ts'
+import { plainJob } from '../../../core/leader/prepare/plan/job-input.ts'
 import { prepareDeleteDocument, prepareDeleteSet } from '../../../core/leader/prepare/prepare-delete.ts'
 import {
   type PreparedApply,
@@ -20,7 +20,7 @@ import { checkDocuments } from '../../../core/model-checker/check-documents.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { refuseInvalidEntries, refuseInUse } from './refusals.ts'
 import { yieldToEventLoop, policiesAmong, policyWarnings, refuseRefuted } from './refuse-refuted.ts'
-import { prepareConfigUndo } from '../../../core/leader/prepare/config-undo.ts'
+import { prepareConfigUndo } from '../../../core/leader/prepare/undo/config-undo.ts'
 import {
   remainingPlainSecrets,
   rulesChanged,
@@ -34,7 +34,7 @@ import { type CheckSources, previewingCaller, previewJob, previewWrites } from '
 import { withAttachedFiles } from './parse-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/prepare/edited-set.ts'
+import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/prepare/versions/edited-set.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import { baseWarnings } from './base-warnings.ts'

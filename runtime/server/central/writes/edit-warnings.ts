@@ -11,7 +11,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { groupLabel, keysText } from '../../../core/leader/committed-values.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
-import type { Merge, Merges } from '../../../core/leader/prepare/merge-edits.ts'
+import type { Merge, Merges } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 
 const WARNINGS_MAX = 50
 

@@ -4,7 +4,7 @@ import type { ApplyOptions } from '../../../core/contract/writes.ts'
 import { ADMIN } from '../../../core/leader/core.test.kit.ts'
 import { declarationOf, inputOf } from '../../../core/leader/input-of.ts'
 import { Pipeline } from '../../../core/leader/pipeline.test.kit.ts'
-import { documentAt } from '../../../core/leader/prepare/edited-set.ts'
+import { documentAt } from '../../../core/leader/prepare/versions/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 
 const KEEP = { keepEdits: true }

@@ -18,7 +18,7 @@ import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
 import { undoWarnings } from './undo-warnings.ts'
-import { previewWaves } from '../../../core/leader/prepare/preview-waves.ts'
+import { previewWaves } from '../../../core/leader/prepare/delivery/preview-waves.ts'
 import { unprotectedWarnings } from '../reads/request-coverage.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */

@@ -4,7 +4,7 @@ import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor
 import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import { NeededBlobs } from '../../../core/leader/blobs.ts'
-import { compileJob } from '../../../core/leader/prepare/compile-job.ts'
+import { compileJob } from '../../../core/leader/prepare/plan/compile-job.ts'
 import {
   prepareSetChange,
   declaredGroups,
@@ -12,7 +12,7 @@ import {
   documentChanges,
   plannedDocuments,
   sealedDocuments,
-} from '../../../core/leader/prepare/documents-to-changes.ts'
+} from '../../../core/leader/prepare/versions/documents-to-changes.ts'
 import { BlobsNeeded, type SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed, declaredDocument } from '../../../core/leader/state-queries.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
@@ -35,9 +35,14 @@ import { ownerField } from '../../../core/governance/access.ts'
 import { Evaluations } from '../../../core/leader/evaluations.ts'
 import { evaluateInline } from '../../../core/manifest/evaluation.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
-import { documentAt } from '../../../core/leader/prepare/edited-set.ts'
-import { declaredSpec, groupSpec, policySpec, sorted } from '../../../core/leader/prepare/declared-spec.ts'
-import { weakerPolicyWarnings } from '../../../core/leader/prepare/weaker-policies.ts'
+import { documentAt } from '../../../core/leader/prepare/versions/edited-set.ts'
+import {
+  declaredSpec,
+  groupSpec,
+  policySpec,
+  sorted,
+} from '../../../core/leader/prepare/versions/declared-spec.ts'
+import { weakerPolicyWarnings } from '../../../core/leader/prepare/checks/weaker-policies.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { overridingPaths } from '../../../core/planner/overriding-paths.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'
@@ -49,7 +54,7 @@ import {
   type Merges,
   withheldKeys,
   withKeptEdits,
-} from '../../../core/leader/prepare/merge-edits.ts'
+} from '../../../core/leader/prepare/manifests/merge-edits.ts'
 import { editWarnings } from './edit-warnings.ts'
 
 /**

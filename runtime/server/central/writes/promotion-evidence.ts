@@ -32,7 +32,7 @@ import {
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import { runTimeMsAtWallTime } from '../../../../actors/group/run-time.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
-import { declaredSet } from '../../../core/leader/prepare/documents-to-changes.ts'
+import { declaredSet } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
 import { isFromSourceOrTarget } from '../../../core/leader/prepare/promoted-value.ts'
 import { durationMs } from '../../../../actors/domain/duration.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'

@@ -8,8 +8,8 @@ import type { Caller } from '../../../core/contract/caller.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
-import { headOf } from '../../../core/leader/prepare/compile-job.ts'
-import { editedSet, pathRequestOf, withSealed } from '../../../core/leader/prepare/edited-set.ts'
+import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
+import { editedSet, pathRequestOf, withSealed } from '../../../core/leader/prepare/versions/edited-set.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { affectedBy } from '../../../core/leader/commands/approvals.ts'
 import { type DeclareBody, DRAFT_ACTION } from '../../../core/leader/commands/declare-body.ts'
@@ -20,8 +20,8 @@ import type { ManifestDocument, Entries, ManifestSource } from '../../../core/ma
 import type { ReadSources } from './parse-ahead.ts'
 import { refuseInvalidEntries } from './refusals.ts'
 import type { Preparation, Prepared } from '../../../core/leader/preparation.ts'
-import { declaredSet } from '../../../core/leader/prepare/documents-to-changes.ts'
-import { liveVersions } from '../../../core/leader/prepare/baseline.ts'
+import { declaredSet } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
+import { liveVersions } from '../../../core/leader/prepare/versions/baseline.ts'
 import { type SealEntriesOptions, sealEntries } from '../../../core/governance/seal-entries.ts'
 import type { SchemaSpec } from '../../../core/governance/vocabulary.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -31,7 +31,11 @@ import { yamlText } from '../../../lib/text/yaml-text.ts'
 import { holdsSealed } from '../../../lib/sealing/sealed-value.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
 import { baseWarnings } from './base-warnings.ts'
-import { manifestsAmong, mergeManifests, type Merges } from '../../../core/leader/prepare/merge-edits.ts'
+import {
+  manifestsAmong,
+  mergeManifests,
+  type Merges,
+} from '../../../core/leader/prepare/manifests/merge-edits.ts'
 
 /** Maximum problems stored per draft. */
 const PROBLEMS_MAX = 20

@@ -14,7 +14,7 @@ import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { entriesDigest, type Reversal, reversalsOf } from './reversals.ts'
-import { type Merge, withheldKeys } from '../../../core/leader/prepare/merge-edits.ts'
+import { type Merge, withheldKeys } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 
 const WARNINGS_MAX = 20
 /** Maximum bytes of earlier entries that one write reads. It skips the remaining reversals. */

@@ -1,10 +1,10 @@
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { declaredSet, sealedDocuments } from '../../../core/leader/prepare/documents-to-changes.ts'
+import { declaredSet, sealedDocuments } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
 import { isGoverned } from '../../../core/governance/access.ts'
 import { userOf } from '../../../core/governance/user.ts'
 import { viewDenied } from '../../../core/governance/reader.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { editedSet, withSealed } from '../../../core/leader/prepare/edited-set.ts'
+import { editedSet, withSealed } from '../../../core/leader/prepare/versions/edited-set.ts'
 import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
@@ -24,7 +24,7 @@ import {
   type PathEntries,
   recordChanges,
   renewedRecord,
-} from '../../../core/leader/prepare/manifest-records.ts'
+} from '../../../core/leader/prepare/manifests/manifest-records.ts'
 
 /** Maximum keys named per record. Matches the largest page of entries. */
 const KEYS_NAMED_MAX = 1_000

@@ -1,5 +1,5 @@
 import type { DiffView, JobView } from '../../../core/contract/views.ts'
-import { declaredSet } from '../../../core/leader/prepare/documents-to-changes.ts'
+import { declaredSet } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
 import type { SealingLeader, Leader } from '../../../core/leader/leader.ts'
 import { jobsChanging, versionOfJob } from '../../../core/leader/job-scope.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
@@ -17,7 +17,7 @@ import type { Caller } from '../../../core/contract/caller.ts'
 import { formatNames } from './format-names.ts'
 import { withBlobs } from './preview.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
-import { SchemaCheck } from '../../../core/leader/prepare/schema-check.ts'
+import { SchemaCheck } from '../../../core/leader/prepare/checks/schema-check.ts'
 import { declaredDocument } from '../../../core/leader/state-queries.ts'
 
 /** Maximum keys named per warning. */

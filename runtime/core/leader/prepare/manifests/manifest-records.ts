@@ -1,0 +1,78 @@
+// The entries that a manifest last submitted for each ConfigSet. An edit is any later difference from that record.
+
+import { configSetAddress } from '../../../../../actors/domain/address.ts'
+import { deploymentStateAddress } from '../../../../../actors/domain/addresses.ts'
+import type { Digest } from '../../../../../actors/domain/canonical/digest.ts'
+import type { Blob } from '../../../../journal/journal.ts'
+import { isSealed } from '../../../../lib/sealing/sealed-value.ts'
+import type { Seals } from '../../../../lib/sealing/seals.ts'
+import { sealEntries } from '../../../governance/seal-entries.ts'
+import { contextAt } from '../../../kernel/actor-record.ts'
+import type { StateView } from '../../../kernel/kernel-state.ts'
+import { canonicalForm } from '../../../manifest/canonical-entries.ts'
+import { changedKeys, withEdit } from '../../../manifest/edit-entries.ts'
+import type { ConfigSetDocument, Entries } from '../../../manifest/manifest-document.ts'
+import type { ManifestRecord } from '../../commands/declare-body.ts'
+import { pinnedEntries, valueIn } from '../../committed-values.ts'
+import type { Preparation } from '../../preparation.ts'
+import { declaredSet, deltaHint } from '../versions/documents-to-changes.ts'
+import { withSealed } from '../versions/edited-set.ts'
+import { agreeAt } from '../versions/patches.ts'
+
+export type PathEntries = Pick<ConfigSetDocument, 'path' | 'entries'>
+
+function recordDigest(view: StateView, path: string): Digest | undefined {
+  return contextAt(view, configSetAddress(path))?.manifest
+}
+
+export function recordedEntries(preparation: Preparation, path: string): Entries | undefined {
+  const digest = recordDigest(preparation.view, path)
+  return digest && pinnedEntries(preparation, { version: 0, digest })
+}
+
+/** Returns the keys in which a head differs from a manifest, by plaintext. A deployment's outputs are no edits. */
+export function keysEditedSince(
+  { view, seals }: { readonly view: StateView; readonly seals?: Seals | undefined },
+  { path, entries }: PathEntries,
+  head: Entries,
+): readonly string[] {
+  const outputs = contextAt(view, deploymentStateAddress(path))?.outputs.keys ?? []
+  const agree = seals && agreeAt({ seals }, path)
+  return [...changedKeys(entries, head)]
+    .filter(key => !outputs.includes(key) && agree?.(key, entries, head) !== true)
+    .sort()
+}
+
+/** Returns the part of a declaration that stores these records. It omits the unchanged ones. */
+export function recordChanges(
+  view: StateView,
+  records: readonly PathEntries[],
+): { readonly field: { readonly manifests?: readonly ManifestRecord[] }; readonly blobs: readonly Blob[] } {
+  const changed = records
+    .map(({ path, entries }) => ({ path, before: recordDigest(view, path), ...canonicalForm(entries) }))
+    .filter(({ before, digest }) => before !== digest)
+  return {
+    field: changed.length === 0 ? {} : { manifests: changed.map(({ path, digest }) => ({ path, digest })) },
+    blobs: changed.map(({ digest, bytes, before }) => ({ digest, bytes, ...deltaHint(before) })),
+  }
+}
+
+/** Seals in a path's record the keys that an edit seals, because the record outlives the plaintext versions. */
+export function recordSealedLike(preparation: Preparation, { path, entries }: PathEntries): PathEntries[] {
+  const changed = changedKeys(declaredSet(preparation, path).entries, entries)
+  const keys = [...changed].filter(key => isSealed(valueIn(entries, key)))
+  const record = keys.length === 0 ? undefined : recordedEntries(preparation, path)
+  return record ? [{ path, entries: withSealed(preparation.seals, path, record, keys) }] : []
+}
+
+/** Returns a path's record under the newest value key, if that changes it. A value whose key is lost stays. */
+export function renewedRecord(preparation: Preparation, path: string): PathEntries[] {
+  const record = recordedEntries(preparation, path)
+  if (record === undefined) return []
+  const { view, seals, evaluate } = preparation
+  const known = Object.fromEntries(
+    Object.entries(record).filter(([, value]) => !isSealed(value) || seals.secretOf(path, value)),
+  )
+  const renewed = sealEntries({ view, seals, evaluate, path, before: known, sealed: 'renew' }, known)
+  return renewed === known ? [] : [{ path, entries: withEdit(record, renewed) }]
+}

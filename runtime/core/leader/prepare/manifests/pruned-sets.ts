@@ -1,0 +1,128 @@
+import { groupAddress, deploymentStateAddress } from '../../../../../actors/domain/addresses.ts'
+import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
+import type { PruneOptions } from '../../../contract/writes.ts'
+import { isMassDeletion } from '../../../governance/mass-deletion.ts'
+import { readerOf } from '../../../governance/reader.ts'
+import { contextOf, isDone } from '../../../kernel/actor-record.ts'
+import type { StateView } from '../../../kernel/kernel-state.ts'
+import { resourcesNeededBy } from '../../../manifest/document-references.ts'
+import { DOCUMENTS_MAX } from '../../../manifest/manifest-bounds.ts'
+import type { ManifestDocument } from '../../../manifest/manifest-document.ts'
+import type { SetChange } from '../../commands/declare-body.ts'
+import { formatNames, groupsListing } from '../../commands/in-use.ts'
+import type { JobRequest, Preparation } from '../../preparation.ts'
+import { configSetAddress } from '../../../../../actors/domain/address.ts'
+import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../planner/observed.ts'
+import { keysText } from '../../committed-values.ts'
+import { declaredSet } from '../versions/documents-to-changes.ts'
+import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
+
+/**
+ * Returns the deletions of an apply with `prune`: the ConfigSets at or below the prefix that the documents do not
+ * declare. A ConfigSet stays if it holds a deployment's outputs or if the caller may not see it. The fold authorizes
+ * each deletion.
+ */
+export function prunedSets(
+  view: StateView,
+  { caller, options: { prune } }: JobRequest,
+  documents: readonly ManifestDocument[],
+): readonly SetChange[] {
+  if (prune === undefined) return []
+  const reader = readerOf(view, caller.principal)
+  const isBelow = (path: string): boolean => isInScope(prune, path)
+  const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])))
+  if (![...declared].some(isBelow))
+    throw new KonorError('KONOR_ENGINE_INVALID', `the manifests declare no ConfigSet below ${prune.prefix}`, {
+      help: 'Nothing was changed. Check the directory and the prefix. To delete the last ConfigSet, use `konor delete configset PATH`.',
+    })
+  const present = view
+    .list('configset')
+    .map(record => contextOf(record))
+    .filter(({ path, head }) => !head.deleted && isBelow(path) && reader.may('viewer', path))
+    .filter(({ path }) => !isOfDeployment(view, path))
+  const gone = present.filter(({ path }) => !declared.has(path))
+  const paths = gone.map(({ path }) => path)
+  refuseTooMany(prune, paths, present.length)
+  refuseSetsInUse(view, paths, documents, group => reader.mayList(groupAddress(group)))
+  return gone.map(({ path, head }) => ({ path, base: head.version, declare: null }))
+}
+
+function isInScope({ prefix }: PruneOptions, path: string): boolean {
+  return `${path}/`.startsWith(prefix.replace(/\/?$/, '/'))
+}
+
+/**
+ * Returns the empty manifests that `prune` implies. An undo of a deletion is then an edit. A ConfigSet that was already
+ * deleted gets one too, so that its file counts as new if it returns.
+ */
+export function prunedManifests(
+  view: StateView,
+  { options: { prune } }: JobRequest,
+  documents: readonly ManifestDocument[],
+  removed: readonly string[],
+): readonly PathEntries[] {
+  if (prune === undefined) return []
+  const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])))
+  const deleted = view
+    .list('configset')
+    .map(record => contextOf(record))
+    .filter(({ head, manifest = NO_ENTRIES_DIGEST }) => head.deleted && manifest !== NO_ENTRIES_DIGEST)
+    .map(({ path }) => path)
+    .filter(path => isInScope(prune, path) && !declared.has(path))
+  return [...removed, ...deleted.slice(0, DOCUMENTS_MAX)].map(path => ({ path, entries: NO_ENTRIES }))
+}
+
+/** In a ConfigSet without a recorded manifest, every key may be an edit. */
+export function refuseEditedPrune(preparation: Preparation, removed: readonly string[]): void {
+  const edited = removed.flatMap(path => {
+    const entries = recordedEntries(preparation, path) ?? NO_ENTRIES
+    const keys = keysEditedSince(preparation, { path, entries }, declaredSet(preparation, path).entries)
+    return keys.length === 0 ? [] : `${path} (${keysText(keys)})`
+  })
+  if (edited.length === 0) return
+  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot prune edited ConfigSets: ${keysText(edited)}`, {
+    help: 'Nothing was changed. Add a manifest for each, or delete it with `konor delete configset PATH`.',
+  })
+}
+
+function isOfDeployment(view: StateView, path: string): boolean {
+  const record = view.get(deploymentStateAddress(path))
+  return record !== undefined && (!isDone(record) || contextOf(record).outputs.keys.length > 0)
+}
+
+function refuseTooMany({ prefix, isForced }: PruneOptions, paths: readonly string[], present: number): void {
+  const what = `pruning would delete ${paths.length} of the ${present} ConfigSets below ${prefix}`
+  if (paths.length > DOCUMENTS_MAX)
+    throw new KonorError('KONOR_ENGINE_INVALID', `${what}, and one job deletes at most ${DOCUMENTS_MAX}`, {
+      help: 'Nothing was changed. Prune longer prefixes one at a time.',
+    })
+  if (isForced || !isMassDeletion(paths.length, present)) return
+  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `${what}: ${formatNames(paths, 'path')}`, {
+    help: 'Nothing was changed. Check the directory and the prefix. To delete more than half of the ConfigSets at once, add --force-prune.',
+  })
+}
+
+/** A group that the job declares counts with its new list, so one commit can remove a ConfigSet and its last use. */
+function refuseSetsInUse(
+  view: StateView,
+  paths: readonly string[],
+  documents: readonly ManifestDocument[],
+  isVisible: (group: string) => boolean,
+): void {
+  const declared = new Map(
+    documents
+      .filter(document => document.kind === 'Group')
+      .map(group => [group.name, new Set(resourcesNeededBy(group).map(({ to }) => to))]),
+  )
+  for (const path of paths) {
+    const kept = groupsListing(view, path).filter(name => !declared.has(name))
+    const added = [...declared].flatMap(([name, needed]) => (needed.has(configSetAddress(path)) ? name : []))
+    if (kept.length + added.length === 0) continue
+    const names = [...added, ...kept.filter(isVisible)]
+    const users = names.length === 0 ? 'a group' : formatNames(names, 'group')
+    throw new KonorError('KONOR_ENGINE_IN_USE', `cannot prune ${path}, because it is listed by ${users}`, {
+      details: { path },
+      help: 'Nothing was changed. Remove the path from these groups, or restore its manifest.',
+    })
+  }
+}

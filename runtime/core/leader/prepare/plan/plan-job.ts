@@ -1,0 +1,316 @@
+// Plans a new job against the open ones: its own keys, the jobs that it replaces, its pace and its rollouts.
+
+import { carriesJobsAhead } from '../delivery/batches.ts'
+import type { JobContext, JobInput } from '../../../../../actors/job/context.ts'
+import { jobAddress } from '../../../../../actors/domain/addresses.ts'
+import { isSameLayering } from '../../../../../actors/domain/layering.ts'
+import { isInState } from '../../../kernel/actor-record.ts'
+import { canonicalForm } from '../../../manifest/canonical-entries.ts'
+import { changedKeys } from '../../../manifest/edit-entries.ts'
+import type { Entries, ManifestDocument } from '../../../manifest/manifest-document.ts'
+import { NO_ENTRIES } from '../../../planner/observed.ts'
+import { jobsAhead, overwrittenValues, streakField } from '../versions/busy-keys.ts'
+import { type DeclareBody, isOverwrittenBy, SEAL_ACTION } from '../../commands/declare-body.ts'
+import { sameAt, valueIn } from '../../committed-values.ts'
+import { type CompiledJob, compileJobSliced, type CompileRequest } from './compile-job.ts'
+import { declaredSet } from '../versions/documents-to-changes.ts'
+import type { PathRequest } from '../versions/edited-set.ts'
+import {
+  isRevert,
+  mayEndFreeze,
+  isEarlierVersion,
+  refuseUnexplainedUrgency,
+  settleField,
+} from './immediate-jobs.ts'
+import {
+  changeOfJob,
+  entriesOfVersion,
+  jobsChanging,
+  layersOfJob,
+  names,
+  pathScopesOf,
+  pathsOfJob,
+  undeliveredKeys,
+  versionsAt,
+} from '../../job-scope.ts'
+import type { JobRequest, Preparation } from '../../preparation.ts'
+import {
+  jobsToFinishFirst,
+  type NewJob,
+  type OwnChange,
+  type Replacement,
+  replacementFor,
+} from './replace-jobs.ts'
+import { isDeletionQueued } from './replacing-plans.ts'
+import { groupNamed } from '../../state-queries.ts'
+import { passesSchemasField } from '../checks/validate-values.ts'
+import type { Sliced } from '../../../kernel/slices.ts'
+
+/** What a job changes, and how its caller named it. */
+export interface JobIntent {
+  readonly changes: ReadonlyMap<string, OwnChange>
+  readonly layers: readonly string[]
+  readonly immediate: JobContext['immediate']
+  readonly edits: NonNullable<JobContext['edits']>
+}
+
+export interface PlannedJob {
+  readonly compiled: CompiledJob
+  readonly job: Partial<JobInput>
+  readonly body: Pick<DeclareBody, 'undone' | 'replans' | 'joins' | 'ahead'>
+}
+
+interface IntentOptions {
+  readonly pathRequests?: readonly PathRequest[]
+  /** The paths that the job deletes. */
+  readonly removed?: readonly string[]
+  /** For documents with kept edits, the entries that the job may deliver. */
+  readonly ownEntries?: ReadonlyMap<string, Entries>
+}
+
+/** Compares the documents with the heads. */
+export function intentOf(
+  preparation: Preparation,
+  request: JobRequest,
+  documents: readonly ManifestDocument[],
+  { pathRequests = [], removed = [], ownEntries }: IntentOptions,
+): JobIntent {
+  refuseUnexplainedUrgency(request)
+  const asked = new Map(pathRequests.map(one => [one.path, one]))
+  const sets = documents.filter(document => document.kind === 'ConfigSet')
+  const changes = new Map<string, OwnChange>([
+    ...sets.map(
+      ({ path, entries }) =>
+        [path, ownChange(preparation, path, entries, asked.get(path), ownEntries?.get(path))] as const,
+    ),
+    ...removed.map(
+      path =>
+        [path, { ...ownChange(preparation, path, NO_ENTRIES), keys: undefined, whole: undefined }] as const,
+    ),
+  ])
+  const layers = documents.flatMap(document => {
+    if (document.kind !== 'Group') return []
+    const before = groupNamed(preparation.view, document.name)
+    return before !== undefined && isSameLayering(before, document) ? [] : [document.name]
+  })
+  const intent = {
+    changes,
+    layers,
+    immediate: undefined,
+    edits: pathRequests.flatMap(({ edit }) => edit ?? []),
+  }
+  if (request.action === SEAL_ACTION || request.skipsPolicyIfSame === true) return intent
+  const restored = pathRequests.flatMap(({ broughtBack }) => broughtBack ?? [])
+  if (request.options.urgent !== true && request.undoFields === undefined && restored.length === 0)
+    return intent
+  const exact = exactChanges(preparation, changes, asked, layers.length === 0 && restored.length === 0)
+  const isUndo = restored.every(one => {
+    const { entries = NO_ENTRIES, replaced = new Set<string>() } = exact.get(one.path) ?? {}
+    return asked.get(one.path)?.written?.length === 0 && isEarlierVersion(preparation, one, entries, replaced)
+  })
+  if (request.options.urgent === true) return { ...intent, changes: exact, immediate: 'urgent' }
+  return isUndo ? { ...intent, changes: exact, immediate: 'undo' } : intent
+}
+
+function ownChange(
+  preparation: Preparation,
+  path: string,
+  entries: Entries,
+  asked?: PathRequest,
+  own: Entries = entries,
+): OwnChange {
+  const head = declaredSet(preparation, path).entries
+  const isSame = sameAt(preparation.seals, path)
+  const differing = changedKeys(head, entries)
+  const named = asked?.edit && new Set([...asked.edit.set, ...asked.edit.remove])
+  // An edit also drops rolled-back values from the head, which is no change of its own.
+  const replaced = [...differing].filter(
+    key => named?.has(key) !== false && !isSame(key, valueIn(head, key), valueIn(entries, key)),
+  )
+  const change = { entries, replaced: new Set(replaced) }
+  if (named !== undefined) return { ...change, keys: named }
+  return { ...change, keys: differing, whole: { digest: canonicalForm(own).digest, entries: own } }
+}
+
+/**
+ * Lists the keys of an immediate job, which delivers no others. They include keys that already have their value in the
+ * head, if some group still runs another one.
+ */
+function exactChanges(
+  preparation: Preparation,
+  changes: ReadonlyMap<string, OwnChange>,
+  asked: ReadonlyMap<string, PathRequest>,
+  mayRepeat: boolean,
+): ReadonlyMap<string, OwnChange> {
+  const { view } = preparation
+  const isRepeat = mayRepeat && [...changes.values()].every(({ keys }) => keys?.size === 0)
+  const exact = [...changes].map(([path, { entries, keys: own, replaced, whole }]): [string, OwnChange] => {
+    const keys = new Set(own ?? replaced)
+    const undelivered = undeliveredKeys(preparation, path, entries)
+    if (asked.get(path)?.broughtBack !== undefined) {
+      const open = jobsChanging(view, path).map(job => changeOfJob(preparation, job, path))
+      for (const key of undelivered) if (!open.some(change => names(change, key))) keys.add(key)
+    } else if (isRepeat && undelivered.size > 0) {
+      // The same manifests again, now urgent: the change is that of the head.
+      const before = entriesOfVersion(preparation, versionsAt(view, path)[1])
+      const kept = changedKeys(whole?.entries ?? entries, entries)
+      for (const key of changedKeys(before, entries))
+        if (undelivered.has(key) && !kept.has(key)) keys.add(key)
+    }
+    return [path, { entries, keys, replaced: keys }]
+  })
+  return new Map(exact)
+}
+
+/** `compile` has the job's own documents. The plan also has the changes that the job takes over. */
+export function* planJob(
+  preparation: Preparation,
+  request: JobRequest,
+  intent: JobIntent,
+  compile: CompileRequest,
+): Sliced<PlannedJob> {
+  const own = newJobOf(preparation, request, intent, compile)
+  const replacement = replacementFor(preparation, own)
+  const layersOf = (group: string) =>
+    compile.documents.filter(one => one.kind === 'Group').find(({ name }) => name === group)
+  const isUndo = intent.immediate === undefined && isRevert(preparation, own, replacement, layersOf)
+  const immediate = isUndo ? 'undo' : intent.immediate
+  const { view } = preparation
+  const { principal } = request.caller
+  // Only values can queue. A job cannot keep its layers or a deleted ConfigSet once they are redeclared.
+  const mayQueue =
+    immediate === undefined && !own.isSuperseding && own.layers.length + compile.removed.length === 0
+  const ahead = mayQueue ? jobsToFinishFirst(preparation, own, principal) : []
+  const queues = ahead.length > 0
+  const { ended, replans, changes, layers, repeatsWaiting } = queues
+    ? replacementFor(preparation, own, ahead)
+    : replacement
+  // The callers of explicitly undone jobs must not see a success.
+  const undone = intent.immediate === 'undo' ? ended.filter(job => isDiscarded(preparation, job, own)) : []
+  const replaced = ended.filter(job => !undone.includes(job))
+  const fields = {
+    ...(immediate && { immediate }),
+    ...((immediate !== undefined || request.skipsWait === true) && { skipsWait: true as const }),
+    ...(immediate &&
+      (immediate === 'undo' || mayEndFreeze(preparation, request)) && { passesFreeze: true as const }),
+    ...(immediate !== 'undo' && passesSchemasField(view, request)),
+    ...(request.undoes && { undoes: request.undoes }),
+    ...request.undoFields,
+    ...(replaced.length > 0 && { replaces: replaced.map(({ id }) => id) }),
+    ...(queues && { behind: ahead.map(({ id }) => id) }),
+    ...(!queues && immediate === undefined && streakField(replaced, principal)),
+  }
+  // This plan includes the jobs ahead, so that its digest does not depend on the caller. A queued job compiles another.
+  const compiled = yield* compileWith(preparation, { id: request.id, ...fields }, replacement, compile, own)
+  // A version with a kept edit does not show what its job delivers.
+  const hasVersions = [...own.changes].every(
+    ([path, { keys, entries, whole }]) =>
+      (keys?.size !== 0 || intent.edits.some(one => one.path === path)) &&
+      (whole?.entries ?? entries) === entries,
+  )
+  const replacesKeys = ended.length > 0 || [...replans.values()].some(({ scope }) => scope !== undefined)
+  const isRegular = immediate === undefined && !replacesKeys && hasVersions && !repeatsWaiting && !queues
+  const paths = pathScopesOf(changes)
+  // The keys of a document follow from two versions, which later writes can evict while the job is open.
+  const listsDocuments = paths.some(({ whole }) => whole) && paths.every(({ keys }) => keys)
+  const isAtomic = immediate === undefined && replaced.some(job => job.onFailure === 'rollback-all')
+  const mayLoseGroup =
+    ended.length > 0 && compiled.plan.groups.some(({ group }) => isDeletionQueued(view, group))
+  return {
+    compiled,
+    job: {
+      ...fields,
+      ...(isAtomic && { onFailure: 'rollback-all' as const }),
+      ...((mayLoseGroup || queues) && { needsNewPlan: true as const }),
+      ...((!isRegular || listsDocuments) && { scope: { paths, layers } }),
+      ...(immediate === 'undo' && settleField(view, compiled.plan.groups)),
+    },
+    body: {
+      ...(compiled.joins.length > 0 && { joins: compiled.joins }),
+      ...(queues && { ahead: jobsAhead(view, ahead) }),
+      ...(undone.length > 0 && { undone: undone.map(({ id }) => id) }),
+      ...(replans.size > 0 && { replans: [...replans].map(([job, replan]) => ({ job, ...replan })) }),
+    },
+  }
+}
+
+/** An undo does not discard a job that was already delivering the restored values, such as a slow revert. */
+function isDiscarded(
+  preparation: Preparation,
+  job: JobContext,
+  { changes }: Pick<NewJob, 'changes'>,
+): boolean {
+  const losesValue = (path: string): boolean => {
+    const change = changeOfJob(preparation, job, path)
+    const entries = changes.get(path)?.entries
+    if (entries === undefined) return false
+    // The undo of a queued write restores the own values of the job ahead.
+    const lost = job.ownVersions && overwrittenValues(preparation, job, path, entries).keys
+    return [...changedKeys(declaredSet(preparation, path).entries, entries)].some(
+      key => lost?.includes(key) ?? names(change, key),
+    )
+  }
+  return layersOfJob(job).length > 0 || pathsOfJob(job).some(losesValue)
+}
+
+function newJobOf(
+  preparation: Preparation,
+  request: JobRequest,
+  intent: JobIntent,
+  compile: CompileRequest,
+): NewJob {
+  const touched = new Set([
+    ...compile.documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])),
+    ...compile.removed,
+  ])
+  const isRolling = ({ id }: JobContext): boolean => {
+    const record = preparation.view.get(jobAddress(id))
+    return record !== undefined && isInState(record, 'rolling')
+  }
+  return {
+    changes: new Map([...intent.changes].filter(([path]) => touched.has(path))),
+    layers: intent.layers,
+    isImmediate: intent.immediate !== undefined,
+    isSuperseding: request.options.supersede === true,
+    stopsOrder: job =>
+      intent.immediate === 'undo' &&
+      request.undoes === undefined &&
+      job.plan?.order !== undefined &&
+      isDiscarded(preparation, job, intent),
+    isSuperseded: job =>
+      request.options.supersede === true && (isRolling(job) || isOverwrittenBy(job, intent, touched)),
+  }
+}
+
+function compileWith(
+  preparation: Preparation,
+  job: Pick<JobInput, 'id' | 'immediate' | 'skipsWait' | 'groupValues'>,
+  { ended, replans, changes, layers }: Replacement,
+  compile: CompileRequest,
+  own: NewJob,
+): Sliced<CompiledJob> {
+  const { view } = preparation
+  const superseded = [...own.changes.keys()].flatMap(path =>
+    jobsChanging(view, path).filter(one => own.isSuperseded(one)),
+  )
+  const narrowed = [...replans].flatMap(([id, { scope }]) => (scope === undefined ? [] : [id]))
+  const gone = new Set([...[...ended, ...superseded].map(({ id }) => id), ...narrowed])
+  const withdrawn = [...replans.values()].flatMap(({ groups }) => groups)
+  return compileJobSliced(preparation, {
+    ...compile,
+    touched: [...changes.keys()].filter(path => !own.changes.has(path)),
+    relayered: layers.filter(group => !own.layers.includes(group)),
+    skipsWait: job.skipsWait,
+    withdrawn: new Set([
+      ...withdrawn,
+      ...ended.flatMap(({ id, groups }) => groups.filter(name => groupNamed(view, name)?.holder === id)),
+    ]),
+    delivery: {
+      job: { ...job, createdSeq: Infinity },
+      changeOf: path => changes.get(path),
+      carries: carriesJobsAhead(view, changes),
+      ended: gone,
+      declared: own.changes,
+    },
+  })
+}
