@@ -162,6 +162,16 @@ function exactChanges(
   return new Map(exact)
 }
 
+/** A new job, and what it takes over from the open jobs unless it queues. */
+interface Draft {
+  readonly preparation: Preparation
+  readonly request: JobRequest
+  readonly intent: JobIntent
+  readonly compile: CompileRequest
+  readonly own: NewJob
+  readonly replacement: Replacement
+}
+
 /** `compile` has the job's own documents. The plan also has the changes that the job takes over. */
 export function* planJob(
   preparation: Preparation,
@@ -171,37 +181,131 @@ export function* planJob(
 ): Sliced<PlannedJob> {
   const own = newJobOf(preparation, request, intent, compile)
   const replacement = replacementFor(preparation, own)
+  const draft = { preparation, request, intent, compile, own, replacement }
+  if (intent.immediate === 'urgent') return yield* planUrgent(draft)
   const layersOf = (group: string) =>
     compile.documents.filter(one => one.kind === 'Group').find(({ name }) => name === group)
-  const isUndo = intent.immediate === undefined && isRevert(preparation, own, replacement, layersOf)
-  const immediate = isUndo ? 'undo' : intent.immediate
-  const { view } = preparation
-  const { principal } = request.caller
+  if (intent.immediate === 'undo' || isRevert(preparation, own, replacement, layersOf))
+    return yield* planUndo(draft)
   // Only values can queue. A job cannot keep its layers or a deleted ConfigSet once they are redeclared.
-  const mayQueue =
-    immediate === undefined && !own.isSuperseding && own.layers.length + compile.removed.length === 0
-  const ahead = mayQueue ? jobsToFinishFirst(preparation, own, principal) : []
-  const queues = ahead.length > 0
-  const { ended, replans, changes, layers, repeatsWaiting } = queues
-    ? replacementFor(preparation, own, ahead)
-    : replacement
+  const mayQueue = !own.isSuperseding && own.layers.length + compile.removed.length === 0
+  const ahead = mayQueue ? jobsToFinishFirst(preparation, own, request.caller.principal) : []
+  return yield* ahead.length > 0 ? planQueued(draft, ahead) : planOrdinary(draft)
+}
+
+/** An ordinary job replaces the open changes of its keys, and follows each group's policy. */
+function* planOrdinary(draft: Draft): Sliced<PlannedJob> {
+  const { preparation, request, replacement } = draft
+  const fields: Partial<JobInput> = {
+    ...(request.skipsWait === true && { skipsWait: true }),
+    ...passesSchemasField(preparation.view, request),
+    ...lineageFields(request, replacement.ended),
+    ...streakField(replacement.ended, request.caller.principal),
+  }
+  const compiled = yield* compileDraft(draft, fields)
+  return {
+    compiled,
+    job: {
+      ...fields,
+      ...onFailureField(replacement),
+      ...needsNewPlanField(draft, compiled),
+      ...(needsScope(draft) && scopeField(replacement)),
+    },
+    body: bodyOf(compiled, replacement),
+  }
+}
+
+/** A queued job lets the jobs `ahead` finish, and is planned again after them. */
+function* planQueued(draft: Draft, ahead: readonly JobContext[]): Sliced<PlannedJob> {
+  const { preparation, request, own } = draft
+  const replacement = replacementFor(preparation, own, ahead)
+  const fields: Partial<JobInput> = {
+    ...(request.skipsWait === true && { skipsWait: true }),
+    ...passesSchemasField(preparation.view, request),
+    ...lineageFields(request, replacement.ended),
+    behind: ahead.map(({ id }) => id),
+  }
+  // This plan includes the jobs ahead, so that its digest does not depend on the caller.
+  const compiled = yield* compileDraft(draft, fields)
+  return {
+    compiled,
+    job: { ...fields, ...onFailureField(replacement), needsNewPlan: true, ...scopeField(replacement) },
+    body: bodyOf(compiled, replacement, { ahead: jobsAhead(preparation.view, ahead) }),
+  }
+}
+
+/** An urgent job skips every wait. It passes a freeze only if its caller may end that freeze. */
+function* planUrgent(draft: Draft): Sliced<PlannedJob> {
+  const { preparation, request, replacement } = draft
+  const fields: Partial<JobInput> = {
+    immediate: 'urgent',
+    skipsWait: true,
+    ...(mayEndFreeze(preparation, request) && { passesFreeze: true }),
+    ...passesSchemasField(preparation.view, request),
+    ...lineageFields(request, replacement.ended),
+  }
+  const compiled = yield* compileDraft(draft, fields)
+  return {
+    compiled,
+    job: { ...fields, ...needsNewPlanField(draft, compiled), ...scopeField(replacement) },
+    body: bodyOf(compiled, replacement),
+  }
+}
+
+/** An undo or a revert skips every wait and every freeze. It commits at once, and then waits for the nodes. */
+function* planUndo(draft: Draft): Sliced<PlannedJob> {
+  const { preparation, request, intent, own, replacement } = draft
+  const { ended } = replacement
   // The callers of explicitly undone jobs must not see a success.
   const undone = intent.immediate === 'undo' ? ended.filter(job => isDiscarded(preparation, job, own)) : []
   const replaced = ended.filter(job => !undone.includes(job))
-  const fields = {
-    ...(immediate && { immediate }),
-    ...((immediate !== undefined || request.skipsWait === true) && { skipsWait: true as const }),
-    ...(immediate &&
-      (immediate === 'undo' || mayEndFreeze(preparation, request)) && { passesFreeze: true as const }),
-    ...(immediate !== 'undo' && passesSchemasField(view, request)),
+  const fields: Partial<JobInput> = {
+    immediate: 'undo',
+    skipsWait: true,
+    passesFreeze: true,
+    ...lineageFields(request, replaced),
+  }
+  const compiled = yield* compileDraft(draft, fields)
+  return {
+    compiled,
+    job: {
+      ...fields,
+      ...needsNewPlanField(draft, compiled),
+      ...scopeField(replacement),
+      ...settleField(preparation.view, compiled.plan.groups),
+    },
+    body: bodyOf(compiled, replacement, undone.length > 0 ? { undone: undone.map(({ id }) => id) } : {}),
+  }
+}
+
+/** Returns the fields that name what a job undoes and replaces. */
+function lineageFields(request: JobRequest, replaced: readonly JobContext[]): Partial<JobInput> {
+  return {
     ...(request.undoes && { undoes: request.undoes }),
     ...request.undoFields,
     ...(replaced.length > 0 && { replaces: replaced.map(({ id }) => id) }),
-    ...(queues && { behind: ahead.map(({ id }) => id) }),
-    ...(!queues && immediate === undefined && streakField(replaced, principal)),
   }
-  // This plan includes the jobs ahead, so that its digest does not depend on the caller. A queued job compiles another.
-  const compiled = yield* compileWith(preparation, { id: request.id, ...fields }, replacement, compile, own)
+}
+
+/** A job that replaces an atomic job is atomic too. */
+function onFailureField({ ended }: Replacement): Partial<JobInput> {
+  return ended.some(job => job.onFailure === 'rollback-all') ? { onFailure: 'rollback-all' } : {}
+}
+
+/** The end of a replaced job can let a queued deletion remove one of the planned groups. */
+function needsNewPlanField({ preparation, replacement }: Draft, { plan }: CompiledJob): Partial<JobInput> {
+  const mayLoseGroup =
+    replacement.ended.length > 0 && plan.groups.some(({ group }) => isDeletionQueued(preparation.view, group))
+  return mayLoseGroup ? { needsNewPlan: true } : {}
+}
+
+function scopeField({ changes, layers }: Replacement): Partial<JobInput> {
+  return { scope: { paths: pathScopesOf(changes), layers } }
+}
+
+/** Returns whether an ordinary job must store its keys, because its versions may not show them. */
+function needsScope({ intent, own, replacement }: Draft): boolean {
+  const { ended, replans, changes, repeatsWaiting } = replacement
   // A version with a kept edit does not show what its job delivers.
   const hasVersions = [...own.changes].every(
     ([path, { keys, entries, whole }]) =>
@@ -209,28 +313,21 @@ export function* planJob(
       (whole?.entries ?? entries) === entries,
   )
   const replacesKeys = ended.length > 0 || [...replans.values()].some(({ scope }) => scope !== undefined)
-  const isRegular = immediate === undefined && !replacesKeys && hasVersions && !repeatsWaiting && !queues
-  const paths = pathScopesOf(changes)
+  if (replacesKeys || repeatsWaiting || !hasVersions) return true
   // The keys of a document follow from two versions, which later writes can evict while the job is open.
-  const listsDocuments = paths.some(({ whole }) => whole) && paths.every(({ keys }) => keys)
-  const isAtomic = immediate === undefined && replaced.some(job => job.onFailure === 'rollback-all')
-  const mayLoseGroup =
-    ended.length > 0 && compiled.plan.groups.some(({ group }) => isDeletionQueued(view, group))
+  const paths = pathScopesOf(changes)
+  return paths.some(({ whole }) => whole) && paths.every(({ keys }) => keys)
+}
+
+function bodyOf(
+  { joins }: CompiledJob,
+  { replans }: Replacement,
+  others: Pick<DeclareBody, 'ahead' | 'undone'> = {},
+): PlannedJob['body'] {
   return {
-    compiled,
-    job: {
-      ...fields,
-      ...(isAtomic && { onFailure: 'rollback-all' as const }),
-      ...((mayLoseGroup || queues) && { needsNewPlan: true as const }),
-      ...((!isRegular || listsDocuments) && { scope: { paths, layers } }),
-      ...(immediate === 'undo' && settleField(view, compiled.plan.groups)),
-    },
-    body: {
-      ...(compiled.joins.length > 0 && { joins: compiled.joins }),
-      ...(queues && { ahead: jobsAhead(view, ahead) }),
-      ...(undone.length > 0 && { undone: undone.map(({ id }) => id) }),
-      ...(replans.size > 0 && { replans: [...replans].map(([job, replan]) => ({ job, ...replan })) }),
-    },
+    ...(joins.length > 0 && { joins }),
+    ...others,
+    ...(replans.size > 0 && { replans: [...replans].map(([job, replan]) => ({ job, ...replan })) }),
   }
 }
 
@@ -282,13 +379,11 @@ function newJobOf(
   }
 }
 
-function compileWith(
-  preparation: Preparation,
-  job: Pick<JobInput, 'id' | 'immediate' | 'skipsWait' | 'groupValues'>,
-  { ended, replans, changes, layers }: Replacement,
-  compile: CompileRequest,
-  own: NewJob,
+function compileDraft(
+  { preparation, request, compile, own, replacement }: Draft,
+  job: Pick<JobInput, 'immediate' | 'skipsWait' | 'groupValues'>,
 ): Sliced<CompiledJob> {
+  const { ended, replans, changes, layers } = replacement
   const { view } = preparation
   const superseded = [...own.changes.keys()].flatMap(path =>
     jobsChanging(view, path).filter(one => own.isSuperseded(one)),
@@ -306,7 +401,7 @@ function compileWith(
       ...ended.flatMap(({ id, groups }) => groups.filter(name => groupNamed(view, name)?.holder === id)),
     ]),
     delivery: {
-      job: { ...job, createdSeq: Infinity },
+      job: { id: request.id, ...job, createdSeq: Infinity },
       changeOf: path => changes.get(path),
       carries: carriesJobsAhead(view, changes),
       ended: gone,
