@@ -1,3 +1,4 @@
+import type { ProcessFault } from './node-condition.ts'
 import type { Generation, Revision } from './revision.ts'
 
 /**
@@ -25,6 +26,8 @@ export interface DesiredState {
   readonly afterCommit?: AfterCommit
   /** Has the committed revision or the candidate, if it is a rollback, an undo or an urgent change. */
   readonly immediate?: readonly Revision[]
+  /** The faults that the group had before the newest of those revisions. They are old on this node too. */
+  readonly oldFaults?: readonly ProcessFault[]
   /** The node was broken before the offer of its newest revision. That fault must not reject the revision. */
   readonly excused?: true
   /** Increases when an admin retries. The agent then clears any quarantine or verdict for these revisions. */

@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 27
+export const FOLD_VERSION = 28
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -180,6 +180,10 @@ export const SINCE = {
   frozenWaitsReplan: 27,
   /** A crash on a candidate counts against soaking changes only if that candidate commits. */
   candidatesOwnCrashes: 27,
+
+  // Version 28.
+  /** An undo, a rollback or an urgent change counts only the nodes that can answer. A new hang is a new fault. */
+  mitigationsArrive: 28,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -1,3 +1,4 @@
+import { type Amount, isAmount } from './cohort.ts'
 import type { PolicyOptions } from './policy-options.ts'
 import type { Digest } from './canonical/digest.ts'
 import type { Pins, Revision } from './revision.ts'
@@ -35,6 +36,12 @@ export interface ResolvedPolicy {
   readonly options: PolicyOptions
   /** The policy that takes over when this one finishes. Absent for the last policy. */
   readonly then?: ResolvedPolicy
+}
+
+/** Returns the failure budget for a whole group, which is that of a chain's last policy. A missing one is zero. */
+export function failureBudgetOf({ options, then }: ResolvedPolicy): Amount {
+  if (then !== undefined) return failureBudgetOf(then)
+  return isAmount(options.failureBudget) ? options.failureBudget : 0
 }
 
 /** The part of a compiled plan for one group. A rollout starts from it. */

@@ -20,6 +20,14 @@ export type Fault = {
   readonly since: Revision
 }
 
+/** The kinds of fault that a mitigation distinguishes. */
+export const FAULT_KINDS = ['unhealthy', 'hung', 'missing', 'crashing'] as const
+
+export type ProcessFault = { readonly process: string; readonly cause: (typeof FAULT_KINDS)[number] }
+
+/** Maximum number of a group's faults that a mitigation tracks. Each node still knows its own. */
+export const OLD_FAULTS_MAX = 64
+
 /** What a wave needs to know about the processes of one node. Empty lists are omitted, except `services`. */
 export type NodeCondition = {
   /** The names of the node's processes, sorted. */
@@ -49,13 +57,34 @@ export type Excuse = Omit<Fault, 'since'> & {
   readonly counted?: 'awaited' | 'rejected'
 }
 
+/** Returns the worst fault of an instance. */
+export function faultOf({
+  state,
+  revision,
+  unhealthy,
+  young,
+  looping,
+  hung,
+}: ProcessReport): FaultCause | undefined {
+  if (state === 'refused' && revision === null) return 'failing'
+  if (looping) return 'crashing'
+  if (state === 'stale' || (state === 'gone' && young !== true)) return 'missing'
+  if (hung) return 'hung'
+  return unhealthy ? 'unhealthy' : undefined
+}
+
+export function faultKind(cause: FaultCause | undefined): ProcessFault['cause'] | undefined {
+  if (cause === 'unwritable') return undefined
+  return cause === 'failing' ? 'crashing' : cause
+}
+
 /** Whether a process outside `spec.processes` was gone before its node activated a revision. */
 export function isRetired({ unlisted, state, baking, revision }: ProcessReport, active: Revision): boolean {
   return unlisted === true && state === 'gone' && baking !== true && revision !== active
 }
 
 /** Whether a rejection only repeats a fault. The fold depends on these texts of the agent, so they must not change. */
-export function isSymptom(reason: string, { cause, process }: Fault): boolean {
+export function isSymptom(reason: string, { cause, process }: Omit<Fault, 'since'>): boolean {
   if (cause === 'unhealthy') return reason.startsWith(`${process} did not become healthy in time: `)
   if (cause === 'hung') return reason.startsWith(`${process} did not acknowledge in time`)
   const subject = reason.replace(/^crash-loop: /, '')
@@ -65,3 +94,6 @@ export function isSymptom(reason: string, { cause, process }: Fault): boolean {
     (subject.startsWith(`${process}: `) || subject.startsWith(`${process} `))
   )
 }
+
+/** The `NODE: REASON` of a process that timed out. The fold depends on this pattern, so it must not change. */
+export const SILENT_PROCESS = /^\S+: (?:unacknowledged: |(?:(?!: ).)+ did not (?:acknowledge|answer) in time)/

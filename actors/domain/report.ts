@@ -123,6 +123,8 @@ export interface Progress {
   readonly revision: Revision
   readonly phase: ProgressPhase
   readonly reason?: string
+  /** The revision is a mitigation. Every process has accepted it, except some that were already broken. */
+  readonly excused?: true
 }
 
 /** One report from an agent. `seq` increases for the lifetime of the agent's key, across restarts. */

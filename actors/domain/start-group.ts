@@ -22,6 +22,7 @@ export interface StartOptions {
 export function startGroup(
   { job, kind, passesFreeze, isPaused, isUrgent, ignoresRequests, restoresAs, settleMs }: StartOptions,
   plan: GroupPlan,
+  undoes?: string,
 ): Instruction {
   return send(
     groupAddress(plan.group),
@@ -36,6 +37,13 @@ export function startGroup(
           ...(isUrgent && { isUrgent }),
           ...(ignoresRequests && { ignoresRequests }),
         }
-      : { type: 'RESTORE', job, plan, outcome: restoresAs, ...(settleMs && { settleMs }) },
+      : {
+          type: 'RESTORE',
+          job,
+          plan,
+          outcome: restoresAs,
+          ...(settleMs && { settleMs }),
+          ...(undoes && { undoes }),
+        },
   )
 }

@@ -1,3 +1,4 @@
+import type { Amount } from '../domain/cohort.ts'
 import type { Excuse } from '../domain/node-condition.ts'
 import type { NodeLabels } from '../domain/node-labels.ts'
 import type { CountedNode } from '../domain/counts.ts'
@@ -179,6 +180,8 @@ export interface GroupContext {
     readonly outcome: GroupOutcome
     readonly reason: string | null
     readonly settleMs?: number
+    /** Set for a user's undo since fold version 28. `job` is the undone one. */
+    readonly undo?: { readonly failureBudget: Amount; readonly job?: string }
     /** The job's rejected batch. The job plans again instead of receiving the outcome. */
     readonly split?: Revision
   }[]
@@ -239,6 +242,7 @@ export type GroupEvent =
       readonly plan: GroupPlan
       readonly outcome: GroupOutcome
       readonly settleMs?: number
+      readonly undoes?: string
     }
   /** Ends this job's rollout for a later job. The job receives `GROUP_WITHDRAWN`, unless its revision has committed. */
   | { readonly type: 'WITHDRAW'; readonly job: string; readonly reason: string }
@@ -250,6 +254,7 @@ export type GroupEvent =
       /** The outcome that the job receives when the rollback completes. */
       readonly outcome: GroupOutcome
       readonly settleMs?: number
+      readonly failureBudget?: Amount
     }
   | { readonly type: 'REVERT'; readonly job: string; readonly revision: Revision }
   /** With `job`, rolls back only that job's rollout. */
@@ -264,6 +269,8 @@ export type GroupEvent =
       readonly revision: Revision
       readonly rejected: number
       readonly unanswered: number
+      /** Those nodes fail no undo, because they fit its failure budget. */
+      readonly isTolerated?: true
     }
   /** The number of nodes that reject a settled revision changed. */
   | { readonly type: 'ROLLOUT_TRACKED'; readonly revision: Revision; readonly rejected: number }
@@ -278,7 +285,7 @@ export type GroupEvent =
       readonly isRejected?: true
       /** The result of `exposedNodes`. */
       readonly exposed?: readonly string[]
-      /** The nodes that the rollback does not wait for either. */
+      /** Before fold version 28, the rollback does not wait for these nodes either. */
       readonly excused?: readonly Excuse[]
     }
   | { readonly type: 'ROLLOUT_PAUSED'; readonly reason: string }

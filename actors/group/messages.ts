@@ -1,5 +1,5 @@
 // Builds the messages that a group sends to its rollouts and jobs.
-import type { GroupOutcome } from '../domain/group-plan.ts'
+import { failureBudgetOf, type GroupOutcome } from '../domain/group-plan.ts'
 import type { On, Stamped } from '../domain/statechart.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { storedText } from '../domain/stored-text.ts'
@@ -8,7 +8,13 @@ import { startsPaused } from './pauses.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
 import { bundleDigests } from '../domain/layering.ts'
 import { type EventOf, type Instruction, send, spawn } from '../domain/instruction.ts'
-import { groupAddress, policyRunAddress, rolloutAddress, jobAddress } from '../domain/addresses.ts'
+import {
+  groupAddress,
+  policyRunAddress,
+  rolloutAddress,
+  jobAddress,
+  lockAddress,
+} from '../domain/addresses.ts'
 
 /** Rolls back the holder's rollout: the candidate's before the commit, the committed revision's after it. */
 export function undoRollout({ name, candidate, committed }: GroupContext, reason: string): Instruction {
@@ -49,10 +55,10 @@ export function reportToWaitingJobs(
 /** Reports to the jobs that waited for restored content. A requested rollback fails if a live node did not apply it. */
 export function reportRestoreResult(
   { name, waiting, committed }: GroupContext,
-  { rejected = 0, unanswered = 0, at }: Partial<On<GroupEvent, 'ROLLOUT_SETTLED'>> & Stamped,
+  { rejected = 0, unanswered = 0, isTolerated, at }: Partial<On<GroupEvent, 'ROLLOUT_SETTLED'>> & Stamped,
 ): Instruction[] {
   const { restoreRejected, restoreUnanswered } = storedText(at)
-  const isFailed = at.fold >= SINCE.rollbackNeedsEvidence && (rejected > 0 || unanswered > 0)
+  const isFailed = at.fold >= SINCE.rollbackNeedsEvidence && (rejected > 0 || unanswered > 0) && !isTolerated
   const reason = rejected > 0 ? restoreRejected(rejected) : restoreUnanswered(unanswered)
   const ends = waiting.map(one =>
     isFailed && one.outcome === 'committed' ? { ...one, outcome: 'failed' as const, reason } : one,
@@ -91,6 +97,7 @@ export function spawnRollout(
     ...(plan.firstWave && { firstWave: plan.firstWave }),
     ...(passesFreeze && { passesFreeze }),
     ...(startsPaused(event) && { awaitsResume: true }),
+    ...(event.isUrgent && event.at.fold >= SINCE.mitigationsArrive && { isMitigation: true }),
     kind,
     job,
     policy: plan.policy,
@@ -105,9 +112,11 @@ export function spawnRollout(
 }
 
 export function spawnRestoreRollout(
-  { name, committed, nodes, offline, programs, waiting }: GroupContext,
-  { excused }: Pick<On<GroupEvent, 'ROLLOUT_UNDONE'>, 'excused' | 'at'>,
+  context: GroupContext,
+  { excused, at }: Pick<On<GroupEvent, 'ROLLOUT_UNDONE'>, 'excused' | 'at'>,
 ): Instruction {
+  const { name, committed, nodes, offline, programs, waiting } = context
+  const undo = waiting.findLast(one => one.undo !== undefined)?.undo
   const settleMs = waiting.findLast(one => one.settleMs !== undefined)?.settleMs
   return spawn(rolloutAddress(name, committed?.revision ?? 0), {
     group: name,
@@ -115,7 +124,8 @@ export function spawnRestoreRollout(
     digest: committed?.digest ?? ('' as Digest),
     ...(committed?.variants && { bundles: bundleDigests(committed) }),
     ...(settleMs !== undefined && { settleMs }),
-    ...(excused && { excused }),
+    ...(at.fold >= SINCE.mitigationsArrive ? { isMitigation: true } : excused && { excused }),
+    ...(undo && { undo: { from: firstUndoneRevision(context), failureBudget: undo.failureBudget } }),
     kind: 'restore',
     job: committed?.job ?? '',
     policy: null,
@@ -123,4 +133,39 @@ export function spawnRestoreRollout(
     offline,
     ...(programs === undefined ? {} : { programs: { ...programs } }),
   })
+}
+
+/** Returns the first revision that may have had the values which the waiting undos remove. */
+function firstUndoneRevision({ revisions, committed, waiting }: GroupContext): number {
+  const jobs = new Set(waiting.map(({ undo }) => undo?.job))
+  const own = revisions.findLast(({ job, carries = [] }) => [job, ...carries].some(id => jobs.has(id)))
+  const same = revisions
+    .slice(1)
+    .find(
+      ({ digest, kind, outcome }) =>
+        digest === committed?.digest && kind !== 'restore' && outcome === 'committed',
+    )
+  return same === undefined ? (own?.revision ?? 0) : Math.min(same.revision + 1, own?.revision ?? Infinity)
+}
+
+/** Returns the entry of a job that waits for restored content. */
+export function waitingJob(event: On<GroupEvent, 'RESTORE' | 'ROLLBACK'>): GroupContext['waiting'][number] {
+  const { job, outcome, settleMs, at } = event
+  const undo =
+    event.type === 'RESTORE'
+      ? { failureBudget: failureBudgetOf(event.plan.policy), ...(event.undoes && { job: event.undoes }) }
+      : { failureBudget: event.failureBudget ?? 0 }
+  const isJudged = outcome === 'committed' && at.fold >= SINCE.mitigationsArrive
+  return { job, outcome, reason: null, ...(settleMs && { settleMs }), ...(isJudged && { undo }) }
+}
+
+/** A rolled-back urgent change has nothing left to protect, so its correction need not wait for the rollback. */
+export function yieldLock(
+  { name, holder, revisions }: GroupContext,
+  { revision, at }: On<GroupEvent, 'ROLLOUT_UNDONE'>,
+): readonly Instruction[] {
+  const isUrgent = revisions.some(one => one.revision === revision && one.isUrgent)
+  return holder !== null && isUrgent && at.fold >= SINCE.mitigationsArrive
+    ? [send(lockAddress(`group/${name}`), { type: 'YIELD', job: holder })]
+    : []
 }

@@ -7,7 +7,9 @@ import {
   spawnRollout,
   sendToJob,
   undoRollout,
+  waitingJob,
   withdrawRollout,
+  yieldLock,
 } from './messages.ts'
 import { jobAddress, policyRunAddress, rolloutAddress } from '../domain/addresses.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
@@ -202,6 +204,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
               target: 'restoring',
               actions: [
                 'recordRolloutRollbackAndSetRestoreTarget',
+                'yieldLock',
                 'makeJobWaitForRestore',
                 'restoreContent',
               ],
@@ -419,14 +422,14 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     restoreContent,
     detachCandidateFromJob,
     prepareRestoreOfLastRun,
-    prepareRestoreOfPlan: ({ waiting }, { job, plan, outcome, settleMs }: On<GroupEvent, 'RESTORE'>) => ({
-      waiting: [...waiting, { job, outcome, reason: null, ...(settleMs && { settleMs }) }],
-      restoreTo: plan,
+    prepareRestoreOfPlan: ({ waiting }, event: On<GroupEvent, 'RESTORE'>) => ({
+      waiting: [...waiting, waitingJob(event)],
+      restoreTo: event.plan,
     }),
-    prepareRollback: ({ waiting, candidate, previous }, { job, to, outcome, settleMs }: RollbackEvent) => ({
-      waiting: [...waiting, { job, outcome, reason: null, ...(settleMs && { settleMs }) }],
+    prepareRollback: ({ waiting, candidate, previous }, event: RollbackEvent) => ({
+      waiting: [...waiting, waitingJob(event)],
       // The default target is the committed revision before the commit, and the previous revision after it.
-      restoreTo: to ?? (candidate === null ? previous : null),
+      restoreTo: event.to ?? (candidate === null ? previous : null),
     }),
     makeJobWaitForRestore: (context, event: UndoneEvent) => ({
       holder: null,
@@ -453,6 +456,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     spawnRestoreRollout,
     spawnRetryJob,
     withdrawRollout,
+    yieldLock,
     supersedePreviousRollout: ({ name, superseded }) =>
       superseded === null ? [] : send(rolloutAddress(name, superseded), { type: 'SUPERSEDED' }),
     announceCommitted: ({ name, committed }) =>

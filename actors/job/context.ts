@@ -1,5 +1,6 @@
 import type { InputOf } from '../domain/instruction.ts'
 import type { Address } from '../domain/address.ts'
+import type { Amount } from '../domain/cohort.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
 import type { GroupPlan, GroupOutcome, RestoredContent } from '../domain/group-plan.ts'
 import type { Revision } from '../domain/revision.ts'
@@ -199,6 +200,8 @@ export interface JobContext {
   readonly blocks?: readonly BlockedWait[] | undefined
   /** How long the nodes may take to apply restored content. */
   readonly settleMs?: number
+  /** The group's failure budget, for a rollback. Other jobs have it in their plan. */
+  readonly failureBudget?: Amount
   /** The job that this one undoes. */
   readonly undoes?: string
   /** The versions whose changes this undo removes. Since fold version 21. */
@@ -348,6 +351,7 @@ export interface JobInput extends Pick<
   | 'passesFreeze'
   | 'passesSchemas'
   | 'settleMs'
+  | 'failureBudget'
   | 'undoes'
   | 'undoneVersions'
   | 'groupValues'

@@ -182,7 +182,7 @@ export const orderInstructions = {
       if (order === undefined && gated.has(plan.group)) return waitForLock(context, plan.group)
       if (order === undefined)
         return locksAtStart(context, plan.group)
-          ? startGroup(start, plan)
+          ? startGroup(start, plan, context.undoes)
           : waitForLock(context, plan.group, plan)
       const name = waitName(context, plan.group)
       return spawn(waitAddress(name), {

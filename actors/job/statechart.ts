@@ -447,7 +447,7 @@ export const jobStatechart = defineStatechart<Context>()({
       redeclared.map(({ path, declare }) =>
         send(configSetAddress(path), { type: 'DECLARE', ...declare, by, job: id }),
       ),
-    startRollbacks: ({ id, groups, restore, settleMs }) =>
+    startRollbacks: ({ id, groups, restore, settleMs, failureBudget }) =>
       groups.map(group =>
         send(groupAddress(group), {
           type: 'ROLLBACK',
@@ -455,6 +455,7 @@ export const jobStatechart = defineStatechart<Context>()({
           to: restore ?? null,
           outcome: 'committed',
           ...(settleMs && { settleMs }),
+          ...(failureBudget !== undefined && { failureBudget }),
         }),
       ),
     rollBackPendingGroups: ({ id, outcomes }) => rollBackPending(id, outcomes, 'cancelled'),

@@ -1,4 +1,4 @@
-import { jobAddress } from '../domain/addresses.ts'
+import { jobAddress, lockAddress } from '../domain/addresses.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { defineStatechart, type On } from '../domain/statechart.ts'
 import { send } from '../domain/instruction.ts'
@@ -19,9 +19,11 @@ export interface LockContext {
 type LockEvent =
   | { readonly type: 'ACQUIRE'; readonly job: string; readonly immediate?: 'undo' | 'urgent' }
   | { readonly type: 'RELEASE'; readonly job: string }
+  /** The job is no longer immediate, so an urgent one may take the lock from it. */
+  | { readonly type: 'YIELD'; readonly job: string }
 
 type Acquire = On<LockEvent, 'ACQUIRE'>
-type ByJob = On<LockEvent, 'ACQUIRE' | 'RELEASE'>
+type ByJob = On<LockEvent, 'ACQUIRE' | 'RELEASE' | 'YIELD'>
 
 declare module '../domain/instruction.ts' {
   interface Events {
@@ -63,6 +65,7 @@ export const lockStatechart = defineStatechart<LockContext>()({
             },
             { guard: 'isNotQueued', actions: ['enqueue', 'addImmediate'] },
           ],
+          YIELD: { guard: 'isHolder', actions: ['removeImmediate', 'repeatUrgentRequest'] },
           RELEASE: [
             {
               guard: 'isHolderWithQueue',
@@ -117,6 +120,10 @@ export const lockStatechart = defineStatechart<LockContext>()({
     clearHolder: () => ({ holder: null }),
   },
   instructions: {
+    repeatUrgentRequest: ({ resource, queue: [job], immediate = [] }) =>
+      job !== undefined && immediate.includes(job)
+        ? send(lockAddress(resource), { type: 'ACQUIRE', job, immediate: 'urgent' })
+        : [],
     reportLockLost: ({ holder, resource }, event: ByJob) =>
       holder === null ? [] : send(jobAddress(holder), { type: 'LOCK_LOST', resource, to: event.job }),
     reportLockGranted: ({ holder, resource, token }) =>

@@ -1,8 +1,8 @@
-import type { CohortSelection, Cohort, WaveRequest } from '../domain/cohort.ts'
+import type { Amount, CohortSelection, Cohort, WaveRequest } from '../domain/cohort.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
 import type { Counts, CountedNode } from '../domain/counts.ts'
 import type { ResolvedPolicy } from '../domain/group-plan.ts'
-import type { Excuse } from '../domain/node-condition.ts'
+import type { Excuse, ProcessFault } from '../domain/node-condition.ts'
 import type { Departure, Losses, Place } from '../domain/places.ts'
 import type { Revision } from '../domain/revision.ts'
 
@@ -26,6 +26,24 @@ export interface Roster {
   readonly followsLoss?: true
   /** A user resumed the rollout, so the losses of earlier rollouts do not hold it. */
   readonly isResumed?: true
+}
+
+/** How a mitigation judges its nodes (`mitigation.ts`). */
+export interface Mitigation {
+  /** The rollout's counts without the nodes that cannot answer. */
+  readonly counts: Counts
+  readonly programs: Counts
+  readonly faults: readonly FaultSpread[]
+  /** The number of counted nodes on which a listener rejects the values. */
+  readonly rejections: number
+  /** The number of excused nodes on which a hung process keeps the undone values. */
+  readonly hung: number
+}
+
+export interface FaultSpread extends ProcessFault {
+  /** Some node had the fault before the mitigation. */
+  readonly isOld: boolean
+  readonly newNodes: number
 }
 
 export interface RolloutContext {
@@ -79,6 +97,12 @@ export interface RolloutContext {
   readonly awaitsResume?: true | undefined
   /** How long restored content may take to settle, if it differs from the default. */
   readonly settleMs?: number
+  /** Set for restored content and urgent changes, since fold version 28. */
+  readonly mitigation?: Mitigation
+  /** Set if a user requested the restore. `from` is the first revision that had the undone values. */
+  readonly undo?: { readonly from: Revision; readonly failureBudget: Amount }
+  /** The undo waits only for hung processes, which may still wake up. */
+  readonly awaitsHung?: true
 }
 
 export type RolloutEvent =
@@ -133,7 +157,9 @@ export interface RolloutInput extends Pick<
   | 'awaitsResume'
   | 'settleMs'
   | 'excused'
+  | 'undo'
 > {
+  readonly isMitigation?: true
   readonly nodes: number
   readonly offline: number
   readonly programs?: Partial<Counts>

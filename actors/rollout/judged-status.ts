@@ -9,14 +9,14 @@
 import type { Cohort } from '../domain/cohort.ts'
 import { type CountedNode, NO_COUNTS, phaseFor, recount, type RevisionRef } from '../domain/counts.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
-import { type Excuse, type Fault, isSymptom } from '../domain/node-condition.ts'
+import { type Excuse, type Fault, faultKind, isSymptom } from '../domain/node-condition.ts'
 import type { On } from '../domain/statechart.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 
 /** Maximum number of processes that a rollout names because it did not wait for them. */
 const SKIPPED_MAX = 10
 
-export type Excuses = RevisionRef & Pick<RolloutContext, 'excused'>
+export type Excuses = RevisionRef & Pick<RolloutContext, 'excused' | 'mitigation'>
 
 /** The fields of a rollout that judge a node. A preview has them before the rollout exists. */
 export interface Judge extends Excuses, Pick<RolloutContext, 'replaced'> {
@@ -36,8 +36,25 @@ export function wasBroken(candidate: RevisionRef, status: CountedNode): boolean 
 
 /** An excuse ends at once when the node recovers or gets worse. The next selection updates the list. */
 export function isExcused(rollout: Excuses, node: string, status: CountedNode): boolean {
-  const { excused = [] } = rollout
+  const { excused = [], mitigation } = rollout
+  if (mitigation !== undefined) return isExcusedFromMitigation(rollout, status)
   return wasBroken(rollout, status) && excused.some(one => one.node === node)
+}
+
+/** A mitigation excuses any number of broken nodes, but waits for those of their processes that can answer. */
+export function isExcusedFromMitigation(mitigation: RevisionRef, status: CountedNode): boolean {
+  const { progress, active, condition } = status
+  const phase = phaseFor(status, mitigation)
+  if (phase === 'pending' || phase === 'applied') return false
+  if (progress?.excused) return true
+  if (!wasBroken(mitigation, status)) return false
+  const faults = condition?.faults ?? []
+  if (phase !== 'rejected')
+    return progress?.phase === 'applied' || faults.some(({ cause }) => cause === 'unwritable')
+  // Any reason is a symptom of a process that cannot start. Its validator's verdict on a staged candidate is none.
+  const repeats = (fault: Fault): boolean =>
+    isSymptom(progress?.reason ?? '', { ...fault, cause: faultKind(fault.cause) ?? fault.cause })
+  return active === mitigation.revision || faults.some(repeats)
 }
 
 export function isVacated(rollout: Judge, status: CountedNode): boolean {
@@ -120,8 +137,8 @@ export function excuseWithStatus(
   return countAwaitedNodes({ counts }) > 0 ? { ...excuse, counted: 'awaited' } : excuse
 }
 
-/** Returns the excuses for the rollback of a candidate, to which no node has responded yet. */
-export function excusesForRestore(excused: readonly Excuse[]): readonly Excuse[] {
+/** Before fold version 28, a rollback inherits its candidate's excuses. No node has responded to it yet. */
+export function legacyExcusesForRestore(excused: readonly Excuse[]): readonly Excuse[] {
   return excused.map(({ counted: _counted, ...one }) =>
     one.isOffline ? one : { ...one, counted: 'awaited' },
   )
@@ -131,14 +148,24 @@ export function excusesForRestore(excused: readonly Excuse[]): readonly Excuse[]
 export function countAwaitedNodes({
   counts,
   excused = [],
-}: Pick<RolloutContext, 'counts' | 'excused'>): number {
-  const { nodes, offline, applied, appliedOffline, rejected, rejectedOffline, missing = 0 } = counts
+  mitigation,
+}: Pick<RolloutContext, 'counts' | 'excused' | 'mitigation'>): number {
+  const {
+    nodes,
+    offline,
+    applied,
+    appliedOffline,
+    rejected,
+    rejectedOffline,
+    missing = 0,
+  } = mitigation?.counts ?? counts
   const open = nodes - offline - (applied - appliedOffline) - (rejected - rejectedOffline) - missing
   return open - excused.filter(({ counted }) => counted === 'awaited').length
 }
 
 /** Counts the rejections that make a group degraded. That would stop the change in every later group. */
-export function countRejections({ counts, excused = [] }: RolloutContext): number {
+export function countRejections({ counts, excused = [], mitigation }: RolloutContext): number {
+  if (mitigation !== undefined) return mitigation.counts.rejected
   return counts.rejected - excused.filter(({ counted }) => counted === 'rejected').length
 }
 

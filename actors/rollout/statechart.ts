@@ -4,6 +4,7 @@ import { type Cohort, isOffered, isRepeating, needsMoreMembers, type WaveList } 
 import { NO_COUNTS, recount, recountProcesses } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { PAUSED_BY_USER } from '../domain/start-group.ts'
+import { SILENT_PROCESS } from '../domain/node-condition.ts'
 import { nameOf } from '../domain/places.ts'
 import { reasonExcerpt } from '../domain/reason-excerpt.ts'
 import { emit, type Instruction, type Stamp, send, spawn } from '../domain/instruction.ts'
@@ -15,15 +16,18 @@ import {
   countAwaitedNodes,
   countRejections,
   excusedField,
-  excusesForRestore,
   hasRejected,
+  legacyExcusesForRestore,
   skippedField,
 } from './judged-status.ts'
+import { isUndoTolerated, mitigationCounts, mitigationField, newMitigation } from './mitigation.ts'
 import { policyCounts, withEvidenceOfNode } from './wave-evidence.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
 const RESTORE_SETTLE_MS = 60_000
+/** How long an undo waits for hung processes that would fail it. A later urgent change waits for the undo. */
+const HUNG_SETTLE_MS = 15_000
 
 /** Maximum number of finished rollouts that stay readable. */
 export const ROLLOUTS_KEPT_MAX = 200
@@ -35,8 +39,6 @@ const REJECTION_LENGTH_MAX = 400
 const OLD_REJECTION_LENGTH_MAX = 200
 /** Policy reasons to which the nodes' rejection reasons and the lost nodes are appended. */
 const REASONS_WITH_REJECTIONS = new Set(['rejected', 'apply-failure', 'progress-timeout', 'stage-timeout'])
-/** The `NODE: REASON` of a process that timed out. The fold depends on this pattern, so it must not change. */
-const SILENT_PROCESS = /^\S+: (?:unacknowledged: |(?:(?!: ).)+ did not (?:acknowledge|answer) in time)/
 /** The end of the reason of a node that was lost, and has rebooted. It must not change either. */
 const HOST_CRASH = ', together with its host or agent'
 
@@ -51,12 +53,14 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   name: 'rollout@2',
   retain: ROLLOUTS_KEPT_MAX,
   initialContext(input, at) {
-    const { nodes, offline, programs, ...initial } = input
+    const { nodes, offline, programs, isMitigation, ...initial } = input
     const restored = initial.policy === null
+    const counts = { ...NO_COUNTS, nodes, offline }
     return {
       ...initial,
-      counts: { ...NO_COUNTS, nodes, offline },
-      ...(at.fold < SINCE.processesDecide ? {} : { programs: { ...NO_COUNTS, nodes, offline, ...programs } }),
+      counts,
+      ...(isMitigation && { mitigation: newMitigation({ counts, programs: { ...counts, ...programs } }) }),
+      ...(at.fold < SINCE.processesDecide ? {} : { programs: { ...counts, ...programs } }),
       ...(!restored && at.fold >= SINCE.lostNodesKeepPlaces && { roster: newRoster(at.seq) }),
       ...(!restored && at.fold >= SINCE.wavesRepeat && { mayRepeatWaves: true as const }),
       stage: restored,
@@ -136,7 +140,10 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         },
       },
       restoring: {
-        always: { guard: 'allLiveNodesResponded', target: 'tracked' },
+        always: [
+          { guard: 'allLiveNodesResponded', target: 'tracked' },
+          { guard: 'beginsToAwaitHung', target: 'restoring', reenter: true, actions: 'markAwaitsHung' },
+        ],
         on: {
           SUB_CHANGED: { actions: 'updateNodeCounts' },
           CRASHED: { actions: 'reportUnexcusedCrash' },
@@ -161,11 +168,16 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       superseded: { type: 'final' },
     },
   },
-  delays: { settle: ({ settleMs = 0 }) => Math.max(settleMs, RESTORE_SETTLE_MS) },
+  delays: {
+    settle: ({ settleMs = 0, awaitsHung }) =>
+      awaitsHung ? HUNG_SETTLE_MS : Math.max(settleMs, RESTORE_SETTLE_MS),
+  },
   guards: {
     awaitsResume: ({ awaitsResume }) => awaitsResume === true,
     isRestore: ({ policy }) => policy === null,
-    allLiveNodesResponded: context => countAwaitedNodes(context) <= 0,
+    allLiveNodesResponded: context =>
+      countAwaitedNodes(context) <= 0 && (!context.mitigation?.hung || isUndoTolerated(context)),
+    beginsToAwaitHung: context => countAwaitedNodes(context) <= 0 && context.awaitsHung !== true,
     // A new node's name is known before its labels.
     selectsCohortByLabel: ({ cohort }) =>
       cohort !== undefined &&
@@ -185,7 +197,9 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       ...countMember(context, event),
       ...recordRejection(context, event),
       ...excusedField(context, event),
+      ...mitigationField(context, event),
     }),
+    markAwaitsHung: () => ({ awaitsHung: true as const }),
     updateEvidence: (context, event: SubscriptionChanged) =>
       context.cohort?.evidence === undefined
         ? {}
@@ -313,22 +327,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       at.fold < SINCE.processHealth
         ? []
         : emit('rollout.handed-over', { group, revision, policy: policy?.name ?? '' }),
-    spawnPolicyRun: ({ group, revision, policy, counts, programs, cohort, awaitsResume, mayRepeatWaves }) =>
-      policy === null || awaitsResume
-        ? []
-        : spawn(
-            policyRunAddress(group, revision),
-            {
-              group,
-              revision,
-              options: policy.options,
-              counts: { ...counts },
-              ...(programs === undefined ? {} : { programs: { ...programs } }),
-              ...(cohort === undefined ? {} : { offers: cohort.offer }),
-              ...(mayRepeatWaves && { mayRepeatWaves }),
-            },
-            policy.chart,
-          ),
+    spawnPolicyRun,
     sendCountsToPolicy,
     // The next policy may need a quorum, which must not include a machine that no longer exists.
     markReplacedNodesAbsent: ({ group }, { places = [] }: On<RolloutEvent, 'CHOSEN'>) =>
@@ -344,10 +343,14 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         type: 'ROLLOUT_SETTLED',
         revision: context.revision,
         rejected: countRejections(context),
-        unanswered: countAwaitedNodes(context),
+        unanswered: countAwaitedNodes(context) + (context.mitigation?.hung ?? 0),
+        ...(isUndoTolerated(context) && { isTolerated: true }),
       }),
-    reportUnexcusedCrash: ({ group, excused = [] }, { node, process, times }: On<RolloutEvent, 'CRASHED'>) =>
-      excused.some(one => one.node === node)
+    reportUnexcusedCrash: (
+      { group, excused = [], mitigation },
+      { node, process, times }: On<RolloutEvent, 'CRASHED'>,
+    ) =>
+      mitigation !== undefined || excused.some(one => one.node === node)
         ? []
         : send(groupAddress(group), { type: 'CRASHED', node, process, times }),
     reportRejectionCount: context =>
@@ -373,12 +376,29 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         ...((event.type === 'ROLL_BACK' || (event.type === 'UNDO' && event.isVerdict)) &&
           isRejection(context, event.reason) && { isRejected: true }),
         ...(exposed && { exposed }),
-        // An undo that a user requested must reach every node.
-        ...(context.excused && reason !== 'rolled-back' && { excused: excusesForRestore(context.excused) }),
+        ...(context.excused &&
+          reason !== 'rolled-back' && { excused: legacyExcusesForRestore(context.excused) }),
       })
     },
   },
 })
+
+function spawnPolicyRun(context: RolloutContext): Instruction | [] {
+  const { group, revision, policy, cohort, awaitsResume, mayRepeatWaves, mitigation } = context
+  if (policy === null || awaitsResume) return []
+  const { counts, programs } = mitigation === undefined ? context : mitigationCounts(context, mitigation)
+  const input = {
+    group,
+    revision,
+    options: policy.options,
+    counts: { ...counts },
+    ...(programs === undefined ? {} : { programs: { ...programs } }),
+    ...(cohort === undefined ? {} : { offers: cohort.offer }),
+    ...(mayRepeatWaves && { mayRepeatWaves }),
+    ...(mitigation && { isUrgent: true as const }),
+  }
+  return spawn(policyRunAddress(group, revision), input, policy.chart)
+}
 
 /** Whether a policy rolls back because a process or a check rejected the revision, and no node is lost. */
 function isRejection({ refusals, roster }: RolloutContext, reason: string): boolean {

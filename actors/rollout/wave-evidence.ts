@@ -17,6 +17,7 @@ import {
 import type { On } from '../domain/statechart.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 import { hasWavePassed, isExcused, isMember, judgedStatus, wasBroken } from './judged-status.ts'
+import { mitigationCounts } from './mitigation.ts'
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
 type Tally = Pick<WaveEvidence, 'bakes' | 'owing'>
@@ -33,6 +34,7 @@ interface PolicyCounts {
 
 /** Returns the counts on which the policy decides. */
 export function policyCounts(rollout: RolloutContext): PolicyCounts {
+  if (rollout.mitigation) return { group: mitigationCounts(rollout, rollout.mitigation), members: undefined }
   const evidence = rollout.cohort?.evidence
   if (evidence === undefined) return reportedCounts(rollout)
   const { bakes, owing, judged } = evidence

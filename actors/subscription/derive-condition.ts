@@ -1,7 +1,14 @@
 // Derives a node's condition from its reports. A report has the faults together with the node's newest revision, so
 // the first report of a fault shows whether a candidate can be its cause. That needs no clock.
 
-import { type Fault, type FaultCause, isSymptom, type NodeCondition } from '../domain/node-condition.ts'
+import { SINCE } from '../domain/fold-version.ts'
+import {
+  type Fault,
+  type FaultCause,
+  faultOf,
+  isSymptom,
+  type NodeCondition,
+} from '../domain/node-condition.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
 
 /** The fields of a subscription that determine its condition. */
@@ -13,22 +20,23 @@ interface Reported extends Pick<GroupReport, 'active' | 'progress'> {
 }
 
 /** Returns the faults after a report. A fault lasts until its process is healthy and has accepted a revision. */
-export function faultsAfter(before: Reported, report: GroupReport): readonly Fault[] {
+export function faultsAfter(before: Reported, report: GroupReport, fold: number): readonly Fault[] {
   const { active, progress, fallback, programs = [], unwritable } = report
   const earlier = new Map(before.faults?.map(fault => [fault.process, fault]))
   const activated = Math.max(active ?? 0, before.active ?? 0, fallback?.from ?? 0)
   const received = Math.max(activated, progress?.revision ?? 0, before.progress?.revision ?? 0)
-  const suspects = programs.filter(one => !isGoneScript(one) && (causeOf(one) ?? earlier.has(one.process)))
+  const suspects = programs.filter(one => !isGoneScript(one) && (faultOf(one) ?? earlier.has(one.process)))
   const faults = namesOf(suspects).flatMap((process): Fault | [] => {
     const instances = suspects.filter(one => one.process === process)
-    const [cause, known] = [instances.map(causeOf).find(Boolean), earlier.get(process)]
+    const [cause, known] = [instances.map(faultOf).find(Boolean), earlier.get(process)]
     // The rejection outlasts the fault that caused it, and must not become evidence against the candidate.
     if (known && cause === undefined && explainsRejection(known, report)) return known
     if (cause === undefined) return known && instances.every(({ revision }) => revision === null) ? known : []
     if (known === undefined) return { cause, process, since: received }
     if (isCrashLoop(known.cause)) return cause === 'failing' ? { ...known, cause } : known
-    // A crash loop is worse than the earlier fault, because it rejects the candidate.
-    return { cause, process, since: isCrashLoop(cause) ? received : known.since }
+    // A crash loop or a hang is worse than the earlier fault, because it rejects the candidate.
+    const isNewHang = cause === 'hung' && known.cause !== cause && fold >= SINCE.mitigationsArrive
+    return { cause, process, since: isCrashLoop(cause) || isNewHang ? received : known.since }
   })
   // An agent notices a full disk when it stores a candidate. A candidate that never ran did not fill it.
   return unwritable
@@ -46,21 +54,6 @@ function explainsRejection(fault: Fault, { progress }: GroupReport): boolean {
 
 export function isCrashLoop(cause: FaultCause): boolean {
   return cause === 'failing' || cause === 'crashing'
-}
-
-function causeOf({
-  state,
-  revision,
-  unhealthy,
-  young,
-  looping,
-  hung,
-}: ProcessReport): FaultCause | undefined {
-  if (state === 'refused' && revision === null) return 'failing'
-  if (looping) return 'crashing'
-  if (state === 'stale' || (state === 'gone' && young !== true)) return 'missing'
-  if (hung) return 'hung'
-  return unhealthy ? 'unhealthy' : undefined
 }
 
 function isGoneScript({ unlisted, state, baking }: ProcessReport): boolean {

@@ -337,7 +337,7 @@ function recordReport(
       pendingRestarts: pendingRestartsAfter({ active, pendingRestarts }, received),
     }),
     ...(at.fold >= SINCE.faultsHaveOnset && {
-      faults: faultsAfter(context, { ...received, programs: processes.known ?? [] }),
+      faults: faultsAfter(context, { ...received, programs: processes.known ?? [] }, at.fold),
       ended: received.ended,
       ...(context.programs === 'none' && processes.programs === 'running' && { occupiedSeq: at.seq }),
       ...(context.programs !== 'none' && processes.programs === 'none' && { emptiedSeq: at.seq }),
@@ -433,6 +433,7 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
     a.requests === b.requests &&
     a.progress?.revision === b.progress?.revision &&
     a.progress?.phase === b.progress?.phase &&
+    a.progress?.excused === b.progress?.excused &&
     isSameData(a.condition, b.condition) &&
     // The reason decides whether a rejection only repeats a fault.
     (a.condition?.faults === undefined || a.progress?.reason === b.progress?.reason)

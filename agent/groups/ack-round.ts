@@ -33,7 +33,9 @@ export interface Restart {
   readonly is: 'waiting' | 'leaving' | 'replaced'
 }
 
-export type RoundResult = { readonly ok: true } | { readonly ok: false; readonly reason: string }
+export type RoundResult =
+  | { readonly ok: true }
+  | { readonly ok: false; readonly reason: string; readonly isTimeout?: true }
 
 /** Maximum length of a stored and reported reason, including the process name. It is below the link's limit. */
 const STORED_REASON_LENGTH_MAX = 1000
@@ -103,6 +105,23 @@ export function withAckWaived(round: AckRound, process: string): AckRound {
   if (round.result !== null) return round
   const absences = withoutAbsence(round.absences, process)
   return finished({ ...round, absences, orphaned: withCount(round.orphaned, process, -1) })
+}
+
+/** Stops waiting for some instances, and for some processes to return. Returns the same object if nothing changes. */
+export function withoutWaitingFor(
+  round: AckRound,
+  isInstance: (key: string) => boolean,
+  isProcess: (process: string) => boolean,
+): AckRound {
+  if (round.result !== null || round.isLate) return round
+  const pending = new Map([...round.pending].filter(([key]) => !isInstance(key)))
+  const orphaned = new Map([...round.orphaned].filter(([process]) => !isProcess(process)))
+  const absences = round.absences.filter(({ process }) => process === null || !isProcess(process))
+  const isSame =
+    pending.size === round.pending.size &&
+    orphaned.size === round.orphaned.size &&
+    absences.length === round.absences.length
+  return isSame ? round : finished({ ...round, pending, orphaned, absences })
 }
 
 export function withInstanceResponse(round: AckRound, key: string, result: RoundResult): AckRound {
@@ -181,7 +200,11 @@ export function advanceRound(
   const more = all.length > NAMED_MAX ? [`and ${all.length - NAMED_MAX} more`] : []
   return {
     ...round,
-    result: { ok: false, reason: clipReason([...all.slice(0, NAMED_MAX), ...more].join('; ')) },
+    result: {
+      ok: false,
+      reason: clipReason([...all.slice(0, NAMED_MAX), ...more].join('; ')),
+      isTimeout: true,
+    },
   }
 }
 

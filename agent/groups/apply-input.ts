@@ -52,6 +52,7 @@ import {
   withDisconnected,
   withCleanExit,
   withDeferredAck,
+  withSilence,
   withStatus,
 } from './process-table.ts'
 import {
@@ -70,11 +71,12 @@ import { candidateState, servedState } from './group-views.ts'
 import { withLostConnection, withNewConnection } from './crash-counts.ts'
 import { restoredExposure, withArrival } from './exposure.ts'
 import { isolationAtStart, isolationFor } from './lease.ts'
+import { addOldFaults, beginMitigation, hadFault, oldFaultsFor, presentFaults } from './old-faults.ts'
 import { isLeaving, queueRestart, withReplacement } from './restart-turns.ts'
 import type { Registration } from './group-service.ts'
 
 /** Inputs from local processes. */
-type ProcessInput = InputOf<'REGISTERED' | 'ACKNOWLEDGED' | 'STATUS' | 'BYE' | 'DISCONNECTED'>
+type ProcessInput = InputOf<'REGISTERED' | 'ACKNOWLEDGED' | 'STATUS' | 'ANSWERED' | 'BYE' | 'DISCONNECTED'>
 
 /** Applies one input to the draft. `reconcile` then acts on the new state. */
 export function applyInput(draft: Draft, input: GroupInput): void {
@@ -114,20 +116,38 @@ export function applyInput(draft: Draft, input: GroupInput): void {
     case 'REQUESTS_JUDGED':
       return change(draft, { requests: input.processes })
     case 'WOKEN':
-      return eachRound(draft, round =>
-        advanceRound(
-          round,
-          draft.now.monotonicMs,
-          lastOutputLookup(draft),
-          unhealthyProcesses(draft.state.programs),
-        ),
-      )
+      return onWoken(draft)
     default:
       return applyProcessInput(draft, input)
   }
 }
 
-/** After a restart, serves the last applied generation. Anything newer waits for central. */
+/** Ends the rounds that are due. An instance that has not even sent a deferred acknowledgement is then overdue. */
+function onWoken(draft: Draft): void {
+  const { state, now } = draft
+  const unhealthy = new Map(
+    [...unhealthyProcesses(state.programs)].filter(([process]) => !hadFault(state, process)),
+  )
+  eachRound(draft, before => {
+    const isPreparing = before !== state.applying && oldFaultsFor(state, candidateOf(state)).length > 0
+    const round = advanceRound(
+      before,
+      now.monotonicMs,
+      lastOutputLookup(draft),
+      isPreparing ? undefined : unhealthy,
+    )
+    const { programs } = draft.state
+    const late = round.result === before.result ? [] : [...round.pending.keys()]
+    const silent = late.filter(key => programs.connected.get(key)?.heldBack !== round.activation)
+    change(draft, { programs: withSilence(programs, silent, { isOverdue: true }) })
+    return round
+  })
+}
+
+/**
+ * After a restart, serves the last applied generation. Anything newer waits for central, except a mitigation that
+ * broken processes have delayed.
+ */
 function onBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
   const { active, member, programs, bake, exposure, lease } = draft.state.record
   change(draft, {
@@ -140,6 +160,11 @@ function onBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
   const wasApplied = active.outcome === 'applied' || isLastResort(draft.state.record, active)
   if (!input.recovered && wasApplied) {
     if (bake?.activation === active.activation) change(draft, { bake: restoredBake(bake, draft.now) })
+    obtainLocally(draft, active)
+    return
+  }
+  if (!input.recovered && active.outcome === 'pending' && oldFaultsFor(draft.state, active).length > 0) {
+    change(draft, { applying: openRound(active.activation, Infinity, [], undefined, draft.state.absences) })
     obtainLocally(draft, active)
     return
   }
@@ -156,6 +181,7 @@ function onDesired(draft: Draft, desire: DesiredState, proof: CommittedProof | u
   if (refusesConflict(draft, desire)) return
   const newest = desire.removed ? null : (proof ?? draft.state.proof)
   change(draft, { desire, isFromPeer: false, proof: newest })
+  beginMitigation(draft)
   retarget(draft, desire)
 }
 
@@ -277,6 +303,7 @@ function notifyActivation(draft: Draft, before: GroupRecord): void {
   const absences = unexpiredAbsences(state.absences, now.monotonicMs)
   const applying = openRound(active.activation, deadlineMs, pinned, inherited, absences)
   change(draft, { applying, guard: newBootLoopGuard(now.monotonicMs), inherited: new Map() })
+  change(draft, { brokenAtActivation: presentFaults(draft).map(({ process }) => process) })
   if (sameGeneration(state.prepared?.candidate ?? null, active)) change(draft, { prepared: null })
   pushChange(draft, applyTimeoutMs)
 }
@@ -332,6 +359,7 @@ function notifyRemoval(draft: Draft): void {
     guard: null,
     falling: null,
     superseded: null,
+    mitigation: null,
     programs: { ...draft.state.programs, missed: new Map() },
   }
   change(draft, { ...gone, bundles: new Map() })
@@ -351,6 +379,8 @@ function applyProcessInput(draft: Draft, input: ProcessInput): void {
       return queueRestart(draft, input) ? undefined : onAcknowledged(draft, input)
     case 'STATUS':
       return onStatus(draft, input)
+    case 'ANSWERED':
+      return onAnswered(draft, input)
     case 'BYE':
       return isUnhealthy(draft, registration) && !isLeaving(draft.state, registration)
         ? onUnhealthyBye(draft, registration)
@@ -400,8 +430,27 @@ function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
 
 function onStatus(draft: Draft, { registration, status }: InputOf<'STATUS'>): void {
   change(draft, { programs: withStatus(draft.state.programs, registration, status) })
+  if (status.unhealthy === undefined) countDeferredAck(draft, registration)
+}
+
+function onAnswered(draft: Draft, { registration, to }: InputOf<'ANSWERED'>): void {
+  const silence = { isPolled: false, ...(to === 'revision' && { isOverdue: false }) }
+  change(draft, { programs: withSilence(draft.state.programs, [instanceKey(registration)], silence) })
+}
+
+/** Counts the deferred acknowledgements of the processes whose fault has proved to be old. */
+export function countExcusedAcks(draft: Draft): void {
+  const { mitigation, registrations, programs, record } = draft.state
+  if (!mitigation?.faults.length) return
+  for (const [key, registration] of registrations) {
+    const isDeferred = programs.connected.get(key)?.heldBack === record.active?.activation
+    if (isDeferred && hadFault(draft.state, registration.process)) countDeferredAck(draft, registration)
+  }
+}
+
+function countDeferredAck(draft: Draft, registration: Registration): void {
   const activation = draft.state.programs.connected.get(instanceKey(registration))?.heldBack
-  if (activation === undefined || status.unhealthy !== undefined) return
+  if (activation === undefined) return
   const acknowledgement = { activation, phase: 'applied', outcome: 'ok' } as const
   onAcknowledged(draft, { type: 'ACKNOWLEDGED', registration, acknowledgement })
 }
@@ -432,7 +481,8 @@ function onAcknowledged(draft: Draft, input: InputOf<'ACKNOWLEDGED'>): void {
   const result: RoundResult = outcome === 'ok' ? { ok: true } : { ok: false, reason: reason ?? 'rejected' }
   const { applying, preparing, programs } = draft.state
   const connected = programs.connected.get(key)
-  if (phase === 'applied' && result.ok && connected?.status?.unhealthy !== undefined)
+  const mustRecover = connected?.status?.unhealthy !== undefined && !hadFault(draft.state, connected.process)
+  if (phase === 'applied' && result.ok && mustRecover)
     return change(draft, { programs: withDeferredAck(programs, connected, activation) })
   if (phase === 'applied') recordResponse(draft, input.registration, activation, result)
   if (phase === 'applied' && applying?.activation === activation)
@@ -479,8 +529,12 @@ function onBye(draft: Draft, registration: Registration): void {
  * rollout, the process is not reported as missing, because it may have been retired.
  */
 function onUnhealthyBye(draft: Draft, registration: Registration): void {
-  const { bake, applying } = draft.state
-  if (bake !== null || applying?.isLate === false) return onDisconnected(draft, registration)
+  const { bake, applying, mitigation } = draft.state
+  const { process } = registration
+  const isJudged = bake !== null || (applying?.isLate === false && !hadFault(draft.state, process))
+  if (isJudged) return onDisconnected(draft, registration)
+  if (mitigation?.faults.some(one => one.process === process))
+    addOldFaults(draft, [{ process, cause: 'missing' }])
   onBye(draft, registration)
   countLoss(draft, registration)
 }

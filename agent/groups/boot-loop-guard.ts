@@ -48,18 +48,15 @@ export function withHealthyInstance(
   return withoutCrashes(guard, process, (_, diedMs) => diedMs >= connectedAtMs)
 }
 
-/**
- * Returns the process that is in a crash loop, if any. Skips a process with a connected instance, which has yet to
- * acknowledge or reject the revision.
- */
+/** Returns the process that is in a crash loop, if any. */
 export function loopingProcess(
   { dead, activatedAtMs }: BootLoopGuard,
   nowMs: number,
-  isConnected: (process: string) => boolean,
+  isExempt: (process: string) => boolean,
 ): string | undefined {
   if (nowMs - activatedAtMs > BOOT_LOOP_WINDOW_MS) return undefined
   for (const [process, instances] of dead)
-    if (instances.size >= BOOT_LOOP_CRASHES && !isConnected(process)) return process
+    if (instances.size >= BOOT_LOOP_CRASHES && !isExempt(process)) return process
   return undefined
 }
 

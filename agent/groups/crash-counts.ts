@@ -73,6 +73,13 @@ export function withCrashTime(counts: CrashCounts, now: Now): CrashCounts {
   return next
 }
 
+/** Returns the processes that are in a crash loop, or have crashed since a monotonic time. */
+export function crashingProcesses(counts: CrashCounts, sinceMs = Infinity): readonly string[] {
+  return [...counts].flatMap(([process, { lost, loopsUntilMs, recentMs = [] }]) =>
+    lost !== undefined || loopsUntilMs !== undefined || recentMs.some(atMs => atMs >= sinceMs) ? process : [],
+  )
+}
+
 export function crashesDueAtMs(counts: CrashCounts): number {
   return Math.min(
     Infinity,

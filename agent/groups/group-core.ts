@@ -38,7 +38,8 @@ import { isolationDueAtMs, withIsolationTime } from './lease.ts'
 import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './ack-round.ts'
-import { activeTimeoutMs, applyInput } from './apply-input.ts'
+import { activeTimeoutMs, applyInput, countExcusedAcks } from './apply-input.ts'
+import { excuseOldFaults, oldFaultsDueAtMs } from './old-faults.ts'
 import { hasRequestStatusChanged } from './request-status.ts'
 import { grantRestarts, leavingProcesses } from './restart-turns.ts'
 
@@ -54,10 +55,14 @@ export interface GroupStep {
  */
 export function stepGroup(state: GroupState, input: GroupInput, now: Now): GroupStep {
   const draft: Draft = { state, now, actions: [] }
+  // An excuse that is due precedes a round's deadline, and a recovery precedes the next fault.
+  excuseOldFaults(draft)
   applyInput(draft, input)
   grantRestarts(draft)
   watchProcesses(draft, state.programs)
   watchCrashes(draft)
+  excuseOldFaults(draft)
+  countExcusedAcks(draft)
   watchExposure(draft)
   watchBake(draft, state.bake)
   watchBlocked(draft)
@@ -109,6 +114,7 @@ export function wakeAtMs(state: GroupState): number | undefined {
     programs,
     lease,
     crashesDueAtMs(state.crashes),
+    oldFaultsDueAtMs(state),
     ...postponed,
   )
   return soonest === Infinity ? undefined : soonest
@@ -172,6 +178,7 @@ function hasReportChanged(before: GroupState, after: GroupState): boolean {
     before.record === after.record &&
     before.desire === after.desire &&
     before.prepared === after.prepared &&
+    before.mitigation === after.mitigation &&
     rejectionReason(before.programs) === rejectionReason(after.programs)
   return !isSame && differs(revisionReportOf(before), revisionReportOf(after))
 }
@@ -257,6 +264,8 @@ function latestExposure(state: GroupState): Exposure | null {
 function watchBlocked(draft: Draft): void {
   const { applying, programs, desire } = draft.state
   if (applying === null || applying.isLate || applying.result !== null) return
+  // After a restart, only central knows the timeout.
+  if (desire === null && applying.deadlineMs === Infinity && draft.state.bake === null) return
   const leaving = leavingProcesses(draft.state)
   let isBlocked = applying.pending.size > 0 || leaving.length > 0
   for (const [key, process] of applying.pending) {
@@ -291,20 +300,23 @@ function withCurrentHealth(bake: Bake, { state, now }: Draft): Bake {
   return withHealth(bake, unhealthy, blocked, now)
 }
 
-/** The bake runs while the active generation is a candidate with a bake and the node has not failed. */
+/** The bake runs while the active generation is a candidate with a bake, or its retry, and the node has not failed. */
 function wantedBake({ state, now }: Draft): Bake | null {
   const { desire, record, bake, programs, falling } = state
   const { active } = record
   if (active === null || active.outcome === 'rejected' || falling !== null) return null
   const running = bake?.activation === active.activation ? bake : null
   if (desire === null && running !== null) return running
-  if (!sameGeneration(candidateOf(state), active)) return null
   const exposure = sameGeneration(state.exposure?.candidate ?? null, active) ? state.exposure : null
   const offer = desire?.candidate
   // After a torn write, the agent activates its last good generation again. That may be the candidate.
-  const rules = offer
+  const offered = offer
     ? offer.bake && { ...offer.bake, applyTimeoutMs: offer.applyTimeoutMs }
     : exposure?.rules
+  const isRetrying =
+    sameGeneration(record.retried, active) && (active.outcome === 'pending' || isBaking(running))
+  const retried = isRetrying ? record.retried?.bake : undefined
+  const rules = sameGeneration(candidateOf(state), active) ? offered : retried
   if (rules === undefined) return null
   if (running !== null) return withRules(running, rules)
   const connected = [...programs.connected.values()].map(({ process, answered }) => ({

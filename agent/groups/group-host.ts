@@ -274,6 +274,7 @@ export class GroupHost implements GroupService {
 
   acknowledge(registration: Registration, acknowledgement: Acknowledgement): void {
     const runtime = this.#member(registration.group)
+    runtime.answered(registration, 'revision')
     const { activation, phase } = acknowledgement
     const { record, preparing, prepared, registrations } = runtime.state
     const prepares = [preparing?.round.activation, prepared?.activation, record.active?.activation]
@@ -311,7 +312,9 @@ export class GroupHost implements GroupService {
   }
 
   counted(registration: Registration, answer: CountedRequests): void {
-    this.#runtimes.get(registration.group)?.requests.record(registration, answer)
+    const runtime = this.#runtimes.get(registration.group)
+    runtime?.requests.record(registration, answer)
+    runtime?.answered(registration, 'poll')
   }
 
   /** Returns the request counts by which central judges a candidate. */

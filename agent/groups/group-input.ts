@@ -62,6 +62,8 @@ export type GroupInput =
       readonly acknowledgement: Acknowledgement
     }
   | { readonly type: 'STATUS'; readonly registration: Registration; readonly status: ProgramStatus }
+  /** A silent instance answered a poll, or sent an acknowledgement, however late. */
+  | { readonly type: 'ANSWERED'; readonly registration: Registration; readonly to: 'poll' | 'revision' }
   | { readonly type: 'BYE'; readonly registration: Registration }
   | { readonly type: 'DISCONNECTED'; readonly registration: Registration }
   /** Arrives every second during a bake with `watchRequests`. It omits the processes that are not polled. */

@@ -100,6 +100,12 @@ export class GroupRuntime {
     this.#listeners.delete(instanceKey(registration))
   }
 
+  /** Most answers end no silence, and need no step. */
+  answered(registration: Registration, to: 'poll' | 'revision'): void {
+    const { isPolled, isOverdue } = this.#state.programs.connected.get(instanceKey(registration)) ?? {}
+    if (isPolled || (isOverdue && to === 'revision')) this.dispatch({ type: 'ANSWERED', registration, to })
+  }
+
   /** Returns whether an instance still has to acknowledge the active generation, and its deadline. */
   pendingAckOf(registration: Registration): PendingAck {
     const { record, programs, applying } = this.#state

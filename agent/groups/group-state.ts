@@ -3,12 +3,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
+import type { ProcessFault } from '../../actors/domain/node-condition.ts'
 import type { Generation, Revision } from '../../actors/domain/revision.ts'
 import {
   type ActiveGeneration,
   type CommittedProof,
   type GroupRecord,
   type HeldGeneration,
+  type OwnRetry,
   PINNED_PROCESSES_MAX,
   type PinnedAcks,
   refusalOf,
@@ -96,6 +98,14 @@ export interface GroupState {
   readonly failedBake: Bake | null
   /** Set from the offer of a candidate with a bake until it is committed, rejected or replaced. */
   readonly exposure: Exposure | null
+  /** The next write stores it. */
+  readonly mitigation: GroupRecord['mitigation']
+  /** When an instance that has not answered the mitigation's poll counts as hung. Infinity afterwards. */
+  readonly probeDueMs: number
+  /** The group's old faults that this node has begun to show, and when each is excused here. */
+  readonly spreading: readonly (ProcessFault & { readonly dueMs: number })[]
+  /** The processes that had a fault at the last activation. */
+  readonly brokenAtActivation: readonly string[]
   /** Null while `linked`. */
   readonly isolation: Isolation | null
   readonly isStopping: boolean
@@ -125,6 +135,7 @@ export interface FallbackProgress {
   /** Set if the revision must be quarantined. `verdict` is the reason. */
   readonly quarantine: HeldGeneration | null
   readonly verdict?: string
+  readonly retry?: OwnRetry | undefined
   /** Generations that proved unreadable during this fallback. */
   readonly unreadable: ReadonlySet<Digest>
 }
@@ -156,6 +167,10 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     falling: null,
     failedBake: null,
     exposure: null,
+    mitigation: record.mitigation,
+    probeDueMs: Infinity,
+    spreading: [],
+    brokenAtActivation: [],
     isolation: null,
     isStopping: false,
   }
@@ -287,6 +302,7 @@ export function write(draft: Draft, record: GroupRecord, cause: WriteCause): voi
         programs,
         bake,
         requests: state.requests,
+        mitigation: state.mitigation,
         ...safeguards(state, record, cause),
       }
     : record

@@ -14,6 +14,7 @@ import { withExits } from './crash-counts.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
 import { markOf } from './mark-revision.ts'
+import { hadFault, isStillHung, wasCrashing } from './old-faults.ts'
 import { awaitsReturningProcess, listProcesses, rejectionReason } from './process-table.ts'
 import { withRequestStatus } from './request-status.ts'
 
@@ -115,14 +116,26 @@ function progressOf(state: GroupState): Progress | null {
   if (refusal !== undefined) return { revision, phase: 'rejected', reason: refusal.reason }
   const { active } = state.record
   if (active !== null && sameGeneration(active, wanted)) {
-    const reason = rejectionReason(state.programs)
-    if (active.outcome === 'applied' && reason !== undefined) return { revision, phase: 'rejected', reason }
-    if (active.outcome === 'applied')
-      return { revision, phase: awaitsReturningProcess(state.programs, revision) ? 'activated' : 'applied' }
+    if (active.outcome === 'applied') return progressAfterRound(state, revision)
     // A retry has cleared the rejection, and a new activation is about to follow.
     return { revision, phase: active.outcome === 'pending' ? 'activated' : 'staged' }
   }
   return { revision, phase: isPrepared(state, wanted) ? 'staged' : 'staging' }
+}
+
+/** The round of a mitigation can end without broken processes. The node has not applied it until they have. */
+function progressAfterRound(state: GroupState, revision: number): Progress {
+  const { connected, missed } = state.programs
+  const reason = rejectionReason(state.programs, process => wasCrashing(state, process))
+  if (reason !== undefined) return { revision, phase: 'rejected', reason }
+  const isBehind = [...connected.values()].some(
+    ({ process, revision: own }) =>
+      own !== revision && missed.get(process)?.revision !== revision && hadFault(state, process),
+  )
+  const phase = isBehind || awaitsReturningProcess(state.programs, revision) ? 'activated' : 'applied'
+  const isExcused =
+    (isBehind || missed.size > 0) && [...missed.keys()].every(process => hadFault(state, process))
+  return { revision, phase, ...(isExcused && { excused: true }) }
 }
 
 function isPrepared(state: GroupState, wanted: HeldGeneration): boolean {
@@ -138,8 +151,10 @@ const MESSAGES_LENGTH_MAX = 16_384
  */
 function processesToReport(state: GroupState): readonly ProcessReport[] {
   const baking = withBakeStatus(listProcesses(state.programs), state)
+  const silent = [...state.programs.connected.values()].filter(one => isStillHung(state, one))
+  const hung = new Set([...state.hung, ...silent.map(({ process }) => process)])
   const listed = withExits(withRequestStatus(baking, state), state.crashes).map((one): ProcessReport =>
-    state.hung.includes(one.process) ? { ...one, hung: true } : one,
+    hung.has(one.process) ? { ...one, hung: true } : one,
   )
   const reported =
     listed.length <= LINK_PROGRAMS_MAX ? listed : distinctNamesFirst(listed).slice(0, LINK_PROGRAMS_MAX)

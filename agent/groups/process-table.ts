@@ -13,8 +13,15 @@ export const STARTUP_EXITS_MAX = 3
 /** Maximum number of missing processes to remember. The most recent are retained. */
 const MISSING_PROCESSES_MAX = 64
 
+interface Silence {
+  /** It has not answered the poll that precedes a mitigation. */
+  readonly isPolled?: boolean
+  /** It missed the deadline of a round, and has acknowledged nothing since. */
+  readonly isOverdue?: boolean
+}
+
 /** A connected instance. */
-export interface ConnectedInstance extends Instance {
+export interface ConnectedInstance extends Instance, Silence {
   /** The revision that it last acknowledged. */
   readonly revision: Revision | null
   readonly state: 'running' | 'refused'
@@ -118,6 +125,7 @@ export function withResponse(
     said: refusal,
     answered: served.activation,
     heldBack: undefined,
+    isOverdue: false,
   }
   const connected = new Map(table.connected).set(keyOf(one), answer)
   return { connected, missed: refusal === undefined ? without(table.missed, one.process) : table.missed }
@@ -128,6 +136,16 @@ export function withStatus(table: ProcessTable, one: Instance, status: ProgramSt
   const before = table.connected.get(keyOf(one))
   if (before === undefined) return table
   return { ...table, connected: new Map(table.connected).set(keyOf(one), { ...before, status }) }
+}
+
+export function withSilence(table: ProcessTable, keys: readonly string[], silence: Silence): ProcessTable {
+  if (keys.length === 0) return table
+  const connected = new Map(table.connected)
+  for (const key of keys) {
+    const before = connected.get(key)
+    if (before !== undefined) connected.set(key, { ...before, ...silence })
+  }
+  return { ...table, connected }
 }
 
 /** Replaces the keys that an instance will use only after a restart. */
@@ -285,11 +303,20 @@ export function processesDueAtMs({ missed }: ProcessTable): number {
   return Math.min(Infinity, ...[...missed.values()].map(({ dueMs }) => dueMs))
 }
 
-/** Returns the name and reason of a process that rejects the served generation, if any. */
-export function rejectionReason({ connected, missed }: ProcessTable): string | undefined {
+/**
+ * Returns the name and reason of a process that rejects the served generation, if any.
+ * @param mayExit whether the exits of a process at its startup are no rejection.
+ */
+export function rejectionReason(
+  { connected, missed }: ProcessTable,
+  mayExit?: (process: string) => boolean,
+): string | undefined {
   for (const table of [connected, missed])
-    for (const one of table.values())
-      if (one.state === 'refused') return clipReason(`${one.process}: ${one.said ?? 'rejected'}`)
+    for (const one of table.values()) {
+      if (one.state !== 'refused') continue
+      const isExcused = 'exitsWithoutAck' in one && one.exitsWithoutAck > 0 && mayExit?.(one.process) === true
+      if (!isExcused) return clipReason(`${one.process}: ${one.said ?? 'rejected'}`)
+    }
   return undefined
 }
 

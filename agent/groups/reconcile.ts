@@ -20,6 +20,8 @@ import {
   change,
   committedOf,
   type Draft,
+  type GroupState,
+  isUnlisted,
   leaseMsOf,
   pinnedAcks,
   toActivate,
@@ -27,7 +29,9 @@ import {
   write,
 } from './group-state.ts'
 import { hasInstance, lastOutputOf, rejectionReason, unhealthyProcesses } from './process-table.ts'
-import { type AckRound, clipReason, reopenRound } from './ack-round.ts'
+import { type AckRound, clipReason, reopenRound, type RoundResult } from './ack-round.ts'
+import { crashingProcesses } from './crash-counts.ts'
+import { wasCrashing } from './old-faults.ts'
 import type { ObtainFailure } from './group-input.ts'
 
 const STEPS = [
@@ -40,6 +44,7 @@ const STEPS = [
   refuseHostCrashes,
   enforceLease,
   applyRetry,
+  retryMissedRevision,
   refuse,
   stage,
   activate,
@@ -73,7 +78,7 @@ function settleApplying(draft: Draft): void {
   if (!applying.result.ok) {
     change(draft, { applying: reopenRound(applying) })
     const rejected = { ...record, active: { ...active, outcome: 'rejected' as const }, pinned: null }
-    return write(draft, withRefusal(rejected, active, applying.result.reason, false), 'rejected')
+    return write(draft, withFailedRound(rejected, active, applying.result), 'rejected')
   }
   change(draft, { applying: null })
   writeApplied(draft, record, active)
@@ -105,20 +110,30 @@ function settlePreparing(draft: Draft): void {
   const { preparing, record } = draft.state
   if (preparing === null || preparing.round.result === null) return
   const { candidate, round } = preparing
+  const { result } = preparing.round
   change(draft, { preparing: null })
-  if (round.result?.ok === true)
-    return change(draft, { prepared: { candidate, activation: round.activation } })
-  write(draft, withRefusal(record, candidate, round.result?.reason ?? 'rejected', false), 'rejected')
+  if (result.ok) return change(draft, { prepared: { candidate, activation: round.activation } })
+  write(draft, withFailedRound(record, candidate, result), 'rejected')
+}
+
+function withFailedRound(
+  record: GroupRecord,
+  generation: HeldGeneration,
+  { reason, isTimeout }: Extract<RoundResult, { readonly ok: false }>,
+): GroupRecord {
+  return withRefusal(record, generation, reason, false, isTimeout && {})
 }
 
 function guardAgainstLoops(draft: Draft): void {
   const { guard, record, falling, programs } = draft.state
   if (guard === null || falling !== null || record.active === null) return
-  const isConnected = (process: string): boolean => hasInstance(programs.connected, process)
-  const process = loopingProcess(guard, draft.now.monotonicMs, isConnected)
+  // A connected instance has yet to acknowledge or reject the revision.
+  const isExempt = (process: string): boolean =>
+    hasInstance(programs.connected, process) || wasCrashing(draft.state, process)
+  const process = loopingProcess(guard, draft.now.monotonicMs, isExempt)
   if (process === undefined) return
   const output = lastOutputOf(programs, process) ?? 'exited repeatedly after the change'
-  quarantine(draft, record.active, 'crash-loop', `${process}: ${output}`)
+  quarantine(draft, process, 'crash-loop', `${process}: ${output}`)
 }
 
 function checkBake(draft: Draft): void {
@@ -128,24 +143,19 @@ function checkBake(draft: Draft): void {
   const { process } = failure
   if (failure.is === 'hung') {
     const details = `${process} hung during the bake: it served requests, and then did not answer for ${HUNG_AFTER_POLLS} s`
-    return quarantine(draft, record.active, 'unhealthy', details)
+    return quarantine(draft, process, 'unhealthy', details)
   }
   if (failure.is !== 'crash-loop') {
     // Until the activation is applied, its round enforces the same deadline.
     if (failure.is === 'unacknowledged' && record.active.outcome !== 'applied') return
     const why = unhealthyProcesses(programs).get(process)
     if (why !== undefined)
-      return quarantine(
-        draft,
-        record.active,
-        'unhealthy',
-        `${process} did not recover during the bake: ${why}`,
-      )
-    return quarantine(draft, record.active, failure.is, `${process} started and did not acknowledge in time`)
+      return quarantine(draft, process, 'unhealthy', `${process} did not recover during the bake: ${why}`)
+    return quarantine(draft, process, failure.is, `${process} started and did not acknowledge in time`)
   }
   const output = lastOutputOf(programs, process)
   const details = output === undefined ? '' : `: ${output}`
-  quarantine(draft, record.active, failure.is, crashText(process, failure.crashes) + details)
+  quarantine(draft, process, failure.is, crashText(process, failure.crashes) + details)
 }
 
 function crashText(process: string, crashes: number): string {
@@ -192,11 +202,23 @@ function enforceLease(draft: Draft): void {
   change(draft, { desire: null })
 }
 
-/** Rejects the active generation, and falls back to the one before it. */
-function quarantine(draft: Draft, active: ActiveGeneration, reason: string, details: string): void {
+/** Rejects the active generation, and falls back to the one before it. Only new crashes rule out a retry. */
+function quarantine(draft: Draft, process: string, reason: string, details: string): void {
+  const { record, bake, desire, brokenAtActivation } = draft.state
+  const { active } = record
+  if (active === null) return
+  const mayRetry = reason !== 'crash-loop' || desire?.excused === true || brokenAtActivation.includes(process)
+  const retry = mayRetry ? { ...(bake && { bake: bake.rules }) } : undefined
   const verdict = clipReason(`${reason}: ${details}`)
-  const falling = { from: active.revision, reason, quarantine: active, verdict, unreadable: new Set<never>() }
-  change(draft, { guard: null, bake: null, failedBake: draft.state.bake, applying: null, falling })
+  const falling = {
+    from: active.revision,
+    reason,
+    quarantine: active,
+    verdict,
+    retry,
+    unreadable: new Set<never>(),
+  }
+  change(draft, { guard: null, bake: null, failedBake: bake, applying: null, falling })
 }
 
 /**
@@ -206,9 +228,9 @@ function quarantine(draft: Draft, active: ActiveGeneration, reason: string, deta
 function fallBack(draft: Draft): void {
   const { falling, record } = draft.state
   if (falling === null) return
-  const { from, reason, quarantine, verdict = reason, unreadable } = falling
+  const { from, reason, quarantine, verdict = reason, retry, unreadable } = falling
   const refusing =
-    quarantine === null ? record : { ...withRefusal(record, quarantine, verdict, true), pinned: null }
+    quarantine === null ? record : { ...withRefusal(record, quarantine, verdict, true, retry), pinned: null }
   const usable = [record.good, record.previous].filter(
     one => one !== null && !sameGeneration(one, quarantine) && !unreadable.has(one.digest),
   )
@@ -244,6 +266,33 @@ function applyRetry(draft: Draft): void {
     const asked = record.active === null ? null : { ...record.active, outcome: 'rejected' as const }
     write(draft, { ...record, refused: [], active: isRefused ? asked : record.active }, 'retried')
   }
+}
+
+/** Retries once a committed revision that the node missed through a timeout or an old fault. */
+function retryMissedRevision(draft: Draft): void {
+  const { desire, record, falling } = draft.state
+  const committed = committedOf(draft.state)
+  if (desire === null || committed === null || falling !== null) return
+  const refusal = refusalOf(record, committed)
+  if (refusal?.retry === undefined || sameGeneration(record.retried, committed)) return
+  // While the revision is served, a late acknowledgement clears its timeout.
+  if (sameGeneration(record.active, committed) && !refusal.quarantined) return
+  if (!haveProcessesRecovered(draft.state)) return
+  const refused = record.refused.filter(one => one !== refusal)
+  write(draft, { ...record, refused, retried: { ...committed, ...refusal.retry } }, 'retried')
+}
+
+function haveProcessesRecovered(state: GroupState): boolean {
+  const { programs, crashes, hung, record } = state
+  const down = [...programs.missed.keys(), ...crashingProcesses(crashes)]
+  return (
+    hung.length === 0 &&
+    down.every(process => isUnlisted(state, process)) &&
+    [...programs.connected.values()].every(
+      ({ answered, isOverdue, status }) =>
+        answered === (record.active?.activation ?? 0) && !isOverdue && status?.unhealthy === undefined,
+    )
+  )
 }
 
 /** Rejects a revision whose bundle cannot be fetched, so that central learns of the failure. */

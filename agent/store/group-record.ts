@@ -1,4 +1,5 @@
 import type { BakeRules } from '../../actors/domain/desired-state.ts'
+import type { ProcessFault } from '../../actors/domain/node-condition.ts'
 import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { Generation, Revision } from '../../actors/domain/revision.ts'
 import type { RequestCount } from '../../actors/domain/request-counts.ts'
@@ -19,13 +20,26 @@ export interface ActiveGeneration extends HeldGeneration {
   readonly outcome: ActivationOutcome
 }
 
-/** A revision that this node will not activate until an admin retries. */
+/** A revision that this node will not activate until it is retried. */
 export interface RefusedRevision {
   readonly timeline: number
   readonly revision: Revision
   readonly reason: string
   /** True if the node fell back from it. It does not run here even while the group has it committed. */
   readonly quarantined: boolean
+  /** Set after a timeout or an old fault. If the revision commits, the node retries it once its processes work. */
+  readonly retry?: OwnRetry
+}
+
+/** A revision that failed a bake must pass that bake in its retry. */
+export interface OwnRetry {
+  readonly bake?: StoredBake['rules']
+}
+
+/** The newest mitigation, and the faults that predate it. See `groups/old-faults.ts`. */
+export interface StoredMitigation {
+  readonly generation: HeldGeneration
+  readonly faults: readonly ProcessFault[]
 }
 
 /** A signed revision. It is stored verbatim so that it can be shared with a peer that cannot reach central. */
@@ -151,6 +165,9 @@ export interface GroupRecord {
   readonly bake: StoredBake | null
   readonly exposure: StoredExposure | null
   readonly lease: StoredLease | null
+  readonly mitigation: StoredMitigation | null
+  /** The last generation that the node retried by itself. */
+  readonly retried: (HeldGeneration & OwnRetry) | null
   readonly requests: readonly StoredRequests[]
   /** The highest honored retry counter, and the timeline that it belongs to. */
   readonly retry: number
@@ -178,6 +195,8 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
     bake: null,
     exposure: null,
     lease: null,
+    mitigation: null,
+    retried: null,
     requests: [],
     retry: 0,
     retryTimeline: 0,
@@ -203,10 +222,12 @@ export function withRefusal(
   generation: HeldGeneration,
   reason: string,
   quarantined: boolean,
+  retry?: OwnRetry,
 ): GroupRecord {
   const { timeline, revision } = generation
   const others = record.refused.filter(one => one.revision !== revision || one.timeline !== timeline)
-  return { ...record, refused: [...others, { timeline, revision, reason, quarantined }].slice(-REFUSALS_MAX) }
+  const refusal = { timeline, revision, reason, quarantined, ...(retry && { retry }) }
+  return { ...record, refused: [...others, refusal].slice(-REFUSALS_MAX) }
 }
 
 export function sameProof(one: CommittedProof | null, other: CommittedProof | null): boolean {

@@ -44,6 +44,8 @@ export interface PolicyContext {
   readonly reach?: WaveReach | undefined
   /** As in `RolloutContext`. */
   readonly mayRepeatWaves?: true
+  /** The counts omit the nodes that cannot answer an urgent change. */
+  readonly isUrgent?: true
   /** Set if the number of waves depends on the nodes. Null until a new offer's nodes are selected. */
   readonly plan?: Pick<WavePlan, 'kind' | 'next'> | null | undefined
   /** The number of waves before the first one that had a node. */
@@ -125,7 +127,15 @@ declare module '../../actors/domain/instruction.ts' {
   interface Inputs {
     readonly 'policy-run': Pick<
       PolicyContext,
-      'group' | 'revision' | 'steers' | 'options' | 'counts' | 'programs' | 'offers' | 'mayRepeatWaves'
+      | 'group'
+      | 'revision'
+      | 'steers'
+      | 'options'
+      | 'counts'
+      | 'programs'
+      | 'offers'
+      | 'mayRepeatWaves'
+      | 'isUrgent'
     >
   }
 }

@@ -119,9 +119,13 @@ function madeProgress({ counts, heard: markedSteps }: PolicyContext): boolean {
   return markedSteps !== undefined && progressSteps(counts) > markedSteps
 }
 
+/** An urgent change needs no more nodes than can answer. It may have a numeric `failureBudget` of its group's waves. */
 function quorumOf(context: PolicyContext): number {
-  const { quorum = 'majority', floor = 'third' } = context.options
-  return requiredNodeCount(decidingCounts(context), quorum, floor)
+  const { quorum = 'majority', floor = 'third', failureBudget = 0 } = context.options
+  const counts = decidingCounts(context)
+  const required = requiredNodeCount(counts, quorum, floor)
+  if (!context.isUrgent) return required
+  return Math.min(counts.nodes, Math.max(1, required - budgetOf(counts, failureBudget)))
 }
 
 /**
@@ -232,7 +236,7 @@ export function requirementOf(guard: string, context: PolicyContext): NodeRequir
       const deciding = decidingCounts(context)
       return {
         phase: 'applied',
-        nodes: requiredNodeCount(deciding, options['quorum'] ?? 'majority', options['floor'] ?? 'third'),
+        nodes: quorumOf(context),
         done: appliedOf(deciding),
         able: capableNodeCount(deciding),
       }

@@ -1,5 +1,6 @@
 import type { LockContext } from '../../../actors/lock/statechart.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import { isExcusedFromMitigation } from '../../../actors/rollout/judged-status.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
 import { groupAddress, jobAddress, lockAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import { SINCE } from '../../../actors/domain/fold-version.ts'
@@ -205,9 +206,11 @@ function isRejected(state: KernelState, group: ActorRecord<'group'>): boolean | 
   const rollout = tracked === null ? undefined : state.get(rolloutAddress(name, tracked))
   if (rollout === undefined || !isInState(rollout, 'tracked')) return undefined
   const wanted = contextOf(rollout)
-  const isExcused = ({ node, faults = [] }: SubscriptionContext): boolean =>
+  const isExcused = ({ node, faults = [], told }: SubscriptionContext): boolean =>
     faults.some(({ since }) => since < wanted.revision) &&
-    wanted.excused?.some(one => one.node === node && one.counted === 'rejected') === true
+    (wanted.mitigation
+      ? isExcusedFromMitigation(wanted, told)
+      : wanted.excused?.some(one => one.node === node && one.counted === 'rejected') === true)
   return countedSubscriptionsOf(state, name).some(
     one => phaseIn(one, wanted) === 'rejected' && !isExcused(one),
   )
@@ -312,10 +315,19 @@ function checkCommit(state: KernelState, { data }: Output): void {
   const record = state.get(rolloutAddress(group, revision))
   assertInvariant(3, record !== undefined, `${group} committed ${revision} without a rollout`)
   if (record === undefined) return
-  const { policy } = contextOf(record)
+  const { policy, mitigation } = contextOf(record)
   const followers = countedSubscriptionsOf(state, group)
   const phaseOf = ({ progress }: SubscriptionContext) =>
     progress?.revision === revision ? progress.phase : 'pending'
+  if (mitigation !== undefined) {
+    const working = followers.filter(one => !one.offline && !one.faults?.length && !one.progress?.excused)
+    return assertInvariant(
+      3,
+      working.length === 0 ||
+        followers.some(one => ['staged', 'activated', 'applied'].includes(phaseOf(one))),
+      `${group} committed the urgent ${revision}, which no node has accepted`,
+    )
+  }
   if (policy?.chart === 'policy:strong@1') {
     const missing = followers.filter(one => !['staged', 'activated', 'applied'].includes(phaseOf(one)))
     assertInvariant(

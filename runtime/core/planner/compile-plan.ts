@@ -116,7 +116,7 @@ function moveOf(
     firstPinFor,
   })
   const policy = policyRef(group, declared?.policy ?? observed?.policy ?? '', policies)
-  return { ...advanced, group, observed, policy: policyFor?.(policy, group) ?? policy }
+  return { ...advanced, group, observed, policy: policyFor?.(policy) ?? policy }
 }
 
 /** Returns whether the group has already committed this vector. */
@@ -164,7 +164,7 @@ export function planRetry(
     finishPlan({
       kind: 'retry',
       heads: [],
-      moves: [{ ...advanced, group, observed: found, policy: policyFor?.(policy, group) ?? policy }],
+      moves: [{ ...advanced, group, observed: found, policy: policyFor?.(policy) ?? policy }],
       unchanged: [],
       entriesOf,
       seals: observed.seals,

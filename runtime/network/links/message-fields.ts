@@ -2,6 +2,7 @@
 
 import { type CborValue, isCborMap } from '../../../actors/domain/canonical/cbor-value.ts'
 import { type Digest, isDigest } from '../../../actors/domain/canonical/digest.ts'
+import { FAULT_KINDS, OLD_FAULTS_MAX, type ProcessFault } from '../../../actors/domain/node-condition.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { isName } from '../../../actors/domain/names.ts'
 import {
@@ -205,10 +206,15 @@ export function decodeDesiredState(fields: MessageFields): DesiredState {
     ...(fields.has('watchRequests') ? { watchRequests: fields.boolean('watchRequests') } : {}),
     ...(fields.has('afterCommit') && { afterCommit: fields.map('afterCommit', decodeAfterCommit) }),
     ...(fields.has('immediate') && { immediate: decodeRevisions(fields, 'immediate') }),
+    ...(fields.has('oldFaults') && { oldFaults: fields.maps('oldFaults', OLD_FAULTS_MAX, decodeFault) }),
     ...fields.flags('excused'),
     retry: fields.integer('retry'),
     removed: fields.boolean('removed'),
   }
+}
+
+function decodeFault(fields: MessageFields): ProcessFault {
+  return { process: fields.text('process', LINK_TEXT_LENGTH_MAX), cause: fields.oneOf('cause', FAULT_KINDS) }
 }
 
 function decodeRevisions(fields: MessageFields, name: string): readonly number[] {
@@ -323,6 +329,7 @@ function decodeProgress(fields: MessageFields): Progress {
     revision: fields.integer('revision', 1),
     phase: fields.oneOf('phase', PHASES),
     ...(fields.has('reason') ? { reason: fields.text('reason', LINK_REASON_LENGTH_MAX) } : {}),
+    ...fields.flags('excused'),
   }
 }
 

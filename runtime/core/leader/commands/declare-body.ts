@@ -231,8 +231,7 @@ export function packPlan(plan: JobPlan): RecordedPlan {
       base,
       digest,
       sizeBytes,
-      // The digest of an urgent policy omits its allowance for broken nodes.
-      policies.intern(`${policy.name} ${policy.digest} ${policy.options.quorum}`, policy),
+      policies.intern(`${policy.name} ${policy.digest}`, policy),
       places,
     ] as const
     const { isBatch, carries, isPaused, lastPause } = rest

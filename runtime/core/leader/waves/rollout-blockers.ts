@@ -1,5 +1,6 @@
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { isExcused, isVacated, judgedStatus, wasBroken } from '../../../../actors/rollout/judged-status.ts'
+import { mitigationStatus } from '../../../../actors/rollout/mitigation.ts'
 import { isProcessBaked } from '../../../../actors/rollout/wave-evidence.ts'
 import { isRetired } from '../../../../actors/domain/node-condition.ts'
 import { isTracked } from '../../../../actors/rollout/track-places.ts'
@@ -121,6 +122,7 @@ function listBlockers(
     .flatMap(record => {
       const sub = contextOf(record)
       if (isTracked(rollout) && isExcused(rollout, sub.node, sub.told)) return []
+      if (rollout.mitigation && mitigationStatus(rollout, sub.node, sub.told) === null) return []
       const link = linkBlocker(view, sub, rollout)
       if (link !== undefined) return link
       const found = hasProblems ? blockersOn(view, sub, rollout, isBakeOver) : []

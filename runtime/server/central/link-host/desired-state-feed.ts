@@ -405,8 +405,10 @@ function cohortFingerprint({ cohort }: GroupDesiredState): string {
   return `${listed === cohort?.members ? 'only' : 'except'} ${digest}`
 }
 
-function watchKey({ watchRequests, afterCommit }: GroupDesiredState): string {
-  return watchRequests === true ? ` watched ${JSON.stringify(afterCommit)}` : ''
+/** Covers the fields by which agents judge their processes. */
+function watchKey({ watchRequests, afterCommit, oldFaults = [] }: GroupDesiredState): string {
+  const watched = watchRequests === true ? ` watched ${JSON.stringify(afterCommit)}` : ''
+  return oldFaults.length === 0 ? watched : `${watched} ${JSON.stringify(oldFaults)}`
 }
 
 function desiredStateKey({

@@ -2,6 +2,7 @@ import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { type Excuses, isExcused } from '../../../../actors/rollout/judged-status.ts'
+import { oldFaultsOf } from '../../../../actors/rollout/mitigation.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import {
   groupAddress,
@@ -57,6 +58,7 @@ export interface GroupDesiredState {
   readonly watchRequests?: boolean
   readonly afterCommit?: AfterCommit | undefined
   readonly immediate?: readonly Revision[]
+  readonly oldFaults?: DesiredState['oldFaults']
   /** The nodes that may receive the candidate. Undefined means all. */
   readonly cohort?: Cohort | undefined
   /** The nodes that the rollouts of the candidate and of the committed revision have excused. */
@@ -115,7 +117,7 @@ export function desiredStateFrom(
   share: NodeGroupState,
   { timeline, epoch }: Position,
 ): DesiredState {
-  const { group, retry, applyTimeoutMs, processes, watchRequests, afterCommit } = groupState
+  const { group, retry, applyTimeoutMs, processes, watchRequests, afterCommit, oldFaults = [] } = groupState
   const expected = processes === undefined || share.removed ? {} : { processes }
   const immediate = (groupState.immediate ?? []).filter(
     one => one === share.committed?.revision || one === share.candidate?.revision,
@@ -130,6 +132,7 @@ export function desiredStateFrom(
     ...(watchRequests === true && { watchRequests }),
     ...(afterCommit && { afterCommit }),
     ...(immediate.length > 0 && { immediate }),
+    ...(immediate.length > 0 && oldFaults.length > 0 && { oldFaults }),
   }
   return share.committed === null ? desiredState : { applyTimeoutMs, ...desiredState }
 }
@@ -149,6 +152,8 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
   if (record === undefined || isDone(record)) return deletedGroupState(group)
   const context = contextOf(record)
   const rollout = isInState(record, 'rolling') ? rolloutOf(view, context) : undefined
+  const tracked = contextAt(view, rolloutAddress(group, context.tracked ?? 0))
+  const mitigation = rollout?.mitigation ? rollout : tracked
   const chain = optionsOfChain(view, context)
   const watchRequests = [...chain, rollout?.policy?.options].some(options => options?.watchRequests === true)
   return {
@@ -169,7 +174,8 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
       one !== null && isImmediate(view, one) ? one.revision : [],
     ),
     cohort: rollout?.cohort,
-    excuses: { candidate: rollout, committed: contextAt(view, rolloutAddress(group, context.tracked ?? 0)) },
+    excuses: { candidate: rollout, committed: tracked },
+    oldFaults: mitigation && oldFaultsOf(mitigation),
     isHeld: rollout !== undefined && (rollout.paused || isFrozenFor(view, rollout)),
     varying: new Map(
       [context.committed, ...context.revisions].flatMap(one =>

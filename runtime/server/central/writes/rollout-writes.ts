@@ -9,6 +9,7 @@ import { plainJob } from '../../../core/leader/prepare/plan/job-input.ts'
 import { prepareKeep, prepareRetry } from '../../../core/leader/prepare/prepare-held.ts'
 import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.ts'
+import { failureBudgetOf } from '../../../../actors/domain/group-plan.ts'
 import { settleField } from '../../../core/leader/prepare/plan/immediate-jobs.ts'
 import { prepareUndo } from '../../../core/leader/prepare/undo/prepare-undo.ts'
 import { previewingCaller, previewJob } from './preview-writes.ts'
@@ -91,6 +92,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       const job = {
         ...plainJob(submission, 'rollback', [group], []),
         ...settleField(leader.view, policy ? [{ group, policy }] : []),
+        ...(policy && { failureBudget: failureBudgetOf(policy) }),
       }
       const body = {
         job,

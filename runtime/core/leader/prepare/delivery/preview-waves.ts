@@ -41,14 +41,6 @@ export function previewWaves(view: StateView, principal: string, plans: Plans) {
   })
 }
 
-/** Returns the share of a quorum's nodes that the plan's waves would excuse, rounded up. */
-export function excusedPercent(view: StateView, plan: Plan): number {
-  const all = nodesAtOffer(view, plan)
-  const serving = all.filter(one => one.programs !== 'none')
-  const live = (serving.length > 0 ? serving : all).filter(one => !one.offline)
-  return Math.ceil((100 * live.filter(one => one.isExcused).length) / Math.max(1, live.length))
-}
-
 /** Returns the nodes as the first selection of the plan's rollout would see them now. */
 function nodesAtOffer(view: StateView, plan: Plan): readonly EligibleNode[] {
   const { group, policy, digest } = plan

@@ -34,7 +34,6 @@ import { pauseFields } from '../delivery/paused-values.ts'
 import { pinnedEntries } from '../../committed-values.ts'
 import type { Pin } from '../../../../../actors/domain/revision.ts'
 import { eventualPolicy, urgentPolicy } from './immediate-jobs.ts'
-import { excusedPercent } from '../delivery/preview-waves.ts'
 import { needsImmediateRevision } from './replacing-plans.ts'
 import { runAtOnce, type Sliced } from '../../../kernel/slices.ts'
 
@@ -191,9 +190,7 @@ function* compileUnordered(
     return yield* compilePlanSliced({ ...desired, policyFor: () => eventualPolicy() }, observed, entriesOf)
   if (immediate !== 'undo') refuseTooManyNodes(view, regular.groupPlans)
   if (immediate !== 'urgent') return regular
-  const broken = new Map(regular.groupPlans.map(plan => [plan.group, excusedPercent(view, plan)]))
-  const policyFor: Desired['policyFor'] = (own, group) => urgentPolicy(own, broken.get(group) ?? 0)
-  return yield* compilePlanSliced({ ...desired, policyFor }, observed, entriesOf)
+  return yield* compilePlanSliced({ ...desired, policyFor: urgentPolicy }, observed, entriesOf)
 }
 
 /** Keeps the waves, bakes and checks of every policy in the chain. */

@@ -4,7 +4,7 @@ import type { VersionEntry } from '../../../../../actors/configset/statechart.ts
 import type { RestoredVersion } from '../../../../../actors/job/context.ts'
 import { durationMs } from '../../../../../actors/domain/duration.ts'
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
-import type { ResolvedPolicy } from '../../../../../actors/domain/group-plan.ts'
+import { failureBudgetOf, type ResolvedPolicy } from '../../../../../actors/domain/group-plan.ts'
 import { isSameLayering, type Layered } from '../../../../../actors/domain/layering.ts'
 import { hasSlowProcess } from '../../../../../actors/domain/report.ts'
 import { applyTimeoutMsOf } from '../../../../../policies/kit/apply-timeout.ts'
@@ -119,22 +119,21 @@ export function eventualPolicy(options: ResolvedPolicy['options'] = {}): Resolve
 
 /**
  * Returns a policy without windows, waves or bakes. A final `strong` or `eventual` policy has none. Any other is
- * replaced by one that needs every live node, less a `failureBudget` in percent and the share of the nodes that are
- * already broken. One unhealthy node would otherwise roll a kill switch back.
+ * replaced by one that needs every live node, less its `failureBudget`.
  */
-export function urgentPolicy(own: ResolvedPolicy, brokenPercent: number): ResolvedPolicy {
+export function urgentPolicy(own: ResolvedPolicy): ResolvedPolicy {
   const last = chainOf(own).at(-1) ?? own
   if (/^policy:(strong|eventual)@/.test(last.chart)) return last
-  const budget = last.options.failureBudget
-  const budgetPercent = typeof budget === 'string' ? Number.parseInt(budget, 10) || 0 : 0
+  const budget = failureBudgetOf(own)
   const timeouts = URGENT_TIMEOUTS.flatMap(option => {
     const value = longest(own, option)
     return value === undefined ? [] : [[option, value] as const]
   })
-  const tolerating = (percent: number): ResolvedPolicy =>
-    eventualPolicy({ quorum: `${100 - Math.min(99, percent)}%`, ...Object.fromEntries(timeouts) })
-  // Nodes break and recover during an incident. That must not invalidate a confirmed plan.
-  return { ...tolerating(budgetPercent + brokenPercent), digest: tolerating(budgetPercent).digest }
+  const tolerance =
+    typeof budget === 'string'
+      ? { quorum: `${100 - Math.min(99, Number.parseInt(budget, 10))}%` }
+      : { quorum: '100%', ...(budget > 0 && { failureBudget: budget }) }
+  return eventualPolicy({ ...tolerance, ...Object.fromEntries(timeouts) })
 }
 
 /** Returns the `settleMs` field of a job that restores content in these groups. */

@@ -1,0 +1,136 @@
+/*
+ * Judges an undo, a rollback or an urgent change. It must arrive, and need not heal, so it counts only the nodes that
+ * can answer. Of nine nodes, five were hung and one is offline: the other three decide.
+ *
+ * A wave lists its excused nodes. A mitigation may excuse all 10,000, so it has only counters. Each agent excuses its
+ * own processes (`agent/groups/old-faults.ts`), and reports when the others have answered.
+ */
+import type { Amount, NodeCounts } from '../domain/cohort.ts'
+import {
+  budgetOf,
+  type CountedNode,
+  type Counts,
+  phaseFor,
+  recount,
+  recountProcesses,
+  type RevisionRef,
+} from '../domain/counts.ts'
+import {
+  faultKind,
+  isSymptom,
+  OLD_FAULTS_MAX,
+  type ProcessFault,
+  SILENT_PROCESS,
+} from '../domain/node-condition.ts'
+import type { On } from '../domain/statechart.ts'
+import type { FaultSpread, Mitigation, RolloutContext, RolloutEvent } from './context.ts'
+import { countAwaitedNodes, isExcusedFromMitigation, judgedStatus } from './judged-status.ts'
+
+type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
+
+/** No node has responded yet, so only the offline ones do not count. */
+export function newMitigation({ counts, programs = counts }: NodeCounts): Mitigation {
+  const online = (all: Counts): Counts => ({ ...all, nodes: all.nodes - all.offline, offline: 0 })
+  return { counts: online(counts), programs: online(programs), faults: [], rejections: 0, hung: 0 }
+}
+
+/** Returns the status that a mitigation counts, or null if the node does not count. */
+export function mitigationStatus(
+  rollout: RevisionRef,
+  node: string,
+  status: CountedNode | null,
+): CountedNode | null {
+  if (status === null || isExcusedFromMitigation(rollout, status)) return null
+  const judged = judgedStatus(rollout, node, status)
+  if (!status.offline) return judged
+  // Only a node that went offline in the middle of the change may be its victim.
+  const phase = phaseFor(status, rollout)
+  return phase === 'rejected' || (phase === 'activated' && !status.condition?.faults) ? judged : null
+}
+
+/** Returns the `mitigation` field after a node's change. */
+export function mitigationField(
+  rollout: RolloutContext,
+  event: SubscriptionChanged,
+): Pick<RolloutContext, 'mitigation'> {
+  const { mitigation } = rollout
+  if (mitigation === undefined) return {}
+  const { node, before, after } = event
+  const [was, is] = [mitigationStatus(rollout, node, before), mitigationStatus(rollout, node, after)]
+  return {
+    mitigation: {
+      counts: recount(mitigation.counts, rollout, was, is),
+      programs: recountProcesses(mitigation.programs, rollout, was, is),
+      faults: withSpread(rollout, withSpread(rollout, mitigation.faults, before, -1), after, 1),
+      rejections:
+        mitigation.rejections -
+        Number(rejectsValues(rollout, node, was)) +
+        Number(rejectsValues(rollout, node, is)),
+      hung:
+        mitigation.hung -
+        Number(keepsUndoneValues(rollout, before)) +
+        Number(keepsUndoneValues(rollout, after)),
+    },
+  }
+}
+
+/** Returns the counts on which an urgent change's policy decides. */
+export function mitigationCounts(rollout: RolloutContext, { counts, programs }: Mitigation): NodeCounts {
+  // `known` selects the deciding counts. It must not depend on which nodes are excused.
+  const known = programs.nodes > 0 ? (rollout.programs?.known ?? 0) : 0
+  return { counts, programs: { ...programs, known } }
+}
+
+/** Returns the faults that the group had before the mitigation, except those that over a third newly show. */
+export function oldFaultsOf({
+  mitigation,
+  counts,
+  programs = counts,
+}: RolloutContext): readonly ProcessFault[] {
+  return (mitigation?.faults ?? [])
+    .filter(({ isOld, newNodes }) => isOld && 3 * newNodes <= programs.nodes - programs.offline)
+    .map(({ process, cause }) => ({ process, cause }))
+}
+
+/** Whether an undo succeeds: no process rejects it, and the nodes with new faults or undone values fit the budget. */
+export function isUndoTolerated(rollout: RolloutContext): boolean {
+  const { mitigation, counts, undo } = rollout
+  if (mitigation === undefined || mitigation.rejections > 0) return false
+  const budget: Amount = undo?.failureBudget ?? 0
+  return mitigation.counts.rejected + mitigation.hung + countAwaitedNodes(rollout) <= budgetOf(counts, budget)
+}
+
+function withSpread(
+  { revision }: RevisionRef,
+  spreads: readonly FaultSpread[],
+  status: CountedNode | null,
+  by: 1 | -1,
+): readonly FaultSpread[] {
+  let next = spreads
+  for (const { process, cause: reported, since } of status?.condition?.faults ?? []) {
+    const cause = faultKind(reported)
+    if (process === undefined || cause === undefined) continue
+    const index = next.findIndex(one => one.process === process && one.cause === cause)
+    const known = next[index] ?? { process, cause, isOld: false, newNodes: 0 }
+    const spread = since < revision ? { ...known, isOld: true } : { ...known, newNodes: known.newNodes + by }
+    next = index < 0 ? [...next, spread].slice(0, OLD_FAULTS_MAX) : next.with(index, spread)
+  }
+  return next
+}
+
+/** Distinguishes a listener's rejection from the one that an agent reports for a fault. */
+function rejectsValues(rollout: RevisionRef, node: string, status: CountedNode | null): boolean {
+  if (status === null || phaseFor(status, rollout) !== 'rejected') return false
+  const reason = status.progress?.reason ?? ''
+  const isFault = (process: string): boolean =>
+    (['unhealthy', 'crashing'] as const).some(cause => isSymptom(reason, { cause, process }))
+  return !SILENT_PROCESS.test(`${node}: ${reason}`) && status.condition?.services.some(isFault) !== true
+}
+
+/** A process that hung before the undone change arrived never had its values. */
+function keepsUndoneValues(rollout: RolloutContext, status: CountedNode | null): boolean {
+  const from = rollout.undo?.from
+  if (from === undefined || status?.offline !== false || !isExcusedFromMitigation(rollout, status))
+    return false
+  return status.condition?.faults?.some(({ cause, since }) => cause === 'hung' && since >= from) === true
+}
