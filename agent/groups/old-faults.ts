@@ -82,7 +82,7 @@ export function wasCrashing(state: GroupState, process: string): boolean {
 
 /** Whether the instance has been hung since before the mitigation. */
 export function isStillHung(state: GroupState, { process, isOverdue, isPolled }: ConnectedInstance): boolean {
-  const isSilent = isOverdue === true || isPolled === true
+  const isSilent = isOverdue === true || (isPolled ?? state.hung.includes(process))
   return (
     isSilent &&
     state.probeDueMs === Infinity &&

@@ -166,7 +166,7 @@ export interface GroupRecord {
   readonly exposure: StoredExposure | null
   readonly lease: StoredLease | null
   readonly mitigation: StoredMitigation | null
-  /** The last generation that the node retried by itself. */
+  /** The last generation that the node retried automatically. */
   readonly retried: (HeldGeneration & OwnRetry) | null
   readonly requests: readonly StoredRequests[]
   /** The highest honored retry counter, and the timeline that it belongs to. */

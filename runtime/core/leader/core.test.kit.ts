@@ -32,6 +32,7 @@ import { pureSteps } from './pure-steps.ts'
 import { inputOf, uncheckedInput } from './input-of.ts'
 import { plainJob } from './prepare/plan/job-input.ts'
 import { prepareApply, prepareEntries } from './prepare/prepare-apply.ts'
+import { prepareUndo } from './prepare/undo/prepare-undo.ts'
 import { prepareRetry } from './prepare/prepare-held.ts'
 import { startStepRunner, type StepRunner } from './step-runner.ts'
 import type { CommandName } from './commands/commands.ts'
@@ -173,6 +174,12 @@ export class TestCore {
     const job = plainJob(request, 'rollback', [group], [])
     const { body } = await this.submit(ADMIN, 'rollback', { job, group, to, idempotency: null })
     return (body as { job: string }).job
+  }
+
+  async undo(undoes: string): Promise<string> {
+    const request = { ...this.request('job.undo'), undoes }
+    await this.leader.submit(preparation => prepareUndo(preparation, request))
+    return request.id
   }
 
   async retry(group: string): Promise<string> {

@@ -235,7 +235,7 @@ export class LivingFleet {
   }
 }
 
-/** Adds an excused node, a vacated place and a young process to a golden journal. */
+/** Adds an excused node, a vacated place, a young process and a mitigation to a golden journal. */
 export async function recordLivingFleet(core: TestCore): Promise<void> {
   const fleet = await LivingFleet.start(
     { uses: 'gradual', with: { waves: [1, '100%'], bake: '1m' } },
@@ -247,4 +247,6 @@ export async function recordLivingFleet(core: TestCore): Promise<void> {
   await fleet.write()
   fleet.updated[0]?.stop()
   assert.equal(await fleet.finish(300_000, step => step === 10 && fleet.join()), 'committed')
+  await fleet.write('/living', { urgent: true })
+  assert.equal(fleet.outcome, 'committed')
 }

@@ -6,6 +6,7 @@ import { gradualWith, MINUTE_MS, timedWith } from './lost-nodes.test.kit.ts'
 
 const LISTED = { processes: ['web'] }
 const LONG_MS = 10 * MINUTE_MS
+const PROMPT_MS = 10_000
 const STRICT = { failureBudget: 0, onTimeout: 'rollback', progressTimeout: '1m' }
 
 const waves = (...list: unknown[]) => gradualWith({ ...STRICT, waves: list })
@@ -55,7 +56,7 @@ for (const [fault, inject] of Object.entries(FAULTS)) {
     await fleet.finish(LONG_MS)
     await fleet.write()
     await fleet.core.submit(ROOT, 'control', { group: 'living', action: 'abort' })
-    await fleet.sync()
+    await fleet.run(PROMPT_MS)
     t.is(fleet.core.job(fleet.rollout.job).outcomes[0]?.outcome, 'aborted')
     await fleet.run(MINUTE_MS)
     t.is(fleet.view.state, 'steady')
@@ -67,7 +68,7 @@ for (const [fault, inject] of Object.entries(FAULTS)) {
     inject(host)
     for (const options of [{ urgent: true }, { urgent: true }, {}]) {
       await fleet.write('/living', options)
-      t.is(await fleet.finish(options.urgent ? 0 : LONG_MS), 'committed')
+      t.is(await fleet.finish(options.urgent ? PROMPT_MS : LONG_MS), 'committed')
       await fleet.run(2 * MINUTE_MS)
       t.true(fleet.hosts.slice(1).every(one => fleet.updated.includes(one)))
     }
@@ -364,9 +365,11 @@ test('the rejection of an excused node does not count when its crash loop ends',
   await crashRepeatedly(fleet, host, 3)
   await fleet.write()
   await crashRepeatedly(fleet, host, 2)
-  t.is(await fleet.finish(LONG_MS), 'committed')
+  await fleet.run(3 * MINUTE_MS)
   t.is(host.agent.report.progress?.phase, 'rejected')
   t.false(host.agent.report.programs?.some(({ looping }) => looping))
+  t.is(await fleet.finish(LONG_MS), 'committed')
+  t.true(fleet.updated.includes(host))
   t.is(fleet.view.state, 'steady')
 })
 
@@ -416,7 +419,7 @@ test('an urgent plan stays valid when a node breaks after it was confirmed', asy
   t.is(await fleet.finish(0), 'committed')
 })
 
-test('in a group without processes, one full disk lowers an urgent quorum by one node', async t => {
+test('in a group without processes, one full disk does not hold an urgent change', async t => {
   const { fleet, host } = await start(t, 4, {})
   for (const one of fleet.hosts) one.stop()
   await fleet.run(2 * LONG_MS)
@@ -426,5 +429,6 @@ test('in a group without processes, one full disk lowers an urgent quorum by one
   t.is(await fleet.finish(LONG_MS), 'committed')
   await fleet.run(MINUTE_MS)
   await fleet.write('/living', { urgent: true })
-  t.is(fleet.core.job(fleet.rollout.job).plan?.groups[0]?.policy.options.quorum, '75%')
+  t.is(fleet.outcome, 'committed')
+  t.is(fleet.updated.length, 3)
 })

@@ -177,14 +177,10 @@ function lagOf(sub: SubscriptionContext, rollout: RolloutContext): readonly Bloc
       },
     ]
   const text = `node ${node} ${LAG_TEXTS[phase]}`
-  if (phase !== 'activated')
-    return [
-      {
-        text,
-        rank,
-        remedy: `if this lasts, check its agent. To continue without it, run konor node drain ${node}`,
-      },
-    ]
+  // A drained node would not get the mitigation.
+  const skip =
+    rollout.mitigation && !rollout.paused ? '' : `. To continue without it, run konor node drain ${node}`
+  if (phase !== 'activated') return [{ text, rank, remedy: `if this lasts, check its agent${skip}` }]
   const remedy = `if this lasts, run konor describe node ${node}`
   const silent = known.filter(one => one.state === 'running' && one.revision !== revision)
   const texts = new Set(silent.map(({ process }) => `${process} on ${node} has not acknowledged the change`))
