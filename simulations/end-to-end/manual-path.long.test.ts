@@ -35,6 +35,7 @@ test("the path's commands work, and the checklist's policy survives a day in pro
   }
   t.regex(shell.stderr, /limit must be positive/)
   t.regex(shell.stderr, /shop failed [\d.]+% of \d+ requests/)
+  t.regex(shell.stderr, /3 of 3 nodes have the values.*shop is unhealthy/)
   t.regex(shell.stderr, /keeping the edit of checkout/)
 
   await operateProduction(t, run)
