@@ -20,6 +20,8 @@ import { timeOfDay } from './output/waiting-text.ts'
 import type { GroupStatus } from '../core/contract/group-views.ts'
 import { groupRoute } from './client/routes.ts'
 import { causeField, isTimeout } from '../core/contract/cause.ts'
+import { laggingText } from '../core/contract/node-delivery.ts'
+import { visibleText } from '../lib/text/printable-text.ts'
 import { commandOf, REVERSALS, statusOf } from '../core/contract/group-status.ts'
 
 const POLL_MS = 200
@@ -49,6 +51,7 @@ export async function followRollout(
     io.note(`${name}: policy ${policy} has not passed a full policy check: ${unproved}`)
   if (group.frozen !== undefined && group.frozen !== group.rollout?.waitsFor)
     io.note(`${name}: ${group.frozen}`)
+  if (group.lagging !== undefined) io.note(visibleText(`${name}: ${laggingText(group.lagging)}`))
   for (const held of group.held) io.note(heldText(held, isStopped(group)))
   for (const line of waitLines(group)) io.note(line)
   if (hintOf(group) !== '') io.note(hintOf(group))

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
-import { konorWithServer, manifests } from '../../simulations/kit/central.test.kit.ts'
+import { joinNode, konorWithServer, manifests } from '../../simulations/kit/central.test.kit.ts'
 import { spawnKonor } from '../../simulations/kit/spawn-konor.test.kit.ts'
 
 async function startShop(t: ExecutionContext) {
@@ -119,4 +119,45 @@ test('the end of an ID names a job, and config get takes a key as config set doe
   t.is((await konor('config get /shop pool --at 2')).out, '666\n')
   t.regex((await konor('config get /shop none')).err, /not found/)
   t.regex((await konor('config get /shop a b')).err, /Run "konor config get --help"/)
+})
+
+test('the result of a mitigation and the status of its group name a node without the values', async t => {
+  const { root, konor } = await startShop(t)
+  const { token } = (await root('POST', 'groups/shop/tokens', {})).body
+  const client = await joinNode(t, 'shop', { name: 'n1', tokens: [token] })
+  let changes = 0
+  client.onChange(() => {
+    if (++changes === 2) throw new Error('too large')
+  })
+  const urgent = await konor('config set /shop pool=5 --urgent --message incident --wait -o json')
+  const { id, groups } = JSON.parse(urgent.out)
+  t.deepEqual(groups[0].delivery, { nodes: 1, withValues: 1 })
+  for (const { err } of [
+    urgent,
+    await konor(`job show ${id}`),
+    await konor(`wait job/${id} --for=succeeded`),
+  ])
+    t.regex(err, /^note: shop: 1 of 1 node has the values$/m)
+  t.is((await root('GET', 'jobs')).body.items[0].groups[0].delivery, undefined, 'a list scans no nodes')
+
+  const undo = await root('POST', `jobs/${id}/undo`, {}, { prefer: 'wait=20' })
+  t.is(undo.status, 422)
+  t.deepEqual(undo.body.groups[0].delivery?.lacking, { total: 1, items: [{ node: 'n1' }] })
+  const lagging = /1 online node lacks the committed revision: n1/
+  t.regex((await konor('describe group shop')).out, lagging)
+  t.regex((await konor('rollout status shop')).err, lagging)
+})
+
+test('--wait succeeds for a delivered kill switch, and names the node that is still broken', async t => {
+  const { root, konor } = await startShop(t)
+  const { token } = (await root('POST', 'groups/shop/tokens', {})).body
+  const client = await joinNode(t, 'shop', { name: 'n1', tokens: [token] })
+  client.reportHealth(false, 'the database is down')
+  await pollUntil(
+    'central knows the fault',
+    async () => (await root('GET', 'nodes/n1')).body.processes[0]?.unhealthy,
+  )
+  const { code, err } = await konor('config set /shop pool=5 --urgent --message incident --wait')
+  t.is(code, 0)
+  t.regex(err, /^note: shop: 1 of 1 node has the values; still broken: n1 \(app is unhealthy\)$/m)
 })

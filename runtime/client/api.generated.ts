@@ -577,6 +577,7 @@ export interface Group {
     /** true if the change continues only after an action in this group */
     readonly needsPerson?: boolean
   }>
+  readonly lagging?: NamedNodes
   readonly merge?: "replace" | "deep"
   readonly overrides?: ReadonlyArray<{
     readonly where: { readonly [key: string]: string }
@@ -800,6 +801,18 @@ export interface Job {
     readonly undone?: number
     /** changed keys that a process of this group will use only after a restart */
     readonly restartRequired?: ReadonlyArray<string>
+    /** which nodes have the values of an undo, a rollback or an urgent change now. Omitted in lists, and once a later change replaces a value */
+    readonly delivery?: {
+      /** the sum of `withValues`, `lacking`, `awaitingStart` and `offline` */
+      readonly nodes: number
+      /** the online nodes whose agent and processes all have the values */
+      readonly withValues: number
+      readonly lacking?: NamedNodes
+      readonly awaitingStart?: NamedNodes
+      readonly offline?: NamedNodes
+      readonly broken?: NamedNodes
+      readonly drained?: NamedNodes
+    }
     /** changed keys that no process of an upstream group could run, or that wait for a restart there */
     readonly untested?: ReadonlyArray<string>
     readonly reason?: string
@@ -845,7 +858,7 @@ export interface Job {
   readonly undoes?: string
   /** the ID of the job that undoes this one */
   readonly undoneBy?: string
-  /** what the state does not show: a replaced value, or an undone value that some node still runs */
+  /** what the state does not show: a replaced value, excused nodes, or the `delivery` of each group */
   readonly note?: string
   /** ISO 8601, UTC */
   readonly finishedAt?: string
@@ -916,6 +929,20 @@ export interface Key {
   }>
   /** a warning that explains why this value should be changed */
   readonly warning?: string
+}
+
+export interface NamedNodes {
+  readonly total: number
+  /** the first 10 nodes */
+  readonly items: ReadonlyArray<{
+    readonly node: string
+    readonly faults?: ReadonlyArray<{
+      /** missing, failing, crashing, hung, unhealthy, unwritable */
+      readonly cause: string
+      /** omitted for a fault of the agent */
+      readonly process?: string
+    }>
+  }>
 }
 
 export interface Namespace {

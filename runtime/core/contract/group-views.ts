@@ -17,6 +17,7 @@ import {
   time,
 } from '../manifest/json-schema.ts'
 import { owningNamespace, specDigest } from './document-views.ts'
+import { namedNodes } from './node-delivery.ts'
 import type { GroupOutcome } from './job-views.ts'
 import { policySteps } from './policy-views.ts'
 import { processSchema } from './process-view.ts'
@@ -224,6 +225,9 @@ export const groupSchema = object(
       description:
         'the rollout, a failure, the first pending changes and a held change; or else the last committed change',
     },
+    lagging: namedNodes(
+      'the online nodes whose agent or a process lacks the committed revision, except drained ones',
+    ),
     merge: oneOf('replace', 'deep'),
     overrides: array(object({ where: mapOf(text()), set: text() })),
     absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),

@@ -14,6 +14,7 @@ import {
 import { deploymentOutcomeSchema } from './deployment-views.ts'
 import { cause } from './cause.ts'
 import type { EntryDiff } from './diff-views.ts'
+import { nodeDeliverySchema } from './node-delivery.ts'
 import { writeWarnings } from './problem-views.ts'
 
 export const journalIndex = text('TIMELINE-SEQ')
@@ -53,6 +54,11 @@ const groupOutcome = object(
     restartRequired: {
       ...array(text()),
       description: 'changed keys that a process of this group will use only after a restart',
+    },
+    delivery: {
+      ...nodeDeliverySchema,
+      description:
+        'which nodes have the values of an undo, a rollback or an urgent change now. Omitted in lists, and once a later change replaces a value',
     },
     untested: {
       ...array(text()),
@@ -163,7 +169,7 @@ export const jobSchema = object(
     undoes: text('the ID of the job that this one undoes'),
     undoneBy: text('the ID of the job that undoes this one'),
     note: text(
-      'what the state does not show: a replaced value, or an undone value that some node still runs',
+      'what the state does not show: a replaced value, excused nodes, or the `delivery` of each group',
     ),
     finishedAt: time,
     message: text('the change message'),

@@ -61,6 +61,8 @@ export interface StateReads extends ModuleReads {
   jobPlan(id: string): Promise<PlanView>
   /** Adds `restartRequired` to those groups of a job whose values the reader may see. */
   withRestartKeys(job: JobView, reader?: ValueReader): Promise<JobView>
+  /** Adds `delivery` and its note to an undo, a rollback or an urgent job. It scans the nodes, so lists omit it. */
+  withDelivery(job: JobView, reader?: ValueReader): Promise<JobView>
   /** Summarizes a job's changes in one line. Names only resources whose address `keep` accepts. */
   jobSummary(id: string, keep?: (address: string) => boolean): Promise<string | undefined>
   /** Covers the ConfigSets that match the filter's `path` and `group`. Undefined if the job is not retained. */

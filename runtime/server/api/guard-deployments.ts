@@ -9,7 +9,7 @@ import { redactJob } from './redact.ts'
 
 type Guarded = DeploymentReads &
   PlatformReads &
-  Pick<StateReads, 'job' | 'jobs' | 'jobSummary' | 'jobDiff' | 'withRestartKeys'>
+  Pick<StateReads, 'job' | 'jobs' | 'jobSummary' | 'jobDiff' | 'withRestartKeys' | 'withDelivery'>
 
 /** Applies a reader's permissions to offers, deployments, their graph and their jobs. */
 export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
@@ -48,6 +48,7 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
     jobSummary: id => reads.jobSummary(id, reader.seesAll ? undefined : reader.asOf(jobAddress(id)).mayList),
     jobDiff: (id, options) => reads.jobDiff(id, { ...options, sees: reader.mayList, reader }),
     withRestartKeys: job => reads.withRestartKeys(job, reader),
+    withDelivery: job => reads.withDelivery(job, reader),
     jobLog(id) {
       if (reads.job(id).deployments?.some(({ path }) => !isOpen(path)))
         throw viewDenied(`the log of job ${id}`)

@@ -21,12 +21,16 @@ export async function respondWithJob(
 ): Promise<FastifyReply> {
   reply.header('Location', `/api/v1/jobs/${encodeURIComponent(accepted.id)}`)
   const waitSeconds = preferredWaitSeconds(request.headers['prefer'])
-  if (waitSeconds === undefined)
-    return reply.status(202).send(redactJob(readerOf(context, request), accepted))
+  const resultOf = (job: JobView): Promise<JobView> => {
+    const reader = readerOf(context, request)
+    return context.control.withDelivery(redactJob(reader, job), reader)
+  }
+  // A job can end in the record that accepts it, for example if every node is offline.
+  if (waitSeconds === undefined) return reply.status(202).send(await resultOf(accepted))
   reply.header('Preference-Applied', `wait=${waitSeconds}`)
   const { warnings } = accepted
   const ended = await waitUntilClosing(context, accepted, waitSeconds * 1000)
-  const job = redactJob(readerOf(context, request), warnings === undefined ? ended : { ...ended, warnings })
+  const job = await resultOf(warnings === undefined ? ended : { ...ended, warnings })
   if (!hasEnded(job.state)) return reply.status(202).send(job)
   if (job.state === 'succeeded')
     return reply.status(200).send(await context.control.withRestartKeys(job, readerOf(context, request)))

@@ -2,6 +2,7 @@ import { ABSENT_AFTER_DEFAULT } from '../../../../actors/group/context.ts'
 import { duration } from '../../../../policies/kit/option-schemas.ts'
 import type { GroupView } from '../../contract/views.ts'
 import { groupNodeSchema, groupSchema, revisionSchema, rolloutSchema } from '../../contract/group-views.ts'
+import { laggingText, namedNodesSchema } from '../../contract/node-delivery.ts'
 import type { DocumentText } from '../../manifest/document-kind.ts'
 import { closed, oneOf } from '../../manifest/json-schema.ts'
 import { pointerOf } from '../../manifest/json-pointer.ts'
@@ -131,6 +132,7 @@ export const group = defineKind<GroupView>({
     Group: groupSchema,
     GroupNode: groupNodeSchema,
     Revision: revisionSchema,
+    NamedNodes: namedNodesSchema,
     Rollout: rolloutSchema,
   },
   routes: {
@@ -146,6 +148,9 @@ export const group = defineKind<GroupView>({
   columns: [...groupColumns, namespaceColumn],
   parts: [
     tableSection('Reasons', reasonsOf, [{ title: 'REASON', cell: row => row.reason }]),
+    tableSection('Lagging nodes', ({ lagging }: GroupView) => (lagging ? [lagging] : []), [
+      { title: 'STATUS', cell: laggingText },
+    ]),
     tableSection('Overrides', (view: GroupView) => view.overrides ?? [], [
       { title: 'WHERE', cell: ({ where }) => labelsText({ labels: where }) },
       { title: 'SET', cell: ({ set }) => set },

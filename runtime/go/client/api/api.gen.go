@@ -4655,9 +4655,10 @@ type Group struct {
 		// Plus present if the running values differ from `pinned`. It lists the later versions that contributed, if any
 		Plus []int64 `json:"plus,omitempty"`
 	} `json:"held"`
-	Labels map[string]string `json:"labels"`
-	Merge  *GroupMerge       `json:"merge,omitempty"`
-	Name   string            `json:"name"`
+	Labels  map[string]string `json:"labels"`
+	Lagging *NamedNodes       `json:"lagging,omitempty"`
+	Merge   *GroupMerge       `json:"merge,omitempty"`
+	Name    string            `json:"name"`
 
 	// Namespace the Namespace that owns the resource
 	Namespace *string `json:"namespace,omitempty"`
@@ -4972,7 +4973,22 @@ type Job struct {
 	// FinishedAt ISO 8601, UTC
 	FinishedAt *time.Time `json:"finishedAt,omitempty"`
 	Groups     []struct {
-		Cause   *Cause           `json:"cause,omitempty"`
+		Cause *Cause `json:"cause,omitempty"`
+
+		// Delivery which nodes have the values of an undo, a rollback or an urgent change now. Omitted in lists, and once a later change replaces a value
+		Delivery *struct {
+			AwaitingStart *NamedNodes `json:"awaitingStart,omitempty"`
+			Broken        *NamedNodes `json:"broken,omitempty"`
+			Drained       *NamedNodes `json:"drained,omitempty"`
+			Lacking       *NamedNodes `json:"lacking,omitempty"`
+
+			// Nodes the sum of `withValues`, `lacking`, `awaitingStart` and `offline`
+			Nodes   int64       `json:"nodes"`
+			Offline *NamedNodes `json:"offline,omitempty"`
+
+			// WithValues the online nodes whose agent and processes all have the values
+			WithValues int64 `json:"withValues"`
+		} `json:"delivery,omitempty"`
 		Group   string           `json:"group"`
 		Outcome JobGroupsOutcome `json:"outcome"`
 		Reason  *string          `json:"reason,omitempty"`
@@ -5002,7 +5018,7 @@ type Job struct {
 	// NeedsPerson true if the job continues only after a resume, a promote or a thaw
 	NeedsPerson *bool `json:"needsPerson,omitempty"`
 
-	// Note what the state does not show: a replaced value, or an undone value that some node still runs
+	// Note what the state does not show: a replaced value, excused nodes, or the `delivery` of each group
 	Note *string `json:"note,omitempty"`
 	Plan struct {
 		// Digest SHA-256
@@ -5169,6 +5185,22 @@ type ManifestSources struct {
 		Offers map[string]map[string]string `json:"offers,omitempty"`
 		Text   string                       `json:"text"`
 	} `json:"sources"`
+}
+
+// NamedNodes defines model for NamedNodes.
+type NamedNodes struct {
+	// Items the first 10 nodes
+	Items []struct {
+		Faults []struct {
+			// Cause missing, failing, crashing, hung, unhealthy, unwritable
+			Cause string `json:"cause"`
+
+			// Process omitted for a fault of the agent
+			Process *string `json:"process,omitempty"`
+		} `json:"faults,omitempty"`
+		Node string `json:"node"`
+	} `json:"items"`
+	Total int64 `json:"total"`
 }
 
 // Namespace defines model for Namespace.

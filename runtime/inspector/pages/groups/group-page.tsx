@@ -1,3 +1,4 @@
+import { laggingText } from '../../../core/contract/node-delivery.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { useRoute, withQuery } from '../../app/route.ts'
@@ -48,6 +49,7 @@ export function GroupPage({ name }: { readonly name: string }) {
             {found.rollout === undefined && found.frozen !== undefined && (
               <p class="note warn">{found.frozen}</p>
             )}
+            {found.lagging && <p class="note warn">{laggingText(found.lagging)}</p>}
             <CurrentRollout group={found} />
             {found.rollout !== undefined &&
               found.reason !== undefined &&

@@ -127,7 +127,10 @@ const ENDED = new Set(['succeeded', 'failed', 'cancelled'])
 
 export function JobPage({ id }: { readonly id: string }) {
   const path = `/jobs/${encodeURIComponent(id)}`
-  const job = useResource<JobView>(path, { changesContinuously: ({ state }) => !ENDED.has(state) })
+  const job = useResource<JobView>(path, {
+    changesContinuously: ({ state }) => !ENDED.has(state),
+    isOpen: ({ groups }) => groups.some(({ delivery }) => delivery !== undefined),
+  })
   return (
     <>
       <Heading

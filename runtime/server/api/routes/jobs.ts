@@ -67,7 +67,8 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: ref('Job') },
     async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
-      const job = await withSummary(reads, await reads.withRestartKeys(reads.job(request.params.id)))
+      const found = await reads.withDelivery(reads.job(request.params.id))
+      const job = await withSummary(reads, await reads.withRestartKeys(found))
       const diff = request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true }) : undefined
       const denied = context.control.deniedJobActions(authenticatedCallerOf(request).principal, job.id)
       return { ...job, ...(diff && { diff }), ...(denied.length > 0 && { denied }) }

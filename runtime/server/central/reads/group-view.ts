@@ -6,6 +6,7 @@ import {
 import { isWaitingToStart } from '../../../core/kinds/group/revision-progress.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
+import { deliveryStateOf, nameNodes } from './delivery-state.ts'
 import { heldSets } from './held-sets.ts'
 import type { GroupView, RevisionView, RolledBackView } from '../../../core/contract/views.ts'
 import {
@@ -44,7 +45,7 @@ export function groupView(
   const group = contextOf(record)
   const state = groupState(record)
   const { committed, candidate, previous } = group
-  const counts = countNodes(view, group)
+  const { counts, lagging } = scanNodes(view, group)
   const isMoving = state === 'rolling' || state === 'paused'
   const frozen = frozenGroup(view, group)
   const held = heldSets(view, group)
@@ -71,6 +72,7 @@ export function groupView(
     ...(rollout === undefined ? {} : { rollout }),
     ...(frozen === undefined ? {} : { frozen }),
     counts,
+    ...(lagging.length > 0 && { lagging: nameNodes(lagging) }),
     absentAfter: group.absentAfter ?? ABSENT_AFTER_DEFAULT,
     ...(group.processes === undefined ? {} : { processes: group.processes }),
     ...(requests.length > 0 && { requests }),
@@ -148,9 +150,14 @@ function groupState(record: ActorRecord): GroupView['state'] {
 /**
  * Counts a group's nodes, those whose agent serves the committed revision, and those whose processes applied it. Scans
  * the subscriptions once. A rollout's counters do not work here, because they drop a node that stages the next
- * candidate while it still runs the committed revision.
+ * candidate while it still runs the committed revision. Also lists the online nodes that are behind it.
  */
-function countNodes(view: StateView, { name, nodes, offline, committed }: GroupContext): GroupView['counts'] {
+function scanNodes(
+  view: StateView,
+  { name, nodes, offline, committed }: GroupContext,
+): { readonly counts: GroupView['counts']; readonly lagging: readonly SubscriptionContext[] } {
+  const wanted = committed && { areIn: (revision: Revision) => revision >= committed.revision }
+  const lagging: SubscriptionContext[] = []
   let has = 0
   let applied = 0
   let programs = 0
@@ -160,13 +167,14 @@ function countNodes(view: StateView, { name, nodes, offline, committed }: GroupC
     else if (isInState(record, 'following')) {
       const sub = contextOf(record)
       if (programsAt(sub) !== 'none') programs++
+      if (wanted && deliveryStateOf(sub, wanted) === 'lacking') lagging.push(sub)
       if (committed === null || sub.active !== committed.revision) continue
       has++
       if (hasApplied(sub, committed.revision)) applied++
     }
   }
   const counts = { nodes: nodes + absent, live: nodes - offline, has, applied, programs }
-  return absent === 0 ? counts : { ...counts, absent }
+  return { counts: absent === 0 ? counts : { ...counts, absent }, lagging }
 }
 
 function hasApplied(sub: SubscriptionContext, revision: Revision): boolean {

@@ -12,11 +12,15 @@ import { jobView } from './job-view.ts'
 import { notFound } from './lookup.ts'
 import { pageOf } from './page-of.ts'
 import type { WaiterRegistry } from './waiter-registry.ts'
+import { withDelivery } from './job-delivery.ts'
 import { jobDiff } from './job-diff.ts'
 import { withRestartKeys } from './job-restarts.ts'
 import { jobMatcher } from './job-filter.ts'
 
-export type JobReads = Pick<Control, 'job' | 'jobs' | 'jobPlan' | 'jobDiff' | 'withRestartKeys'>
+export type JobReads = Pick<
+  Control,
+  'job' | 'jobs' | 'jobPlan' | 'jobDiff' | 'withRestartKeys' | 'withDelivery'
+>
 
 /** Reads open jobs and retained finished jobs. */
 export function createJobReads(
@@ -46,6 +50,7 @@ export function createJobReads(
     jobDiff: (id, options = {}) =>
       jobDiff({ view: leader.view, blobs, seals, reader: options.reader }, id, options),
     withRestartKeys: (job, reader) => withRestartKeys({ view: leader.view, blobs, seals, reader }, job),
+    withDelivery: (job, reader) => withDelivery({ view: leader.view, blobs, seals, reader }, job),
     async jobPlan(id) {
       const { plan } = contextOf(jobRecord(leader, id))
       if (plan === null)

@@ -437,7 +437,6 @@ function ordersText(at: PositionedState, job: JobContext): string {
 
 /** Returns what a job's state does not show. A note names jobs, groups and nodes, and never a value. */
 function jobNote(view: StateView, job: JobContext): string | undefined {
-  const isUndo = job.finishedAtMs !== null && (job.kind === 'rollback' || job.immediate === 'undo')
   const notes = [
     replacedNote(view, job),
     batchNote(view, job),
@@ -445,7 +444,7 @@ function jobNote(view: StateView, job: JobContext): string | undefined {
     alreadyFailingNote(view, job),
     ...requestNotes(view, job),
     ...excuseNotes(view, job),
-    ...(isUndo ? [candidateNote(view, job), laggingNote(view, job)] : []),
+    candidateNote(view, job),
   ]
   return notes.filter(note => note !== undefined).join('. ') || undefined
 }
@@ -491,7 +490,7 @@ function alreadyFailingNote(view: StateView, { id, outcomes }: JobContext): stri
 /** A rollback during a rollout stops the candidate, and leaves the committed change in place. */
 function candidateNote(view: StateView, job: JobContext): string | undefined {
   const [end] = job.outcomes
-  if (job.kind !== 'rollback' || end?.outcome !== 'committed') return undefined
+  if (job.kind !== 'rollback' || job.finishedAtMs === null || end?.outcome !== 'committed') return undefined
   const revisions = groupNamed(view, end.group)?.revisions ?? []
   const last = revisions.find(({ revision }) => revision === end.revision)
   const stopped =
@@ -512,28 +511,4 @@ function candidateNote(view: StateView, job: JobContext): string | undefined {
 function originOf(revisions: readonly GroupRevision[], one: GroupRevision): GroupRevision {
   const source = revisions.find(({ revision }) => revision === one.restores)
   return source === undefined ? one : originOf(revisions, source)
-}
-
-/** Rollouts do not count offline and draining nodes, so an undo can end without them. */
-function laggingNote(view: StateView, { outcomes }: JobContext): string | undefined {
-  const lagging = outcomes.flatMap(({ group, revision }) => {
-    const { committed, revisions = [], lostWaves = [] } = groupNamed(view, group) ?? {}
-    // A lost node may have loaded the values without a report.
-    const lost = new Set(lostWaves.at(-1)?.nodes)
-    if (revision === null || committed?.revision !== revision) return []
-    const isUndone = (active: number | null): boolean =>
-      active !== null &&
-      revisions.find(one => one.revision === active)?.digest !== committed.digest &&
-      active < revision
-    return view
-      .listBelow(`sub/${group}/`)
-      .filter(record => isUndone(contextOf(record).active) || lost.has(contextOf(record).node))
-      .map(record => {
-        const { node, offline } = contextOf(record)
-        return isInState(record, 'draining') ? `${node} (draining)` : offline ? `${node} (offline)` : node
-      })
-  })
-  return lagging.length === 0
-    ? undefined
-    : `these nodes may still run the undone values: ${keysText([...new Set(lagging)])}`
 }

@@ -1,5 +1,7 @@
 import test from 'ava'
 import { manifests, startTestCentral } from '../../../../../simulations/kit/central.test.kit.ts'
+import { createReads } from '../../../../server/central/reads/create-reads.ts'
+import { readsOf } from '../../../../server/central/writes/writes.test.kit.ts'
 import { ADMIN } from '../../core.test.kit.ts'
 import { ENVIRONMENTS, GROUPS, MINUTE, Pipeline } from '../../pipeline.test.kit.ts'
 
@@ -171,13 +173,14 @@ test('an undo fails if a node rejects the restored values or does not answer, an
   const undo = await pipeline.undo(bad)
   await pipeline.reject('dev')
   await pipeline.wait(2 * MINUTE)
-  const { state, groups, note = '' } = pipeline.view(undo)
+  const reads = createReads(readsOf(pipeline.core))
+  const { state, groups, note = '' } = await reads.withDelivery(reads.job(undo))
   t.is(state, 'failed')
   t.deepEqual(
     groups.map(({ reason }) => reason),
     ['1 node rejected the restored values', undefined, '1 node did not apply the restored values in time'],
   )
-  t.regex(note, /prod \(offline\)/)
+  t.regex(note, /offline: prod/)
 })
 
 test('a rollback that only stops a candidate names the job whose values still run', async t => {

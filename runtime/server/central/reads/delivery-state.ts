@@ -1,0 +1,39 @@
+// Decides from a node's last report whether its agent and its processes have some values.
+
+import { isRetired } from '../../../../actors/domain/node-condition.ts'
+import type { Revision } from '../../../../actors/domain/revision.ts'
+import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
+import { type NamedNodes, NODES_NAMED_MAX } from '../../../core/contract/node-delivery.ts'
+
+export interface WantedValues {
+  readonly areIn: (revision: Revision) => boolean
+  /** Without it, a key that needs a restart counts as delivered. */
+  readonly hasKey?: (key: string) => boolean
+}
+
+export type DeliveryState = 'delivered' | 'awaiting-start' | 'lacking' | 'offline'
+
+export function deliveryStateOf(
+  { offline, active, progress, known }: SubscriptionContext,
+  { areIn, hasKey }: WantedValues,
+): DeliveryState {
+  if (offline) return 'offline'
+  if (active === null || !areIn(active)) return 'lacking'
+  // Older agents report no processes.
+  if (known === undefined)
+    return progress?.revision === active && progress.phase !== 'applied' ? 'lacking' : 'delivered'
+  const behind = known.filter(
+    one => (one.revision === null || !areIn(one.revision)) && !isRetired(one, active),
+  )
+  if (behind.some(({ state }) => state !== 'gone')) return 'lacking'
+  const needsRestart = hasKey !== undefined && known.some(one => one.restartRequired?.some(hasKey))
+  return behind.length > 0 || needsRestart ? 'awaiting-start' : 'delivered'
+}
+
+export function nameNodes(nodes: readonly Pick<SubscriptionContext, 'node' | 'faults'>[]): NamedNodes {
+  const items = nodes.slice(0, NODES_NAMED_MAX).map(({ node, faults = [] }) => ({
+    node,
+    ...(faults.length > 0 && { faults: faults.map(({ since: _since, ...fault }) => fault) }),
+  }))
+  return { total: nodes.length, items }
+}
