@@ -49,6 +49,12 @@ test('names the awaited nodes, live nodes first', async t => {
     }
     return (await awaitedNodes(client, group(phase))).names
   }
+  const web = { process: 'web', instance: '1', revision: 2, state: 'running', since: AT } as const
+  const acknowledged: GroupNodeView = {
+    ...node('n1', 'alive', 'applied'),
+    processes: [{ ...web, unhealthy: true }],
+  }
+  t.is(await namesOf('applying', acknowledged, node('n2', 'alive', 'activated')), 'n2')
   const offline = node('n3', 'offline')
   t.is(await namesOf('staging', node('n1', 'alive', 'staged'), node('n2', 'alive', 'staging'), offline), 'n2')
   t.is(await namesOf('staging', node('n1', 'alive', 'staged'), offline), 'n3 (offline since 12:00:00 UTC)')

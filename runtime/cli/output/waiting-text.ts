@@ -1,6 +1,6 @@
 import type { GroupNodeView, GroupView, JobView, RolloutView, NodeView } from '../../core/contract/views.ts'
 import { undoCommand } from '../../core/contract/stop-command.ts'
-import { describeUnhealthyProcess } from '../../core/kinds/group/revision-progress.ts'
+import { describeUnhealthyProcess, isUnhealthy } from '../../core/kinds/group/revision-progress.ts'
 import type { Client } from '../client/client.ts'
 import { groupRoute, nodeRoute } from '../client/routes.ts'
 import type { Cause } from '../../core/contract/cause.ts'
@@ -83,7 +83,9 @@ function hasFinished(
   if (progress?.revision !== revision) return false
   // A wave does not wait for every missing process, and central names those that block it.
   const mayBlock = wave === undefined || waitCause?.code === 'blocked'
-  if (progress.phase === 'applied' && mayBlock && describeUnhealthyProcess(processes) !== undefined)
+  // Only a wave waits for an unhealthy process after its acknowledgement.
+  const awaited = wave === undefined ? processes?.filter(one => !isUnhealthy(one)) : processes
+  if (progress.phase === 'applied' && mayBlock && describeUnhealthyProcess(awaited) !== undefined)
     return false
   if (progress.phase === 'applied' || progress.phase === 'rejected') return true
   return phase.startsWith('staging') && progress.phase !== 'staging'
