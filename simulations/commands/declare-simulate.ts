@@ -14,6 +14,10 @@ export function declareSimulate(program: CliCommand): void {
     .option('--seed <n>', 'run one seed (default: 100 random seeds)')
     .option('--seeds <a..b>', 'run a range of seeds')
     .option('--scenario <name>', 'run a predefined scenario, or `list` to list them')
+    .option(
+      '--incidents [filter]',
+      'run the incident drills, or those that match a filter such as guarded/undo',
+    )
     .option('--jobs <n>', 'number of processes that run seeds in parallel')
     .option('--for <duration>', 'run random seeds for this long')
     .option('--set <name=value...>', 'override an option from the first line of the output')

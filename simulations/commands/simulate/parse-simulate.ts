@@ -21,6 +21,7 @@ const SEED = /^\d{1,15}$/
 export interface SimulateFlags {
   readonly seed?: string
   readonly seeds?: string
+  readonly incidents?: string | true
   readonly scenario?: string
   readonly jobs?: string
   readonly for?: string

@@ -22,6 +22,7 @@ import {
 import { rerunCommand, renderRunIdentity, programCommit, renderVerdict } from './render-run.ts'
 import { simulateCatchingErrors } from './catch-uncaught.ts'
 import { excerptTrace, markViolations } from './render-failure.ts'
+import { runIncidents } from './run-incidents.ts'
 import { runScenario } from './run-scenario.ts'
 import { runSeeds } from './run-seeds.ts'
 import { awaitInterruption } from '../interruption.ts'
@@ -35,6 +36,7 @@ const EXIT_INTERRUPTED = 130
 
 /** Runs `konor simulate`. Returns whether all guarantees held. */
 export async function runSimulate(session: Session, flags: SimulateFlags): Promise<boolean> {
+  if (flags.incidents !== undefined) return runIncidents(session, flags)
   if (flags.scenario !== undefined) return runScenario(session, flags, flags.scenario)
   const seeds = parseSeeds(flags)
   if (seeds !== undefined && seeds.from === seeds.to) return runOne(session, flags, seeds.from)

@@ -116,3 +116,13 @@ test('invalid flags are rejected with a usage error', async t => {
     t.regex(err, /KONOR_CLI_USAGE/)
   }
 })
+
+test('--incidents selects drills by the parts of their names, and prints their traces', async t => {
+  const run = (...flags: string[]) => runKonor(tempDir(t), ['simulate', '--incidents', ...flags])
+  const { code, out } = await run('stopped/one/undo/eventual', '--trace')
+  t.is(code, 0)
+  t.regex(out, /loaded revision 3.*\neventual\/undo\/stopped\/one: passed\n1 of 1 incident drills passed\n$/s)
+  const unknown = await run('weather')
+  t.is(unknown.code, 2)
+  t.regex(unknown.err, /no drill matches "weather".*kill-switch/s)
+})
