@@ -39,6 +39,7 @@ export interface Delivery {
   readonly snapshot: Snapshot
   readonly committedRevision?: number | undefined
   readonly formerKeys?: readonly FormerKey[] | undefined
+  readonly isMitigation?: boolean | undefined
   /** A canary may need a copy to which no pod refers yet. */
   readonly keepsCopies?: boolean
 }
@@ -120,7 +121,7 @@ export class BindingSync {
   }
 
   async #pass(delivery: Delivery): Promise<SyncResult> {
-    const { snapshot, committedRevision, keepsCopies = false } = delivery
+    const { snapshot, committedRevision, isMitigation, keepsCopies = false } = delivery
     const { namespace } = this.#binding
     const admission = this.#admission
     const { all, stored, workloads, pods, copies, ...derived } = await this.#read(delivery)
@@ -129,7 +130,7 @@ export class BindingSync {
     this.#lineage.observe(snapshot.digest, copies)
     const isCurrent = (object: KubeObject): boolean => outdatedIn(object, copies).length === 0
     const active = workloads.filter(one => whyIdle(one) === undefined)
-    const state = { workloads, stored, pods, isCurrent, activation: snapshot.activation }
+    const state = { workloads, stored, pods, isCurrent, isMitigation, activation: snapshot.activation }
     const verdicts = await this.#verdicts.judge(state)
     this.#crashes.push(...verdicts.flatMap(({ crash }) => crash ?? []))
     let blockers = verdicts.flatMap(({ blocker }) => blocker ?? [])

@@ -43,8 +43,13 @@ export class Blame {
   }
 
   /** Makes the last observation the state that later failures are compared with. */
-  markBaseline(): void {
-    this.#before = { shape: this.#worked?.shape, wasFailing: this.#isFailing }
+  markBaseline(wasDown = false): void {
+    this.#before = { shape: this.#worked?.shape, wasFailing: this.#isFailing || wasDown }
+  }
+
+  /** Whether a pod fails with values that have worked. */
+  get isFailing(): boolean {
+    return this.#isFailing
   }
 
   /** Whether a pod has other values than those with which the workload last worked. */

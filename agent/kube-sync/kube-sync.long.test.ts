@@ -81,6 +81,40 @@ withKubernetes('rolls back with the reason of the pod, and keeps the pods and th
   t.deepEqual((await call('POST', 'configmaps', parse(exported.stdout)))?.data, { MODE: 'second' })
 })
 
+withKubernetes('a mitigation stays in a workload that was down, and names the pods that lack it', async t => {
+  const { cluster, call, statuses, set, start, untilPods } = await bindNamespace(t, kube, 'outage')
+  const status = async () => (await cluster.konor('describe', 'group', 'shop', '-o', 'json')).stdout
+  const untilStatus = (pattern: RegExp, isShown = true) =>
+    pollUntil(
+      `the status changes: ${pattern}`,
+      async () => pattern.test(await status()) === isShown,
+      LONG_POLL_OPTIONS,
+    )
+  const urgent = (mode: string) => set(`MODE=${mode}`, '--urgent', '--message=outage')
+  const looping = {
+    ...UNREADY,
+    ...CRASHED,
+    restartCount: 2,
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+  }
+  await call('POST', 'deployments', deployment('web'))
+  const sync = start()
+  await sync.waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
+  for (const mode of ['first', 'off', 'typo']) statuses.set(mode, looping)
+  await untilStatus(/CrashLoopBackOff/)
+  const mitigating = urgent('off')
+  await sync.waitForOutput(/pointed[^]*applied revision/, LONG_POLL_OPTIONS)
+  t.like(await mitigating, { code: 0 })
+  await untilStatus(/1 of 2 pods have the values/)
+
+  await sync.kill()
+  await start().waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
+  statuses.delete('off')
+  await untilPods('off')
+  await untilStatus(/pods have the values/, false)
+  t.regex((await urgent('typo')).stderr, /rolled-back .*CrashLoopBackOff/)
+})
+
 withKubernetes('resumes after kill -9, and has more than a minute for a change and for its undo', async t => {
   const { cluster, call, set, start, untilPods } = await bindNamespace(t, kube, 'slow')
   await call('POST', 'deployments', deployment('web'))

@@ -73,6 +73,7 @@ interface Goal {
   respond?: ((response: Response | typeof NO_ACK) => void) | undefined
   availableSinceMs?: number | undefined
   isApplied?: boolean
+  isMitigation?: boolean
   /** The crashes from before this process started. Once the revision is applied, each pass reports one. */
   readonly missed: string[]
   formerKeys?: readonly FormerKey[] | undefined
@@ -145,6 +146,7 @@ class GroupSync {
     const goal = this.#goal
     if (client === undefined || goal === undefined) return this.#canaries.sweep()
     if (goal.trial === undefined) goal.trial = this.#trialOf(client, goal.snapshot)
+    goal.isMitigation ??= client.markOf(goal.snapshot.activation)?.kind === 'immediate'
     // The SDK runs one listener at a time, so a rollback has to end the wait for the revision that it replaces.
     if (this.isApplying && client.snapshot.activation !== goal.snapshot.activation) {
       this.#respond(NO_ACK)
@@ -164,8 +166,8 @@ class GroupSync {
     return { revision, mark, deadlineMs: client.deadlineMs, cleared: new Map() }
   }
 
-  #deliveryOf({ snapshot, formerKeys }: Goal): Delivery {
-    return { snapshot, formerKeys, committedRevision: this.#committedRevision }
+  #deliveryOf({ snapshot, formerKeys, isMitigation }: Goal): Delivery {
+    return { snapshot, formerKeys, isMitigation, committedRevision: this.#committedRevision }
   }
 
   #committedGoal(): Goal | undefined {
@@ -213,13 +215,18 @@ class GroupSync {
     if (blocker !== undefined || restarted !== undefined) goal.availableSinceMs = undefined
     else goal.availableSinceMs ??= nowMs
     const isSettled = nowMs - (goal.availableSinceMs ?? Infinity) >= SETTLE_MS
-    this.#report(blocker, notesAmong([...verdicts, this.#canarySummary()]))
+    const oldFault = oldFaultAmong(verdicts)
+    const notes = notesAmong([...verdicts, this.#canarySummary()])
+    this.#report(blocker ?? oldFault, notes)
     if (blocker?.isFinal === true) this.#respond({ reject: blocker.why })
     else if (isSettled && goal.isApplied !== true) {
       goal.isApplied = true
       this.#options.print(`applied revision ${goal.snapshot.revision}`)
       this.#respond(undefined)
       client.withdrawRejection()
+      if (oldFault === undefined) return
+      await this.#untilAcknowledged()
+      this.#report(oldFault, notes)
     }
   }
 
@@ -298,6 +305,9 @@ class GroupSync {
       ...(blocked && { blocked }),
       ...(canary && { canary }),
     })
+    // Until a mitigation is acknowledged, the process keeps the health that it had at the arrival.
+    const keepsHealth = isProgress || (this.isApplying && blocker?.isOldFault === true)
+    if (keepsHealth && this.#goal?.isMitigation === true) return
     this.#client?.reportHealth(blocker === undefined || isProgress, blocker?.why)
   }
 
@@ -314,8 +324,12 @@ class GroupSync {
     this.#client?.status({ state: 'failed', said })
     await this.#disconnect()
     await this.#connect()
-    // The acknowledgement must precede a report of bad health, or the agent would hold it back.
-    await new Promise<void>(resolve => this.#options.clock.startTimer(0, resolve))
+    await this.#untilAcknowledged()
+  }
+
+  /** The acknowledgement must precede a report of bad health, or the agent would hold it back. */
+  #untilAcknowledged(): Promise<void> {
+    return new Promise(resolve => this.#options.clock.startTimer(0, resolve))
   }
 }
 
@@ -325,10 +339,15 @@ function notesAmong(verdicts: readonly Pick<SyncResult, 'notes' | 'warnings'>[])
   return [...(warnings === '' ? [] : [`warning: ${warnings}`]), ...verdicts.flatMap(({ notes }) => notes)]
 }
 
+function oldFaultAmong(verdicts: readonly SyncResult[]): Blocker | undefined {
+  const faults = verdicts.flatMap(({ blockers }) => blockers).filter(({ isOldFault }) => isOldFault)
+  return faults[0] && { ...faults[0], why: [...new Set(faults.map(({ why }) => why))].join('; ') }
+}
+
 function blockerAmong(verdicts: readonly SyncResult[], isApplied: boolean): Blocker | undefined {
   const blockers = verdicts
     .flatMap(verdict => verdict.blockers)
-    .filter(({ isRoutine }) => !isApplied || isRoutine !== true)
+    .filter(({ isRoutine, isOldFault }) => isOldFault !== true && (!isApplied || isRoutine !== true))
   if (blockers.length > 0 || verdicts.some(({ hasEvidence }) => hasEvidence)) return worstBlocker(blockers)
   const notes = verdicts.flatMap(verdict => verdict.notes)
   return { why: `workloads: none runs the values: ${notes.join('; ')}`, isFinal: false }

@@ -13,7 +13,7 @@ import { isPodOf } from './workloads.ts'
 /** How long a refused deletion of a pod is not tried again. */
 const REFUSAL_PAUSE_MS = 60_000
 
-export interface PassState extends Pick<Sighting, 'pods' | 'isCurrent' | 'activation'> {
+export interface PassState extends Pick<Sighting, 'pods' | 'isCurrent' | 'activation' | 'isMitigation'> {
   readonly workloads: readonly KubeObject[]
   /** The copies in the cluster. */
   readonly stored: readonly KubeObject[]

@@ -9,10 +9,20 @@ import {
   isReady,
   START_MS,
 } from './pod-failures.ts'
-import { type Blocker, blockerOf, failureBlocker, labelOf, progressOf, whyIdle } from './workloads.ts'
+import {
+  type Blocker,
+  blockerOf,
+  countsOf,
+  failureBlocker,
+  labelOf,
+  progressOf,
+  whyIdle,
+} from './workloads.ts'
 
 /** How many lost pods of one workload wait for their events. */
 const LOST_PODS_MAX = 100
+/** A workload with an old fault has recovered when it is available, and no pod has crashed for this long. */
+const RECOVERY_MS = 30_000
 const NO_EVENTS: Blocker = {
   why: 'Kubernetes: cannot list the events that show why a pod was deleted',
   isFinal: false,
@@ -34,6 +44,7 @@ export interface Sighting {
   readonly evictions: readonly KubeEvent[] | undefined
   readonly isCurrent: (object: KubeObject) => boolean
   readonly activation: number
+  readonly isMitigation?: boolean | undefined
   readonly nowMs: number
 }
 
@@ -63,6 +74,8 @@ export class WorkloadWatch {
   #progress = { key: '', sinceMs: 0 }
   #stableSinceMs = 0
   #evictions = 0
+  /** Whether the workload was unavailable when the current mitigation arrived, and has not recovered. */
+  #hasOldFault = false
   /** A crash with another possible cause. It proves nothing, so the bake waits while that pod runs. */
   #unexplained: { readonly uid: Uid; readonly blocker: Blocker; readonly untilMs: number } | undefined
 
@@ -94,7 +107,7 @@ export class WorkloadWatch {
       this.#unexplained = {
         uid: pod.metadata.uid,
         blocker: failureBlocker(workload, text, otherCause(pod)),
-        untilMs: nowMs + START_MS,
+        untilMs: nowMs + this.#stableAfterMs,
       }
     const evicted = own.filter(({ isEviction }) => isEviction)
     this.#evictions += evicted.length
@@ -109,17 +122,39 @@ export class WorkloadWatch {
     if (found !== undefined || crashes.length > 0) this.#stableSinceMs = nowMs
     const doubt = this.#unjudged.length > 0 ? NO_EVENTS : this.#unexplained?.blocker
     const blocker = found === undefined || found.isRoutine === true ? (doubt ?? found) : found
-    return { blocker, crash: own[0]?.text }
+    const isObserved = workload.status?.['observedGeneration'] === workload.metadata.generation
+    if (blocker === undefined || !this.#hasOldFault || !isObserved) return { blocker, crash: own[0]?.text }
+    // Kubernetes stops an update while the new pods are unready, so the other pods keep their values.
+    const why = `${pods.filter(isCurrent).length} of ${pods.length} pods have the values: ${blocker.why}`
+    return { blocker: { why, isFinal: false, isOldFault: true } }
+  }
+
+  get #stableAfterMs(): number {
+    return this.#hasOldFault ? RECOVERY_MS : START_MS
+  }
+
+  /** Pods that only start, or that fail with rejected values beside working ones, are no outage. */
+  #isDown({ workload, isCurrent }: Sighting, live: readonly KubeObject[]): boolean {
+    const ready = live.filter(isReady).length
+    if (ready >= countsOf(workload).replicas) return false
+    if (this.#pods !== undefined) return ready === 0 || this.blame.isFailing || this.#hasOldFault
+    // After a restart of this process, only the pods with the earlier values can show that those values work.
+    const earlier = live.filter(pod => !isCurrent(pod))
+    return earlier.length === 0 || !earlier.every(isReady)
   }
 
   readonly #wasReady = (pod: KubeObject): boolean => isReady(pod) || this.#readyPods.has(pod.metadata.uid)
 
-  #remember({ workload, pods, isCurrent, activation, nowMs }: Sighting, live: readonly KubeObject[]): void {
+  #remember(sighting: Sighting, live: readonly KubeObject[]): void {
+    const { workload, pods, isCurrent, activation, isMitigation = false, nowMs } = sighting
     this.#readyPods = new Set(live.filter(this.#wasReady).map(({ metadata }) => metadata.uid))
     this.blame.observe(workload, live, this.#wasReady)
-    if (activation !== this.#activation || nowMs - this.#stableSinceMs >= START_MS) {
+    if (activation !== this.#activation || nowMs - this.#stableSinceMs >= this.#stableAfterMs) {
+      this.#hasOldFault =
+        isMitigation && (activation !== this.#activation || this.#hasOldFault) && this.#isDown(sighting, live)
       // After a restart of this process, an update that is under way shows nothing about the time before it.
-      if (this.#pods !== undefined || !isCurrent(workload)) this.blame.markBaseline()
+      if (this.#pods !== undefined || !isCurrent(workload) || this.#hasOldFault)
+        this.blame.markBaseline(this.#hasOldFault)
       this.#activation = activation
       this.#stableSinceMs = nowMs
       this.#evictions = 0

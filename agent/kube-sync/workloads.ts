@@ -14,6 +14,8 @@ export interface Blocker {
   readonly isRoutine?: boolean
   /** The problem is no evidence against the values. The rollout waits, and does not roll back. */
   readonly isExternal?: boolean
+  /** The workload was unavailable before a mitigation, which its controller now has. Nothing waits for its pods. */
+  readonly isOldFault?: boolean
 }
 
 export function worstBlocker(blockers: readonly Blocker[]): Blocker | undefined {
@@ -44,7 +46,7 @@ export function whyIdle(workload: KubeObject): string | undefined {
 }
 
 /** `automatic` is the number of pods that Kubernetes replaces for a new template. */
-function countsOf({
+export function countsOf({
   spec = {},
   status = {},
 }: KubeObject): Record<'replicas' | 'updated' | 'automatic', number> {
