@@ -56,6 +56,10 @@ export class HealthMonitor {
     options.signal.addEventListener('abort', () => this.#cancel(), { once: true })
   }
 
+  get isFailing(): boolean {
+    return this.#failure !== undefined
+  }
+
   /** Probes now and then periodically. Resolves after the first report. An attempt in progress is discarded. */
   async check(environment: () => NodeJS.ProcessEnv): Promise<void> {
     const { clock, signal } = this.#options

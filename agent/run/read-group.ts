@@ -111,6 +111,35 @@ export async function readFormerKeys(
   return []
 }
 
+/** Calls `notify` if the agent serves a mitigation other than `activation`. Returns a function that ends the watch. */
+export function watchForMitigation(
+  {
+    group,
+    socket,
+    clock,
+  }: { readonly group: string; readonly socket?: string | undefined; readonly clock: Clock },
+  activation: number | undefined,
+  notify: () => void,
+): () => void {
+  let isOver = false
+  const onState = (state: Fields): void => {
+    if (!isOver && state['kind'] === 'immediate' && state['activation'] !== activation) notify()
+  }
+  const path = socket ?? chosenSocketPath(thisSocketHost())
+  const opening = openAgentConnection({
+    path,
+    clock,
+    onEvent: (_, state) => onState(state),
+    onClosed: () => {},
+  })
+  // Without an agent, the caller's own timer applies.
+  opening.then(connection => hello(connection, group)).then(onState, () => undefined)
+  return () => {
+    isOver = true
+    opening.then(connection => connection.destroy()).catch(() => undefined)
+  }
+}
+
 /** Holds the newest unread state. Consecutive changes coalesce into the last one. */
 class LatestState {
   #newest: Fields | undefined

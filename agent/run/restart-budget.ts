@@ -24,6 +24,11 @@ export class RestartBudget {
     return this.#crashes > RESTARTS_MAX
   }
 
+  /** Whether one more crash exhausts the budget. */
+  get isLastStart(): boolean {
+    return this.#crashes >= RESTARTS_MAX
+  }
+
   recordStart(): void {
     this.#startedMs = this.#clock.monotonicMs()
   }

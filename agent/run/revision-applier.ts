@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
@@ -17,8 +17,9 @@ import { ContentHistory } from './content-history.ts'
 import { type Entries, withoutKeys } from './entries-as-environment.ts'
 import { keysInFolders } from './folders/folder-spec.ts'
 import type { HealthMonitor } from './health-monitor.ts'
-import { type HookContext, runHook } from './hook-command.ts'
+import { type HookContext, runHook, variablesKeptFromHooks } from './hook-command.ts'
 import { ManagedFiles, type ReplacedFiles, singleFiles } from './managed-files.ts'
+import { failedStepOf, type OldFault, type Step } from './old-fault.ts'
 import type { OutputMask } from './output-mask.ts'
 import {
   entriesInUse,
@@ -33,28 +34,11 @@ import { devVariables } from './dev-variables.ts'
 import { type FileSpec, renderFileSpec } from './run-command-options.ts'
 import { fingerprintOf } from './run-state.ts'
 import { TemplateRenderer } from './templates/template-renderer.ts'
+import { Verifier, type Watch, watchUntil } from './verifier.ts'
 
-export const SETTLE_DEFAULT_MS = 1_000
-const VERIFY_RETRY_MS = 250
-/** One attempt of `--verify` may take this long, or the settle time if that is longer. */
-const VERIFY_TIMEOUT_MS = 10_000
+/** A mitigation waits this long for the `--reload` of a program that is already broken. */
+const HUNG_RELOAD_MS = 10_000
 const WARNINGS_REMEMBERED_MAX = 256
-
-/** Variables with which a shell, the dynamic loader, an interpreter or a common tool selects code to run. */
-const SELECTS_CODE = new RegExp(
-  `^(?:${[
-    'PATH|CDPATH|HOME|IFS|SHELL|SHELLOPTS|BASHOPTS|BASH_ENV|PS4|ZDOTDIR|XDG_(?:CONFIG|DATA)_(?:HOME|DIRS)',
-    'LD_(?:AUDIT|DEBUG|DEBUG_OUTPUT|LIBRARY_PATH|ORIGIN_PATH|PRELOAD|PROFILE|PROFILE_OUTPUT|TRACE_LOADED_OBJECTS)',
-    'DYLD_\\w+|GCONV_PATH|GLIBC_TUNABLES|LOCPATH|NLSPATH|OPENSSL_(?:CONF|CONF_INCLUDE|ENGINES|MODULES)',
-    'NODE_(?:OPTIONS|PATH)|(?:NPM_CONFIG|npm_config)_\\w+',
-    'PYTHON(?:BREAKPOINT|HOME|INSPECT|PATH|PLATLIBDIR|PYCACHEPREFIX|STARTUP|USERBASE|WARNINGS)',
-    'PERL5?(?:DB|LIB|OPT)|RUBY(?:LIB|OPT)|GEM_(?:HOME|PATH)|BUNDLE_GEMFILE|PHPRC|PHP_INI_SCAN_DIR|LUA_(?:C?PATH|INIT)\\w*',
-    'CLASSPATH|JAVA_(?:HOME|OPTS|TOOL_OPTIONS)|(?:JDK)?_JAVA_OPTIONS|DOTNET_STARTUP_HOOKS',
-    'GIT_(?:CONFIG\\w*|DIR|EXEC_PATH|EXTERNAL_DIFF|PROXY_COMMAND|SSH|SSH_COMMAND|TEMPLATE_DIR)|(?:GIT|SSH|SUDO)_ASKPASS',
-    '(?:GIT_|SYSTEMD_)?(?:EDITOR|PAGER)|VISUAL|BROWSER|LESSOPEN|CURL_HOME|DOCKER_CONFIG|KUBECONFIG|TAR_OPTIONS',
-    '(?:GNU)?MAKEFLAGS|MAKEFILES|GOFLAGS|RSYNC_(?:RSH|CONNECT_PROG)',
-  ].join('|')})$`,
-)
 
 /** After these failures the process may be running with the rejected revision. */
 const NEEDS_RESTORE: ReadonlySet<string> = new Set([
@@ -62,6 +46,11 @@ const NEEDS_RESTORE: ReadonlySet<string> = new Set([
   'KONOR_RUN_VERIFY_FAILED',
   'KONOR_RUN_DAEMONIZED',
 ])
+
+/** Whether each step failed before a change. Undefined if only a return to the earlier values can show that. */
+type FailedBefore = Readonly<Partial<Record<Step, boolean | undefined>>>
+const NO_STEP: FailedBefore = { start: false, reload: false, verify: false }
+const EVERY_STEP: FailedBefore = { start: true, reload: true, verify: true }
 
 /** A revision in the forms that a process receives. */
 export interface RenderedRevision extends Pick<Snapshot, 'revision' | 'digest' | 'values'> {
@@ -82,6 +71,8 @@ export function isSameRevision(one: RenderedRevision | undefined, other: Rendere
 export interface Target {
   /** Whether the process may be running, and so may read its files at any time. */
   readonly mayBeRunning: boolean
+  /** Whether the process has crashed, and is down or likely to crash again. */
+  readonly isCrashing?: boolean
   /** Makes the process use a revision whose files are written, through a start, a signal or a reload command. */
   activate(revision: RenderedRevision, hasChangedFiles: boolean): Promise<void>
   /**
@@ -91,8 +82,7 @@ export interface Target {
   adopt?(next: RenderedRevision, loaded: RenderedRevision): boolean
   /** Whether the process must survive the settle time even without `--verify`. */
   readonly settles: boolean
-  /** Waits while the process runs. Resolves with false if it exits successfully first. Throws if it crashes. */
-  watch(durationMs: number): Promise<boolean>
+  readonly watch: Watch
 }
 
 export interface ApplierOptions {
@@ -108,9 +98,11 @@ export interface ApplierOptions {
   readonly newFileMode?: number
   readonly check?: string | undefined
   readonly kindOf?: (activation: number) => RevisionMark['kind']
+  readonly hasQueuedRevision?: () => boolean
   readonly reload?: string | undefined
   readonly verify?: string | undefined
   readonly monitor?: HealthMonitor | undefined
+  readonly oldFault?: OldFault | undefined
   readonly outputMask?: OutputMask | undefined
   /** The arguments of `--resolve`. */
   readonly resolve?: readonly string[] | undefined
@@ -134,9 +126,10 @@ export class RevisionApplier {
   readonly #options: ApplierOptions
   readonly #templates: TemplateRenderer
   readonly #files: ManagedFiles
+  readonly #verifier: Verifier
   readonly #history: ContentHistory | undefined
   readonly #warned = new Set<string>()
-  /** The last revision that passed every step. */
+  /** The last revision that passed every step, or failed only through an old fault. */
   #lastGood: RenderedRevision | undefined
   #activeValues: Entries | undefined
   #isRestorePending = false
@@ -144,11 +137,18 @@ export class RevisionApplier {
   #failedRestore: (() => Promise<void>) | undefined
   /** The revision whose files are on disk. */
   #written: RenderedRevision | undefined
+  /** The last revision that the process was asked to load, and when. */
+  #activated: { readonly revision: RenderedRevision; readonly atMs: number } | undefined
+  /** The activation of the last mitigation. */
+  #mitigation: number | undefined
+  /** Whether the change in progress is a mitigation for a program that fails its probes. */
+  #mayHang = false
 
   constructor(options: ApplierOptions) {
     this.#options = options
     this.#templates = new TemplateRenderer({ ...options, group: options.group ?? '' })
     this.#files = new ManagedFiles(options)
+    this.#verifier = new Verifier(options.verify, options.settleMs)
     const { group, socket, check, files } = options
     const identity = [group, socket, check, files.map(({ path }) => resolve(path))]
     if (check !== undefined) this.#history = new ContentHistory(identity, message => this.warnOnce(message))
@@ -172,39 +172,155 @@ export class RevisionApplier {
   }
 
   /** Resolves when the revision is applied. Throws the reason for rejecting it. */
-  async apply(snapshot: Snapshot, target: Target): Promise<void> {
-    const next = await this.render(snapshot)
+  apply(snapshot: Snapshot, target: Target): Promise<void> {
+    return this.#attempt(snapshot, target, (...given) => this.#apply(snapshot, ...given))
+  }
+
+  async #attempt(
+    snapshot: Snapshot,
+    target: Target,
+    act: (next: RenderedRevision, target: Target, before: FailedBefore) => Promise<void>,
+  ): Promise<void> {
+    const { kindOf, oldFault, monitor } = this.#options
+    const isMitigation = kindOf?.(snapshot.activation) === 'immediate'
+    oldFault?.pause()
+    try {
+      const next = await this.render(snapshot)
+      if (!isMitigation) return await act(next, target, NO_STEP)
+      const before = await this.#failedBefore(snapshot, next, target)
+      const isRollback = isSameRevision(this.#lastGood, next)
+      const isBroken = monitor?.isFailing === true || oldFault?.failure !== undefined
+      this.#mayHang = isRollback ? isBroken : (before.verify ?? isBroken)
+      await act(next, isRollback ? this.#untilReplaced(target) : target, before)
+    } finally {
+      this.#mayHang = false
+      oldFault?.resume(signal => this.#probe(signal), this.#verifier.settleMs)
+    }
+  }
+
+  /** Finds the old faults while the earlier values are still in service. */
+  async #failedBefore(
+    { activation }: Snapshot,
+    next: RenderedRevision,
+    target: Target,
+  ): Promise<FailedBefore> {
+    const { verify, oldFault, monitor, clock } = this.#options
+    const isAccepted = isSameRevision(this.#lastGood, next)
+    // A revision keeps its mark, but a crash that began after its arrival is no old fault.
+    if (activation === this.#mitigation)
+      return isAccepted ? { ...EVERY_STEP, start: oldFault?.step === 'start' } : NO_STEP
+    this.#mitigation = activation
+    if (isAccepted || target.isCrashing === true) return EVERY_STEP
+    if (!target.mayBeRunning) return { start: false }
+    const known = oldFault?.step && { [oldFault.step]: true }
+    const isHealthy = monitor?.isFailing === false && this.#lastGood !== undefined
+    if (verify === undefined) return { ...(isHealthy && { reload: false }), ...known }
+    const isSettled = clock.monotonicMs() - (this.#activated?.atMs ?? -Infinity) >= this.#verifier.settleMs
+    const failure = await this.#verifier.verify(this.#contextOf(this.#written ?? next), true)
+    if (failure === undefined) return { reload: oldFault?.step === 'reload', verify: false }
+    return { ...(isSettled && { verify: true }), ...known }
+  }
+
+  async #apply(
+    snapshot: Snapshot,
+    next: RenderedRevision,
+    target: Target,
+    before: FailedBefore,
+  ): Promise<void> {
+    const { verify, monitor, oldFault } = this.#options
     const replaced = await this.#checkAndReplace(next, target, snapshot.activation)
     if (replaced === undefined) return
     this.#failedRestore = undefined
     try {
-      const loaded = this.#written === this.#lastGood && !this.#isRestorePending ? this.#lastGood : undefined
+      const needsLoad = this.#isRestorePending || oldFault?.step === 'reload'
+      const loaded = this.#written === this.#lastGood && !needsLoad ? this.#lastGood : undefined
       const hasSameFiles = !replaced.hasChanged && isDeepStrictEqual(next.files, loaded?.files)
       const isAdopted = loaded !== undefined && hasSameFiles && target.adopt?.(next, loaded) === true
       this.#activeValues = next.values
       this.#setWritten(next)
-      if (!isAdopted) await target.activate(next, replaced.hasChanged)
+      if (!isAdopted) await this.#activate(target, next, replaced.hasChanged)
       this.#isRestorePending = false
-      const { verify, monitor } = this.#options
       if ((target.settles && !isAdopted) || (verify ?? monitor) !== undefined)
         await this.#settle(next, target)
       await this.#checkHealth(next, target)
       await this.#recordGood(next, target)
+      oldFault?.clear(snapshot)
     } catch (thrown) {
-      if (isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code)) await this.#restore(next, replaced, target)
+      const step = failedStepOf(thrown)
+      const isHung = this.#mayHang && isKonorError(thrown) && thrown.details?.['timedOut'] === true
+      const isOld = step !== undefined && (before[step] ?? (isHung || undefined))
+      const canRestore = this.#canRestore(next, replaced)
+      if (isOld ?? !canRestore) return this.#excuse(next, target, thrown as Error)
+      const needsRestore = isOld === undefined || (isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code))
+      if (!canRestore || !needsRestore) throw thrown
+      let failure = await this.#restore(next, replaced, target)
+      if (isOld === undefined) {
+        // If the earlier values fail in the same way, the mitigation is not the cause and replaces them again.
+        failure ??= await this.#settle(
+          this.#lastGood ?? next,
+          this.#untilReplaced(target),
+          step === 'verify',
+        ).catch((again: unknown) => again)
+        if ([step, 'start'].includes(failedStepOf(failure)))
+          return this.#apply(snapshot, next, target, EVERY_STEP)
+        // The command runs again, so its supervisor must not take this for a crash.
+        if (step === 'start') throw new KonorError('KONOR_RUN_START_FAILED', (thrown as Error).message)
+      } else if (step !== undefined && snapshot.activation !== this.#mitigation) {
+        oldFault?.recordRejection(snapshot)
+        if (failedStepOf(failure) === 'reload') oldFault?.record(failure as Error)
+      }
       throw thrown
     }
   }
 
   /** Runs the last step of `apply` for a process that already runs with the revision. */
-  async confirm(snapshot: Snapshot, target: Target): Promise<void> {
-    const current = await this.render(snapshot)
-    this.#activeValues = current.values
-    if (this.#written === undefined || isDeepStrictEqual(current.files, this.#written.files))
-      this.#setWritten(current)
-    await this.#settle(current, target)
-    await this.#checkHealth(current, target)
-    await this.#recordGood(current, target)
+  confirm(snapshot: Snapshot, running: Target): Promise<void> {
+    return this.#attempt(snapshot, running, async (current, target, before) => {
+      this.#activeValues = current.values
+      if (this.#written === undefined || isDeepStrictEqual(current.files, this.#written.files))
+        this.#setWritten(current)
+      try {
+        await this.#settle(current, target)
+        await this.#checkHealth(current, target)
+        await this.#recordGood(current, target)
+        this.#options.oldFault?.clear(snapshot)
+      } catch (thrown) {
+        const step = failedStepOf(thrown)
+        if (step === undefined || before[step] === false) throw thrown
+        await this.#excuse(current, target, thrown as Error)
+      }
+    })
+  }
+
+  /** Accepts a mitigation despite an old fault. Any later restore returns to it, and not to the values before it. */
+  async #excuse(revision: RenderedRevision, target: Target, failure: Error): Promise<void> {
+    await this.#recordGood(revision, { ...target, settles: false })
+    this.#options.oldFault?.record(failure)
+    void this.#options.monitor?.check(() => this.#contextOf(this.#written ?? revision).environment)
+  }
+
+  async #probe(ending: AbortSignal): Promise<Error | undefined> {
+    const { reload, oldFault } = this.#options
+    const revision = this.#written ?? this.#activated?.revision
+    if (revision === undefined) return undefined
+    const context = { ...this.#contextOf(revision), ending }
+    const needsReload = reload !== undefined && oldFault?.step === 'reload'
+    const failure = needsReload ? await runHook('reload', reload, context) : undefined
+    return failure ?? this.#verifier.verify(context)
+  }
+
+  /** Returns a target whose settle time ends when the next revision arrives, which may be a correction. */
+  #untilReplaced(target: Target): Target {
+    const { clock, hasQueuedRevision = () => false } = this.#options
+    return { ...target, watch: watchUntil(hasQueuedRevision, target.watch, clock) }
+  }
+
+  async #activate(target: Target, revision: RenderedRevision, hasChangedFiles: boolean): Promise<void> {
+    try {
+      await target.activate(revision, hasChangedFiles)
+    } finally {
+      this.#activated = { revision, atMs: this.#options.clock.monotonicMs() }
+    }
   }
 
   async #recordGood(revision: RenderedRevision, target: Target): Promise<void> {
@@ -296,7 +412,10 @@ export class RevisionApplier {
   async reload(revision: RenderedRevision): Promise<void> {
     const { reload } = this.#options
     if (reload === undefined) return
-    const failure = await runHook('reload', reload, this.#contextOf(revision))
+    const failure = await runHook('reload', reload, {
+      ...this.#contextOf(revision),
+      ...(this.#mayHang && { timeoutMs: HUNG_RELOAD_MS }),
+    })
     if (failure !== undefined && !this.#isEnding) throw failure
   }
 
@@ -383,27 +502,9 @@ export class RevisionApplier {
     )
   }
 
-  /**
-   * Retries `--verify` until it passes, and runs it once more at the end of the settle time. Only that last result
-   * counts, because an early attempt may reach a process that has not reloaded yet.
-   */
-  async #settle(revision: RenderedRevision, target: Target): Promise<void> {
-    const { verify, settleMs = SETTLE_DEFAULT_MS, clock } = this.#options
-    if (verify === undefined) return void (await target.watch(settleMs))
-    const context = { ...this.#contextOf(revision), timeoutMs: Math.max(settleMs, VERIFY_TIMEOUT_MS) }
-    const deadlineMs = clock.monotonicMs() + settleMs
-    for (let isLast = settleMs === 0; !this.#isEnding;) {
-      const failure = await runHook('verify', verify, context)
-      const leftMs = Math.max(0, Math.ceil(deadlineMs - clock.monotonicMs()))
-      const waitMs = failure === undefined ? leftMs : Math.min(leftMs, VERIFY_RETRY_MS)
-      if (this.#isEnding || !(await target.watch(waitMs))) return
-      if (failure === undefined && leftMs === 0) return
-      if (isLast || failure?.details?.['timedOut'] === true) {
-        if (failure === undefined) return
-        throw failure
-      }
-      isLast = waitMs === leftMs
-    }
+  async #settle(revision: RenderedRevision, { watch }: Target, verifies = true): Promise<void> {
+    if (this.#options.verify === undefined || !verifies) await watch(this.#verifier.settleMs)
+    else await this.#verifier.settle(this.#contextOf(revision), watch, this.#mayHang)
   }
 
   /** Reports the program's health on this revision, so that the agent knows it before the acknowledgement. */
@@ -415,25 +516,32 @@ export class RevisionApplier {
     await target.watch(0)
   }
 
+  /** Before the first good revision, only a process that was already running has files to restore. */
+  #canRestore(rejected: RenderedRevision, { hasChanged }: ReplacedFiles): boolean {
+    const good = this.#lastGood
+    return good === undefined ? !this.#options.hasCommand && hasChanged : !isSameRevision(good, rejected)
+  }
+
   /**
    * Restores the last good revision without waiting for central's rollback, which a policy may delay or never start.
+   * Resolves with the failure, if there is one.
    */
-  async #restore(rejected: RenderedRevision, replaced: ReplacedFiles, target: Target): Promise<void> {
-    const { hasCommand, warn } = this.#options
+  async #restore(rejected: RenderedRevision, replaced: ReplacedFiles, target: Target): Promise<unknown> {
     const good = this.#lastGood
-    // Before the first good revision, only a process that was already running has files to restore.
-    const canRestore =
-      good === undefined ? !hasCommand && replaced.hasChanged : !isSameRevision(good, rejected)
-    if (!canRestore) return
+    let failure: unknown
     const what = good === undefined ? 'the previous files' : `revision ${good.revision}`
     this.#activeValues = good?.values
     this.#setWritten(good)
     await this.#runRestore(what, async () => {
       if (good === undefined) await replaced.restore()
       else await this.#files.write(good)
-      await target.activate(good ?? rejected, true)
-      warn(`restored ${what}`)
+      await this.#activate(target, good ?? rejected, true).catch((thrown: unknown) => {
+        failure = thrown
+        throw thrown
+      })
+      this.#options.warn(`restored ${what}`)
     })
+    return failure
   }
 
   /** A failure is a warning. If a file could not be written, the drift monitor retries through `rewrite`. */
@@ -468,9 +576,4 @@ async function checkInPlace(check: StagedCheck): Promise<void> {
   const environment = { ...check.environment, ...newFileVariables(check.files.map(file => file.path)) }
   const failure = await runHook('check', check.script, { ...check, environment })
   if (failure !== undefined) throw failure
-}
-
-/** Returns the variables from entries that hooks do not receive, because an editor could run code with them. */
-function variablesKeptFromHooks(variables: Readonly<Record<string, string>>): string[] {
-  return Object.keys(variables).filter(name => SELECTS_CODE.test(name))
 }

@@ -11,6 +11,8 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { describeLastRun, readLastRunVariables } from './last-variables.ts'
 import { inheritedEnvironment } from './dev-variables.ts'
+import { OldFault } from './old-fault.ts'
+import { watchForMitigation } from './read-group.ts'
 import { recoverFiles } from './recover-files.ts'
 import { RESTARTS_MAX, RestartBudget, STEADY_MS } from './restart-budget.ts'
 import { openReportFile, type ReportFile } from './report-file.ts'
@@ -64,6 +66,10 @@ class CommandRun {
   readonly #restarts: RestartBudget
   #client: SocketClient | undefined
   #connecting: Promise<void> | undefined
+  /** The activation that the agent served at the last disconnect. */
+  #lastActivation: number | undefined
+  /** Resolves when the retry of a rejected revision has ended. */
+  #retrying: Promise<unknown> | undefined
   /** Aborted when the run ends, which cancels any wait for the agent. */
   readonly #shutdown = new AbortController()
   /** The snapshot that the command should run with. */
@@ -102,13 +108,27 @@ class CommandRun {
     })
     const ours = options.environment ?? process.env
     const environment = inheritedEnvironment(ours, options.cleanEnvironment)
+    const oldFault = new OldFault({
+      clock: this.#clock,
+      signal: this.#shutdown.signal,
+      client: () => this.#client,
+      isDown: () => !this.#command.running,
+      retry: (client, snapshot) => {
+        const done = this.#applyAndRespond(client, snapshot, true, 'change')
+        this.#retrying = Promise.allSettled([done])
+        return done
+      },
+      warn: this.#print,
+    })
     this.#command = new SupervisedCommand({
       ...options,
       ...this.#delivery,
       environment: this.#reports ? { ...environment, KONOR_REPORT: this.#reports.path } : environment,
       clock: this.#clock,
+      hasQueuedRevision: () => this.#client?.hasQueuedRevision === true,
       kindOf: activation => this.#client?.markOf(activation)?.kind,
-      onEnded: exit => void this.#onExit(exit, this.#isResponding),
+      oldFault,
+      onEnded: (exit, isOldFault = false) => void this.#onExit(exit, this.#isResponding, isOldFault),
       onStopped: killed => this.#reportKill(killed),
       drift: { signal: this.#shutdown.signal, report: paths => this.#client?.drifted(paths) },
       monitor: createHealthMonitor({
@@ -116,7 +136,7 @@ class CommandRun {
         outputMask: options.outputMask,
         clock: this.#clock,
         signal: this.#shutdown.signal,
-        report: reason => this.#client?.reportHealth(reason === undefined, reason),
+        report: reason => oldFault.reportHealth(reason),
         warn: this.#print,
       }),
       warn: this.#print,
@@ -181,6 +201,7 @@ class CommandRun {
     this.#client = client
     client.onStale(isStale => this.#print(stalenessText(isStale)))
     client.onChange(async ({ next }) => {
+      await this.#retrying
       // Measurements from the old instance do not describe the new values.
       this.#reports?.pause()
       if (!this.#hasStaggerElapsed) await this.#awaitStagger(client, next)
@@ -256,9 +277,9 @@ class CommandRun {
   }
 
   /**
-   * Applies a snapshot for the agent, and throws the reason for rejecting it. Outside a rollout, a crash at startup is
-   * not a rejection: `#onExit` reports it, and the agent counts crashes. A missing executable is not a rejection
-   * either.
+   * Applies a snapshot for the agent, and throws the reason for rejecting it. A crash at startup is a rejection only in
+   * an ordinary rollout. Otherwise `#onExit` reports it, and the agent counts crashes. A missing executable is not a
+   * rejection either.
    */
   async #applyAndRespond(
     connection: SocketClient | Promise<SocketClient>,
@@ -266,23 +287,21 @@ class CommandRun {
     owed: boolean,
     how: 'begin' | 'change',
   ): Promise<typeof NO_ACK | void> {
+    const client = await connection
     // After a rejection the agent still awaits an acknowledgement, so its guard counts a crash.
     this.#isResponding = owed && how === 'change'
     try {
       await this.#apply(snapshot, how)
     } catch (thrown) {
-      const client = await connection
       const isCrash = !(thrown instanceof KonorError)
       if (!this.#worked && client.mayWithdraw && (!this.#command.running || isHookNotRunnable(thrown))) {
         if (!isCrash) this.#finish(thrown)
         return NO_ACK
       }
       if (!isCrash) this.#failed(snapshot, thrown)
-      if (
-        how === 'begin' &&
-        (isExecutableUnavailable(thrown) || (isCrash && client.deadlineMs === undefined))
-      )
-        return NO_ACK
+      const isCounted =
+        client.deadlineMs === undefined || client.markOf(snapshot.activation)?.kind === 'immediate'
+      if (how === 'begin' && (isExecutableUnavailable(thrown) || (isCrash && isCounted))) return NO_ACK
       throw thrown
     } finally {
       this.#isResponding = false
@@ -302,6 +321,9 @@ class CommandRun {
     this.#cancelTimer()
     this.#desired = snapshot
     if (this.#command.running) this.#restarts.resetIfSteady()
+    // The crashes with the earlier values must not end the run at the first start with a mitigation.
+    const isNew = ![this.#delivered?.activation, this.#lastActivation].includes(snapshot.activation)
+    if (isNew && this.#client?.markOf(snapshot.activation)?.kind === 'immediate') this.#restarts.reset()
     this.#restarts.recordStart()
     this.#reports?.pause()
     try {
@@ -323,7 +345,7 @@ class CommandRun {
   }
 
   /** Handles an unrequested exit. `isReported`: the response to an activation already reports it to the agent. */
-  async #onExit(exit: CommandExit, isReported: boolean): Promise<void> {
+  async #onExit(exit: CommandExit, isReported: boolean, isOldFault: boolean): Promise<void> {
     if (exit.code === 0 || this.#isShuttingDown) {
       // The command is done, so a change that is being checked must not restart it.
       this.#command.stopStarting()
@@ -338,9 +360,11 @@ class CommandRun {
     if (!this.#worked && this.#hasWaitedForStore && this.#desired === undefined) return
     // Restart with the change that is waiting, instead of the values that it crashed with.
     if (this.#stopWaiting !== undefined) return this.#stopWaiting()
+    // An old fault shows as bad health. The agent would count a disconnect against the mitigation.
+    const staysConnected = isReported || (isOldFault && !this.#restarts.isLastStart)
     // Outside a rollout, a command that never started successfully leaves with `bye`, so that no rollout waits for it.
     if (!this.#worked && this.#client?.mayWithdraw === true) await this.#command.describeExit()
-    else if (!isReported || !this.#worked) {
+    else if (!staysConnected || !this.#worked) {
       this.#client?.status({ state: 'failed', said: await this.#command.describeExit() })
       await this.#abandon()
     }
@@ -350,6 +374,7 @@ class CommandRun {
 
   /** Disconnects without `bye`, so that the agent's boot-loop guard counts a crash. */
   async #abandon(): Promise<void> {
+    this.#lastActivation = this.#client?.snapshot.activation
     await this.#client?.abandon()
     this.#client = undefined
   }
@@ -368,7 +393,18 @@ class CommandRun {
     }
     if (result instanceof KonorError) this.#print(`${result.message}: retrying`)
     this.#cancelTimer()
-    this.#cancelTimer = this.#clock.startTimer(this.#restarts.nextDelayMs(), () => void this.#restart())
+    const restart = (): void => {
+      this.#cancelTimer()
+      void this.#restart()
+    }
+    const cancel = this.#clock.startTimer(this.#restarts.nextDelayMs(), restart)
+    const agent = { ...this.#options, clock: this.#clock }
+    const isWatching = this.#client === undefined && !(result instanceof KonorError)
+    const unwatch = isWatching ? watchForMitigation(agent, this.#lastActivation, restart) : undefined
+    this.#cancelTimer = () => {
+      cancel()
+      unwatch?.()
+    }
   }
 
   async #restart(): Promise<void> {
@@ -381,7 +417,7 @@ class CommandRun {
         await this.#connecting
       } else if (this.#desired !== undefined && !this.#command.running) {
         await this.#apply(this.#desired, 'begin')
-        this.#acknowledgeLater(this.#desired, STEADY_MS)
+        if (this.#command.running) this.#acknowledgeLater(this.#desired, STEADY_MS)
       }
     } catch (thrown) {
       // `#onExit` handles a crash.

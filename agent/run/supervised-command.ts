@@ -9,11 +9,12 @@ import {
   isSameRevision,
   type RenderedRevision,
   RevisionApplier,
-  SETTLE_DEFAULT_MS,
   type Target,
 } from './revision-applier.ts'
+import { STEADY_MS } from './restart-budget.ts'
 import type { Delivery } from './run-command-options.ts'
 import { type CommandExit, exitText, isExecutableUnavailable, RunningCommand } from './running-command.ts'
+import { SETTLE_DEFAULT_MS } from './verifier.ts'
 
 /** How long a change waits for an executable that is being replaced, and how often it retries. */
 const REPLACING_MS = 10_000
@@ -24,22 +25,25 @@ export interface SupervisedCommandOptions
   extends
     Delivery,
     Pick<ApplierOptions, 'group' | 'socket' | 'monitor' | 'outputMask' | 'resolve' | 'isDev'>,
-    Pick<ApplierOptions, 'secrets' | 'otherFiles' | 'kindOf'>,
+    Pick<ApplierOptions, 'secrets' | 'otherFiles' | 'kindOf' | 'hasQueuedRevision' | 'oldFault'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   readonly onDrift?: string | undefined
   /** Without it, the files are not monitored. */
   readonly drift?: Pick<DriftOptions, 'signal' | 'report'>
   readonly graceMs?: number | undefined
-  /** Called when the command exits without being replaced. After a crash, `begin` or `change` throws later. */
-  readonly onEnded: (exit: CommandExit) => void
+  /**
+   * Called when the command exits without being replaced. After a crash, `begin` or `change` throws later, unless the
+   * crash is an old fault.
+   */
+  readonly onEnded: (exit: CommandExit, isOldFault?: boolean) => void
   /** Called after each stop for a restart, with a message if the command had to be killed. */
   readonly onStopped?: (killed: string | undefined) => void
 }
 
 /**
  * The command of `konor run`, as the target of a `RevisionApplier`. If a method throws, its snapshot was not applied.
- * If it returns, the snapshot was applied and the command survived the settle time.
+ * If it returns, the snapshot was applied and the command survived the settle time or has an old fault.
  */
 export class SupervisedCommand {
   readonly #options: SupervisedCommandOptions
@@ -48,6 +52,11 @@ export class SupervisedCommand {
   /** The most recently started command. Its children may outlive it. */
   #latest: RunningCommand | undefined
   #starts = 0
+  #startedMs = 0
+  /** How long the command ran before its last crash. Zero once a start has clearly outlasted that. */
+  #crashedAfterMs = 0
+  /** Holds a crash during a mitigation, because the applier may start the command again. */
+  #mitigating: { crash?: CommandExit } | undefined
   /** The revision that the command last received. */
   #active: RenderedRevision | undefined
   /** Whether the latest command may hold secrets of an earlier run, which the mask does not know. */
@@ -105,7 +114,7 @@ export class SupervisedCommand {
 
   /** Starts the command unless it already runs with these values. */
   begin(snapshot: Snapshot): Promise<void> {
-    return this.#next(() => this.#begin(snapshot))
+    return this.#nextWith(snapshot, () => this.#begin(snapshot))
   }
 
   /** Starts the command with the variables of an earlier run, while the agent is unreachable. */
@@ -125,7 +134,7 @@ export class SupervisedCommand {
 
   /** Applies a change as `--on-change` specifies. */
   change(snapshot: Snapshot): Promise<void> {
-    return this.#next(() =>
+    return this.#nextWith(snapshot, () =>
       this.#running === undefined || this.#options.onChange.does === 'restart'
         ? this.#begin(snapshot)
         : this.#apply(snapshot, false),
@@ -182,6 +191,33 @@ export class SupervisedCommand {
     return done
   }
 
+  #nextWith({ activation }: Snapshot, act: () => Promise<void>): Promise<void> {
+    const { kindOf, oldFault } = this.#options
+    return this.#next(async () => {
+      if (kindOf?.(activation) === 'immediate') this.#mitigating = {}
+      try {
+        await act()
+      } finally {
+        const crash = this.#mitigating?.crash
+        this.#mitigating = undefined
+        if (crash !== undefined && !this.running) this.#reportExit(crash, oldFault?.step === 'start')
+      }
+    })
+  }
+
+  #reportExit(exit: CommandExit, isOldFault = false): void {
+    this.#crashedAfterMs = this.#uptimeMs < STEADY_MS ? this.#uptimeMs : 0
+    this.#options.onEnded(exit, isOldFault)
+  }
+
+  get #uptimeMs(): number {
+    return this.#options.clock.monotonicMs() - this.#startedMs
+  }
+
+  get #isCrashing(): boolean {
+    return this.running ? this.#uptimeMs < 2 * this.#crashedAfterMs : this.#starts > 0
+  }
+
   async #begin(snapshot: Snapshot): Promise<void> {
     await this.#adoptIfUnchanged(snapshot)
     const isSame =
@@ -214,6 +250,7 @@ export class SupervisedCommand {
   #target(restarts: boolean): Target {
     return {
       mayBeRunning: this.running,
+      isCrashing: this.#isCrashing,
       settles: restarts || this.#options.onChange.does !== 'nothing',
       // The command may have crashed during the check.
       activate: revision => (restarts || !this.running ? this.#startWith(revision) : this.#notify(revision)),
@@ -286,6 +323,7 @@ export class SupervisedCommand {
   async #start(variables: Readonly<Record<string, string>>, isFromLastRun = false): Promise<void> {
     // The caller that requested the stop waits for it.
     if (this.#ending.signal.aborted) return
+    if (!this.#isCrashing) this.#crashedAfterMs = 0
     this.#running = undefined
     if (this.#latest !== undefined) await this.#stopWithinGrace(this.#latest)
     if (this.#ending.signal.aborted) return
@@ -293,6 +331,7 @@ export class SupervisedCommand {
     this.#latest = started
     this.#hasUnknownSecrets = isFromLastRun && (this.#options.resolve ?? []).length > 0
     this.#starts++
+    this.#startedMs = this.#options.clock.monotonicMs()
     if (this.#ending.signal.aborted) return this.#stopWithinGrace(started)
     this.#running = started
     this.#variables = variables
@@ -374,7 +413,8 @@ export class SupervisedCommand {
       this.#options.warn(
         `${daemon}. It will not receive changes. Run it in the foreground, or use --reload without a command.`,
       )
-    this.#options.onEnded(exit)
+    if (this.#mitigating !== undefined && exit.code !== 0) this.#mitigating.crash = exit
+    else this.#reportExit(exit)
   }
 
   async #describeDaemon(exited: RunningCommand): Promise<string | undefined> {

@@ -8,6 +8,7 @@ import { inheritedEnvironment } from './dev-variables.ts'
 import type { Entries } from './entries-as-environment.ts'
 import { createHealthMonitor } from './health-monitor.ts'
 import { isHookNotRunnable } from './hook-command.ts'
+import { OldFault } from './old-fault.ts'
 import { entriesInUse } from './process-variables.ts'
 import { recoverFiles } from './recover-files.ts'
 import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
@@ -66,6 +67,7 @@ class FileSync {
   readonly #options: SyncFilesOptions
   readonly #print: (line: string) => void
   readonly #applier: RevisionApplier
+  readonly #oldFault: OldFault
   readonly #files: readonly FileSpec[]
   #end: (error?: unknown) => void = () => undefined
   readonly #shutdown = new AbortController()
@@ -95,8 +97,16 @@ class FileSync {
       restore: () =>
         this.#applier.rewrite({ ...this.#target(), activate: revision => this.#reload(revision) }),
     })
+    this.#oldFault = new OldFault({
+      clock,
+      signal: this.#shutdown.signal,
+      client: () => this.#client,
+      retry: (client, snapshot) => this.#onRevision(client, snapshot),
+      warn: print,
+    })
     this.#applier = new RevisionApplier({
       ...options,
+      oldFault: this.#oldFault,
       onWritten: files => drift.expect(files),
       files,
       monitor: createHealthMonitor({
@@ -104,9 +114,10 @@ class FileSync {
         outputMask: options.outputMask,
         clock,
         signal: this.#shutdown.signal,
-        report: reason => this.#client?.reportHealth(reason === undefined, reason),
+        report: reason => this.#oldFault.reportHealth(reason),
         warn: print,
       }),
+      hasQueuedRevision: () => this.#client?.hasQueuedRevision === true,
       kindOf: activation => this.#client?.markOf(activation)?.kind,
       hasCommand: false,
       newFileMode: SHARED_FILE_MODE,
@@ -136,7 +147,7 @@ class FileSync {
       { group, process, require: true, connectTimeoutMs: CONNECT_TIMEOUT_MS, ...address },
       {
         warn: this.#print,
-        onStart: async next => this.#onRevision(await connecting, next),
+        onStart: async next => this.#onRevision((this.#client = await connecting), next),
         requests: scrapedRequests({
           scrape,
           scrapeMetric,
@@ -155,7 +166,12 @@ class FileSync {
     if (client === undefined) return this.#shutdown.abort()
     this.#client = client
     client.onStale(isStale => this.#print(stalenessText(isStale)))
-    client.onChange(async ({ next }) => void (await this.#onRevision(client, next)))
+    client.onChange(async ({ next }) => {
+      const { activation } = client.snapshot
+      if (activation !== next.activation && client.markOf(activation)?.kind === 'immediate')
+        throw new Error('superseded by a newer revision before it was applied')
+      await this.#onRevision(client, next)
+    })
     if (client.snapshot.activation === 0)
       this.#print(`group ${group} has no revision yet: waiting for the first one`)
     // The SDK's timers are unref'd, so without this the process would exit while the agent restarts.
@@ -175,7 +191,7 @@ class FileSync {
     const { once = false } = this.#options
     try {
       await this.#apply(client, snapshot)
-      if (once) this.#end()
+      if (once) this.#end(this.#oldFault.failure)
     } catch (thrown) {
       // An exit would make the supervisor start this service again, and each start reloads the process.
       const awaitsProcess = !once && isUnverified(thrown) && this.#applier.activeValues === snapshot.values

@@ -244,6 +244,11 @@ export class ClientCore {
     return this.#isInProgress(activation)
   }
 
+  /** Whether a change or a candidate waits for the running listener. */
+  get hasQueuedRevision(): boolean {
+    return this.#jobs.length > 0
+  }
+
   /** Resolves when the listeners that are running or queued now have finished. */
   idle(): Promise<void> {
     return this.#idle

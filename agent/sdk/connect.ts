@@ -119,6 +119,8 @@ export interface SocketClient extends CountingClient {
   withdrawRejection(): void
   /** Whether a listener is handling a change that the agent is waiting for. */
   readonly isChanging: boolean
+  /** Whether a change or a candidate waits for the running listener. */
+  readonly hasQueuedRevision: boolean
   /** Reports the process's status, which holds until the next call. */
   status(status: ProgramStatus): void
   /** Reports the managed files that another writer changed. */
@@ -325,6 +327,9 @@ function clientOf(
     withdrawRejection: () => core.withdrawRejection(),
     get isChanging() {
       return core.isChanging
+    },
+    get hasQueuedRevision() {
+      return core.hasQueuedRevision
     },
     status: status => feed.status(status),
     drifted: paths => feed.drifted(paths),

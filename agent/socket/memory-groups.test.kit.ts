@@ -67,6 +67,8 @@ export class MemoryGroups implements GroupService {
   readonly events: RecordedEvent[] = []
   /** Whether a rollout waits for processes that register. */
   isRollingOut = false
+  /** From the last status of any process. */
+  unhealthy: string | undefined
   readonly #groups = new Map<string, Group>()
   readonly #servedListeners = new Set<(group: string) => void>()
   readonly #eventListeners = new Set<() => void>()
@@ -93,10 +95,11 @@ export class MemoryGroups implements GroupService {
   }
 
   /** Serves new values under the next activation, which every registration must acknowledge. */
-  activate(name: string, values: Readonly<Record<string, CborValue>>): number {
+  activate(name: string, values: Readonly<Record<string, CborValue>>, mark?: ServedState['mark']): number {
     const group = this.#group(name)
     group.previous = group.active
     group.active = generationOf(values, (group.previous?.state.activation ?? 0) + 1)
+    if (mark) group.active = { ...group.active, state: { ...group.active.state, mark } }
     group.candidate = undefined
     const { state } = group.active
     this.#push(group, 'change', state, () => true)
@@ -187,7 +190,8 @@ export class MemoryGroups implements GroupService {
     this.#record({ what: 'acknowledged', instance, group: registration.group, acknowledgement })
   }
 
-  status({ instance, group }: Registration, { state, said }: ProgramStatus): void {
+  status({ instance, group }: Registration, { state, said, unhealthy }: ProgramStatus): void {
+    this.unhealthy = unhealthy
     this.#record({ what: 'status', instance, group, status: { state, said } })
   }
 
