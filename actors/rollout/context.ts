@@ -101,8 +101,8 @@ export interface RolloutContext {
   readonly mitigation?: Mitigation
   /** Set if a user requested the restore. `from` is the first revision that had the undone values. */
   readonly undo?: { readonly from: Revision; readonly failureBudget: Amount }
-  /** The undo waits only for hung processes, which may still wake up. */
-  readonly awaitsHung?: true
+  /** The undo waits only for hung or ended processes, which may still return. */
+  readonly awaitsStuck?: true
 }
 
 export type RolloutEvent =

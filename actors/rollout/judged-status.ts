@@ -43,7 +43,7 @@ export function isExcused(rollout: Excuses, node: string, status: CountedNode): 
 
 /** A mitigation excuses any number of broken nodes, but waits for those of their processes that can answer. */
 export function isExcusedFromMitigation(mitigation: RevisionRef, status: CountedNode): boolean {
-  const { progress, active, condition } = status
+  const { progress, condition } = status
   const phase = phaseFor(status, mitigation)
   if (phase === 'pending' || phase === 'applied') return false
   if (progress?.excused) return true
@@ -51,10 +51,10 @@ export function isExcusedFromMitigation(mitigation: RevisionRef, status: Counted
   const faults = condition?.faults ?? []
   if (phase !== 'rejected')
     return progress?.phase === 'applied' || faults.some(({ cause }) => cause === 'unwritable')
-  // Any reason is a symptom of a process that cannot start. Its validator's verdict on a staged candidate is none.
+  // A wave excuses any rejection of a process that cannot start. Here, its listener's rejection counts.
   const repeats = (fault: Fault): boolean =>
     isSymptom(progress?.reason ?? '', { ...fault, cause: faultKind(fault.cause) ?? fault.cause })
-  return active === mitigation.revision || faults.some(repeats)
+  return faults.some(repeats)
 }
 
 export function isVacated(rollout: Judge, status: CountedNode): boolean {

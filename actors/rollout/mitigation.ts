@@ -97,7 +97,17 @@ export function isUndoTolerated(rollout: RolloutContext): boolean {
   const { mitigation, counts, undo } = rollout
   if (mitigation === undefined || mitigation.rejections > 0) return false
   const budget: Amount = undo?.failureBudget ?? 0
-  return mitigation.counts.rejected + mitigation.hung + countAwaitedNodes(rollout) <= budgetOf(counts, budget)
+  return (
+    mitigation.counts.rejected + countStuckNodes(rollout) + countAwaitedNodes(rollout) <=
+    budgetOf(counts, budget)
+  )
+}
+
+/** Counts the nodes that use an undo's budget although they owe no response: a process hangs, or has newly ended. */
+export function countStuckNodes({ mitigation, undo }: RolloutContext): number {
+  return mitigation === undefined || undo === undefined
+    ? 0
+    : mitigation.hung + (mitigation.counts.missing ?? 0)
 }
 
 function withSpread(
@@ -122,6 +132,13 @@ function withSpread(
 function rejectsValues(rollout: RevisionRef, node: string, status: CountedNode | null): boolean {
   if (status === null || phaseFor(status, rollout) !== 'rejected') return false
   const reason = status.progress?.reason ?? ''
+  // The reason of a process that did not return quotes its last output.
+  if (
+    status.condition?.faults?.some(
+      ({ cause, process }) => cause === 'missing' && reason.startsWith(`${process}: `),
+    )
+  )
+    return false
   const isFault = (process: string): boolean =>
     (['unhealthy', 'crashing'] as const).some(cause => isSymptom(reason, { cause, process }))
   return !SILENT_PROCESS.test(`${node}: ${reason}`) && status.condition?.services.some(isFault) !== true

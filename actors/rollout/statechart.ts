@@ -20,14 +20,20 @@ import {
   legacyExcusesForRestore,
   skippedField,
 } from './judged-status.ts'
-import { isUndoTolerated, mitigationCounts, mitigationField, newMitigation } from './mitigation.ts'
+import {
+  countStuckNodes,
+  isUndoTolerated,
+  mitigationCounts,
+  mitigationField,
+  newMitigation,
+} from './mitigation.ts'
 import { policyCounts, withEvidenceOfNode } from './wave-evidence.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
 const RESTORE_SETTLE_MS = 60_000
-/** How long an undo waits for hung processes that would fail it. A later urgent change waits for the undo. */
-const HUNG_SETTLE_MS = 15_000
+/** How long an undo waits for hung or ended processes that would fail it. A later urgent change waits for the undo. */
+const STUCK_SETTLE_MS = 15_000
 
 /** Maximum number of finished rollouts that stay readable. */
 export const ROLLOUTS_KEPT_MAX = 200
@@ -142,7 +148,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       restoring: {
         always: [
           { guard: 'allLiveNodesResponded', target: 'tracked' },
-          { guard: 'beginsToAwaitHung', target: 'restoring', reenter: true, actions: 'markAwaitsHung' },
+          { guard: 'beginsToAwaitStuck', target: 'restoring', reenter: true, actions: 'markAwaitsStuck' },
         ],
         on: {
           SUB_CHANGED: { actions: 'updateNodeCounts' },
@@ -169,15 +175,15 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     },
   },
   delays: {
-    settle: ({ settleMs = 0, awaitsHung }) =>
-      awaitsHung ? HUNG_SETTLE_MS : Math.max(settleMs, RESTORE_SETTLE_MS),
+    settle: ({ settleMs = 0, awaitsStuck }) =>
+      awaitsStuck ? STUCK_SETTLE_MS : Math.max(settleMs, RESTORE_SETTLE_MS),
   },
   guards: {
     awaitsResume: ({ awaitsResume }) => awaitsResume === true,
     isRestore: ({ policy }) => policy === null,
     allLiveNodesResponded: context =>
-      countAwaitedNodes(context) <= 0 && (!context.mitigation?.hung || isUndoTolerated(context)),
-    beginsToAwaitHung: context => countAwaitedNodes(context) <= 0 && context.awaitsHung !== true,
+      countAwaitedNodes(context) <= 0 && (countStuckNodes(context) === 0 || isUndoTolerated(context)),
+    beginsToAwaitStuck: context => countAwaitedNodes(context) <= 0 && context.awaitsStuck !== true,
     // A new node's name is known before its labels.
     selectsCohortByLabel: ({ cohort }) =>
       cohort !== undefined &&
@@ -199,7 +205,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       ...excusedField(context, event),
       ...mitigationField(context, event),
     }),
-    markAwaitsHung: () => ({ awaitsHung: true as const }),
+    markAwaitsStuck: () => ({ awaitsStuck: true as const }),
     updateEvidence: (context, event: SubscriptionChanged) =>
       context.cohort?.evidence === undefined
         ? {}
@@ -343,7 +349,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         type: 'ROLLOUT_SETTLED',
         revision: context.revision,
         rejected: countRejections(context),
-        unanswered: countAwaitedNodes(context) + (context.mitigation?.hung ?? 0),
+        unanswered: countAwaitedNodes(context) + countStuckNodes(context),
         ...(isUndoTolerated(context) && { isTolerated: true }),
       }),
     reportUnexcusedCrash: (
@@ -395,7 +401,7 @@ function spawnPolicyRun(context: RolloutContext): Instruction | [] {
     ...(programs === undefined ? {} : { programs: { ...programs } }),
     ...(cohort === undefined ? {} : { offers: cohort.offer }),
     ...(mayRepeatWaves && { mayRepeatWaves }),
-    ...(mitigation && { isUrgent: true as const }),
+    ...(mitigation && { isUrgent: true as const, groupSize: (context.programs ?? context.counts).nodes }),
   }
   return spawn(policyRunAddress(group, revision), input, policy.chart)
 }

@@ -71,7 +71,7 @@ import { candidateState, servedState } from './group-views.ts'
 import { withLostConnection, withNewConnection } from './crash-counts.ts'
 import { restoredExposure, withArrival } from './exposure.ts'
 import { isolationAtStart, isolationFor } from './lease.ts'
-import { addOldFaults, beginMitigation, hadFault, oldFaultsFor, presentFaults } from './old-faults.ts'
+import { beginMitigation, excuseStop, mayBeUnhealthy, oldFaultsFor, presentFaults } from './old-faults.ts'
 import { isLeaving, queueRestart, withReplacement } from './restart-turns.ts'
 import type { Registration } from './group-service.ts'
 
@@ -126,7 +126,7 @@ export function applyInput(draft: Draft, input: GroupInput): void {
 function onWoken(draft: Draft): void {
   const { state, now } = draft
   const unhealthy = new Map(
-    [...unhealthyProcesses(state.programs)].filter(([process]) => !hadFault(state, process)),
+    [...unhealthyProcesses(state.programs)].filter(([process]) => !mayBeUnhealthy(state, process)),
   )
   eachRound(draft, before => {
     const isPreparing = before !== state.applying && oldFaultsFor(state, candidateOf(state)).length > 0
@@ -444,7 +444,7 @@ export function countExcusedAcks(draft: Draft): void {
   if (!mitigation?.faults.length) return
   for (const [key, registration] of registrations) {
     const isDeferred = programs.connected.get(key)?.heldBack === record.active?.activation
-    if (isDeferred && hadFault(draft.state, registration.process)) countDeferredAck(draft, registration)
+    if (isDeferred && mayBeUnhealthy(draft.state, registration.process)) countDeferredAck(draft, registration)
   }
 }
 
@@ -481,7 +481,8 @@ function onAcknowledged(draft: Draft, input: InputOf<'ACKNOWLEDGED'>): void {
   const result: RoundResult = outcome === 'ok' ? { ok: true } : { ok: false, reason: reason ?? 'rejected' }
   const { applying, preparing, programs } = draft.state
   const connected = programs.connected.get(key)
-  const mustRecover = connected?.status?.unhealthy !== undefined && !hadFault(draft.state, connected.process)
+  const mustRecover =
+    connected?.status?.unhealthy !== undefined && !mayBeUnhealthy(draft.state, connected.process)
   if (phase === 'applied' && result.ok && mustRecover)
     return change(draft, { programs: withDeferredAck(programs, connected, activation) })
   if (phase === 'applied') recordResponse(draft, input.registration, activation, result)
@@ -512,6 +513,7 @@ function onBye(draft: Draft, registration: Registration): void {
   const connected = programs.connected.get(instanceKey(registration))
   if (guard !== null && connected !== undefined && connected.state !== 'refused')
     change(draft, { guard: withHealthyInstance(guard, registration.process, connected.connectedAtMs) })
+  if (connected !== undefined) excuseStop(draft, connected)
   withdraw(draft, registration, withInstanceExited)
   change(draft, { programs: withCleanExit(programs, registration, draft.now) })
   change(draft, { inherited: withCount(draft.state.inherited, registration.process, -1) })
@@ -529,12 +531,10 @@ function onBye(draft: Draft, registration: Registration): void {
  * rollout, the process is not reported as missing, because it may have been retired.
  */
 function onUnhealthyBye(draft: Draft, registration: Registration): void {
-  const { bake, applying, mitigation } = draft.state
+  const { bake, applying } = draft.state
   const { process } = registration
-  const isJudged = bake !== null || (applying?.isLate === false && !hadFault(draft.state, process))
+  const isJudged = bake !== null || (applying?.isLate === false && !mayBeUnhealthy(draft.state, process))
   if (isJudged) return onDisconnected(draft, registration)
-  if (mitigation?.faults.some(one => one.process === process))
-    addOldFaults(draft, [{ process, cause: 'missing' }])
   onBye(draft, registration)
   countLoss(draft, registration)
 }

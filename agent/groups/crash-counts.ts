@@ -73,10 +73,10 @@ export function withCrashTime(counts: CrashCounts, now: Now): CrashCounts {
   return next
 }
 
-/** Returns the processes that are in a crash loop, or have crashed since a monotonic time. */
+/** Returns the processes that are in a crash loop, or have crashed twice since a monotonic time. */
 export function crashingProcesses(counts: CrashCounts, sinceMs = Infinity): readonly string[] {
-  return [...counts].flatMap(([process, { lost, loopsUntilMs, recentMs = [] }]) =>
-    lost !== undefined || loopsUntilMs !== undefined || recentMs.some(atMs => atMs >= sinceMs) ? process : [],
+  return [...counts].flatMap(([process, { lost, loopsUntilMs, recentMs: [firstMs = -Infinity] = [] }]) =>
+    lost !== undefined || loopsUntilMs !== undefined || firstMs >= sinceMs ? process : [],
   )
 }
 

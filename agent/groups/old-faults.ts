@@ -16,7 +16,7 @@ import {
   sameGeneration,
   type StoredMitigation,
 } from '../store/group-record.ts'
-import { type AckRound, withoutWaitingFor } from './ack-round.ts'
+import { type AckRound, unexpiredAbsences, withoutWaitingFor } from './ack-round.ts'
 import { BOOT_LOOP_WINDOW_MS } from './boot-loop-guard.ts'
 import { crashingProcesses, withExits } from './crash-counts.ts'
 import { candidateOf, change, committedOf, type Draft, type GroupState } from './group-state.ts'
@@ -40,8 +40,11 @@ export function beginMitigation(draft: Draft): void {
   if (sameGeneration(generation, record.active))
     return change(draft, { mitigation: { generation, faults: mitigation?.faults ?? [] } })
   const polled = poll(draft)
+  const present = presentFaults(draft)
+  // A process that has not recovered since the last mitigation may show its earlier faults again.
+  const lasting = (mitigation?.faults ?? []).filter(({ process }) => includesFault(present, process))
   change(draft, {
-    mitigation: withFaults({ generation, faults: [] }, presentFaults(draft)),
+    mitigation: withFaults({ generation, faults: lasting }, present),
     programs: withSilence(programs, polled, { isPolled: true }),
     probeDueMs: draft.now.monotonicMs + PROBE_MS,
     spreading: [],
@@ -74,6 +77,13 @@ export function hadFault(state: GroupState, process: string, cause?: ProcessFaul
   return includesFault(oldFaultsFor(state, state.record.active), process, cause)
 }
 
+/** The health of a hung or missing process was unknown. One that was healthy between its crashes must stay so. */
+export function mayBeUnhealthy(state: GroupState, process: string): boolean {
+  return oldFaultsFor(state, state.record.active).some(
+    one => one.process === process && one.cause !== 'crashing',
+  )
+}
+
 /** The group's fault counts at once, because the node would fall back before it has reported its own. */
 export function wasCrashing(state: GroupState, process: string): boolean {
   const shared = isMitigation(state, state.record.active) ? state.desire?.oldFaults : undefined
@@ -90,7 +100,36 @@ export function isStillHung(state: GroupState, { process, isOverdue, isPolled }:
   )
 }
 
-export function addOldFaults(draft: Draft, faults: readonly ProcessFault[]): void {
+/** An instance stopped cleanly. That is no new fault if it was already unhealthy, or has just accepted the mitigation. */
+export function excuseStop(draft: Draft, { process, status, answered }: ConnectedInstance): void {
+  const { state } = draft
+  const { active } = state.record
+  // Its successor may be unable to start during the outage.
+  if (status?.unhealthy !== undefined && includesFault(state.mitigation?.faults ?? [], process, 'unhealthy'))
+    return addOldFaults(draft, [...faultsOf('missing', [process]), ...faultsOf('crashing', [process])])
+  const isJudged = isGuarded(draft) || sameGeneration(candidateOf(state), active)
+  if (isJudged && isMitigation(state, active) && answered === active?.activation)
+    addOldFaults(draft, faultsOf('missing', [process]))
+}
+
+function isGuarded({ state: { guard }, now }: Draft): boolean {
+  return guard !== null && now.monotonicMs - guard.activatedAtMs <= BOOT_LOOP_WINDOW_MS
+}
+
+/** An unhealthy process that is killed, and does not restart, was only stopped. */
+function excuseKills(draft: Draft): void {
+  const { state, now } = draft
+  const restarting = unexpiredAbsences(state.absences, now.monotonicMs).map(({ process }) => process)
+  const stopped = [...state.programs.missed.keys()].filter(
+    process =>
+      hadFault(state, process, 'unhealthy') &&
+      !hadFault(state, process, 'missing') &&
+      !restarting.includes(process),
+  )
+  addOldFaults(draft, faultsOf('missing', stopped))
+}
+
+function addOldFaults(draft: Draft, faults: readonly ProcessFault[]): void {
   const { mitigation } = draft.state
   if (mitigation !== null && faults.length > 0) change(draft, { mitigation: withFaults(mitigation, faults) })
 }
@@ -105,6 +144,7 @@ export function excuseOldFaults(draft: Draft): void {
   adoptGroupFaults(draft)
   if (!draft.state.mitigation?.faults.length) return
   forgetRecovered(draft)
+  excuseKills(draft)
   const { applying, preparing, record } = draft.state
   const applied = applying && withExcuses(draft.state, applying, record.active)
   if (applied !== applying) change(draft, { applying: applied })
@@ -145,11 +185,11 @@ function adoptGroupFaults(draft: Draft): void {
 
 /** A process is judged again once it works. Between two crashes it only seems to, so the guard must have ended. */
 function forgetRecovered(draft: Draft): void {
-  const { mitigation, record, guard, programs } = draft.state
+  const { mitigation, record, programs } = draft.state
   const { active } = record
   if (mitigation === null || active?.outcome !== 'applied') return
   if (active.revision < mitigation.generation.revision) return
-  if (guard !== null && draft.now.monotonicMs - guard.activatedAtMs <= BOOT_LOOP_WINDOW_MS) return
+  if (isGuarded(draft)) return
   const behind = [...programs.connected.values()].filter(({ answered }) => answered !== active.activation)
   const broken = new Set([...presentFaults(draft), ...behind].map(({ process }) => process))
   const faults = mitigation.faults.filter(({ process }) => broken.has(process))

@@ -429,7 +429,8 @@ export function restoreProcesses(known: readonly ProcessReport[], now: Now): Pro
       const forgottenMs = Math.max(0, sinceMs + FORGET_PROCESS_AFTER_MS - now.wallMs)
       const dueMs =
         now.monotonicMs + (isMissed ? Math.min(forgottenMs, FORGET_PROCESS_AFTER_MS) : RECONNECT_MS)
-      const program = { process, instance, revision, sinceMs, said: message, dueMs, exitsWithoutAck: 0 }
+      const exitsWithoutAck = state === 'refused' && revision === null ? STARTUP_EXITS_MAX : 0
+      const program = { process, instance, revision, sinceMs, said: message, dueMs, exitsWithoutAck }
       const restart = !isMissed && { restartRequired: rest.restartRequired }
       return { ...program, ...restart, state: isMissed ? state : 'away', ...traitsOf(rest) }
     },

@@ -46,6 +46,8 @@ export interface PolicyContext {
   readonly mayRepeatWaves?: true
   /** The counts omit the nodes that cannot answer an urgent change. */
   readonly isUrgent?: true
+  /** Set with `isUrgent`. It includes the omitted nodes, so that they do not shrink the share that may fail. */
+  readonly groupSize?: number
   /** Set if the number of waves depends on the nodes. Null until a new offer's nodes are selected. */
   readonly plan?: Pick<WavePlan, 'kind' | 'next'> | null | undefined
   /** The number of waves before the first one that had a node. */
@@ -136,6 +138,7 @@ declare module '../../actors/domain/instruction.ts' {
       | 'offers'
       | 'mayRepeatWaves'
       | 'isUrgent'
+      | 'groupSize'
     >
   }
 }

@@ -125,7 +125,10 @@ function quorumOf(context: PolicyContext): number {
   const counts = decidingCounts(context)
   const required = requiredNodeCount(counts, quorum, floor)
   if (!context.isUrgent) return required
-  return Math.min(counts.nodes, Math.max(1, required - budgetOf(counts, failureBudget)))
+  const size = Math.max(counts.nodes, context.groupSize ?? 0)
+  const isShare = typeof quorum === 'string' && quorum !== 'majority'
+  const needed = isShare ? counts.nodes - (size - shareOf(size, quorum)) - Number(failureBudget) : required
+  return Math.min(counts.nodes, requiredNodeCount(counts, Math.max(1, needed), floor))
 }
 
 /**

@@ -128,3 +128,59 @@ for (const relapses of [false, true])
     t.is(fleet.updated.includes(host), !relapses)
     t.is(fleet.view.state, relapses ? 'degraded' : 'steady')
   })
+
+test('an unhealthy process that is killed before it answers rolls no urgent change back', async t => {
+  const { fleet, host } = await start(t, 2)
+  host.setHealth(false)
+  const resume = delay(host)
+  await fleet.write('/living', URGENT)
+  resume()
+  host.stop('web', 'DISCONNECTED')
+  t.is(await fleet.finish(MINUTE_MS / 2), 'committed')
+})
+
+test('a mitigation stays if an unhealthy process is restarted, and cannot start', async t => {
+  const { fleet, host } = await start(t, 1)
+  host.setHealth(false)
+  await fleet.write('/living', URGENT)
+  host.restart()
+  for (let exits = 0; exits < 4; exits++) host.restart('web', 'DISCONNECTED')
+  t.is(host.agent.served?.revision, fleet.revision)
+})
+
+test('one earlier crash does not excuse a crash loop', async t => {
+  const { fleet, host } = await start(t, 1)
+  host.restart('web', 'DISCONNECTED')
+  await fleet.write('/living', URGENT)
+  for (let exits = 0; exits < 3; exits++) host.restart('web', 'DISCONNECTED')
+  t.is(host.agent.report.fallback?.from, fleet.revision)
+})
+
+test('a service that accepts an urgent change and is then stopped does not stall it', async t => {
+  const { fleet, host } = await start(t, 2)
+  const resume = delay(fleet.hosts[1] ?? t.fail())
+  await fleet.write('/living', URGENT)
+  host.stop()
+  resume()
+  t.is(await fleet.finish(MINUTE_MS / 2), 'committed')
+})
+
+test('stopped nodes do not shrink the percentage that may reject an urgent change', async t => {
+  const { fleet, host } = await start(t, 5, gradualWith({ failureBudget: '20%' }))
+  for (const one of fleet.hosts.slice(3)) one.stop()
+  host.rejecting.add('web')
+  await fleet.write('/living', URGENT)
+  t.is(fleet.outcome, 'committed')
+})
+
+test('an undo fails if a service ends instead of accepting it', async t => {
+  const { fleet, host } = await start(t, 1)
+  await fleet.write('/living', URGENT)
+  const resume = delay(host)
+  const undo = await fleet.core.undo(fleet.rollout.job)
+  await fleet.sync()
+  resume()
+  host.stop()
+  await fleet.run(MINUTE_MS / 2)
+  t.is(fleet.core.job(undo).outcomes[0]?.outcome, 'failed')
+})

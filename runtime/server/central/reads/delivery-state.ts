@@ -27,7 +27,9 @@ export function deliveryStateOf(
   )
   if (behind.some(({ state }) => state !== 'gone')) return 'lacking'
   const needsRestart = hasKey !== undefined && known.some(one => one.restartRequired?.some(hasKey))
-  return behind.length > 0 || needsRestart ? 'awaiting-start' : 'delivered'
+  // `kube-sync` acknowledges a mitigation of an unavailable workload before all pods are replaced.
+  const isUpdating = hasKey !== undefined && known.some(({ slow, unhealthy }) => slow && unhealthy)
+  return behind.length > 0 || needsRestart || isUpdating ? 'awaiting-start' : 'delivered'
 }
 
 export function nameNodes(nodes: readonly Pick<SubscriptionContext, 'node' | 'faults'>[]): NamedNodes {
