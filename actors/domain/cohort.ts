@@ -95,7 +95,7 @@ export interface ProcessBakes {
   readonly process: string
   /** The nodes that ran the process at the offer. Nodes that join later add no place. */
   readonly places: number
-  /** The nodes that run the process on the candidate now. */
+  /** The nodes that hold those places now. */
   readonly nodes: number
   readonly baked: number
   /** A node on which the process hung, or ended so soon after its start that the agent took it for a command. */
@@ -108,6 +108,32 @@ export interface NodeCounts {
   readonly programs?: Counts
 }
 
+/** The online, unexcused nodes of each process name (`rollout/trouble.ts`). `troubled` includes `rejected`. */
+export interface ProcessTally {
+  /** The only nodes that count, sorted. Absent if the change concerns all nodes alike. */
+  readonly affected?: readonly string[]
+  readonly processes: readonly {
+    readonly process: string
+    readonly nodes: number
+    readonly troubled: number
+    readonly rejected: number
+  }[]
+}
+
+export interface WaveTrouble extends ProcessTally {
+  /** The members that owe a response, a process or their own bake. Each uses the failure budget. */
+  readonly overdue: number
+  /** The nodes that this wave added, and that owe a response. */
+  readonly silent: number
+}
+
+/**
+ * - `tolerated`: some nodes owe a response, and the policy need not wait for them.
+ * - `blocking`: one process is in trouble on too many of its nodes, and may recover.
+ * - `fatal`: it has rejected the candidate on too many.
+ */
+export type TroubleVerdict = 'tolerated' | 'blocking' | 'fatal'
+
 /** What a wave shows about its candidate, without the faults that predate it (`rollout/wave-evidence.ts`). */
 export interface WaveEvidence {
   /** Absent while every node counts as it reported. */
@@ -115,6 +141,8 @@ export interface WaveEvidence {
   readonly bakes: readonly ProcessBakes[]
   /** The number of nodes that must finish their own bake. */
   readonly owing: number
+  /** Absent in a selection from before fold version 28. The wave then waits for every node in `owing`. */
+  readonly trouble?: WaveTrouble
   /** The number of nodes that the wave added at its offer, and how many left since its bake last started. */
   readonly added: number
   readonly departures: number

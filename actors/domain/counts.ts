@@ -1,6 +1,8 @@
 import type { CborValue } from './canonical/cbor-value.ts'
 import type { Digest } from './canonical/digest.ts'
+import { SINCE } from './fold-version.ts'
 import { isRetired, type NodeCondition } from './node-condition.ts'
+import { works } from './process-health.ts'
 import type { GroupReport, ProcessReport, Progress, ProgressPhase } from './report.ts'
 import type { Revision } from './revision.ts'
 
@@ -67,25 +69,31 @@ export interface CountedNode {
   readonly baked?: Revision | undefined
   /** The onset of the node's oldest flag, or `counted` if it serves requests and has no flag. */
   readonly requests?: Revision | 'counted' | undefined
+  /** Set if the node has a service: the onset of its newest fault, or `counted` if it has none. Since fold version 28. */
+  readonly service?: Revision | 'counted' | undefined
   /** Absent until the first report since fold version 26. */
   readonly condition?: NodeCondition | undefined
 }
 
 /**
- * Returns the active revision if it runs: a process has applied it, and every process is up and healthy. Soaks and
+ * Returns the active revision if it runs: a process has applied it, and every process works. Soaks and
  * promotions count this time. A bake needs it without interruption, which the agent measures.
  */
-export function runningRevision({
-  active,
-  progress,
-  processes,
-  programs,
-}: Pick<GroupReport, 'active' | 'progress' | 'processes' | 'programs'>): Revision | undefined {
+export function runningRevision(
+  {
+    active,
+    progress,
+    processes,
+    programs,
+  }: Pick<GroupReport, 'active' | 'progress' | 'processes' | 'programs'>,
+  fold: number,
+): Revision | undefined {
   if (active === null || (progress?.revision === active && progress.phase !== 'applied')) return undefined
   // Older agents report only a process count.
   if (programs === undefined) return processes > 0 ? active : undefined
+  const legacyWorks = (one: ProcessReport): boolean => one.state === 'running' && one.unhealthy !== true
   const isUp = programs.every(
-    one => (one.state === 'running' && one.unhealthy !== true) || isRetired(one, active),
+    one => (fold < SINCE.soaksNeedHalf ? legacyWorks(one) : works(one)) || isRetired(one, active),
   )
   return isUp && processes > 0 && programs.some(({ revision }) => revision === active) ? active : undefined
 }

@@ -181,9 +181,11 @@ export const SINCE = {
   /** A crash on a candidate counts against soaking changes only if that candidate commits. */
   candidatesOwnCrashes: 27,
 
-  // Version 28.
+  // Version 28. Also: a selection can tally trouble, and a wait can have the failure budgets of its upstream groups.
   /** An undo, a rollback or an urgent change counts only the nodes that can answer. A new hang is a new fault. */
   mitigationsArrive: 28,
+  /** A revision runs only while its processes work on half of the nodes. A degraded group reports each new rejection. */
+  soaksNeedHalf: 28,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

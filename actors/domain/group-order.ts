@@ -1,4 +1,5 @@
 import type { Digest } from './canonical/digest.ts'
+import type { Amount } from './cohort.ts'
 import type { Pins, Revision } from './revision.ts'
 
 /** A Group's `spec.after`. */
@@ -18,6 +19,8 @@ export type GroupOrder = {
   readonly soakMs: number
   /** Absent if no upstream group has a process. The soak is then only a timer. */
   readonly evidence?: SoakEvidence
+  /** The upstream groups whose failure budget tolerates at least one node. */
+  readonly budgets?: readonly { readonly group: string; readonly failureBudget: Amount }[]
   /** The changed keys that no upstream process can run, sorted. */
   readonly untested?: readonly string[]
   /** The group waits for a person because of `untested`. */
@@ -54,7 +57,7 @@ export interface GroupStatus {
   readonly pins: Pins
   /** The `layersDigest` of the committed revision. */
   readonly layers: Digest | null
-  /** Whether the committed revision runs on some node, and the group does not fail requests. */
+  /** Whether the committed revision runs on half of the nodes, and the group does not fail requests. */
   readonly isRunning: boolean
   /** Set if a process of the group has ever named a key that needs a restart. */
   readonly mayNeedRestart?: true

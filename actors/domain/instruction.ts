@@ -35,6 +35,7 @@ export interface InputRefusal {
 export type EffectKind =
   | 'bulletin'
   | 'calendar'
+  | 'census'
   | 'check'
   | 'cohort'
   | 'compile'
@@ -42,6 +43,7 @@ export type EffectKind =
   | 'restart-keys'
   | 'notice'
   | 'replan'
+  | 'upstream-trouble'
   | 'webhook'
 
 /**

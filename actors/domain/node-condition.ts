@@ -57,22 +57,6 @@ export type Excuse = Omit<Fault, 'since'> & {
   readonly counted?: 'awaited' | 'rejected'
 }
 
-/** Returns the worst fault of an instance. */
-export function faultOf({
-  state,
-  revision,
-  unhealthy,
-  young,
-  looping,
-  hung,
-}: ProcessReport): FaultCause | undefined {
-  if (state === 'refused' && revision === null) return 'failing'
-  if (looping) return 'crashing'
-  if (state === 'stale' || (state === 'gone' && young !== true)) return 'missing'
-  if (hung) return 'hung'
-  return unhealthy ? 'unhealthy' : undefined
-}
-
 export function faultKind(cause: FaultCause | undefined): ProcessFault['cause'] | undefined {
   if (cause === 'unwritable') return undefined
   return cause === 'failing' ? 'crashing' : cause
@@ -97,3 +81,8 @@ export function isSymptom(reason: string, { cause, process }: Omit<Fault, 'since
 
 /** The `NODE: REASON` of a process that timed out. The fold depends on this pattern, so it must not change. */
 export const SILENT_PROCESS = /^\S+: (?:unacknowledged: |(?:(?!: ).)+ did not (?:acknowledge|answer) in time)/
+
+/** Whether a rejection is that of a process. The reason of an agent's fallback precedes the name. */
+export function namesProcess(reason: string, process: string): boolean {
+  return isSymptom(reason.replace(/^(?:unhealthy|unacknowledged): /, ''), { cause: 'failing', process })
+}

@@ -50,7 +50,7 @@ export interface Pause {
   readonly endedSeq?: number
 }
 
-/** The journal time in which a group's committed revision, or a later one, ran on some node without `failsRequests`. */
+/** The journal time in which a group's committed revision, or a later one, ran. `run-time.ts` has the conditions. */
 export interface RunTime {
   /** Excludes the current period. */
   readonly totalMs: number
@@ -62,6 +62,11 @@ export interface RunTime {
   readonly changedAtMs: number
   /** Set while the nodes run only this later revision, and not the committed one. */
   readonly candidate?: Revision
+}
+
+export interface Onsets {
+  readonly nodes: number
+  readonly flagged: Readonly<Record<Revision, number>>
 }
 
 /** A revision in any of the cluster's journal timelines. */
@@ -151,7 +156,9 @@ export interface GroupContext {
   /** The number of online nodes on which each revision runs. */
   readonly running?: Readonly<Record<Revision, number>>
   /** The number of online nodes that serve requests, and of the flagged ones among them by onset. */
-  readonly requests?: { readonly nodes: number; readonly flagged: Readonly<Record<Revision, number>> }
+  readonly requests?: Onsets
+  /** The number of online nodes with a service, and of the broken ones among them by onset. */
+  readonly service?: Onsets
   /** A user declared that the failed requests of the changes up to this revision are intended. */
   readonly failuresAcceptedUpTo?: Revision
   /** Absent until a committed revision has run. */

@@ -1,27 +1,10 @@
 // Counts the nodes whose agents have flagged a process, because its requests are clearly worse than before a change.
 
-import type { CountedNode } from '../domain/counts.ts'
 import type { Revision } from '../domain/revision.ts'
 import type { On } from '../domain/statechart.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
 
 type Counters = Pick<GroupContext, 'requests'>
-
-/** Returns the `requests` counters after one node joined, left or changed. */
-export function recountRequests(
-  { requests }: Counters,
-  before: CountedNode | null,
-  after: CountedNode | null,
-): Counters {
-  const [was, is] = [before, after].map(one => (one === null || one.offline ? undefined : one.requests))
-  if (was === is) return {}
-  const flagged = { ...requests?.flagged }
-  if (typeof is === 'number') flagged[is] = (flagged[is] ?? 0) + 1
-  if (typeof was === 'number') flagged[was] = (flagged[was] ?? 0) - 1
-  if (typeof was === 'number' && flagged[was] === 0) delete flagged[was]
-  const nodes = (requests?.nodes ?? 0) + Number(is !== undefined) - Number(was !== undefined)
-  return { requests: { nodes, flagged } }
-}
 
 export function flaggedOnsets({ requests }: Counters): readonly Revision[] {
   return Object.keys(requests?.flagged ?? {}).map(Number)

@@ -3,7 +3,7 @@
 import type { CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import type { Stamp } from '../domain/instruction.ts'
-import type { GroupContext, GroupRevision } from './context.ts'
+import type { GroupContext, GroupRevision, Onsets } from './context.ts'
 import { failsRequests } from './request-flags.ts'
 
 /** Returns the group's total run time at a journal time. */
@@ -42,6 +42,35 @@ export function recountRunning(
   return { running: counts }
 }
 
+/** Returns the `requests` or `service` counters after one node joined, left or changed. */
+export function recountOnsets(
+  context: GroupContext,
+  field: 'requests' | 'service',
+  before: CountedNode | null,
+  after: CountedNode | null,
+): Pick<GroupContext, 'requests' | 'service'> {
+  const [was, is] = [before, after].map(one => (one === null || one.offline ? undefined : one[field]))
+  if (was === is) return {}
+  const flagged = { ...context[field]?.flagged }
+  if (typeof is === 'number') flagged[is] = (flagged[is] ?? 0) + 1
+  if (typeof was === 'number') flagged[was] = (flagged[was] ?? 0) - 1
+  if (typeof was === 'number' && flagged[was] === 0) delete flagged[was]
+  const nodes = (context[field]?.nodes ?? 0) + Number(is !== undefined) - Number(was !== undefined)
+  return { [field]: { nodes, flagged } }
+}
+
+/** Whether half of the nodes with services work. As in a wave, older faults excuse at most a third of the nodes. */
+function doesHalfWork(service: Onsets | undefined, running: Onsets['flagged'], committed: number): boolean {
+  if (service === undefined) return true
+  const sum = (counts: Onsets['flagged'], isOlder: boolean): number =>
+    Object.entries(counts).reduce(
+      (all, [revision, count]) => (Number(revision) < committed === isOlder ? all + count : all),
+      0,
+    )
+  const broken = sum(service.flagged, true)
+  return 2 * sum(running, false) >= service.nodes - (3 * broken <= service.nodes ? broken : 0)
+}
+
 /** Adds the start or end of a period to changes of the counters or of the committed revision. */
 export function withRunTime(
   context: GroupContext,
@@ -51,7 +80,9 @@ export function withRunTime(
   const isFlagged = failsRequests(changes.requests ? changes : context)
   const running = isFlagged ? {} : (changes.running ?? context.running ?? {})
   const committed = (changes.committed ?? context.committed)?.revision ?? Infinity
-  const [oldest] = Object.keys(running)
+  const [oldest] = Object.keys(
+    doesHalfWork(changes.service ?? context.service, running, committed) ? running : {},
+  )
     .map(Number)
     .filter(one => one >= committed)
     .sort((a, b) => a - b)

@@ -44,8 +44,8 @@ import { awaitsRetry, batchInstructions, cancelRetry, isCarried, splitField } fr
 import { crashGuards, crashInstructions, crashUpdates } from './crashes.ts'
 import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { trackSurvivors } from './lost-waves.ts'
-import { recountRunning, withRunTime } from './run-time.ts'
-import { acceptedFailures, recountRequests } from './request-flags.ts'
+import { recountOnsets, recountRunning, withRunTime } from './run-time.ts'
+import { acceptedFailures } from './request-flags.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
 const GROUPS_KEPT_MAX = 1_000
@@ -321,7 +321,10 @@ export const groupStatechart = defineStatechart<GroupContext>()({
           ],
           RESTORE,
           REISSUE: { target: 'restoring', actions: 'restoreContent' },
-          ROLLOUT_TRACKED: { guard: 'hasCommittedRecovered', target: 'steady' },
+          ROLLOUT_TRACKED: [
+            { guard: 'hasCommittedRecovered', target: 'steady' },
+            { actions: 'notifyOfRejections' },
+          ],
           SUB_CHANGED: [
             {
               guard: 'mustReissueForNodeAhead',
@@ -560,9 +563,12 @@ function updateNodeCounts(
     ...recountNodes(context, before, after),
     ...recountProcessNodes(context, before, after),
     ...recountRunning(context, before, after),
-    ...recountRequests(context, before, after),
+    ...recountOnsets(context, 'requests', before, after),
+    ...recountOnsets(context, 'service', before, after),
     ...trackSilence(context, event),
     ...trackSurvivors(context, event),
   }
-  return (counts.running ?? counts.requests) === undefined ? counts : withRunTime(context, counts, at)
+  return (counts.running ?? counts.requests ?? counts.service) === undefined
+    ? counts
+    : withRunTime(context, counts, at)
 }

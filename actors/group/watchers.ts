@@ -30,6 +30,8 @@ export const watcherInstructions = {
   /** Under `strong`, no node runs a revision when it commits. */
   notifyIfCommittedNotRunning: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
     at.fold >= SINCE.commitsStallSoaks && !isRunning(context) ? notify(context, context.watchers) : [],
+  notifyOfRejections: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
+    at.fold >= SINCE.soaksNeedHalf ? notify(context, context.watchers) : [],
   notifyOfDeletion: (context: GroupContext): readonly Instruction[] =>
     notify(context, context.watchers, 'deleted'),
 }

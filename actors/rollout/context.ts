@@ -1,4 +1,4 @@
-import type { Amount, CohortSelection, Cohort, WaveRequest } from '../domain/cohort.ts'
+import type { Amount, CohortSelection, Cohort, ProcessTally, WaveRequest } from '../domain/cohort.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
 import type { Counts, CountedNode } from '../domain/counts.ts'
 import type { ResolvedPolicy } from '../domain/group-plan.ts'
@@ -38,7 +38,11 @@ export interface Mitigation {
   readonly rejections: number
   /** The number of excused nodes on which a hung process keeps the undone values. */
   readonly hung: number
+  /** Only an urgent change has one, shortly after its start. `unlinked` has the live nodes without a link, sorted. */
+  readonly census?: ProcessTally & { readonly unlinked: readonly string[] }
 }
+
+export type CensusResult = Required<Pick<Mitigation, 'counts' | 'programs' | 'census'>>
 
 export interface FaultSpread extends ProcessFault {
   /** Some node had the fault before the mitigation. */
@@ -82,6 +86,8 @@ export interface RolloutContext {
   readonly replaced?: readonly Revision[] | undefined
   /** The first few processes outside `spec.processes` that a wave did not wait for, each with its first node. */
   readonly skipped?: readonly { readonly process: string; readonly node: string }[]
+  /** The members in trouble. After the commit, those that the failure budget tolerated. */
+  readonly tolerated?: readonly string[]
   /** Absent in a rollout that began before fold version 23, which ignores the fields next to a wave's `where`. */
   readonly mayRepeatWaves?: true
   /**
@@ -119,6 +125,8 @@ export type RolloutEvent =
   | ({ readonly type: 'OFFER' } & WaveRequest)
   /** Central selected the nodes of the wave. */
   | ({ readonly type: 'CHOSEN' } & CohortSelection)
+  /** Central counted the nodes of an urgent change. Without a result, every node must answer. */
+  | { readonly type: 'COUNTED'; readonly result?: CensusResult }
   | { readonly type: 'LABELLED' }
   /** A user decided that the candidate did not cause the loss of nodes. */
   | { readonly type: 'REFILL' }

@@ -5,16 +5,18 @@
  * A wave lists its excused nodes. A mitigation may excuse all 10,000, so it has only counters. Each agent excuses its
  * own processes (`agent/groups/old-faults.ts`), and reports when the others have answered.
  */
-import type { Amount, NodeCounts } from '../domain/cohort.ts'
+import { isAmount, type NodeCounts, type TroubleVerdict } from '../domain/cohort.ts'
 import {
   budgetOf,
   type CountedNode,
   type Counts,
+  NO_COUNTS,
   phaseFor,
   recount,
   recountProcesses,
   type RevisionRef,
 } from '../domain/counts.ts'
+import { includesSorted } from '../domain/lower-bound.ts'
 import {
   faultKind,
   isSymptom,
@@ -23,8 +25,9 @@ import {
   SILENT_PROCESS,
 } from '../domain/node-condition.ts'
 import type { On } from '../domain/statechart.ts'
-import type { FaultSpread, Mitigation, RolloutContext, RolloutEvent } from './context.ts'
+import type { CensusResult, FaultSpread, Mitigation, RolloutContext, RolloutEvent } from './context.ts'
 import { countAwaitedNodes, isExcusedFromMitigation, judgedStatus } from './judged-status.ts'
+import { judgeProcesses, withProcessesTallied } from './trouble.ts'
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
 
@@ -36,15 +39,18 @@ export function newMitigation({ counts, programs = counts }: NodeCounts): Mitiga
 
 /** Returns the status that a mitigation counts, or null if the node does not count. */
 export function mitigationStatus(
-  rollout: RevisionRef,
+  rollout: RolloutContext,
   node: string,
   status: CountedNode | null,
+  unlinked = rollout.mitigation?.census?.unlinked ?? [],
 ): CountedNode | null {
   if (status === null || isExcusedFromMitigation(rollout, status)) return null
+  const phase = phaseFor(status, rollout)
+  // Its peers deliver only a committed revision.
+  if (phase === 'pending' && includesSorted(unlinked, node)) return null
   const judged = judgedStatus(rollout, node, status)
   if (!status.offline) return judged
   // Only a node that went offline in the middle of the change may be its victim.
-  const phase = phaseFor(status, rollout)
   return phase === 'rejected' || (phase === 'activated' && !status.condition?.faults) ? judged : null
 }
 
@@ -57,8 +63,10 @@ export function mitigationField(
   if (mitigation === undefined) return {}
   const { node, before, after } = event
   const [was, is] = [mitigationStatus(rollout, node, before), mitigationStatus(rollout, node, after)]
+  const others = mitigation.census && withProcessesTallied(rollout, mitigation.census, node, was, -1)
   return {
     mitigation: {
+      ...(others && { census: withProcessesTallied(rollout, others, node, is, 1) }),
       counts: recount(mitigation.counts, rollout, was, is),
       programs: recountProcesses(mitigation.programs, rollout, was, is),
       faults: withSpread(rollout, withSpread(rollout, mitigation.faults, before, -1), after, 1),
@@ -81,6 +89,39 @@ export function mitigationCounts(rollout: RolloutContext, { counts, programs }: 
   return { counts, programs: { ...programs, known } }
 }
 
+export function takeCensus(
+  rollout: RolloutContext,
+  nodes: readonly { readonly node: string; readonly told: CountedNode }[],
+  unlinked: readonly string[],
+  affected: readonly string[] | undefined,
+): CensusResult {
+  return nodes.reduce<CensusResult>(
+    ({ counts, programs, census }, { node, told }) => {
+      const status = mitigationStatus(rollout, node, told, unlinked)
+      return {
+        counts: recount(counts, rollout, null, status),
+        programs: recountProcesses(programs, rollout, null, status),
+        census: withProcessesTallied(rollout, census, node, status, 1),
+      }
+    },
+    {
+      counts: NO_COUNTS,
+      programs: NO_COUNTS,
+      census: { unlinked, ...(affected && { affected }), processes: [] },
+    },
+  )
+}
+
+/** Applies the limit for each process name. A percentage of `quorum` leaves the rest as the budget. */
+export function urgentVerdict({ mitigation, policy }: RolloutContext): TroubleVerdict | undefined {
+  if (mitigation === undefined) return undefined
+  const { census, counts } = mitigation
+  if (census === undefined) return counts.applied < counts.nodes ? 'blocking' : undefined
+  const { quorum } = policy?.options ?? {}
+  const isShare = typeof quorum === 'string' && isAmount(quorum)
+  return judgeProcesses(census, isShare ? `${100 - Number.parseInt(quorum, 10)}%` : 0)
+}
+
 /** Returns the faults that the group had before the mitigation, except those that over a third newly show. */
 export function oldFaultsOf({
   mitigation,
@@ -96,7 +137,7 @@ export function oldFaultsOf({
 export function isUndoTolerated(rollout: RolloutContext): boolean {
   const { mitigation, counts, undo } = rollout
   if (mitigation === undefined || mitigation.rejections > 0) return false
-  const budget: Amount = undo?.failureBudget ?? 0
+  const budget = undo?.failureBudget ?? 0
   return (
     mitigation.counts.rejected + countStuckNodes(rollout) + countAwaitedNodes(rollout) <=
     budgetOf(counts, budget)

@@ -27,7 +27,7 @@ import {
   mitigationField,
   newMitigation,
 } from './mitigation.ts'
-import { policyCounts, withEvidenceOfNode } from './wave-evidence.ts'
+import { policyCounts, toleratedField, withEvidenceOfNode } from './wave-evidence.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
@@ -89,7 +89,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         ],
       },
       rolling: {
-        entry: ['announceStarted', 'spawnPolicyRun'],
+        entry: ['announceStarted', 'spawnPolicyRun', 'requestCensus'],
         on: {
           SUB_CHANGED: {
             actions: [
@@ -111,6 +111,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
               'markReplacedNodesAbsent',
             ],
           },
+          COUNTED: { actions: ['setCensus', 'sendCountsToPolicy'] },
           REFILL: { actions: ['releaseOpenPlaces', 'requestCohortIfPending'] },
           LABELLED: {
             guard: 'selectsCohortByLabel',
@@ -206,10 +207,16 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       ...mitigationField(context, event),
     }),
     markAwaitsStuck: () => ({ awaitsStuck: true as const }),
+    setCensus: ({ mitigation }, { result }: On<RolloutEvent, 'COUNTED'>) =>
+      mitigation === undefined ? {} : { mitigation: { ...mitigation, ...result } },
     updateEvidence: (context, event: SubscriptionChanged) =>
       context.cohort?.evidence === undefined
         ? {}
-        : { cohort: withEvidenceOfNode(context, event), ...skippedField(context, event) },
+        : {
+            cohort: withEvidenceOfNode(context, event),
+            ...skippedField(context, event),
+            ...toleratedField(context, event),
+          },
     // Stages on all nodes, which includes any cohort of an earlier policy.
     allowStaging: (context, { at }: On<RolloutEvent, 'STAGE'>) => ({
       stage: true,
@@ -341,6 +348,15 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         .filter(({ state }) => state === 'replaced')
         .map(place => send(subscriptionAddress(group, nameOf(place)), { type: 'ABSENT' })),
     requestCohortIfPending,
+    requestCensus: ({ group, revision, mitigation }) =>
+      mitigation?.counts.nodes
+        ? {
+            do: 'effect',
+            key: `${rolloutAddress(group, revision)}#census`,
+            kind: 'census',
+            data: { group, revision },
+          }
+        : [],
     stopPolicyRun: ({ group, revision }) => ({ do: 'stop', address: policyRunAddress(group, revision) }),
     reportCommitted: ({ group, revision }) =>
       send(groupAddress(group), { type: 'ROLLOUT_COMMITTED', revision }),
@@ -416,19 +432,20 @@ function isRejection({ refusals, roster }: RolloutContext, reason: string): bool
 /** Sends no facts during cohort selection, because the policy would advance without the next members. */
 function sendCountsToPolicy(
   context: RolloutContext,
-  event: On<RolloutEvent, 'CHOSEN' | 'SUB_CHANGED'>,
+  event: On<RolloutEvent, 'CHOSEN' | 'COUNTED' | 'SUB_CHANGED'>,
 ): Instruction | [] {
   const { group, revision, cohort } = context
   const losses = isTracked(context) ? context.roster.losses : undefined
   // A policy that must wait cannot advance, and has to learn that at once.
   if (cohort !== undefined && cohort.askedSeq !== null && (losses?.status ?? 'clear') === 'clear') return []
-  const { group: all, members } = policyCounts(context)
+  const { group: all, members, trouble } = policyCounts(context)
   const isRefilled =
     event.type === 'CHOSEN' && event.places?.some(({ state }) => state === 'replaced') === true
   const facts = {
     type: 'FACTS',
     ...all,
     ...(losses && { losses }),
+    ...(trouble && { trouble }),
     ...(isRefilled && { isRefilled }),
     ...(event.type === 'CHOSEN' && event.reach && { reach: event.reach }),
   } as const

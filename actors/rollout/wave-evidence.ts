@@ -3,10 +3,19 @@
  * each report updates it in constant time.
  *
  * A wave adds six nodes with `web`, and one of them also runs `mailer`. Its bake ends when `web` has finished one on
- * four nodes, and `mailer` on its only node. The other two may be young. One that crashed must finish its own bake.
+ * four nodes, and `mailer` on its only node. The other two may be young. One that crashed must finish its own bake,
+ * or use the failure budget.
  */
-import type { Cohort, NodeCounts, ProcessBakes, WaveEvidence } from '../domain/cohort.ts'
+import type {
+  Cohort,
+  NodeCounts,
+  ProcessBakes,
+  TroubleVerdict,
+  WaveEvidence,
+  WaveTrouble,
+} from '../domain/cohort.ts'
 import {
+  budgetOf,
   type CountedNode,
   type Counts,
   NO_COUNTS,
@@ -14,34 +23,78 @@ import {
   recount,
   recountProcesses,
 } from '../domain/counts.ts'
+import { parseDuration } from '../domain/duration.ts'
 import type { On } from '../domain/statechart.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 import { hasWavePassed, isExcused, isMember, judgedStatus, wasBroken } from './judged-status.ts'
-import { mitigationCounts } from './mitigation.ts'
+import { mitigationCounts, urgentVerdict } from './mitigation.ts'
+import { judgeProcesses, owesResponse, troubledProcesses, withProcessesTallied } from './trouble.ts'
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
-type Tally = Pick<WaveEvidence, 'bakes' | 'owing'>
+type Tally = Pick<WaveEvidence, 'bakes' | 'owing' | 'trouble'>
 type ReportedNode = { readonly node: string; readonly told: CountedNode }
 
 /** Maximum number of process names that a wave tallies. Any further process must finish its own bake. */
 const TALLIED_PROCESSES_MAX = 64
+/** Maximum number of nodes in trouble that a rollout names. */
+const TOLERATED_MAX = 100
 
 interface PolicyCounts {
   readonly group: NodeCounts
   /** Undefined until the wave's nodes are selected. */
   readonly members: NodeCounts | undefined
+  readonly trouble?: TroubleVerdict | undefined
 }
 
 /** Returns the counts on which the policy decides. */
 export function policyCounts(rollout: RolloutContext): PolicyCounts {
-  if (rollout.mitigation) return { group: mitigationCounts(rollout, rollout.mitigation), members: undefined }
-  const evidence = rollout.cohort?.evidence
+  const { mitigation, cohort } = rollout
+  if (mitigation)
+    return {
+      group: mitigationCounts(rollout, mitigation),
+      members: undefined,
+      trouble: urgentVerdict(rollout),
+    }
+  const evidence = cohort?.evidence
   if (evidence === undefined) return reportedCounts(rollout)
-  const { bakes, owing, judged } = evidence
+  const { bakes, owing, judged, trouble } = evidence
   const { group, members } = judged ?? reportedCounts(rollout)
+  const verdict = trouble && members && judgeWave(rollout, trouble, members.counts)
+  const isProven = verdict === 'tolerated' || (verdict === undefined && owing === 0)
   const reported = group.counts.baking ?? 0
-  const baking = owing === 0 && bakes.every(isProcessBaked) ? 0 : Math.max(1, reported)
-  return { group: baking === reported ? group : { ...group, counts: { ...group.counts, baking } }, members }
+  const baking = isProven && bakes.every(isProcessBaked) ? 0 : Math.max(1, reported)
+  return {
+    group: baking === reported ? group : { ...group, counts: { ...group.counts, baking } },
+    members,
+    trouble: verdictBeforeBake(rollout, evidence, verdict),
+  }
+}
+
+/** Overdue, rejecting and lost nodes share one budget. */
+function judgeWave(
+  { policy, roster }: RolloutContext,
+  trouble: WaveTrouble,
+  offered: Counts,
+): TroubleVerdict | undefined {
+  const budget = policy?.options.failureBudget ?? 0
+  const { lost = 0, left = 0 } = roster?.losses ?? {}
+  const used = trouble.overdue + offered.rejected - offered.rejectedOffline + lost + left
+  const isTolerated = trouble.overdue > 0 && used <= budgetOf(offered, budget)
+  return judgeProcesses(trouble, budget) ?? (isTolerated ? 'tolerated' : undefined)
+}
+
+/** A bake gives the nodes more time, so it may begin without all of them. A wave without one must decide at once. */
+function verdictBeforeBake(
+  { policy, cohort }: RolloutContext,
+  { trouble, added }: WaveEvidence,
+  verdict: TroubleVerdict | undefined,
+): TroubleVerdict | undefined {
+  if (verdict === undefined || verdict === 'fatal') return verdict
+  const { bake, maxRestarts } = policy?.options ?? {}
+  const isMeasured = maxRestarts !== undefined && typeof bake === 'string' && (parseDuration(bake) ?? 0) > 0
+  const hasBake = isMeasured && cohort?.plan?.kind !== 'rest'
+  if (verdict === 'blocking') return hasBake ? undefined : verdict
+  return 3 * (trouble?.silent ?? 0) <= (hasBake ? added : 0) ? verdict : undefined
 }
 
 function reportedCounts({ counts, programs, cohort }: RolloutContext): PolicyCounts {
@@ -69,13 +122,15 @@ export function areDeparturesMinor(evidence: WaveEvidence | undefined): boolean 
 export function gatherEvidence(
   rollout: RolloutContext,
   nodes: readonly ReportedNode[],
+  affected?: readonly string[],
 ): Omit<WaveEvidence, 'hasUnexcused'> {
   const before = rollout.cohort?.evidence
   const present = nodes.filter(
     ({ node, told }) => isMember(rollout, node) && !judgedStatus(rollout, node, told).offline,
   )
   let judged: WaveEvidence['judged']
-  let tally: Tally = { bakes: placesOf(rollout, present), owing: 0 }
+  const trouble = { ...(affected && { affected }), processes: [], overdue: 0, silent: 0 }
+  let tally: Tally = { bakes: placesOf(rollout, present), owing: 0, trouble }
   for (const { node, told } of nodes) {
     const status = judgedStatus(rollout, node, told)
     tally = withNodeTallied(rollout, tally, node, told, 1)
@@ -140,7 +195,7 @@ export function withEvidenceOfNode(rollout: RolloutContext, event: SubscriptionC
 /** A process that ended or hung must finish a bake somewhere, even if a deploy removes its only node. */
 function withEndedProcesses(
   { revision }: RolloutContext,
-  { bakes, owing }: Tally,
+  { bakes, owing, trouble }: Tally,
   { node, before, after }: SubscriptionChanged,
 ): Tally {
   const { services, gone = [], faults = [] } = after?.condition ?? {}
@@ -154,6 +209,7 @@ function withEndedProcesses(
     gone.every(({ process }) => process !== name)
   return {
     owing,
+    ...(trouble && { trouble }),
     bakes: bakes.map(one =>
       hasEnded(one.process) || hasHung(one.process) ? { ...one, endedOn: node } : one,
     ),
@@ -208,14 +264,45 @@ function withNodeTallied(
 ): Tally {
   if (reported === null || reported.offline) return tally
   const status = judgedStatus(rollout, node, reported)
+  if (status.offline) return tally
   const phase = phaseFor(status, rollout)
-  if (phase === 'pending' || status.offline) return tally
+  const isOwing = phase !== 'pending' && owesOwnBake(tally, status)
+  const isAdded = !hasWavePassed(rollout, node)
+  const before = isMember(rollout, node) ? tally.trouble : undefined
+  const isOverdue = before !== undefined && phase !== 'rejected' && (phase !== 'applied' || isOwing)
+  const isSilent = owesResponse(rollout, status)
+  const trouble = before && {
+    ...withProcessesTallied(rollout, before, node, status, by),
+    overdue: before.overdue + (isOverdue ? by : 0),
+    silent: before.silent + (isSilent && isAdded ? by : 0),
+  }
+  // An overdue node keeps its place, so the budget cannot replace the two thirds.
   const { services = [], unbaked = [], incidental = [] } = status.condition ?? {}
-  const isCounted = phase === 'applied' && !hasWavePassed(rollout, node)
+  const unproven = phase === 'applied' ? unbaked : [...unbaked, ...troubledProcesses(rollout, status)]
+  const isCounted = isAdded && (phase === 'applied' || isOverdue)
   const bakes = tally.bakes.map(one =>
     isCounted && services.includes(one.process) && !incidental.includes(one.process)
-      ? { ...one, nodes: one.nodes + by, baked: unbaked.includes(one.process) ? one.baked : one.baked + by }
+      ? { ...one, nodes: one.nodes + by, baked: unproven.includes(one.process) ? one.baked : one.baked + by }
       : one,
   )
-  return { bakes, owing: owesOwnBake(tally, status) ? tally.owing + by : tally.owing }
+  return { ...tally, bakes, owing: isOwing ? tally.owing + by : tally.owing, ...(trouble && { trouble }) }
+}
+
+/** Returns the `tolerated` field after a node's change. A node that has not responded appears in the group's status. */
+export function toleratedField(
+  rollout: RolloutContext,
+  { node, after }: SubscriptionChanged,
+): Pick<RolloutContext, 'tolerated'> {
+  const { tolerated = [], cohort } = rollout
+  if (cohort?.evidence?.trouble === undefined) return {}
+  const status = after && judgedStatus(rollout, node, after)
+  const hasResponded = status?.offline === false && !owesResponse(rollout, status)
+  const isTroubled =
+    hasResponded && (phaseFor(status, rollout) !== 'applied' || owesOwnBake(cohort.evidence, status))
+  if (isTroubled === tolerated.includes(node)) return {}
+  return {
+    tolerated: isTroubled
+      ? [...tolerated, node].slice(0, TOLERATED_MAX)
+      : tolerated.filter(one => one !== node),
+  }
 }

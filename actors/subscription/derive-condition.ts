@@ -1,14 +1,10 @@
 // Derives a node's condition from its reports. A report has the faults together with the node's newest revision, so
 // the first report of a fault shows whether a candidate can be its cause. That needs no clock.
 
+import type { CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
-import {
-  type Fault,
-  type FaultCause,
-  faultOf,
-  isSymptom,
-  type NodeCondition,
-} from '../domain/node-condition.ts'
+import { type Fault, type FaultCause, isSymptom, type NodeCondition } from '../domain/node-condition.ts'
+import { faultOf } from '../domain/process-health.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
 
 /** The fields of a subscription that determine its condition. */
@@ -86,6 +82,15 @@ export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: R
     ...(isUnstable && { isUnstable }),
     ...(services.length > 0 && services.every(({ stopped }) => stopped) && { isVacated: true }),
   }
+}
+
+/** A report omits an unlisted process after its clean stop. It was a service if it had finished the bake. */
+export function serviceOf(
+  { active, baked }: CountedNode,
+  { services, faults }: NodeCondition,
+): CountedNode['service'] {
+  if (services.length === 0) return baked === active ? baked : undefined
+  return faults === undefined ? 'counted' : Math.max(...faults.map(({ since }) => since))
 }
 
 function namesOf(processes: readonly ProcessReport[]): readonly string[] {

@@ -14,10 +14,10 @@ import { emit, type Stamp, send } from '../domain/instruction.ts'
 import type { Fault } from '../domain/node-condition.ts'
 import type { Departure } from '../domain/places.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
-import { conditionOf, faultsAfter, isCrashLoop } from './derive-condition.ts'
+import { conditionOf, faultsAfter, isCrashLoop, serviceOf } from './derive-condition.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 
-export interface SubscriptionContext extends Omit<CountedNode, 'condition' | 'requests'> {
+export interface SubscriptionContext extends Omit<CountedNode, 'condition' | 'requests' | 'service'> {
   readonly group: string
   readonly node: string
   /** Set while only the group's selector subscribes the node. Cleared once a token does. */
@@ -41,6 +41,8 @@ export interface SubscriptionContext extends Omit<CountedNode, 'condition' | 're
   readonly pendingRestarts?: readonly PendingRestart[] | undefined
   /** Absent until the first report since fold version 26. */
   readonly faults?: readonly Fault[]
+  /** The status has `service`. Set by the first report since fold version 28. */
+  readonly countsService?: true
   /** As in `GroupReport`. */
   readonly ended?: readonly string[] | undefined
   /** The last records in which the node lost its last process, and in which it got one while it had none. */
@@ -336,6 +338,7 @@ function recordReport(
     ...((pendingRestarts !== undefined || received.programs?.some(one => one.restartRequired)) && {
       pendingRestarts: pendingRestartsAfter({ active, pendingRestarts }, received),
     }),
+    ...(at.fold >= SINCE.soaksNeedHalf && { countsService: true }),
     ...(at.fold >= SINCE.faultsHaveOnset && {
       faults: faultsAfter(context, { ...received, programs: processes.known ?? [] }, at.fold),
       ended: received.ended,
@@ -359,7 +362,7 @@ function processesOf(
   const programs = processPresence(counted, fold >= SINCE.crashedProcessCounts)
   if (fold < SINCE.processHealth) return { known, programs }
   const still = report.programs?.filter(isForgotten).map(({ process, instance }) => ({ process, instance }))
-  const runs = fold >= SINCE.groupsMeasureRuns && { runs: runningRevision(counted) }
+  const runs = fold >= SINCE.groupsMeasureRuns && { runs: runningRevision(counted, fold) }
   return {
     known,
     programs,
@@ -400,13 +403,14 @@ function report<Phase extends string>(phase: Phase) {
 
 /** Runs twice per report, so it must not copy the context. */
 function currentStatus(context: SubscriptionContext): CountedNode {
-  return statusOf(context, requestStatusOf(context.known), context.faults && conditionOf(context))
+  const condition = context.faults && conditionOf(context)
+  const service = context.countsService && condition && serviceOf(context, condition)
+  return statusOf(context, { requests: requestStatusOf(context.known), condition, service })
 }
 
 function statusOf(
   { offline, active, digest, progress, programs, owes, runs, baked }: CountedNode,
-  requests: CountedNode['requests'],
-  condition: CountedNode['condition'],
+  { requests, condition, service }: Pick<CountedNode, 'requests' | 'condition' | 'service'>,
 ): CountedNode {
   return {
     offline,
@@ -418,6 +422,7 @@ function statusOf(
     ...(runs && { runs }),
     ...(baked && { baked }),
     ...(requests && { requests }),
+    ...(service !== undefined && { service }),
     ...(condition && { condition }),
   }
 }
@@ -431,16 +436,17 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
     a.owes === b.owes &&
     a.runs === b.runs &&
     a.requests === b.requests &&
+    a.service === b.service &&
     a.progress?.revision === b.progress?.revision &&
     a.progress?.phase === b.progress?.phase &&
     a.progress?.excused === b.progress?.excused &&
     isSameData(a.condition, b.condition) &&
     // The reason decides whether a rejection only repeats a fault.
-    (a.condition?.faults === undefined || a.progress?.reason === b.progress?.reason)
+    ((a.condition?.faults ?? a.service) === undefined || a.progress?.reason === b.progress?.reason)
   )
 }
 
 /** Converts a node status to event data. */
 function toEventData(node: CountedNode): CountedNode {
-  return { ...statusOf(node, node.requests, node.condition), progress: node.progress && { ...node.progress } }
+  return { ...statusOf(node, node), progress: node.progress && { ...node.progress } }
 }

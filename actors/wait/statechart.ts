@@ -6,6 +6,15 @@ import { emit, type Instruction, send } from '../domain/instruction.ts'
 import { includesVersion, type Revision } from '../domain/revision.ts'
 import { type StartOptions, startGroup } from '../domain/start-group.ts'
 import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
+import {
+  checkTrouble,
+  type Crash,
+  crashesTooOften,
+  crashesWith,
+  troubleUpdates,
+  upstreamBudget,
+  type UpstreamTrouble,
+} from './upstream-trouble.ts'
 
 export interface WaitInput extends GroupOrder, StartOptions {
   /** The name in the wait's address. Absent before fold version 16, when the job kept the group's lock. */
@@ -29,7 +38,7 @@ export function pinsDigest(pins: GroupStatus['pins']): Digest {
 /** The upstream group of a check for restart keys, or null for the check for hidden keys. */
 type KeyCheck = string | null
 
-export interface WaitContext extends WaitInput {
+export interface WaitContext extends WaitInput, UpstreamTrouble {
   /** A batch has included the job. It may have ended since. */
   readonly wasCarried?: true
   /** Set only in the state `blocked`. */
@@ -52,8 +61,6 @@ export interface WaitContext extends WaitInput {
   readonly checking?: readonly string[]
   /** The checks that have no result because their last attempt failed. */
   readonly failedChecks?: readonly KeyCheck[]
-  /** Crashes during the soak, by `GROUP/NODE/PROCESS`. */
-  readonly crashes?: readonly (readonly [process: string, times: number])[]
 }
 
 /**
@@ -100,13 +107,9 @@ type WaitEvent =
   | { readonly type: 'DEFER'; readonly job: string }
   /** `plan` is null if the job has nothing left to change in the group. */
   | { readonly type: 'PLANNED'; readonly plan: GroupPlan | null }
-  | {
-      readonly type: 'CRASHED'
-      readonly group: string
-      readonly node: string
-      readonly process: string
-      readonly times: number
-    }
+  | ({ readonly type: 'CRASHED' } & Crash)
+  /** `excess` describes the failed nodes, if they are too many. */
+  | { readonly type: 'TROUBLE_CHECKED'; readonly group: string; readonly excess?: string }
   | { readonly type: 'KEYS_CHECKED'; readonly hidden: readonly string[] }
   | { readonly type: 'KEY_CHECK_FAILED'; readonly check: KeyCheck }
   | { readonly type: 'RESTARTS_CHECKED'; readonly group: string; readonly keys: readonly string[] }
@@ -114,11 +117,22 @@ type WaitEvent =
 
 type Status = On<WaitEvent, 'GROUP_STATUS'>
 type Crashed = On<WaitEvent, 'CRASHED'>
+type TroubleChecked = On<WaitEvent, 'TROUBLE_CHECKED'>
 type Ended = On<WaitEvent, 'UPSTREAM_ENDED'>
 
 const ON_STATUS = [
   { guard: 'isBadStatus', target: 'ended', actions: 'reportBadStatus' },
-  { actions: ['checkHiddenKeys', 'checkRestarts', 'markChecking', 'recordGroupStatus', 'recordEvidence'] },
+  {
+    actions: [
+      'checkHiddenKeys',
+      'checkRestarts',
+      'markChecking',
+      'checkTrouble',
+      'markCounting',
+      'recordGroupStatus',
+      'recordEvidence',
+    ],
+  },
 ] as const
 
 const DURING_SOAK = {
@@ -126,12 +140,9 @@ const DURING_SOAK = {
   SKIP: { target: 'due' },
   CRASHED: [
     { guard: 'crashesTooOften', target: 'ended', actions: 'reportCrashes' },
-    { actions: 'countCrash' },
+    { actions: ['checkTrouble', 'markCounting', 'countCrash'] },
   ],
 } as const
-
-/** Maximum number of processes whose crashes a wait counts. The most recent are retained. */
-const CRASHES_KEPT_MAX = 256
 
 declare module '../domain/instruction.ts' {
   interface Events {
@@ -158,6 +169,10 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       DISMISS: { guard: 'isOwnJob', target: '.ended' },
       DISCARD_PLAN: { guard: 'isOwnJob', actions: 'discardPlan' },
       KEYS_CHECKED: { actions: 'setHiddenKeys' },
+      TROUBLE_CHECKED: [
+        { guard: 'hasExcessTrouble', target: '.ended', actions: 'reportTrouble' },
+        { actions: 'clearCounting' },
+      ],
       KEY_CHECK_FAILED: { actions: 'recordFailedCheck' },
       RESTARTS_CHECKED: { actions: ['setRestartKeys', 'reportRestartKeys'] },
     },
@@ -283,8 +298,8 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     hasNoFailedCheck: context => !hasFailedCheck(context),
     hasEvidence,
     lacksEvidence: context => !hasEvidence(context),
-    crashesTooOften: (context, event: Crashed) =>
-      crashesWith(context, event) > (context.evidence?.maxRestarts ?? Infinity),
+    crashesTooOften,
+    hasExcessTrouble: (_, { excess }: TroubleChecked) => excess !== undefined,
     isBadStatus: (context, status: Status) => problemOf(context, status) !== undefined,
     hasUpstreamFailed: ({ job }, event: Ended) =>
       event.job === job && event.outcome !== 'committed' && event.outcome !== 'unchanged',
@@ -293,6 +308,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
     isReadyWithoutSoak: context => isReady(context) && context.soakMs === 0 && !hasFailedCheck(context),
   },
   updates: {
+    ...troubleUpdates,
     countFullSlice: context => ({ soakedMs: context.soakedMs + sliceMs(context) }),
     recordUpstreamEnd: ({ finished }, { group, revision, outcome }: Ended) => ({
       finished: [
@@ -341,13 +357,6 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         ...(keys.length > 0 ? [{ group, keys }] : []),
       ],
     }),
-    countCrash(context, event: Crashed) {
-      const times = crashesWith(context, event)
-      const others = (context.crashes ?? []).filter(([process]) => process !== processOf(event))
-      return times === 0
-        ? {}
-        : { crashes: [...others, [processOf(event), times] as const].slice(-CRASHES_KEPT_MAX) }
-    },
     setBlocker: (_, { blocker }: On<WaitEvent, 'PLAN_BLOCKED'>) => ({ blocker }),
     // The job's own plan could still be valid after an abort of the batch.
     markCarried: () => ({ wasCarried: true, plan: null }),
@@ -367,12 +376,15 @@ export const waitStatechart = defineStatechart<WaitContext>()({
         const isValid = plan !== null && (name === undefined || plan.base === status.revision)
         return { plan: isValid ? { ...plan, base: status.revision } : null }
       }
-      return status.state !== 'settled' || ready.includes(status.group)
+      return status.state === 'rolling' || ready.includes(status.group)
         ? {}
         : { ready: [...ready, status.group] }
     },
   },
   instructions: {
+    checkTrouble,
+    reportTrouble: (context, { group, excess }: TroubleChecked) =>
+      withdrawn(context, `upstream group ${group} has too many failed nodes: ${excess}`),
     watchOwnGroup: ({ group, name = group }) => send(groupAddress(group), { type: 'WATCH', watcher: name }),
     watchUpstream: ({ group, name = group }, event: Ended) =>
       send(groupAddress(event.group), { type: 'WATCH', watcher: name }),
@@ -443,7 +455,7 @@ export const waitStatechart = defineStatechart<WaitContext>()({
   },
 })
 
-/** Returns the groups in `evidence` that have no node on which their values run. */
+/** Returns the groups in `evidence` whose values do not run. */
 export function idleGroups({ statuses = [] }: WaitContext): readonly string[] {
   return statuses.filter(({ isRunning }) => !isRunning).map(({ group }) => group)
 }
@@ -482,8 +494,8 @@ function isUntested(context: WaitContext): boolean {
   return context.isHeld === true || (awaitsRestart(context) && !hasFailedCheck(context))
 }
 
-function isReady({ upstream, ready, checking = [] }: WaitContext): boolean {
-  return ready.length === upstream.length && checking.length === 0
+function isReady({ upstream, ready, checking = [], counting = [] }: WaitContext): boolean {
+  return ready.length === upstream.length && checking.length + counting.length === 0
 }
 
 /** A check reads the state in which its result is folded, so one open check covers every later status. */
@@ -496,21 +508,9 @@ function needsRestartCheck(
   return status.isRunning || !restarts.some(one => one.group === status.group)
 }
 
-function processOf({ group, node, process }: Crashed): string {
-  return `${group}/${node}/${process}`
-}
-
-/** Returns a process's crashes during the soak, including these. Crashes in other groups do not count. */
-function crashesWith({ evidence, crashes = [] }: WaitContext, event: Crashed): number {
-  if (evidence?.groups.includes(event.group) !== true) return 0
-  return event.times + (crashes.find(([process]) => process === processOf(event))?.[1] ?? 0)
-}
-
 /** Returns why a watched group's status ends the wait, or undefined if the wait continues. */
-function problemOf(
-  { name, group, plan, upstream, finished }: WaitContext,
-  status: GroupStatus,
-): string | undefined {
+function problemOf(context: WaitContext, status: GroupStatus): string | undefined {
+  const { name, group, plan, upstream, finished } = context
   if (status.group === group && name !== undefined)
     return status.state === 'deleted' ? 'group-deleted' : undefined
   // A wait that keeps the lock sees only rollbacks, and immediate jobs that discard its plan.
@@ -520,7 +520,8 @@ function problemOf(
   if (status.state === 'deleted') return `${subject} was deleted`
   const committed = finished.find(([one]) => one === status.group)?.[1] ?? 0
   if (status.restores !== null && status.restores < committed) return `${subject} rolled back the change`
-  if (status.state === 'degraded') return `${subject} is degraded`
+  if (status.state === 'degraded' && upstreamBudget(context, status.group) === undefined)
+    return `${subject} is degraded`
   // The rollout in progress may be the one that delivers the missing version.
   if (status.state === 'rolling') return undefined
   const { needs = [], layers = status.layers } = upstream.find(one => one.group === status.group) ?? {}

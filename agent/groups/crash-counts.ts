@@ -1,6 +1,7 @@
 // Counts the crashes of each process name since the agent started, by the same rule as a bake (`bake.ts`).
 // Central reads the counts during a soak, when the revision is committed and no bake runs.
 
+import { LOOP_CRASHES, LOOP_GAP_MAX_MS, loopEndMs } from '../../actors/domain/process-health.ts'
 import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { Now } from './group-input.ts'
 import type { Registration } from './group-service.ts'
@@ -8,11 +9,6 @@ import { GONE_AFTER_MS } from './process-table.ts'
 
 /** Maximum number of process names. The names that disconnected most recently are retained. */
 const NAMES_MAX = 64
-
-/** Three crashes are a loop if each follows the last within this time. That covers the backoff of a kubelet. */
-const LOOP_GAP_MAX_MS = 600_000
-/** A loop ends after 2.5 times its longest recent gap without a crash, and at the earliest after this time. */
-const LOOP_END_MIN_MS = 45_000
 
 export type CrashCounts = ReadonlyMap<string, CrashCount>
 
@@ -55,8 +51,8 @@ function withCrash(
   { count, recentMs: [first = -Infinity, last = -Infinity] = [] }: CrashCount,
   atMs: number,
 ): CrashCount {
-  const gapMs = count < 2 ? Infinity : Math.max(last - first, atMs - last)
-  const loopsUntilMs = gapMs <= LOOP_GAP_MAX_MS ? atMs + Math.max(LOOP_END_MIN_MS, 2.5 * gapMs) : undefined
+  const gapMs = count + 1 < LOOP_CRASHES ? Infinity : Math.max(last - first, atMs - last)
+  const loopsUntilMs = gapMs <= LOOP_GAP_MAX_MS ? atMs + loopEndMs(gapMs) : undefined
   return { count: count + 1, recentMs: [last, atMs], loopsUntilMs }
 }
 

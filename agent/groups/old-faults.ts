@@ -9,7 +9,8 @@
  *
  * A rejection, or a fault of another kind, counts as for any revision.
  */
-import { faultKind, faultOf, type ProcessFault } from '../../actors/domain/node-condition.ts'
+import { faultKind, type ProcessFault } from '../../actors/domain/node-condition.ts'
+import { faultOf } from '../../actors/domain/process-health.ts'
 import {
   type HeldGeneration,
   PINNED_PROCESSES_MAX,

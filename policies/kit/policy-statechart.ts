@@ -106,12 +106,14 @@ function markProgress({ counts }: PolicyContext): Partial<PolicyContext> {
 function observe(context: PolicyContext, event: PolicyEvent & Stamped): Partial<PolicyContext> {
   switch (event.type) {
     case 'FACTS': {
-      const { counts, programs, offered, reach } = event
+      const { counts, programs, offered, reach, trouble } = event
+      const verdict = trouble !== context.trouble && { trouble }
       const all = { counts, ...(programs === undefined ? {} : { programs }) }
       if (offered === undefined || offered.offer !== context.offers || context.offered === undefined)
-        return all
+        return context.isUrgent ? { ...all, ...verdict } : all
       return {
         ...all,
+        ...verdict,
         offered: offered.counts,
         ...(offered.plan && { plan: offered.plan }),
         ...(reach && { reach }),

@@ -1,6 +1,6 @@
 import type { PolicyOptions } from '../../actors/domain/policy-options.ts'
 import type { Address } from '../../actors/domain/address.ts'
-import type { WavePlan, WaveReach } from '../../actors/domain/cohort.ts'
+import type { TroubleVerdict, WavePlan, WaveReach } from '../../actors/domain/cohort.ts'
 import type { Counts } from '../../actors/domain/counts.ts'
 import type { ActorEvent } from '../../actors/domain/instruction.ts'
 import type { Losses } from '../../actors/domain/places.ts'
@@ -28,6 +28,8 @@ export interface PolicyContext {
   /** The progress of the nodes that were offered the candidate. Null until a new offer's nodes are selected. */
   readonly offered?: Counts | null
   readonly offeredPrograms?: Counts
+  /** The rollout's verdict on the nodes in trouble. Absent if the counts alone decide. */
+  readonly trouble?: TroubleVerdict | undefined
   /** The value of `progressSteps` at the last `mark-progress`. Absent before the first. */
   readonly heard?: number | undefined
   /** The reason of the last `pause`, until `resume`. */
@@ -99,6 +101,7 @@ export interface Facts {
     readonly plan?: Pick<WavePlan, 'kind' | 'next'>
   }
   readonly losses?: Losses
+  readonly trouble?: TroubleVerdict
   /** Nodes have just taken open places. */
   readonly isRefilled?: true
   readonly reach?: WaveReach

@@ -28,14 +28,16 @@ export const policyGuards = {
   'every-live-node-answered': ({ counts }: PolicyContext) =>
     appliedOf(counts) + counts.rejected - counts.rejectedOffline >= counts.nodes - counts.offline,
   /** Enough nodes for `quorum` and `floor` have applied the candidate. */
-  'quorum-applied': (context: PolicyContext) => appliedOf(decidingCounts(context)) >= quorumOf(context),
+  'quorum-applied': (context: PolicyContext) =>
+    !(context.isUrgent && isBlocked(context)) && appliedOf(decidingCounts(context)) >= quorumOf(context),
   /** Too many nodes rejected the candidate to reach the quorum. */
   'quorum-out-of-reach': (context: PolicyContext) => {
     const counts = decidingCounts(context)
+    if (context.isUrgent && context.trouble === 'fatal') return true
     return counts.rejected > 0 && denominatorOf(counts) - counts.rejected < quorumOf(context)
   },
   'no-nodes': ({ counts }: PolicyContext) => counts.nodes === 0,
-  /** Every node that was offered the candidate has applied it or failed. */
+  /** Every node that was offered the candidate has applied it or failed, except those that the budget tolerates. */
   'offered-applied': (context: PolicyContext) =>
     (context.losses?.status ?? 'clear') === 'clear' &&
     (context.counts.nodes === 0 || isOfferApplied(context)),
@@ -43,12 +45,13 @@ export const policyGuards = {
   'offered-baked': (context: PolicyContext) =>
     context.gate === undefined &&
     (context.counts.nodes === 0 || (isOfferApplied(context) && isOfferBaked(context))),
-  /** More nodes rejected the candidate than `failureBudget` allows. */
+  /** More nodes rejected the candidate than `failureBudget` allows, or one process did on over half of its nodes. */
   'too-many-failed': (context: PolicyContext) => {
     const offered = offeredOf(context)
     return (
       offered !== undefined &&
-      failuresOf(context, offered) > budgetOf(offered, context.options['failureBudget'] ?? 0)
+      (context.trouble === 'fatal' ||
+        failuresOf(context, offered) > budgetOf(offered, context.options['failureBudget'] ?? 0))
     )
   },
   /** The list option `of` has no further wave. */
@@ -179,12 +182,17 @@ export function haveAllResponded(offered: Counts): boolean {
  */
 function isOfferApplied(context: PolicyContext): boolean {
   const offered = offeredOf(context)
-  if (offered === undefined || !haveAllResponded(offered)) return false
+  if (offered === undefined || isBlocked(context)) return false
+  if (!(context.trouble === 'tolerated' ? appliedOf(offered) > 0 : haveAllResponded(offered))) return false
   const { programs, offeredPrograms = programs, options } = context
   if (programs === undefined) return true
   if ((offeredPrograms?.known ?? 0) > 0 && appliedOf(offeredPrograms ?? offered) === 0) return false
   const budget = options['failureBudget']
   return budget === undefined || unavailableOf(context, offered) <= budgetOf(offered, budget)
+}
+
+function isBlocked({ trouble }: PolicyContext): boolean {
+  return trouble === 'blocking' || trouble === 'fatal'
 }
 
 /** Like `failedOf`, but an offline node counts only if the rollout waits for it. */

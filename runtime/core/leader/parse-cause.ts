@@ -18,7 +18,7 @@ const REJECTIONS: readonly (readonly [RegExp, RejectionCode])[] = [
 const SENTENCES: readonly (readonly [RegExp, Cause])[] = [
   [/^paused by an admin$/, { code: 'paused-by-user' }],
   [
-    /^upstream group \S+ (?:rolled back|did not commit|does not run|is degraded|was deleted)/,
+    /^upstream group \S+ (?:rolled back|did not commit|does not run|is degraded|has too many|was deleted)/,
     { code: 'upstream-failed' },
   ],
   [/^\S+ on \S+ crashed (?:once|\d+ times) during the soak in upstream group /, { code: 'upstream-failed' }],

@@ -5,6 +5,7 @@ import { rolloutAddress, jobAddress } from '../../../actors/domain/addresses.ts'
 import { contextOf, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { censusStep, upstreamTroubleStep } from './waves/count-trouble.ts'
 import { cohortStep } from './waves/choose-cohort.ts'
 import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
@@ -147,6 +148,8 @@ export const pureSteps = {
   'hidden-keys': hiddenKeysStep,
   'restart-keys': restartKeysStep,
   cohort: cohortStep,
+  census: censusStep,
+  'upstream-trouble': upstreamTroubleStep,
   calendar: calendarStep,
 } as const satisfies Partial<Record<EffectKind, StepExecutor>>
 

@@ -29,9 +29,15 @@ export function missingEvidence(view: StateView, record: ActorRecord<'wait'>): s
   const flagged = flaggedGroups(view, record)
   if (flagged.length > 0) return `processes in ${flagged.join(', ')} fail more requests than before`
   const idle = idleGroups(wait)
-  return idle.length > 0
-    ? `no process in ${idle.join(', ')} is up, healthy and running it`
-    : `upstream processes no longer run ${keysText(hidden)}`
+  if (idle.length === 0) return `upstream processes no longer run ${keysText(hidden)}`
+  return idle.some(name => runsSomewhere(view, name))
+    ? `fewer than half of the nodes in ${idle.join(', ')} are up, healthy and running it`
+    : `no process in ${idle.join(', ')} is up, healthy and running it`
+}
+
+function runsSomewhere(view: StateView, group: string): boolean {
+  const { running = {}, committed } = groupNamed(view, group) ?? {}
+  return Object.keys(running).some(revision => Number(revision) >= (committed?.revision ?? 0))
 }
 
 export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): string {
@@ -39,7 +45,7 @@ export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): st
   const { group, job } = wait
   const [flagged] = flaggedGroups(view, record)
   const idle = flagged ?? idleGroups(wait)[0]
-  const recovery = flagged === undefined ? 'one does' : 'new requests succeed there'
+  const recovery = flagged === undefined ? 'half of the nodes do' : 'new requests succeed there'
   const repair =
     idle === undefined || awaitsRestart(wait) || isInState(record, 'stalled', 'unchecked')
       ? ''

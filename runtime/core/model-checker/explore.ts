@@ -301,7 +301,7 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
   const { cohort, roster, stage, activate, paused, committed, excused } = rolloutOf(play)
   const { counts } = policyCounts(rolloutOf(play)).group
   const { wave = 0, offered, verdict, calendar, heard, pauseReason, gate, counts: known } = policyOf(play)
-  const { reach, emptyFirstWaves = 0 } = policyOf(play)
+  const { reach, emptyFirstWaves = 0, trouble } = policyOf(play)
   const isForAll = cohort?.members === null
   const nodes = play.nodes
     .map(({ node, labels, counted, ran, mayRestart, isUnstable, role }) => {
@@ -327,6 +327,7 @@ export function keyOf(play: ModelState, { wavesMax, keepsLabels }: KeyOptions): 
   return JSON.stringify([
     play.run.value,
     play.rollout.value,
+    trouble,
     nodes,
     [stage, activate, paused, committed, play.ending, play.isPromoted, isForAll || cohort?.to],
     [

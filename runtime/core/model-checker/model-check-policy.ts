@@ -209,7 +209,10 @@ function missingProof(
   const needed = Math.max(1, requiredNodeCount(counts, options.quorum ?? 'majority', options.floor ?? 0))
   if (countHavingRevision(counts) - counts.rejected >= needed) return undefined
   const quorum = `the quorum is ${needed}, and`
-  if (!haveAllResponded(offered)) {
+  if (
+    !haveAllResponded(offered) &&
+    (policyOf(model).trouble !== 'tolerated' || policyOf(model).offered === null)
+  ) {
     const why =
       offers === (from && policyOf(from.model).offers)
         ? `${appliedOf(offered)} of ${offered.nodes} offered nodes applied it`

@@ -506,10 +506,12 @@ class Draft {
   }
 }
 
-/** Returns a node whose bake the wave must wait for. Up to a third of the nodes that it added may be young. */
+/** Returns a node whose bake the wave must wait for. A third of its nodes may be young or use the budget. */
 function unbakedNode(rollout: RolloutContext, nodes: readonly ModelNode[]): string | undefined {
   const baking = nodes.filter(({ counted }) => counted.owes === 'uptime' && !counted.offline)
-  const owing = baking.find(({ counted }) => counted.condition?.isYoung !== true)
+  const unstable = baking.filter(({ counted }) => counted.condition?.isYoung !== true)
+  const offered = policyCounts(rollout).members?.counts ?? rollout.counts
+  const owing = unstable[budgetOf(offered, rollout.policy?.options.failureBudget ?? 0)]
   const added = nodes.filter(({ node, ran }) => ran && !hasWavePassed(rollout, node))
   const young = added.filter(one => baking.includes(one))
   return (owing ?? (3 * young.length > added.length ? young[0] : undefined))?.node

@@ -1,5 +1,6 @@
 import { type Address, hasKind } from '../../../actors/domain/address.ts'
 import { alertAddress, groupAddress } from '../../../actors/domain/addresses.ts'
+import { momentaryFaultOf, works } from '../../../actors/domain/process-health.ts'
 import type { ProcessReport } from '../../../actors/domain/report.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
@@ -39,7 +40,7 @@ export interface Failures {
 }
 
 /**
- * Finds groups in which most nodes crash repeatedly, stay unhealthy or fail requests on committed values. The histories
+ * Finds groups in which the processes of most nodes do not work or fail requests on committed values. The histories
  * are in memory. The alert stores the suspected job, so neither a later change nor a restart of central changes it.
  */
 export class FailureWatch {
@@ -126,6 +127,7 @@ const NONE: ReadonlyMap<string, never> = new Map<string, never>()
 const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
   crashing: 'crash repeatedly',
   unhealthy: 'stay unhealthy',
+  hung: 'hang',
   flagged: 'fail more requests than before',
 }
 
@@ -155,7 +157,7 @@ function nextHistory(
   nowMs: number,
 ): NodeHistory {
   const exits = counts === undefined ? NONE : new Map(Object.entries(counts))
-  const hasProblem = exits.size > 0 || known.some(({ unhealthy }) => unhealthy)
+  const hasProblem = exits.size > 0 || !known.every(works)
   if (before === undefined || (!hasProblem && before.processes.size === 0))
     return { active, exits, processes: NONE }
   // One report may have both a crash on a candidate and the fallback from it.
@@ -181,6 +183,7 @@ function isCommitted({ committed, revisions }: GroupContext, revision: Revision 
 
 function stateOf(known: readonly ProcessReport[], process: string): ProcessSample['state'] {
   const instances = known.filter(one => one.process === process)
+  if (instances.some(one => momentaryFaultOf(one) === 'hung')) return 'hung'
   const unhealthy = instances.find(one => one.unhealthy)
   if (unhealthy !== undefined) return unhealthy.revision === null ? 'starting' : 'unhealthy'
   return instances.some(({ state }) => state === 'gone' || state === 'refused') ? 'down' : 'healthy'

@@ -218,9 +218,10 @@ export class LivingFleet {
     if (cohort?.evidence === undefined) return
     const nodes = this.core.leader.view.listBelow(`sub/${GROUP}/`).filter(one => isInState(one, 'following'))
     const { judged: _, ...kept } = cohort.evidence
-    const { judged, bakes, owing } = gatherEvidence(
+    const { judged, bakes, owing, trouble } = gatherEvidence(
       this.rollout,
       nodes.map(one => contextOf(one)),
+      kept.trouble?.affected,
     )
     const scanned = {
       ...this.rollout,
@@ -230,8 +231,12 @@ export class LivingFleet {
       JSON.parse(JSON.stringify(policyCounts(one), (__, value) => value || undefined)),
     )
     assert.deepEqual(found, expected)
+    const present = (tally: typeof trouble) => new Set(tally?.processes.filter(one => one.nodes !== 0))
+    assert.deepEqual(present(kept.trouble), present(trouble))
+    assert.equal(kept.trouble?.silent, trouble?.silent)
     assert.deepEqual(kept.bakes, bakes.slice(0, kept.bakes.length))
-    if (bakes.length === kept.bakes.length) assert.equal(kept.owing, owing)
+    if (bakes.length === kept.bakes.length)
+      assert.deepEqual([kept.owing, kept.trouble?.overdue], [owing, trouble?.overdue])
   }
 }
 

@@ -17,16 +17,16 @@ import {
   recount,
   recountProcesses,
 } from '../../../../actors/domain/counts.ts'
-import { bundleFor } from '../../../../actors/domain/layering.ts'
 import { includesSorted } from '../../../../actors/domain/lower-bound.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
-import { isExcused, judgedStatus } from '../../../../actors/rollout/judged-status.ts'
+import { isExcused, isMember, judgedStatus } from '../../../../actors/rollout/judged-status.ts'
 import { isTracked } from '../../../../actors/rollout/track-places.ts'
 import { gatherEvidence } from '../../../../actors/rollout/wave-evidence.ts'
 import { chooseNodes, type EligibleNode } from '../../../../policies/kit/choose-nodes.ts'
 import { contextAt, contextOf, isInState, liveAt, stateValueOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import { affectedAmong, changesBundle } from './affected-nodes.ts'
 import { chooseWithPlaces } from './choose-with-places.ts'
 import { isUserRollback } from '../../contract/cause.ts'
 import { parseCause } from '../parse-cause.ts'
@@ -68,11 +68,7 @@ function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
         record !== undefined && (stateValueOf(record) as { readonly liveness: string }).liveness === 'suspect'
       )
     },
-    isAffected(node) {
-      if (!committed || !candidate || (committed.variants ?? candidate.variants) === undefined) return false
-      const bound = contextAt(view, nodeAddress(node))?.bound
-      return bundleFor(committed, bound).digest !== bundleFor(candidate, bound).digest
-    },
+    isAffected: node => changesBundle(view, node, committed, candidate),
   }
 }
 
@@ -118,7 +114,10 @@ export function chooseCohort(recorded: RolloutContext, fleet: Fleet): CohortSele
   }
   const counted = { ...chosen, ...countMembers(rollout, chosen.members, fleet) }
   if (!isTracked(resolved)) return counted
-  const evidence = gatherEvidence({ ...resolved, cohort: { ...cohort, ...counted } }, fleet.nodes)
+  const selected = { ...resolved, cohort: { ...cohort, ...counted } }
+  const members = fleet.nodes.filter(({ node }) => isMember(selected, node))
+  const affected = affectedAmong(members, node => fleet.isAffected?.(node) === true)
+  const evidence = gatherEvidence(selected, fleet.nodes, affected)
   return {
     ...counted,
     evidence: { ...evidence, hasUnexcused },

@@ -1,14 +1,8 @@
-// Decides from successive reports whether one process on one node crashes repeatedly or stays unhealthy.
+// Decides from successive reports whether one process on one node crashes repeatedly, hangs or stays unhealthy.
 
+import { LOOP_CRASHES, LOOP_GAP_MAX_MS, loopEndMs } from '../../../../actors/domain/process-health.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 
-/** This many crashes form a loop. Two deploys that kill a process do not. */
-const LOOP_CRASHES = 3
-/** Crashes that are further apart are unrelated. Kubernetes waits up to five minutes before a restart. */
-const CRASH_INTERVAL_MAX_MS = 15 * 60_000
-/** A loop is over when the process stays up for this many of its intervals, and at least for `STABLE_MIN_MS`. */
-const STABLE_INTERVALS = 2.5
-const STABLE_MIN_MS = 45_000
 /** How long a process may be unhealthy, and how long if it has just started. */
 const UNHEALTHY_MAX_MS = 30_000
 const STARTING_MAX_MS = 60_000
@@ -18,7 +12,7 @@ const HEALTHY_MIN_MS = 15_000
 export interface ProcessSample {
   /** The number of crashes since the previous sample. */
   readonly crashes: number
-  readonly state: 'healthy' | 'starting' | 'unhealthy' | 'down'
+  readonly state: 'healthy' | 'starting' | 'unhealthy' | 'hung' | 'down'
   /** The committed revision that the node runs. Undefined on a candidate, which its rollout judges. */
   readonly revision: Revision | undefined
 }
@@ -43,10 +37,11 @@ interface UnhealthyPeriod {
   /** The period is lasting once `seenMs` reaches this time. */
   readonly dueMs: number
   readonly seenMs: number
+  readonly isHung?: boolean
 }
 
 export interface Symptom {
-  readonly is: 'crashing' | 'unhealthy' | 'flagged'
+  readonly is: 'crashing' | 'unhealthy' | 'hung' | 'flagged'
   readonly onset: Revision
   /** False while the evidence is too short for an alert. */
   readonly isLasting: boolean
@@ -81,8 +76,8 @@ export function symptomsOf({ loop, unhealthy }: ProcessHistory): readonly Sympto
     symptoms.push({ is: 'crashing', onset, isLasting: count >= LOOP_CRASHES, intervalMs })
   }
   if (unhealthy !== undefined) {
-    const { onset, seenMs, dueMs } = unhealthy
-    symptoms.push({ is: 'unhealthy', onset, isLasting: seenMs >= dueMs, intervalMs: 0 })
+    const { onset, seenMs, dueMs, isHung } = unhealthy
+    symptoms.push({ is: isHung ? 'hung' : 'unhealthy', onset, isLasting: seenMs >= dueMs, intervalMs: 0 })
   }
   return symptoms
 }
@@ -97,19 +92,15 @@ function nextLoop(
   if (crashes === 0 || revision === undefined) return loop && { ...loop, upSinceMs: nowMs }
   const latest = { last: { atMs: nowMs, revision }, upSinceMs: nowMs }
   if (loop === undefined) return { ...latest, onset: revision, count: crashes, intervalMs: 0 }
-  const gapMs = Math.min(nowMs - loop.last.atMs, CRASH_INTERVAL_MAX_MS)
+  const gapMs = Math.min(nowMs - loop.last.atMs, LOOP_GAP_MAX_MS)
   // A single crash long before the others is not part of the loop, and must not date its onset.
-  if (loop.count === 2 && loop.intervalMs > stableAfterMs(gapMs))
+  if (loop.count === 2 && loop.intervalMs > loopEndMs(gapMs))
     return { ...latest, onset: loop.last.revision, count: 1 + crashes, intervalMs: gapMs }
   return { ...loop, ...latest, count: loop.count + crashes, intervalMs: Math.max(loop.intervalMs, gapMs) }
 }
 
 function isOver({ count, upSinceMs, intervalMs }: CrashLoop, nowMs: number): boolean {
-  return nowMs - upSinceMs >= (count === 1 ? CRASH_INTERVAL_MAX_MS : stableAfterMs(intervalMs))
-}
-
-function stableAfterMs(intervalMs: number): number {
-  return Math.min(CRASH_INTERVAL_MAX_MS, Math.max(STABLE_MIN_MS, STABLE_INTERVALS * intervalMs))
+  return nowMs - upSinceMs >= (count === 1 ? LOOP_GAP_MAX_MS : loopEndMs(intervalMs))
 }
 
 function nextPeriod(
@@ -121,7 +112,9 @@ function nextPeriod(
     if (before === undefined || before.seenMs < before.dueMs) return undefined
     if (state === 'healthy') return nowMs - before.seenMs < HEALTHY_MIN_MS ? before : undefined
   }
-  if (before !== undefined) return { ...before, seenMs: nowMs }
+  if (before !== undefined) return { ...before, seenMs: nowMs, isHung: state === 'hung' }
   const dueMs = nowMs + (state === 'starting' ? STARTING_MAX_MS : UNHEALTHY_MAX_MS)
-  return revision === undefined ? undefined : { onset: revision, dueMs, seenMs: nowMs }
+  return revision === undefined
+    ? undefined
+    : { onset: revision, dueMs, seenMs: nowMs, isHung: state === 'hung' }
 }

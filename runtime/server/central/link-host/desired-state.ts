@@ -167,7 +167,8 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
       committedMs: applyTimeoutOf(chain, true),
       candidateMs: applyTimeoutMsOf(rollout?.policy?.options ?? {}, true),
     },
-    processes: context.processes,
+    // A new service's code may follow its first values. Agents still wait for every process that has run.
+    processes: awaitsFirstValues(context) ? undefined : context.processes,
     watchRequests,
     afterCommit: watchRequests ? afterCommitOf(view, context, chain) : undefined,
     immediate: [context.committed, context.candidate].flatMap(one =>
@@ -185,6 +186,11 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
     revisions: context.revisions,
     trace: traceOf(view, (context.candidate ?? context.committed)?.job),
   }
+}
+
+/** Under `strong`, the first rollout continues after its commit. */
+function awaitsFirstValues({ committed, previous, candidate, holder }: GroupContext): boolean {
+  return committed === null || (previous === null && candidate === null && holder !== null)
 }
 
 /** An undo that has to pass the waves is an ordinary candidate. */

@@ -5,7 +5,12 @@ import { orderOfGroup } from '../../../../../actors/job/order.ts'
 import { jobAddress } from '../../../../../actors/domain/addresses.ts'
 import { durationMs, isDuration } from '../../../../../actors/domain/duration.ts'
 import type { AfterSpec, GroupOrder, SoakEvidence } from '../../../../../actors/domain/group-order.ts'
-import type { GroupPlan } from '../../../../../actors/domain/group-plan.ts'
+import { budgetOf, NO_COUNTS } from '../../../../../actors/domain/counts.ts'
+import {
+  failureBudgetOf,
+  type GroupPlan,
+  type ResolvedPolicy,
+} from '../../../../../actors/domain/group-plan.ts'
 import { trustedLabels, variantName } from '../../../../../actors/domain/layering.ts'
 import type { NodeLabels } from '../../../../../actors/domain/node-labels.ts'
 import { chainOf } from '../../../../../policies/resolve-policy.ts'
@@ -122,7 +127,8 @@ export class EvidencePlanner {
   }
 
   /** @param later Set if the group has no revision yet, and an earlier job delivers its first. */
-  complete(order: GroupOrder, after: AfterSpec | undefined, later?: Delivery): GroupOrder {
+  complete(planned: GroupOrder, after: AfterSpec | undefined, later?: Delivery): GroupOrder {
+    const order = { ...planned, ...this.#budgetsField(planned) }
     // A first revision has nothing to fall back to, so it waits for no evidence.
     if (this.#plans.get(order.group)?.base === null && later === undefined) return order
     const upstream = order.upstream.map(({ group }) => group)
@@ -163,10 +169,24 @@ export class EvidencePlanner {
     return [...new Set(keys)].sort().slice(0, UNTESTED_KEYS_MAX)
   }
 
-  #evidence(groups: readonly string[], soakMs: number): SoakEvidence {
+  #policyOf(group: string): ResolvedPolicy | undefined {
     const { view } = this.#preparation
+    return this.#plans.get(group)?.policy ?? policyNamed(view, groupNamed(view, group)?.policy ?? '')
+  }
+
+  #budgetsField({ upstream }: GroupOrder): Pick<GroupOrder, 'budgets'> {
+    const budgets = upstream.flatMap(({ group }) => {
+      const policy = this.#policyOf(group)
+      const failureBudget = policy === undefined ? 0 : failureBudgetOf(policy)
+      const { nodes = 0 } = groupNamed(this.#preparation.view, group) ?? {}
+      return budgetOf({ ...NO_COUNTS, nodes }, failureBudget) > 0 ? { group, failureBudget } : []
+    })
+    return budgets.length > 0 ? { budgets } : {}
+  }
+
+  #evidence(groups: readonly string[], soakMs: number): SoakEvidence {
     const options = groups
-      .map(name => this.#plans.get(name)?.policy ?? policyNamed(view, groupNamed(view, name)?.policy ?? ''))
+      .map(name => this.#policyOf(name))
       .flatMap(policy => (policy ? chainOf(policy) : []).map(one => one.options))
     const limits = options.flatMap(({ maxRestarts }) => (typeof maxRestarts === 'number' ? maxRestarts : []))
     const timeouts = options.flatMap(({ progressTimeout: one }) =>

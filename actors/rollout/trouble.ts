@@ -1,0 +1,64 @@
+// Counts the nodes of each process name, and those on which it is in trouble. Waves, urgent changes and soaks share it.
+
+import type { Amount, ProcessTally, TroubleVerdict } from '../domain/cohort.ts'
+import { type CountedNode, phaseFor, type RevisionRef } from '../domain/counts.ts'
+import { includesSorted } from '../domain/lower-bound.ts'
+import { namesProcess } from '../domain/node-condition.ts'
+import { isWidespread } from '../domain/process-health.ts'
+
+/** Maximum number of process names in a tally. Any further one only uses the failure budget. */
+const PROCESSES_MAX = 64
+
+/** Whether a node has neither applied nor rejected the revision. A node that only misses a process has responded. */
+export function owesResponse(wanted: RevisionRef, status: CountedNode): boolean {
+  const phase = phaseFor(status, wanted)
+  return phase === 'pending' || (phase !== 'rejected' && status.progress?.phase !== 'applied')
+}
+
+/** Returns the processes because of which a node rejects the revision, or has not proved it. */
+export function troubledProcesses(wanted: RevisionRef, status: CountedNode): readonly string[] {
+  const { services = [], faults = [], unbaked = services, gone = [], isUnstable } = status.condition ?? {}
+  if (owesResponse(wanted, status)) return services
+  const phase = phaseFor(status, wanted)
+  if (phase === 'rejected')
+    return [...services, ...gone.map(({ process }) => process)].filter(process =>
+      namesProcess(status.progress?.reason ?? '', process),
+    )
+  // An earlier crash loop ends later than the bake that its fix has finished.
+  if (phase === 'applied' && status.owes === undefined) return []
+  return [...faults.flatMap(({ process }) => process ?? []), ...(isUnstable ? unbaked : [])]
+}
+
+/** Adds or removes one node. An offline node counts for no process. */
+export function withProcessesTallied<Tally extends ProcessTally>(
+  wanted: RevisionRef,
+  tally: Tally,
+  node: string,
+  status: CountedNode | null,
+  by: 1 | -1,
+): Tally {
+  if (status?.offline !== false || (tally.affected && !includesSorted(tally.affected, node))) return tally
+  const troubled = troubledProcesses(wanted, status)
+  const isRejected = phaseFor(status, wanted) === 'rejected'
+  const processes = [...tally.processes]
+  for (const process of new Set([...(status.condition?.services ?? []), ...troubled])) {
+    const found = processes.findIndex(one => one.process === process)
+    const known = processes[found] ?? { nodes: 0, troubled: 0, rejected: 0 }
+    const change = troubled.includes(process) ? by : 0
+    processes[found < 0 ? processes.length : found] = {
+      process,
+      nodes: known.nodes + by,
+      troubled: known.troubled + change,
+      rejected: known.rejected + (isRejected ? change : 0),
+    }
+  }
+  return { ...tally, processes: processes.slice(0, PROCESSES_MAX) }
+}
+
+/** Returns undefined if no process is in trouble on too many of its nodes. */
+export function judgeProcesses({ processes }: ProcessTally, budget: Amount): TroubleVerdict | undefined {
+  if (processes.some(({ rejected, nodes }) => isWidespread(rejected, nodes, budget))) return 'fatal'
+  return processes.some(({ troubled, nodes }) => isWidespread(troubled, nodes, budget))
+    ? 'blocking'
+    : undefined
+}
