@@ -1,7 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { groupAddress, jobAddress } from '../../../actors/domain/addresses.ts'
 import type { ProcessReport } from '../../../actors/domain/report.ts'
-import { prepareUndo } from '../../core/leader/prepare/undo/prepare-undo.ts'
 import { groupNamed } from '../../core/leader/state-queries.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { startAnalytics } from './analytics.test.kit.ts'
@@ -37,10 +36,9 @@ async function setup(t: ExecutionContext) {
     return job
   }
   const undo = async (undoes: string) => {
-    const request = { ...core.request('job.undo'), undoes }
-    await core.leader.submit(preparation => prepareUndo(preparation, request))
+    const job = await core.undo(undoes)
     await report()
-    return request.id
+    return job
   }
   const alert = (kind = 'failing-group') => reads.alerts({ limit: 9 }, { kind, state: 'raised' }).items[0]
   const failure = () => {
@@ -159,5 +157,15 @@ test('flags on most nodes name the job of their onset, through a later change an
   )
   await report()
   await pass(10)
+  t.is(alert(), undefined)
+})
+
+test('hung processes on most nodes raise the alert until they answer', async t => {
+  const { bad, report, pass, alert } = await setup(t)
+  await report(['n1', 'n2'], { hung: true })
+  await pass(40)
+  t.regex(alert()?.summary ?? '', RegExp(`processes hang on 2 of 3 nodes.* job ${bad}`))
+  await report()
+  await pass(30)
   t.is(alert(), undefined)
 })

@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
+import { SYSTEM } from '../core.test.kit.ts'
 import { type Host, LivingFleet } from './living-fleet.test.kit.ts'
 import { gradualWith, MINUTE_MS } from './lost-nodes.test.kit.ts'
 
@@ -183,4 +184,12 @@ test('an undo fails if a service ends instead of accepting it', async t => {
   host.stop()
   await fleet.run(MINUTE_MS / 2)
   t.is(fleet.core.job(undo).outcomes[0]?.outcome, 'failed')
+})
+
+test('an urgent change does not wait for a live node without a link', async t => {
+  const { fleet, host } = await start(t, 3)
+  host.isOnline = false
+  await fleet.core.submit(SYSTEM, 'link-faults', { changes: [{ node: host.name, fault: 'lost' }] })
+  await fleet.write('/living', URGENT)
+  t.is(fleet.outcome, 'committed')
 })
