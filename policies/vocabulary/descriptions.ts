@@ -22,14 +22,16 @@ export const GUARD_DESCRIPTIONS: Readonly<Record<keyof typeof policyGuards, Desc
   'quorum-out-of-reach': { means: 'so many nodes rejected the candidate that the quorum is unreachable' },
   'no-nodes': { means: 'the group has no nodes' },
   'offered-applied': {
-    means: 'every node that was offered the candidate has applied it or failed, or the group has no nodes',
+    means:
+      'every node that was offered the candidate has applied it or failed, or the group has no nodes. Before a bake, nodes that owe a response may use `failureBudget`',
   },
   'offered-baked': {
     means:
-      'as `offered-applied`, and each process has been up for the whole of option `bake` on two thirds of the wave. The others are healthy. With this guard, a node fails when a process crashes more than `maxRestarts` times',
+      'as `offered-applied`, and each process has been up for the whole of option `bake` on two thirds of the wave. The others are healthy, or fit `failureBudget`. With this guard, a node fails when a process crashes more than `maxRestarts` times',
   },
   'too-many-failed': {
-    means: 'more nodes than option `failureBudget` allows have rejected the candidate or failed their bake',
+    means:
+      'more nodes than option `failureBudget` allows have rejected the candidate or failed their bake, or one process has done so on over half of its nodes',
   },
   'last-wave': {
     means: 'a list option has no further wave, or `skipEmptyWaves` skips the rest',
