@@ -41,6 +41,8 @@ export type NodeCondition = {
   readonly faults?: readonly Fault[]
   /** The processes outside `spec.processes` that are gone. Each has the last revision that it may have run. */
   readonly gone?: readonly { readonly process: string; readonly since: Revision }[]
+  /** The processes that have ended cleanly on the active revision, such as cron jobs. */
+  readonly finished?: readonly string[]
   /** Every process that is baking lacks only uptime. */
   readonly isYoung?: true
   /** A process without a fault has crashed or keeps restarting during the bake. */

@@ -88,6 +88,8 @@ export interface RolloutContext {
   readonly skipped?: readonly { readonly process: string; readonly node: string }[]
   /** The members in trouble. After the commit, those that the failure budget tolerated. */
   readonly tolerated?: readonly string[]
+  /** The commit did not wait for every member. */
+  readonly hadOverdueNodes?: true
   /** Absent in a rollout that began before fold version 23, which ignores the fields next to a wave's `where`. */
   readonly mayRepeatWaves?: true
   /**

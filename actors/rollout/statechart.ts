@@ -289,6 +289,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         ? { committed: true }
         : {
             committed: true,
+            ...((cohort.evidence?.trouble?.overdue ?? 0) > 0 && { hadOverdueNodes: true as const }),
             cohort: {
               ...cohort,
               members: null,

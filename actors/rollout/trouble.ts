@@ -29,6 +29,15 @@ export function troubledProcesses(wanted: RevisionRef, status: CountedNode): rea
   return [...faults.flatMap(({ process }) => process ?? []), ...(isUnstable ? unbaked : [])]
 }
 
+/** Includes the scripts that have succeeded with the revision. One failed run would otherwise be their only one. */
+export function processesOf(
+  { revision }: RevisionRef,
+  { active, condition }: CountedNode,
+): readonly string[] {
+  const { services = [], finished = [] } = condition ?? {}
+  return active === revision ? [...services, ...finished] : services
+}
+
 /** Adds or removes one node. An offline node counts for no process. */
 export function withProcessesTallied<Tally extends ProcessTally>(
   wanted: RevisionRef,
@@ -41,7 +50,7 @@ export function withProcessesTallied<Tally extends ProcessTally>(
   const troubled = troubledProcesses(wanted, status)
   const isRejected = phaseFor(status, wanted) === 'rejected'
   const processes = [...tally.processes]
-  for (const process of new Set([...(status.condition?.services ?? []), ...troubled])) {
+  for (const process of new Set([...processesOf(wanted, status), ...troubled])) {
     const found = processes.findIndex(one => one.process === process)
     const known = processes[found] ?? { nodes: 0, troubled: 0, rejected: 0 }
     const change = troubled.includes(process) ? by : 0

@@ -4,14 +4,18 @@
 import type { CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { type Fault, type FaultCause, isSymptom, type NodeCondition } from '../domain/node-condition.ts'
-import { faultOf } from '../domain/process-health.ts'
+import { faultOf, works } from '../domain/process-health.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
+
+/** Maximum number of finished processes that a node's condition names. */
+const FINISHED_MAX = 16
 
 /** The fields of a subscription that determine its condition. */
 interface Reported extends Pick<GroupReport, 'active' | 'progress'> {
   readonly known?: readonly ProcessReport[] | undefined
   readonly faults?: readonly Fault[]
   readonly ended?: readonly string[] | undefined
+  readonly finished?: readonly string[] | undefined
   readonly rebakeMs?: number | undefined
 }
 
@@ -56,7 +60,13 @@ function isGoneScript({ unlisted, state, baking }: ProcessReport): boolean {
   return unlisted === true && state === 'gone' && baking !== true
 }
 
-export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: Reported): NodeCondition {
+export function conditionOf({
+  known = [],
+  faults = [],
+  ended = [],
+  finished,
+  rebakeMs,
+}: Reported): NodeCondition {
   const services = known.filter(one => !isGoneScript(one))
   const baking = services.filter(one => one.baking === true)
   const unbaked = namesOf(baking.filter(({ baked }) => baked !== true))
@@ -78,10 +88,24 @@ export function conditionOf({ known = [], faults = [], ended = [], rebakeMs }: R
     ...(unlisted.length > 0 && { unlisted }),
     ...(faults.length > 0 && { faults }),
     ...(gone.length > 0 && { gone }),
+    ...(finished && { finished }),
     ...(isYoung && { isYoung }),
     ...(isUnstable && { isUnstable }),
     ...(services.length > 0 && services.every(({ stopped }) => stopped) && { isVacated: true }),
   }
+}
+
+/** Returns the processes that have ended cleanly on the active revision. A report omits them. */
+export function finishedAfter(
+  { known = [], finished = [], active }: Reported,
+  report: GroupReport,
+): readonly string[] | undefined {
+  if (active !== report.active) return undefined
+  const ended = known.filter(
+    one => works(one) && !report.programs?.some(({ process }) => process === one.process),
+  )
+  const all = [...new Set([...finished, ...namesOf(ended)])].slice(0, FINISHED_MAX)
+  return all.length === 0 ? undefined : all
 }
 
 /** A report omits an unlisted process after its clean stop. It was a service if it had finished the bake. */

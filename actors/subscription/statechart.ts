@@ -14,7 +14,7 @@ import { emit, type Stamp, send } from '../domain/instruction.ts'
 import type { Fault } from '../domain/node-condition.ts'
 import type { Departure } from '../domain/places.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
-import { conditionOf, faultsAfter, isCrashLoop, serviceOf } from './derive-condition.ts'
+import { conditionOf, faultsAfter, finishedAfter, isCrashLoop, serviceOf } from './derive-condition.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 
 export interface SubscriptionContext extends Omit<CountedNode, 'condition' | 'requests' | 'service'> {
@@ -43,6 +43,8 @@ export interface SubscriptionContext extends Omit<CountedNode, 'condition' | 're
   readonly faults?: readonly Fault[]
   /** The status has `service`. Set by the first report since fold version 28. */
   readonly countsService?: true
+  /** As in `NodeCondition`. */
+  readonly finished?: readonly string[] | undefined
   /** As in `GroupReport`. */
   readonly ended?: readonly string[] | undefined
   /** The last records in which the node lost its last process, and in which it got one while it had none. */
@@ -338,7 +340,10 @@ function recordReport(
     ...((pendingRestarts !== undefined || received.programs?.some(one => one.restartRequired)) && {
       pendingRestarts: pendingRestartsAfter({ active, pendingRestarts }, received),
     }),
-    ...(at.fold >= SINCE.soaksNeedHalf && { countsService: true }),
+    ...(at.fold >= SINCE.soaksNeedHalf && {
+      countsService: true,
+      finished: finishedAfter(context, received),
+    }),
     ...(at.fold >= SINCE.faultsHaveOnset && {
       faults: faultsAfter(context, { ...received, programs: processes.known ?? [] }, at.fold),
       ended: received.ended,

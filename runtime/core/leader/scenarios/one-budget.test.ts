@@ -164,3 +164,24 @@ for (const policy of ['eventual', 'strong'])
       'never started, so the first values are untested: blog in blog',
     ])
   })
+
+test('a cron job that fails on one node and succeeds on the others only uses the budget', async t => {
+  const fleet = await start(t, 4, { failureBudget: 1 })
+  await fleet.write()
+  for (let run = 0; run < 2; run++) {
+    for (const host of fleet.hosts) host.start('cron')
+    await fleet.sync()
+    for (const [index, host] of fleet.hosts.entries()) host.stop('cron', index === 0 ? 'DISCONNECTED' : 'BYE')
+    await fleet.run(MINUTE_MS / 3)
+  }
+  t.is(await fleet.finish(LONG_MS), 'committed')
+})
+
+test('the job does not name a node that returns after the commit', async t => {
+  const fleet = await start(t, 2, {})
+  await fleet.setOnline(fleet.hosts[0] ?? t.fail(), false)
+  await fleet.write()
+  t.is(await fleet.finish(LONG_MS), 'committed')
+  await fleet.core.liveness('alive', 'host-1')
+  t.is(fleet.note, '')
+})

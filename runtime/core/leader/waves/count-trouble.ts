@@ -7,7 +7,7 @@ import { isWidespread } from '../../../../actors/domain/process-health.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import { hasRejected, isExcused } from '../../../../actors/rollout/judged-status.ts'
 import { takeCensus } from '../../../../actors/rollout/mitigation.ts'
-import { troubledProcesses } from '../../../../actors/rollout/trouble.ts'
+import { processesOf, troubledProcesses } from '../../../../actors/rollout/trouble.ts'
 import { isCrashLoop } from '../../../../actors/subscription/derive-condition.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { WaitContext } from '../../../../actors/wait/statechart.ts'
@@ -82,7 +82,7 @@ function excessTrouble(view: StateView, wait: WaitContext, group: string): strin
     const hasFailed = isRejected || crashed.length > 0
     if (!hasFailed && (told.offline || isExcused(rollout, node, told))) return []
     const troubled = [...crashed, ...(isRejected ? troubledProcesses(rollout, told) : [])]
-    return { node, hasFailed, troubled, processes: [...troubled, ...(told.condition?.services ?? [])] }
+    return { node, hasFailed, troubled, processes: [...troubled, ...processesOf(rollout, told)] }
   })
   const budget = upstreamBudget(wait, group) ?? 0
   const failed = nodes.filter(({ hasFailed }) => hasFailed)

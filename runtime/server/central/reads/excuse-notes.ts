@@ -45,8 +45,8 @@ export function excuseNotes(view: StateView, { outcomes }: JobContext): readonly
 
 /** The rollout does not list the nodes that owed a response. They are named for as long as they owe it. */
 function toleratedNodes(view: StateView, rollout: RolloutContext): readonly string[] {
-  const { tolerated = [], excused = [], cohort } = rollout
-  const subs = cohort !== undefined && countAwaitedNodes(rollout) > 0 ? currentNodes(view, rollout) : []
+  const { tolerated = [], excused = [], hadOverdueNodes } = rollout
+  const subs = hadOverdueNodes && countAwaitedNodes(rollout) > 0 ? currentNodes(view, rollout) : []
   const silent = subs.filter(({ told }) => owesResponse(rollout, told)).map(({ node }) => node)
   return [...new Set([...tolerated, ...silent])]
     .filter(node => excused.every(one => one.node !== node))
