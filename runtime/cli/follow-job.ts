@@ -138,9 +138,9 @@ function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy, undoes }
   if (later !== undefined) return { help: `For details, run \`konor job show ${later}\`.` }
   const group = (groups.find(({ outcome }) => outcome === 'failed') ?? groups[0])?.group ?? 'GROUP'
   // An undo of this job would bring the undone values back.
-  if (undoes !== undefined)
+  if (undoes !== undefined || (kind === 'rollback' && groups[0]?.outcome === 'failed'))
     return {
-      help: `To find the nodes that failed, run \`konor describe group ${group}\`. To try again, run \`konor rollout retry ${group}\`.`,
+      help: `Run \`konor describe group ${group}\` to see the nodes that lack the restored values. Restart a hung or stopped process, and it gets them. After a rejection, run \`konor rollout retry ${group}\`.`,
     }
   // A retry that started no rollout has nothing to undo.
   const isEmpty = kind === 'retry' && groups.every(({ revision }) => revision === null)

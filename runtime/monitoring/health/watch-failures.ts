@@ -96,7 +96,9 @@ export class FailureWatch {
       const symptoms = members
         .filter(({ offline, programs }) => !offline && programs !== undefined && programs !== 'none')
         .map(sub => [
-          ...[...(nodes.get(sub.node)?.processes.values() ?? [])].flatMap(symptomsOf),
+          ...[...(nodes.get(sub.node)?.processes ?? [])].flatMap(([process, history]) =>
+            symptomsOf(history).map(symptom => withRecordedOnset(symptom, group, sub, process)),
+          ),
           ...flagsOf(sub),
         ])
       const alerted = alertedFailure(view, group)
@@ -129,6 +131,21 @@ const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
   unhealthy: 'stay unhealthy',
   hung: 'hang',
   flagged: 'fail more requests than before',
+}
+
+/** A history can begin after a kill switch, as after a restart of central. The alert must not advise undoing that. */
+function withRecordedOnset(
+  symptom: Symptom,
+  { revisions }: GroupContext,
+  { faults }: SubscriptionContext,
+  process: string,
+): Symptom {
+  const since = faults?.find(one => one.process === process)?.since ?? Infinity
+  const earlier = revisions.find(
+    ({ revision, outcome, isUrgent }) =>
+      revision <= symptom.onset && outcome === 'committed' && !(isUrgent && revision > since),
+  )
+  return since < symptom.onset && earlier !== undefined ? { ...symptom, onset: earlier.revision } : symptom
 }
 
 /** The agent has measured the onset and the duration, so a flag needs no history. */

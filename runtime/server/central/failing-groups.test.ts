@@ -169,3 +169,13 @@ test('hung processes on most nodes raise the alert until they answer', async t =
   await pass(30)
   t.is(alert(), undefined)
 })
+
+test('a kill switch does not become the suspect when central restarts during the outage', async t => {
+  const { core, bad, report, pass, alert, restart } = await setup(t)
+  await report(ALL, { unhealthy: true })
+  await core.set({ checkout: false }, '/a', { urgent: true })
+  await report(ALL, { unhealthy: true })
+  await restart()
+  await pass(120)
+  t.like(alert()?.evidence, { job: bad })
+})

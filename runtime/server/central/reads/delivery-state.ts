@@ -1,6 +1,7 @@
 // Decides from a node's last report whether its agent and its processes have some values.
 
 import { isRetired } from '../../../../actors/domain/node-condition.ts'
+import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import { type NamedNodes, NODES_NAMED_MAX } from '../../../core/contract/node-delivery.ts'
@@ -14,7 +15,7 @@ export interface WantedValues {
 export type DeliveryState = 'delivered' | 'awaiting-start' | 'lacking' | 'offline'
 
 export function deliveryStateOf(
-  { offline, active, progress, known }: SubscriptionContext,
+  { offline, active, progress, known, faults = [] }: SubscriptionContext,
   { areIn, hasKey }: WantedValues,
 ): DeliveryState {
   if (offline) return 'offline'
@@ -25,7 +26,13 @@ export function deliveryStateOf(
   const behind = known.filter(
     one => (one.revision === null || !areIn(one.revision)) && !isRetired(one, active),
   )
-  if (behind.some(({ state }) => state !== 'gone')) return 'lacking'
+  // Each start of a crashing process gets the values, although none lives long enough to acknowledge them.
+  const isRestarting = ({ process, revision, hung }: ProcessReport): boolean =>
+    revision === null &&
+    !hung &&
+    progress?.phase !== 'rejected' &&
+    faults.some(one => one.process === process)
+  if (behind.some(one => one.state !== 'gone' && !isRestarting(one))) return 'lacking'
   const needsRestart = hasKey !== undefined && known.some(one => one.restartRequired?.some(hasKey))
   // `kube-sync` acknowledges a mitigation of an unavailable workload before all pods are replaced.
   const isUpdating = hasKey !== undefined && known.some(({ slow, unhealthy }) => slow && unhealthy)

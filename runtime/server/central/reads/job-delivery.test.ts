@@ -129,3 +129,13 @@ test('a steady group names an online node until it has the committed revision', 
   await report('dev', 3)
   t.like(reads.group('dev'), { state: 'rolling', lagging: undefined })
 })
+
+test('a process that crashes at each start, or a stalled workload, gets the values at its next start', async t => {
+  const { report, result, job } = await setup(t, ['n1', 'n2'])
+  await report('n1', 2, { revision: null, looping: true })
+  await report('n2', 2, { slow: true, unhealthy: true })
+  t.regex(
+    (await result(job)).note ?? '',
+    /1 of 3 nodes have the values; a process gets them at its next start: n1, n2;/,
+  )
+})
