@@ -8,7 +8,8 @@ import { EventLog } from './event-log.ts'
 import { FlapDamper } from './flap-damper.ts'
 import type { Input, StepResult } from './step.ts'
 import { startJoining } from './join.ts'
-import type { MemberRecord } from './member-record.ts'
+import { isLive, type MemberRecord } from './member-record.ts'
+import { pickMembers } from './send.ts'
 import { SendBudget } from './send-budget.ts'
 import { type MemberState, NoticeLimiter, type SelfDescription } from './member-state.ts'
 import { MemberTable, type TableBase } from './member-table.ts'
@@ -73,6 +74,15 @@ export class Member {
   /** Returns all records, including its own, tombstones and candidates. */
   records(): Iterable<MemberRecord> {
     return this.#state.table.records()
+  }
+
+  /** Returns the addresses of up to `count` other live members. Its cost does not grow with their number. */
+  sampleAddresses(count: number, random: GossipRandom): string[] {
+    const { table, self } = this.#state
+    const isReachable = (record: MemberRecord): boolean => isLive(record) && record.address !== ''
+    const wanted = Math.min(count, table.live - 1)
+    const picked = pickMembers({ table, self, random }, wanted, isReachable, table.slots / table.live)
+    return picked.map(({ address }) => address)
   }
 
   /** Number of alive and suspect members, including itself. */

@@ -1,5 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
+import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
+import { Member } from './member.ts'
 import type { MemberRecord } from './member-record.ts'
 import type { MemberState } from './member-state.ts'
 import { MemberTable } from './member-table.ts'
@@ -51,4 +53,15 @@ test('picks distinct eligible members up to the count, and never itself', t => {
       t.true(picked.every(record => isAlive(record) && record.id !== 'm0'))
     }),
   )
+})
+
+test('a sample of live addresses scans no table, even one of mostly tombstones', t => {
+  const state = stateOf(
+    Array.from({ length: 5_000 }, (_, index) => (index % 100 === 0 ? 'alive' : 'left')),
+    [],
+  )
+  state.table.records = () => t.fail('scanned the table')
+  const addresses = new Member(state as MemberState).sampleAddresses(4, new SeededRandom('sample'))
+  t.is(new Set(addresses).size, 4)
+  for (const address of addresses) t.regex(address, /^m\d+00:1$/)
 })

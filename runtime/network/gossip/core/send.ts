@@ -134,11 +134,13 @@ const DRAWS_PER_MEMBER = 16
 /**
  * Picks `count` distinct random members that satisfy `isWanted`, excluding this one. Returns fewer only if no more
  * exist.
+ * @param slotsPerMatch multiplies the draws, so that a table of mostly tombstones needs no scan either.
  */
 export function pickMembers(
   state: Pick<MemberState, 'table' | 'random' | 'self'>,
   count: number,
   isWanted: (record: MemberRecord) => boolean,
+  slotsPerMatch = 1,
 ): MemberRecord[] {
   const { table, random, self } = state
   const { slots } = table
@@ -148,7 +150,7 @@ export function pickMembers(
     record.id !== self.id &&
     isWanted(record) &&
     picked.every(({ id }) => id !== record.id)
-  for (let draw = 0; draw < DRAWS_PER_MEMBER * count && picked.length < count; draw++) {
+  for (let draw = 0; draw < DRAWS_PER_MEMBER * slotsPerMatch * count && picked.length < count; draw++) {
     const record = table.at(Math.floor(random.fraction() * slots))
     if (mayBePicked(record)) picked.push(record)
   }

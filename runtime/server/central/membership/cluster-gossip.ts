@@ -2,7 +2,7 @@ import { kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { KEYRING, nodeAddress } from '../../../../actors/domain/addresses.ts'
 import type { FoldedRecord, Leader } from '../../../core/leader/leader.ts'
 import type { MemberEvent } from '../../../network/gossip/core/step.ts'
-import { isLive, type MemberRecord } from '../../../network/gossip/core/member-record.ts'
+import type { MemberRecord } from '../../../network/gossip/core/member-record.ts'
 import type { MemberId } from '../../../network/gossip/core/messages.ts'
 import type { GossipInvitation } from '../../../network/links/protocol.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
@@ -79,9 +79,14 @@ export class ClusterGossip implements LinkMembership {
   }
 
   invitation(): GossipInvitation {
-    const { leader, secret } = this.#options
+    const { leader, secret, random } = this.#options
+    const { host, preset } = this.member
     const keys = groupKeys(secret, generationsOf(keyStageOf(leader.view)))
-    return { preset: this.member.preset, keys, seeds: [this.member.host.address, ...this.#sampleAlive()] }
+    return {
+      preset,
+      keys,
+      seeds: [host.address, ...host.member.sampleAddresses(INVITATION_SEEDS_MAX, random)],
+    }
   }
 
   envelopesFor(node: string): Pick<GossipInvitation, 'post'> {
@@ -138,20 +143,6 @@ export class ClusterGossip implements LinkMembership {
     const issue = { epoch: this.member.host.member.self.epoch, stage: stageNumber(stage) }
     const offline = stage.generation === 1 ? [] : this.roster.membersOf(isOffline)
     return new KeyEnvelopes(secret, { issue, keys: groupKeys(secret, generationsOf(stage)) }, offline)
-  }
-
-  #sampleAlive(): string[] {
-    const alive: string[] = []
-    const { host } = this.member
-    let seen = 0
-    // Reservoir sampling.
-    for (const record of host.member.records()) {
-      if (!isLive(record) || record.id === host.member.self.id || record.address === '') continue
-      const place =
-        seen++ < INVITATION_SEEDS_MAX ? alive.length : Math.floor(this.#options.random.fraction() * seen)
-      if (place < INVITATION_SEEDS_MAX) alive[place] = record.address
-    }
-    return alive
   }
 
   #installKeys(): void {
