@@ -171,12 +171,16 @@ export interface Cohort extends WaveRequest {
   readonly askedSeq: number | null
 }
 
+export type SelectionList = 'members' | 'controls' | 'affected' | 'excused'
+
 /** The result of a cohort selection. */
 export interface CohortSelection extends Pick<
   Cohort,
   'members' | 'controls' | 'wanted' | 'counts' | 'programs' | 'plan' | 'evidence'
 > {
   readonly excused?: readonly Excuse[]
+  /** If present, each list has only its new entries, and these nodes leave it (`rollout/selection-delta.ts`). */
+  readonly dropped?: Readonly<Partial<Record<SelectionList, readonly string[]>>>
   /** The unfinished candidates whose other changes this one may have taken over. */
   readonly replaced?: readonly number[]
   /** A process has vacated more than a third of its places, and no other nodes have taken them. */

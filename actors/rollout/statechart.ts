@@ -5,12 +5,13 @@ import { NO_COUNTS, recount, recountProcesses } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { PAUSED_BY_USER } from '../domain/start-group.ts'
 import { SILENT_PROCESS } from '../domain/node-condition.ts'
-import { nameOf } from '../domain/places.ts'
+import { isOpen, nameOf } from '../domain/places.ts'
 import { reasonExcerpt } from '../domain/reason-excerpt.ts'
 import { emit, type Instruction, type Stamp, send, spawn } from '../domain/instruction.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 import { awaitedNodes, exposedNodes, nodesText } from './judge-losses.ts'
 import { rosterUpdates } from './roster-updates.ts'
+import { fromDelta } from './selection-delta.ts'
 import { isTracked, newRoster } from './track-places.ts'
 import {
   countAwaitedNodes,
@@ -186,11 +187,12 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       countAwaitedNodes(context) <= 0 && (countStuckNodes(context) === 0 || isUndoTolerated(context)),
     beginsToAwaitStuck: context => countAwaitedNodes(context) <= 0 && context.awaitsStuck !== true,
     // A new node's name is known before its labels.
-    selectsCohortByLabel: ({ cohort }) =>
+    selectsCohortByLabel: ({ cohort, roster }) =>
       cohort !== undefined &&
       cohort.askedSeq === null &&
       cohort.members !== null &&
-      (typeof cohort.to === 'object' || cohort.list !== undefined),
+      (typeof cohort.to === 'object' || cohort.list !== undefined) &&
+      !isWaveFull(cohort, roster),
     changesRejectionCount: (context, { node, before, after }: SubscriptionChanged) =>
       hasRejected(context, node, before) !== hasRejected(context, node, after),
   },
@@ -243,37 +245,26 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     }),
     markCohortPending: ({ cohort }, { at }: On<RolloutEvent, 'LABELLED'>) =>
       cohort === undefined ? {} : { cohort: { ...cohort, askedSeq: at.seq } },
-    setCohort: (
-      { cohort },
-      {
-        members,
-        controls,
-        wanted,
-        counts,
-        programs,
-        plan,
-        evidence,
+    setCohort(context, event: On<RolloutEvent, 'CHOSEN'>) {
+      if (context.cohort === undefined) return {}
+      const selection = fromDelta(context, event)
+      const { members, controls, wanted, counts, programs, plan, evidence, excused, replaced } = selection
+      return {
+        cohort: {
+          ...context.cohort,
+          members,
+          controls,
+          wanted,
+          ...(plan && { plan, to: plan.to, of: plan.of }),
+          counts,
+          ...(programs === undefined ? {} : { programs }),
+          evidence,
+          askedSeq: null,
+        },
         excused,
         replaced,
-      }: On<RolloutEvent, 'CHOSEN'>,
-    ) =>
-      cohort === undefined
-        ? {}
-        : {
-            cohort: {
-              ...cohort,
-              members,
-              controls,
-              wanted,
-              ...(plan && { plan, to: plan.to, of: plan.of }),
-              counts,
-              ...(programs === undefined ? {} : { programs }),
-              evidence,
-              askedSeq: null,
-            },
-            excused,
-            replaced,
-          },
+      }
+    },
     // Nodes that run the candidate keep it. No other node activates it until the next policy allows that.
     switchToNextPolicy: ({ policy, offeredAtMs, cohort }) => ({
       ...(cohort?.evidence && { cohort: { ...cohort, evidence: undefined } }),
@@ -494,7 +485,8 @@ function countMember(context: RolloutContext, event: SubscriptionChanged): Parti
       ? { programs: recountProcesses(cohort.programs, context, before, after) }
       : {}
   const next = { ...cohort, counts, ...programs }
-  return { cohort: mustReselectCohort(next, event) ? { ...next, askedSeq: event.at.seq } : next }
+  const mustSelect = mustReselectCohort(next, event) && (isMember || !isWaveFull(next, context.roster))
+  return { cohort: mustSelect ? { ...next, askedSeq: event.at.seq } : next }
 }
 
 /**
@@ -506,6 +498,19 @@ function mustReselectCohort(cohort: Cohort, { node, before, after }: Subscriptio
   const isOther = after === null || before?.offline !== after.offline
   const changesPlan = cohort.list !== undefined && !isOffered(cohort, node)
   return before === null || (isOther && (changesPlan || needsMoreMembers(cohort)))
+}
+
+/**
+ * Whether a further node cannot change the selection. It can change a plan of waves, the control nodes and the excuses
+ * of a `where`. A selection from before fold version 28 has no `trouble`, and is repeated for each node.
+ */
+function isWaveFull(cohort: Cohort, roster: RolloutContext['roster']): boolean {
+  const { to, list, control, wanted, counts, evidence } = cohort
+  if (roster === undefined || evidence?.trouble === undefined || evidence.added === 0 || wanted === 0)
+    return false
+  if (list !== undefined || control !== undefined || (typeof to === 'object' && 'where' in to)) return false
+  const judged = { ...cohort, counts: evidence.judged?.members.counts ?? counts }
+  return !needsMoreMembers(judged) && !roster.places.some(isOpen)
 }
 
 function recordRejection(

@@ -21,6 +21,7 @@ import { includesSorted } from '../../../../actors/domain/lower-bound.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { isExcused, isMember, judgedStatus } from '../../../../actors/rollout/judged-status.ts'
+import { toDelta } from '../../../../actors/rollout/selection-delta.ts'
 import { isTracked } from '../../../../actors/rollout/track-places.ts'
 import { gatherEvidence } from '../../../../actors/rollout/wave-evidence.ts'
 import { chooseNodes, type EligibleNode } from '../../../../policies/kit/choose-nodes.ts'
@@ -45,7 +46,8 @@ export const cohortStep: StepExecutor = {
     Promise.resolve(({ view }) => {
       const { group, revision } = effect.data as { readonly group: string; readonly revision: number }
       const record = liveAt(view, rolloutAddress(group, revision))
-      const selection = record && chooseCohort(contextOf(record), fleetOf(view, contextOf(record)))
+      const whole = record && chooseCohort(contextOf(record), fleetOf(view, contextOf(record)))
+      const selection = record && whole && toDelta(contextOf(record), whole)
       return { event: { type: 'CHOSEN', ...(selection as unknown as Readonly<Record<string, CborValue>>) } }
     }),
   failed: () => ({ type: 'NOT_CHOSEN' }),

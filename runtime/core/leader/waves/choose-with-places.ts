@@ -58,16 +58,25 @@ function fillWave(
   passed: readonly string[] | undefined,
 ): Selection {
   const { cohort } = rollout
+  const members = new Set(cohort.members)
+  const taken =
+    nodes.filter(({ name, offline }) => members.has(name) && !offline && !places.has(name)).length +
+    [...places.values()].filter(({ state }) => state !== 'replaced').length
+  // Ranking hashes every name, and a full wave has no use for the order.
+  if (
+    cohort.members !== null &&
+    cohort.control === undefined &&
+    taken >= cohort.wanted &&
+    isSizeFixed(rollout, places)
+  )
+    return { members: cohort.members, controls: [], wanted: cohort.wanted }
   const eligible = nodes
     .filter(({ name, offline }) => !offline || places.get(name)?.state !== 'replaced')
     .map(one => ({ ...one, counts: !one.offline || places.has(one.name) }))
   const chosen = chooseNodes(eligible, cohort, passed)
   if (chosen.members === null || cohort.members === null) return chosen
-  const [members, proposed] = [new Set(cohort.members), new Set(chosen.members)]
+  const proposed = new Set(chosen.members)
   const added = eligible.filter(({ name }) => proposed.has(name) && !members.has(name))
-  const taken =
-    nodes.filter(({ name, offline }) => members.has(name) && !offline && !places.has(name)).length +
-    [...places.values()].filter(({ state }) => state !== 'replaced').length
   if (!isSizeFixed(rollout, places))
     return { ...chosen, wanted: Math.max(chosen.wanted, taken + added.length) }
   const filling = inSelectionOrder(
