@@ -29,6 +29,7 @@ export async function describeView<View>(
   const shown = parts.map((part, index) => ({
     ...part,
     content: part.of(part.below === undefined ? view : lists[index]),
+    summary: part.summarize?.(lists[index], view),
   }))
   return description(name, { ...view, ...Object.fromEntries(subLists) }, [
     { title: '', content: [view], columns },
@@ -52,6 +53,8 @@ export interface Section {
   readonly content: unknown
   /** The same rows with secrets redacted. */
   readonly redacted?: unknown
+  /** Replaces this section, except with `-o wide`. */
+  readonly summary?: readonly Section[] | undefined
   readonly columns?: readonly Column<never>[]
 }
 
@@ -72,6 +75,7 @@ export async function description(
   }
   const text = (isWide: boolean, isRedacted: boolean): string =>
     sections
+      .flatMap(section => (isWide ? section : (section.summary ?? section)))
       .map(section => textOf(section, isWide, isRedacted))
       .filter(part => part !== '')
       .join('\n')

@@ -8,6 +8,14 @@ export interface DescribeSection {
   /** Returns the table rows or, without `columns`, the data to print. */
   readonly of: (view: unknown) => unknown
   readonly columns?: readonly Column<never>[]
+  /** Returns the tables that replace a long one, except with `-o wide`. */
+  readonly summarize?: (rows: unknown, view: unknown) => readonly SummaryTable[] | undefined
+}
+
+export interface SummaryTable {
+  readonly title: string
+  readonly content: readonly unknown[]
+  readonly columns: readonly Column<never>[]
 }
 
 /** A table of data in the resource itself. */

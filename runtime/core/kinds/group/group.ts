@@ -17,7 +17,7 @@ import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas
 import { defineKind } from '../kind.ts'
 import { listSection, tableSection } from '../describe-section.ts'
 import { namespaceColumn } from '../plain-kind.ts'
-import { groupColumns, groupNodeColumns, heldColumns, revisionColumns } from './columns.ts'
+import { groupColumns, heldColumns, revisionColumns } from './columns.ts'
 import {
   type Override,
   OVERRIDES_MAX,
@@ -25,6 +25,7 @@ import {
   variantsOf,
   VARIANTS_MAX,
 } from '../../../../actors/domain/layering.ts'
+import { nodesSection } from './node-sections.ts'
 import { AFTER_GROUPS_MAX } from './order.ts'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import { COVERAGE_TEXTS, coverageLabel } from '../../contract/request-coverage.ts'
@@ -162,7 +163,7 @@ export const group = defineKind<GroupView>({
       { title: 'NODES', cell: ({ nodes }) => nodes },
       { title: 'REASON', cell: ({ state }) => COVERAGE_TEXTS[state] },
     ]),
-    listSection('Nodes', 'nodes', groupNodeColumns),
+    nodesSection,
     listSection('Revisions', 'revisions', revisionColumns, { newest: true }),
   ],
 })
