@@ -51,6 +51,9 @@ export function openChecks(
     requests,
     stepFor: view =>
       createCheckStep({ view, clock, measured, requests, health, askPrometheus, askProbe, closing: signal }),
-    close: () => closing.abort(),
+    close() {
+      closing.abort()
+      requests.pacer.close()
+    },
   }
 }

@@ -6,16 +6,32 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { judgeRequests, type RequestVerdict } from './judge-requests.ts'
 import type { RequestPoll } from './request-poll.ts'
-import { sampleNodes } from './sample-nodes.ts'
+import { type SampledNodes, sampleNodes } from './sample-nodes.ts'
+
+type Sources = { readonly view: StateView; readonly requests: RequestPoll }
+type Candidate = { readonly group: string; readonly revision: Revision }
 
 /** Asks a rollout's nodes for their requests, and judges them with the options of its policy. */
-export async function judgeRollout(
-  { view, requests: poll }: { readonly view: StateView; readonly requests: RequestPoll },
-  { group, revision }: { readonly group: string; readonly revision: Revision },
+export function judgeRollout(
+  sources: Sources,
+  candidate: Candidate,
   isWaiting = false,
 ): Promise<RequestVerdict> {
+  const sample = (): SampledNodes => sampleNodes(sources.view, candidate.group, candidate.revision)
+  const first = sample()
+  const size = first.wave.length + first.earlier.length + first.controls.length
+  return sources.requests.pacer.run(candidate.group, size, hasWaited =>
+    judgeSample(sources, candidate, hasWaited ? sample() : first, isWaiting),
+  )
+}
+
+async function judgeSample(
+  { view, requests: poll }: Sources,
+  { group, revision }: Candidate,
+  nodes: SampledNodes,
+  isWaiting: boolean,
+): Promise<RequestVerdict> {
   const { options = {}, requests, wave: index = 1 } = contextAt(view, policyRunAddress(group, revision)) ?? {}
-  const nodes = sampleNodes(view, group, revision)
   const ask = (names: readonly string[]) => poll.ask(group, revision, names)
   const [wave, earlier, controls] = await Promise.all([
     ask(nodes.wave),

@@ -2,6 +2,7 @@ import type { Revision } from '../../../../actors/domain/revision.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { RequestsAnswer, RequestsQuery } from '../../../network/links/protocol.ts'
 import type { NodeAnswer } from './judge-requests.ts'
+import { PollPacer } from './poll-pacer.ts'
 
 /** How long a poll waits for its slowest node. */
 const ANSWER_TIMEOUT_MS = 3_000
@@ -13,12 +14,14 @@ export type SendRequestsQuery = (node: string, query: RequestsQuery) => 'sent' |
 export class RequestPoll {
   /** Set once the links are open. */
   send: SendRequestsQuery = () => 'silent'
+  readonly pacer: PollPacer
   readonly #clock: Clock
   readonly #open = new Map<number, (node: string, answer: RequestsAnswer) => void>()
   #count = 0
 
   constructor(clock: Clock) {
     this.#clock = clock
+    this.pacer = new PollPacer(clock)
   }
 
   /** Ignores an answer that is late, or from a node that was not asked. */

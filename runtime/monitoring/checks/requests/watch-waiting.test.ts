@@ -2,6 +2,7 @@ import test, { type ExecutionContext } from 'ava'
 import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
 import { isInState } from '../../../core/kernel/actor-record.ts'
 import { TestFleet } from '../../../core/leader/scenarios/lost-nodes.test.kit.ts'
+import { PollPacer } from './poll-pacer.ts'
 import { watchWaitingRollouts } from './watch-waiting.ts'
 
 const slots = (count: number, failed = 0, refused = 0) =>
@@ -26,7 +27,8 @@ async function waiting(t: ExecutionContext, options: object = { promote: 'manual
   const ask = async () => [
     { candidateMs: 600_000, processes: [{ process: 'app', recent, baseline: slots(36) }] },
   ]
-  const stop = watchWaitingRollouts({ ...core, requests: { ask }, logger: { warn: t.fail } } as never)
+  const pacer = new PollPacer(core.clock)
+  const stop = watchWaitingRollouts({ ...core, requests: { ask, pacer }, logger: { warn: t.fail } } as never)
   t.teardown(() => (stop(), core.stop()))
   const serve = async (newest: typeof recent): Promise<number> => {
     const { seq } = core.leader.position
@@ -34,7 +36,7 @@ async function waiting(t: ExecutionContext, options: object = { promote: 'manual
     for (let poll = 0; poll < 4; poll++) await fleet.wait(5_000)
     return core.leader.position.seq - seq
   }
-  return { fleet, core, serve }
+  return { fleet, core, serve, pacer }
 }
 
 test('only a changed verdict is journaled, and a suspicion refuses a promotion', async t => {
@@ -52,6 +54,19 @@ test('lasting failures roll a waiting rollout back, unless a user has paused it'
     await serve(slots(6, 10))
     t.is(core.group('fleet').attempt?.outcome, isPaused ? 'pending' : 'rolled-back')
   }
+})
+
+test('a poll that waits for other groups is not repeated, and respects a later pause', async t => {
+  const { fleet, serve, pacer } = await waiting(t)
+  await pacer.run('others', 20_000, async () => {})
+  const run = pacer.run.bind(pacer)
+  let polls = 0
+  pacer.run = (...args) => (polls++, run(...args))
+  await serve(slots(6, 10))
+  t.is(polls, 1)
+  await fleet.control('pause')
+  t.is((await serve(slots(6, 10))) + (await serve(slots(6, 10))), 1)
+  t.is(fleet.outcome, 'pending')
 })
 
 test('a window that opens during a suspicion starts no wave', async t => {

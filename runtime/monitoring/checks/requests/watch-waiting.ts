@@ -1,11 +1,12 @@
 // Judges the requests of a rollout whose policy is not asking, as while it waits for a promotion, a window or a thaw.
 // Such a wait can last for days, so only a changed verdict reaches the journal.
 
+import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
 import { REQUEST_SLOT_MS } from '../../../../actors/domain/request-counts.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
 import { REQUESTS_UNCLEAR } from '../../../../policies/vocabulary/intents.ts'
 import type { RequestMemory } from '../../../../policies/vocabulary/request-record.ts'
-import { liveContexts } from '../../../core/kernel/actor-record.ts'
+import { contextAt, liveContexts } from '../../../core/kernel/actor-record.ts'
 import type { RequestVerdictBody } from '../../../core/leader/commands/request-verdict.ts'
 import { systemInput } from '../../../core/leader/input-of.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
@@ -24,9 +25,10 @@ interface WatchOptions {
 /** Returns the function that stops the watch. */
 export function watchWaitingRollouts(options: WatchOptions): () => void {
   const { leader, clock, logger } = options
-  const isWaiting = ({ requests }: PolicyContext): boolean =>
+  const isWaiting = ({ group, requests }: PolicyContext): boolean =>
     requests !== undefined &&
-    Math.abs(clock.wallMs() - (requests.samples.at(-1)?.atMs ?? 0)) > 2 * REQUEST_SLOT_MS
+    Math.abs(clock.wallMs() - (requests.samples.at(-1)?.atMs ?? 0)) > 2 * REQUEST_SLOT_MS &&
+    !options.requests.pacer.isDelayed(group)
   const poll = (): void => {
     cancel = clock.startTimer(REQUEST_SLOT_MS, poll)
     for (const run of liveContexts(leader.view.list('policy-run')).filter(isWaiting))
@@ -48,7 +50,9 @@ async function judge({ leader, requests }: WatchOptions, run: PolicyContext): Pr
   } = await judgeRollout({ view: leader.view, requests }, run, true)
   // Without any counts, the last verdict stays.
   if (finding === undefined) return
-  const hasFailed = verdict === 'failed' && !isHeld(run)
+  // A user may have paused the rollout while its poll waited.
+  const hasFailed =
+    verdict === 'failed' && !isHeld(contextAt(leader.view, policyRunAddress(group, revision)) ?? run)
   const isSuspect = verdict !== 'passed'
   const isNewWarning = warning !== undefined && known?.warning === undefined
   const isNewEjection = hasEjection(memory) && !hasEjection(known?.memory)
