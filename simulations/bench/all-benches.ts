@@ -6,7 +6,14 @@ import { decodeBench } from './benches/decode.ts'
 import { deploymentsBench } from './benches/deployments.ts'
 import { diskBench } from './benches/disk.ts'
 import { failoverTimeBench } from './benches/failover-time.ts'
-import { failoverBench, fleetBench, linksBench, sharedLinksBench, timelineBench } from './benches/fleet.ts'
+import {
+  failoverBench,
+  fleetBench,
+  linksBench,
+  sharedLinksBench,
+  timelineBench,
+  welcomeBench,
+} from './benches/fleet.ts'
 import { footprintBench } from './benches/footprint.ts'
 import { gossipBench, gossipLargeBench, gossipLossBench, gossipStallsBench } from './benches/gossip.ts'
 import { gossipUdpBench } from './benches/gossip-udp.ts'
@@ -19,7 +26,8 @@ import { logBench } from './benches/log.ts'
 import { logBytesBench } from './benches/log-bytes.ts'
 import { mapBench } from './benches/map.ts'
 import { outagesBench } from './benches/outages.ts'
-import { progressBench } from './benches/progress.ts'
+import { podDeployBench } from './benches/pod-deploy.ts'
+import { largeProgressBenches, progressBench } from './benches/progress.ts'
 import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
 import { requestCountingBench } from './benches/request-counting.ts'
@@ -28,7 +36,7 @@ import { sameJobBench } from './benches/same-job.ts'
 import { simulatorBench } from './benches/simulator.ts'
 import { cliBench, startBench } from './benches/start.ts'
 import { codePathBench } from './benches/code-path.ts'
-import { guardedCostBench, manyGroupsBench } from './benches/rollout-cost.ts'
+import { guardedCostBench, manyBakesBench, manyGroupsBench } from './benches/rollout-cost.ts'
 import { undoBench } from './benches/undo.ts'
 import { writesBench } from './benches/writes.ts'
 
@@ -51,11 +59,14 @@ export const allBenches: readonly Bench[] = [
   sharedSetBench,
   crowdBench,
   linksBench,
+  welcomeBench,
+  podDeployBench,
   timelineBench,
   fleetBench,
   undoBench,
   guardedCostBench,
   manyGroupsBench,
+  manyBakesBench,
   sharedLinksBench,
   failoverTimeBench,
   failoverBench,
@@ -72,6 +83,7 @@ export const allBenches: readonly Bench[] = [
   requestVerdictsBench,
   outagesBench,
   progressBench,
+  ...largeProgressBenches,
   inspectorBench,
   mapBench,
   deploymentsBench,

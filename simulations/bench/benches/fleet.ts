@@ -1,7 +1,9 @@
 import { deepStrictEqual } from 'node:assert'
 import { performance } from 'node:perf_hooks'
 import { setTimeout as pause } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
 import { PING_INTERVAL_MS_MAX } from '../../../runtime/server/central/link-host/link-host-options.ts'
+import { ChildProgram } from '../../kit/child-program.test.kit.ts'
 import { processorMs } from '../../kit/resources.test.kit.ts'
 import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
@@ -47,6 +49,26 @@ export const linksBench: Bench = {
         beside: { name: 'agents without gossip', value: unwatchedMs },
         goals: [{ of: 'ratio', atMost: 0.2 }],
         note: 'the benchmark reports the nodes as alive in gossip, so gossip traffic is not included',
+      },
+    ]
+  },
+}
+
+export const welcomeBench: Bench = {
+  name: 'welcome',
+  about: "central's CPU time to build an agent's welcome, by the number of gossip members",
+  async run(context) {
+    const script = fileURLToPath(new URL('../programs/timed-welcome.js', import.meta.url))
+    const program = new ChildProgram(context, process.execPath, [script, '1000', '10000'])
+    await program.waitForOutput(/\]$/m, { timeoutMs: 120_000 })
+    const [few, many] = JSON.parse(program.stdout) as [number, number]
+    return [
+      {
+        name: 'one welcome with 10,000 members, CPU time',
+        unit: 'µs',
+        ours: { value: many },
+        beside: { name: '1,000 members', value: few },
+        goals: [{ of: 'ratio', atMost: 2 }],
       },
     ]
   },

@@ -1,15 +1,13 @@
 import { type BusyDay, runBusyDay } from '../progress/busy-day.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
-import type { Bench } from '../bench.ts'
+import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { type FleetOptions, LivingFleet } from '../progress/living-fleet.ts'
 import { SITUATION_NAMES } from '../progress/situations.ts'
 
-/** A run's cost grows with its nodes, so the largest fleet meets only the combined events. */
 const SIZES = [
-  { nodes: 3, seeds: 3, situations: SITUATION_NAMES },
-  { nodes: 15, seeds: 1, situations: SITUATION_NAMES },
-  { nodes: 200, seeds: 1, situations: ['all-on-hosts', 'all-on-pods'] },
+  { nodes: 3, seeds: 3 },
+  { nodes: 15, seeds: 1 },
 ] as const
 
 const BUSY_DAYS: readonly (BusyDay & { readonly name: string; readonly goal: number })[] = [
@@ -25,6 +23,10 @@ const BUSY_DAYS: readonly (BusyDay & { readonly name: string; readonly goal: num
   },
 ]
 
+const COMBINED = ['all-on-hosts', 'all-on-pods', 'all-on-daemon-set'] as const
+/** At twice this speed, the hosts that are rebooting would always exceed the failure budget. */
+const LARGE_FLEET_SPEED = 5
+
 interface Result extends FleetOptions {
   /** The time divided by the nominal time. Undefined if the change did not finish. */
   readonly ratio: number | undefined
@@ -37,15 +39,10 @@ export const progressBench: Bench = {
   async run(context) {
     const results: Result[] = []
     context.log('to trace one change: node build/simulations/bench/progress/repeat.js SITUATION NODES SEED')
-    for (const { nodes, seeds, situations } of SIZES)
-      for (const situation of situations)
-        for (let seed = 1; seed <= seeds; seed++) {
-          const fleet = new LivingFleet({ situation, nodes, seed })
-          const { elapsedMs, problem } = await fleet.run(() => fleet.change('v1'))
-          if (problem !== undefined) context.log(`${situation} ${nodes} ${seed}: ${problem}`)
-          const ratio = problem === undefined ? elapsedMs / fleet.nominalMs : undefined
-          results.push({ situation, nodes, seed, ratio })
-        }
+    for (const { nodes, seeds } of SIZES)
+      for (const situation of SITUATION_NAMES)
+        for (let seed = 1; seed <= seeds; seed++)
+          results.push(await runChange(context, { situation, nodes, seed }))
     const row = (name: string, isIn: (result: Result) => boolean): Figure =>
       shareOf(name, results.filter(isIn))
     const leadTimes: Figure[] = []
@@ -73,6 +70,39 @@ export const progressBench: Bench = {
       },
     ]
   },
+}
+
+export const largeProgressBenches = [largeFleetBench(200, 20, 95), largeFleetBench(1_000, 5, 80)]
+
+function largeFleetBench(nodes: number, changes: number, goal: number): Bench {
+  return {
+    name: `progress-${nodes}`,
+    about: `${changes} harmless changes on ${nodes} nodes amid all events of a platform, with scaled times`,
+    isOnlyByName: true,
+    async run(context) {
+      const results: Result[] = []
+      for (let seed = 1; results.length < changes; seed++)
+        for (const situation of COMBINED.slice(0, changes - results.length))
+          results.push(await runChange(context, { situation, nodes, seed, speed: LARGE_FLEET_SPEED }))
+      return [
+        {
+          ...shareOf('changes that finish without a person', results),
+          goals: [{ of: 'value', atLeast: goal }],
+        },
+      ]
+    },
+  }
+}
+
+async function runChange(context: BenchContext, options: FleetOptions): Promise<Result> {
+  const { situation, nodes, seed, speed } = options
+  const fleet = new LivingFleet(options)
+  const { elapsedMs, problem } = await fleet.run(() => fleet.change('v1'))
+  const ratio = elapsedMs / fleet.nominalMs
+  // A large fleet takes minutes, so each of its results appears at once.
+  if (problem !== undefined || speed !== undefined)
+    context.log(`${situation} ${nodes} ${seed} ${speed ?? 1}: ${problem ?? `${ratio.toFixed(2)}×`}`)
+  return { ...options, ratio: problem === undefined ? ratio : undefined }
 }
 
 function ratiosOf(results: readonly Result[]): number[] {

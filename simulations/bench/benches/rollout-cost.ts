@@ -1,3 +1,5 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import type { GroupView, Page } from '../../../runtime/core/contract/views.ts'
 import { processorMs } from '../../kit/resources.test.kit.ts'
 import { mean } from '../../kit/statistics.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
@@ -10,6 +12,10 @@ const GROUPS = 10
 const ROLLOUTS = 3
 /** Long enough for `guarded` to judge each wave by its requests. */
 const BAKE = '10s'
+const NODES_PER_GROUP = 50
+/** An answer grows until it has three minutes of counts. */
+const FULL_HISTORY_MS = 180_000
+const MEASURED_MS = 60_000
 
 export const guardedCostBench: Bench = {
   name: 'guarded-cost',
@@ -56,6 +62,41 @@ export const manyGroupsBench: Bench = {
       beside: { name: `one group of ${FLEET_AGENTS}`, value: one[field] },
       goals: [{ of: 'ratio', atMost: 1 }],
     }))
+  },
+}
+
+export const manyBakesBench: Bench = {
+  name: 'many-bakes',
+  about: `central's CPU use while ${FLEET_AGENTS / NODES_PER_GROUP} groups of ${NODES_PER_GROUP} nodes bake with request counts`,
+  isOnlyByName: true,
+  async run(context) {
+    const groups = FLEET_AGENTS / NODES_PER_GROUP
+    const fleet = await SimulatedFleet.start(context, 'weighed-central.js', { ...GOSSIP, groups })
+    await fleet.setPolicy({ uses: 'guarded', with: { waves: ['100%'], bake: '1h' } })
+    await fleet.join(FLEET_AGENTS, 'serve-requests', 'one-group-each')
+    await fleet.startRollout()
+    await pause(FULL_HISTORY_MS)
+    const { program, http } = fleet.central
+    const [before, beforeMs] = [await fleet.journaled(), await processorMs(program.pid)]
+    await pause(MEASURED_MS)
+    const cores = ((await processorMs(program.pid)) - beforeMs) / MEASURED_MS
+    const records = (await fleet.journaled()).records - before.records
+    const { items } = expectStatus(
+      await http.send('GET', `/api/v1/groups?limit=${groups}`),
+      200,
+    ) as Page<GroupView>
+    const baking = items.filter(
+      ({ candidate, rollout }) => candidate && rollout?.counts.applied === NODES_PER_GROUP,
+    )
+    return [
+      {
+        name: "central's CPU use, as a share of one core",
+        unit: '%',
+        ours: { value: 100 * cores },
+        goals: [{ of: 'value', atMost: 50 }],
+        note: `${baking.length} of ${groups} groups bake, ${records} records a minute, ${fleet.linksLost} links lost`,
+      },
+    ]
   },
 }
 

@@ -21,10 +21,11 @@ export const undoBench: Bench = {
   isOnlyByName: true,
   async run(context) {
     const beside = { name: 'bare sockets', value: await withinScope(line => context.log(line), bareRoundMs) }
-    const fleet = await SimulatedFleet.start(context, 'weighed-central.js', GOSSIP)
+    const fleet = await SimulatedFleet.start(context, 'timed-central.js', GOSSIP)
     await fleet.join(FLEET_AGENTS)
     const steadyMs = await medianOf(context, 'undo', UNDOS, () => undoMs(fleet))
     const restartedMs = await undoMs(fleet, () => fleet.restart(GOSSIP))
+    const { handshakes } = await queryScript<{ handshakes: number }>(fleet.central.program, 'spent')
     const startMs = performance.now()
     await fleet.restart(GOSSIP)
     const readyMs = performance.now() - startMs
@@ -40,6 +41,12 @@ export const undoBench: Bench = {
     return [
       figure('job undo, until it succeeds', steadyMs, 5),
       figure('the same, sent as soon as central is ready after kill -9', restartedMs, 60),
+      {
+        name: 'handshakes per agent in that undo',
+        unit: '',
+        ours: { value: handshakes / FLEET_AGENTS },
+        goals: [{ of: 'value', atMost: 1.5 }],
+      },
       { name: 'kill -9, until central is ready', unit: 'ms', ours: { value: readyMs } },
       {
         name: 'journal of a reconnect in which nothing changed',

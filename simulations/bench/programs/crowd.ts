@@ -7,7 +7,7 @@ import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { CrowdAgent, type CrowdNode } from './crowd-agent.ts'
 
-// crowd PREFIX COUNT TOKEN[,TOKEN…] [serve-requests]
+// crowd PREFIX COUNT TOKEN[,TOKEN…] [serve-requests [one-group-each]]
 //
 // Simulates COUNT agents in one process, each with its own key and link. They reconnect with an agent's backoff.
 // Prints `up` whenever all have reported on their current link, and `lost` for each link that closes after that report.
@@ -15,7 +15,7 @@ import { CrowdAgent, type CrowdNode } from './crowd-agent.ts'
 /** Maximum number of concurrent joins. */
 const JOINING_MAX = 16
 
-const [, , prefix = '', count = '0', text = '', mode] = process.argv
+const [, , prefix = '', count = '0', text = '', mode, spread] = process.argv
 const tokens = text.split(',').map(one => decodeToken(one))
 const [token = decodeToken(text)] = tokens
 let next = 0
@@ -26,7 +26,7 @@ function stayLinked(name: string, onLinked: () => void): void {
   const node: CrowdNode = {
     name,
     keyPair: createKeyPair(),
-    tokens: [...tokens],
+    tokens: spread === 'one-group-each' ? [tokens[next % tokens.length] ?? token] : [...tokens],
     cluster: token.cluster,
     servesRequests: mode === 'serve-requests',
     groups: new Map(),

@@ -27,7 +27,7 @@ const LONG_TIMEOUT = { timeoutMs: 600_000 }
 type Script = Parameters<typeof startCentralScript>[1]
 
 interface FleetOptions extends CentralScriptOptions {
-  /** The number of groups that every agent joins. They share one ConfigSet. Default: 1. */
+  /** The number of groups. By default, every agent joins all. They share one ConfigSet. Default: 1. */
   readonly groups?: number
 }
 
@@ -111,13 +111,16 @@ export class SimulatedFleet {
     return createToken(this.central.http, 'fleet', uses)
   }
 
-  async join(agents: number, ...mode: [] | ['serve-requests']): Promise<void> {
+  async join(
+    agents: number,
+    ...mode: [] | ['serve-requests'] | ['serve-requests', 'one-group-each']
+  ): Promise<void> {
     const script = fileURLToPath(new URL('crowd.js', import.meta.url))
     for (let left = agents; left > 0; left -= AGENTS_PER_PROCESS) {
       const count = Math.min(left, AGENTS_PER_PROCESS)
-      const tokens = await Promise.all(
-        this.#groups.map(group => createToken(this.central.http, group, count)),
-      )
+      const share = (rest: number): number => Math.floor(this.#groups.length * (1 - rest / agents))
+      const groups = mode.length === 2 ? this.#groups.slice(share(left), share(left - count)) : this.#groups
+      const tokens = await Promise.all(groups.map(group => createToken(this.central.http, group, count)))
       const args = [script, `part${this.#crowds.length}`, String(count), tokens.join(), ...mode]
       this.#crowds.push(new ChildProgram(this.#context, process.execPath, args))
     }
@@ -136,6 +139,12 @@ export class SimulatedFleet {
     const job = await this.#succeed('PUT', `config${PATH}/key`, { value: `change ${++this.#changes}` })
     await this.untilServed()
     return job
+  }
+
+  /** Writes a new value, and does not wait for its rollouts. */
+  async startRollout(): Promise<void> {
+    const body = { value: `change ${++this.#changes}` }
+    expectStatus(await this.central.http.send('PUT', `/api/v1/config${PATH}/key`, body), 202)
   }
 
   /** Resolves when the undo has succeeded. */

@@ -6,6 +6,7 @@ import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { createPinoLogger } from '../../../runtime/lib/ports/node/pino-logger.ts'
 import { KINDS_URL, REGISTRY } from '../../../runtime/modules.ts'
 import { ClusterGossip } from '../../../runtime/server/central/membership/cluster-gossip.ts'
+import { assumeMembers } from './assumed-members.ts'
 
 // weighed-central DIR HTTP LINK [assume-gossip | links-only] [NATS_URL KEY_FILE]
 //
@@ -47,14 +48,18 @@ else {
 /**
  * Makes central's gossip member report every node as alive from its welcome on. Simulated agents are not gossip
  * members, because each member stores a record of every other, and one machine cannot hold thousands of them.
+ * Central's member table still has a record of each.
  */
 function assumeGossip(): void {
+  const addMember = assumeMembers()
   let notify: Parameters<ClusterGossip['watch']>[0] | undefined
-  ClusterGossip.prototype.watch = listener => {
+  ClusterGossip.prototype.watch = function (listener) {
+    for (const id of this.roster.membersOf(() => true)) addMember(id)
     notify = listener
     return () => {}
   }
-  ClusterGossip.prototype.envelopesFor = node => {
+  ClusterGossip.prototype.envelopesFor = function (node) {
+    addMember(this.roster.memberOf(node) ?? node)
     notify?.(node, { status: 'alive', epoch: 1 })
     return {}
   }

@@ -19,24 +19,13 @@ const STAGING_NODES = 2
 const STAGING_BAKE_MINUTES = 5
 const SOAK_MINUTES = 30
 const BAKE_MINUTES = 10
+const PROGRESS_TIMEOUT_MINUTES = 15
 /** Agents need this long for a whole baseline of requests. */
 const WARM_UP_MS = 3 * MINUTE_MS
 const POLL_MS = 5_000
 /** A person would have acted by this multiple of the nominal time. */
 const NOMINAL_TIMES_MAX = 3
 
-/** The policy of the production checklist, without its optional check of a reported metric. */
-const PRODUCTION_POLICY: PolicyPlan = {
-  uses: 'guarded',
-  with: {
-    waves: [1, { perLabel: 'zone', count: 1 }, '25%', '100%'],
-    bake: `${BAKE_MINUTES}m`,
-    failureBudget: '5%',
-    progressTimeout: '15m',
-    onTimeout: 'rollback',
-    onRefusals: 'rollback',
-  },
-}
 const STAGING_POLICY: PolicyPlan = {
   uses: 'guarded',
   with: { waves: ['100%'], bake: `${STAGING_BAKE_MINUTES}m` },
@@ -48,6 +37,8 @@ export interface FleetOptions {
   /** Number of production nodes that run the service at the start. */
   readonly nodes: number
   readonly seed: number
+  /** Divides the policy's times and the events' intervals. Such a fleet has no staging group. */
+  readonly speed?: number
 }
 
 export interface ChangeOutcome {
@@ -63,14 +54,20 @@ export class LivingFleet {
   readonly nominalMs: number
   readonly #situation: Situation
   readonly #admins: Admins
+  readonly #speed: number
 
-  constructor({ situation, nodes, seed }: FleetOptions) {
+  constructor({ situation, nodes, seed, speed = 1 }: FleetOptions) {
+    this.#speed = speed
     this.#situation = SITUATIONS[situation]
-    this.cluster = new Cluster(new World(`${situation} ${nodes} ${seed}`), topologyOf(this.#situation, nodes))
+    this.cluster = new Cluster(
+      new World(`${situation} ${nodes} ${seed}`),
+      topologyOf(this.#situation, nodes, speed),
+    )
     this.#admins = new Admins(this.cluster)
     const zones = Math.min(ZONES, nodes)
     const waves = new Set([1, zones, Math.max(zones, Math.ceil(nodes / 4)), nodes]).size
-    this.nominalMs = (STAGING_BAKE_MINUTES + SOAK_MINUTES + waves * BAKE_MINUTES) * MINUTE_MS
+    const stagingMinutes = speed === 1 ? STAGING_BAKE_MINUTES + SOAK_MINUTES : 0
+    this.nominalMs = ((stagingMinutes + waves * BAKE_MINUTES) * MINUTE_MS) / speed
   }
 
   /** Starts the cluster and its events, and advances virtual time until `work` has ended. Call it once. */
@@ -111,24 +108,39 @@ export class LivingFleet {
     const injector = new Injector(cluster)
     const deploys = events.filter(kind => kind === 'deploy-in-place' || kind === 'pod-deploy')
     new OrdinaryEvents(new Fleet(cluster, 'staging'), injector).start(deploys)
-    new OrdinaryEvents(new Fleet(cluster, 'production'), injector).start(events)
+    new OrdinaryEvents(new Fleet(cluster, 'production'), injector, this.#speed).start(events)
     await cluster.admin.wait(WARM_UP_MS)
   }
 }
 
-function topologyOf({ platform, events }: Situation, nodes: number): Topology {
+/** The policy of the production checklist, without its optional check of a reported metric. */
+function productionPolicy(speed: number): PolicyPlan {
+  return {
+    uses: 'guarded',
+    with: {
+      waves: [1, { perLabel: 'zone', count: 1 }, '25%', '100%'],
+      bake: `${BAKE_MINUTES / speed}m`,
+      failureBudget: '5%',
+      progressTimeout: `${PROGRESS_TIMEOUT_MINUTES / speed}m`,
+      onTimeout: 'rollback',
+      onRefusals: 'rollback',
+    },
+  }
+}
+
+function topologyOf({ platform, events }: Situation, size: number, speed: number): Topology {
   const common = { sets: [PATH], ...(platform !== 'daemon-set' && { processes: [SERVICE] }) }
-  const after = { groups: ['staging'], soak: `${SOAK_MINUTES}m` }
+  const production = { ...common, name: 'production', policy: productionPolicy(speed) }
+  const nodes = platformNodes(platform, 'production', size)
+  const centrals = events.includes('failover') ? 2 : 1
+  if (speed !== 1) return { groups: [production], nodes, centrals }
   return {
     groups: [
       { ...common, name: 'staging', policy: STAGING_POLICY },
-      { ...common, name: 'production', policy: PRODUCTION_POLICY, after },
+      { ...production, after: { groups: ['staging'], soak: `${SOAK_MINUTES}m` } },
     ],
-    nodes: [
-      ...platformNodes(platform, 'staging', STAGING_NODES, 's'),
-      ...platformNodes(platform, 'production', nodes),
-    ],
-    centrals: events.includes('failover') ? 2 : 1,
+    nodes: [...platformNodes(platform, 'staging', STAGING_NODES, 's'), ...nodes],
+    centrals,
   }
 }
 
