@@ -116,6 +116,8 @@ const ADVANCES: ReadonlySet<string> = new Set(['OFFER', 'STAGE', 'COMMIT', 'PROC
 const RUNNING_BEFORE: CountedNode = { offline: false, active: 1, digest: null, progress: null }
 const HEALTHY: NodeCondition = { services: ['app'] }
 const YOUNG: NodeCondition = { ...HEALTHY, unbaked: ['app'], isYoung: true }
+const UNSTABLE: NodeCondition = { ...HEALTHY, unbaked: ['app'], isUnstable: true }
+const MISSING: NodeCondition = { ...HEALTHY, faults: [{ cause: 'missing', process: 'app', since: REVISION }] }
 const BROKEN: NodeCondition = { ...HEALTHY, faults: [{ cause: 'unhealthy', process: 'app', since: 1 }] }
 
 /**
@@ -152,7 +154,7 @@ export class RolloutHarness {
       counted: {
         ...RUNNING_BEFORE,
         programs: one.programs ?? 'running',
-        ...(one.role && { condition: one.role === 'broken' ? BROKEN : HEALTHY }),
+        ...(one.programs !== 'none' && { condition: one.role === 'broken' ? BROKEN : HEALTHY }),
       },
       ran: false,
     }))
@@ -165,7 +167,7 @@ export class RolloutHarness {
   report(play: ModelState, node: string, phase: ProgressPhase): ModelState {
     return this.#change(play, node, counted => ({
       ...counted,
-      progress: { revision: REVISION, phase },
+      progress: { revision: REVISION, phase, ...(phase === 'rejected' && { reason: 'app: no reason given' }) },
       active: phase === 'applied' ? REVISION : counted.active,
       owes: undefined,
       ...(counted.condition && phase === 'applied' && { condition: HEALTHY }),
@@ -278,7 +280,7 @@ export class RolloutHarness {
     const draft = this.#draftOf(play)
     const before = play.nodes.find(({ node }) => node === name)?.counted
     if (before === undefined) return play
-    const after = change(before)
+    const after = withCondition(change(before))
     const ran = after.active === REVISION
     draft.nodes = play.nodes.map(one =>
       one.node === name ? { ...one, counted: after, ran: one.ran || ran } : one,
@@ -293,6 +295,14 @@ export class RolloutHarness {
     } as unknown as ActorEvent)
     return draft.finish()
   }
+}
+
+/** Waves count by process name, so the condition must show what the node's process owes. */
+function withCondition(counted: CountedNode): CountedNode {
+  const { condition, programs, owes } = counted
+  if (condition === undefined || condition === BROKEN || condition === YOUNG) return counted
+  if (programs === 'missing') return { ...counted, condition: MISSING }
+  return { ...counted, condition: owes === 'uptime' ? UNSTABLE : HEALTHY }
 }
 
 function isRefill(play: ModelState, control: string): boolean {

@@ -275,7 +275,7 @@ function report(
   return each(
     play,
     who,
-    ({ counted }) => counted.condition?.faults === undefined,
+    ({ counted }) => counted.condition?.faults?.[0]?.cause !== 'unhealthy',
     isReady,
     (now, node) => harness.report(now, node, phase),
   )
