@@ -121,6 +121,7 @@ function groupCountRules(view: StateView, record: ActorRecord<'group'>): Rules {
   const flagged = serving.filter(one => one !== 'counted').length
   const isFailing = flagged > 0 && flagged >= serving.length / 3
   const current = runs.filter(revision => !isFailing && revision >= (committed?.revision ?? Infinity))
+  const isMeasuring = typeof runTime?.sinceMs === 'number'
   return {
     'counts the nodes with processes':
       programs === undefined
@@ -134,10 +135,11 @@ function groupCountRules(view: StateView, record: ActorRecord<'group'>): Rules {
     'counts the nodes that serve requests, and the flagged ones':
       (requests?.nodes ?? 0) === serving.length &&
       Object.values(requests?.flagged ?? {}).reduce((sum, count) => sum + count, 0) === flagged,
-    'measures time if and only if its values run':
-      (typeof runTime?.sinceMs === 'number') === current.length > 0,
+    'measures time only while its values run': !isMeasuring || current.length > 0,
+    'measures time while its values run on half of its online nodes':
+      isMeasuring || current.length === 0 || 2 * current.length < members.filter(one => !one.offline).length,
     'knows which revision runs':
-      current.length === 0 || current.includes(runTime?.candidate ?? committed?.revision ?? 0),
+      !isMeasuring || current.includes(runTime?.candidate ?? committed?.revision ?? 0),
   }
 }
 
