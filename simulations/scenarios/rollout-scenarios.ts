@@ -53,7 +53,7 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
     about:
       'Every process receives the second value and hangs. Processes must acknowledge within `applyTimeout`, 10 s here. After that, each ' +
       'node reports a rejection, and the group rolls back. The hung processes do not acknowledge the rollback ' +
-      'either. The nodes report that, and an operator must restart the processes.',
+      'either. The job does not wait for them, and an operator must restart the processes.',
     topology: webCluster(3, EVENTUAL),
     events: [change(2, 'alice', 1), change(6, 'bob', 2, 'hang')],
     lastsS: 24,
