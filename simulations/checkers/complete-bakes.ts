@@ -5,7 +5,7 @@ import { type GroupPlan, policyChain } from '../cluster/topology.ts'
 import type { EndOfProgram } from '../world/program.ts'
 import { immediateJobs } from './declared-jobs.ts'
 import type { Evidence, ReadRecord, Violation } from './evidence.ts'
-import { RETURN_MS } from './policy-terms.ts'
+import { RETURN_MS, toleratedIn } from './policy-terms.ts'
 import { NOTICE_MS } from './soak-history.ts'
 import { reportedGroups } from './wire-history.ts'
 
@@ -29,9 +29,9 @@ interface Advance {
 
 /**
  * Guarantee 13: no wave starts and nothing commits until each process name has finished a bake on two thirds of the
- * wave's nodes. A process that crashed, or restarted twice without a bake, must finish its own. A fault can delay the
- * report of a restart, so under faults any earlier whole bake counts. An undo, an urgent change and `rollout keep` have
- * no bake.
+ * wave's nodes. A process that crashed, or restarted twice without a bake, must finish its own or use the failure
+ * budget. A fault can delay the report of a restart, so under faults any earlier whole bake counts. An undo, an urgent
+ * change and `rollout keep` have no bake.
  */
 export function completeBakes(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
@@ -48,7 +48,9 @@ export function completeBakes(evidence: Evidence): Violation[] {
     const hasVacated = ({ node }: Uptime): boolean =>
       listed === undefined && all.every(one => one.node !== node || one.runs.at(-1)?.end === 'exit')
     const awaited = all.filter(one => one.isAwaited && !hasVacated(one))
-    const step = history.steps.find(one => one.group.name === group && one.revision === revision)
+    const step = history.steps.findLast(
+      one => one.group.name === group && one.revision === revision && one.from.atMs < atMs,
+    )
     const excusable = step ? history.excusableNodes(step) : []
     // Central must have excused the node, and the node must really have been broken.
     const excused = advance.records
@@ -56,17 +58,23 @@ export function completeBakes(evidence: Evidence): Violation[] {
       .filter(({ body }) => String(body['key']).startsWith(`rollout/${group}/${revision}#cohort.`))
       .flatMap(({ body }) => (body['event'] as { readonly excused?: readonly Excuse[] }).excused ?? [])
       .filter(({ node }) => excusable.includes(node))
-    const isOwed = (one: Uptime): boolean => {
-      if (excused.some(({ node }) => node === one.node)) return false
+    const judged = awaited.filter(one => excused.every(({ node }) => node !== one.node))
+    const troubled = judged.filter(one => {
       const lastBake = one.runs.findLastIndex(run => isWholeBake(advance, run))
       if (hasFaults && lastBake >= 0) return false
       const since = one.runs.slice(Math.max(0, lastBake)).filter(({ toMs }) => toMs < atMs - REPORT_LAG_MS)
       if (since.some(({ end }) => end === 'crash')) return true
       if (listed?.includes(one.process) === false) return false
       if (!hasFaults && isDown(one)) return true
-      return lastBake < 0 && (one.runs.length > 2 || !hasTwoThirds(advance, one.process, awaited, all))
-    }
-    return awaited.filter(isOwed).map(({ node, process }) => ({
+      return lastBake < 0 && one.runs.length > 2
+    })
+    const fitsBudget = step && new Set(troubled.map(({ node }) => node)).size <= toleratedIn(history, step)
+    const isUnproven = ({ process, runs }: Uptime): boolean =>
+      listed?.includes(process) !== false &&
+      !runs.some(run => isWholeBake(advance, run)) &&
+      !hasTwoThirds(advance, process, awaited, all)
+    const owing = judged.filter(one => isUnproven(one) || (!fitsBudget && troubled.includes(one)))
+    return owing.map(({ node, process }) => ({
       promise: 13,
       what: `${group}@${revision} advanced at ${atMs} ms before ${node}/${process} had baked`,
     }))

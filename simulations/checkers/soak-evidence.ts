@@ -1,6 +1,8 @@
 import { groupBy } from '../../runtime/lib/collections/group-by.ts'
+import { policyChain } from '../cluster/topology.ts'
 import { type JournalEvent, nameOf, PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
+import { nodesIn } from './policy-terms.ts'
 import { coveredMs, type Period, type ProcessRun } from './process-runs.ts'
 import { CLOCK_TOLERANCE, NOTICE_MS, type DownstreamRollout, SoakHistory } from './soak-history.ts'
 import { reportedGroups } from './wire-history.ts'
@@ -11,7 +13,7 @@ const MAX_RESTARTS_DEFAULT = 1
 
 /**
  * Guarantee 16: a soak counts the time in which an upstream process ran the change, and no other time. Too many crashes
- * during the soak stop the change. A restart does not discard the time that was already counted.
+ * on more nodes than the failure budget stop the change. A restart does not discard the time that was already counted.
  */
 export function soakEvidence(evidence: Evidence): Violation[] {
   const history = new SoakHistory(evidence)
@@ -69,8 +71,8 @@ function ignoredCrashes(history: SoakHistory, downstream: DownstreamRollout, com
   const fromMs = soaking.atMs + PROMPT_MS
   // The group may queue behind another job after its soak has ended.
   const untilMs = Math.min(start.atMs, soaking.atMs + downstream.soakMs * CLOCK_TOLERANCE) - NOTICE_MS
-  const options = topology.groups.find(({ name }) => name === commit.group)?.policy.with
-  const allowed = options?.maxRestarts ?? MAX_RESTARTS_DEFAULT
+  const policy = topology.groups.find(({ name }) => name === commit.group)?.policy
+  const allowed = policy?.with.maxRestarts ?? MAX_RESTARTS_DEFAULT
   // A crash on a later candidate counts only once that candidate commits.
   const committed = history
     .ofType('group.committed')
@@ -93,12 +95,17 @@ function ignoredCrashes(history: SoakHistory, downstream: DownstreamRollout, com
       !topology.nodes.some(({ name, isOlder }) => name === node && isOlder) &&
       history.isConnected(node, commit.group, commit.atMs, start.atMs),
   )
-  return [...groupBy([...new Set(crashes.map(({ lifetime }) => lifetime))], ({ name }) => name)]
-    .filter(([, { length }]) => length > allowed)
-    .map(
-      ([name, { length }]) =>
-        `${nameOf(job)} started in ${group.name} ${timeOf(start.atMs)}, although ${name} crashed ${length} times during the soak`,
-    )
+  const failed = [
+    ...groupBy([...new Set(crashes.map(({ lifetime }) => lifetime))], ({ name }) => name),
+  ].filter(([, { length }]) => length > allowed)
+  const nodes = topology.nodes.filter(({ groups }) => groups.includes(commit.group))
+  const { size } = new Set(failed.map(([, [first]]) => first?.machine))
+  const budget = policy && policyChain(policy).at(-1)?.with.failureBudget
+  if (size <= nodesIn(budget ?? 0, nodes.length, Math.floor)) return []
+  return failed.map(
+    ([name, { length }]) =>
+      `${nameOf(job)} started in ${group.name} ${timeOf(start.atMs)}, although ${name} crashed ${length} times during the soak`,
+  )
 }
 
 /** A process has not crashed while another of its instances runs. */

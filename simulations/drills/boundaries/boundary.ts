@@ -38,7 +38,8 @@ export interface Boundary extends Expectation {
   /** Drills share their machines, unless they take some down. */
   readonly machines?: 'hosts' | 'pods'
   readonly group?: Pick<GroupPlan, 'processes'>
-  readonly hasWorker?: true
+  /** The first so many nodes also run a worker. */
+  readonly workers?: number
   /** The service starts without requests. */
   readonly isIdle?: true
   /** The write changes an override for this zone. */

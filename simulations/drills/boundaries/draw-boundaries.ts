@@ -3,6 +3,7 @@ import type { SeededRandom } from '../../../runtime/lib/ports/seeded-random.ts'
 import type { GroupPlan, NodePlan, PolicyPlan, Topology } from '../../cluster/topology.ts'
 import { SERVICE, WORKER } from '../platforms.ts'
 import { type Boundary, downstreamOf, NODE_ZONES } from './boundary.ts'
+import { BUDGET_BOUNDARIES } from './budget-boundaries.ts'
 import { NODE_BOUNDARIES } from './node-boundaries.ts'
 import { POLICY_BOUNDARIES } from './policy-boundaries.ts'
 import { PROCESS_BOUNDARIES } from './process-boundaries.ts'
@@ -20,6 +21,7 @@ export const BOUNDARIES: Boundaries = new Map(
     ...SUCCESS_BOUNDARIES,
     ...NODE_BOUNDARIES,
     ...FLAG_BOUNDARIES,
+    ...BUDGET_BOUNDARIES,
   ].map((boundary, index) => [`b${index + 1}`, boundary]),
 )
 
@@ -44,9 +46,9 @@ export function drawBoundaryFleet(
   for (const [id, boundary] of boundaries) {
     const own = drawGroups(random.fork(id), id, boundary)
     groups.push(...own)
-    const { machines, hasWorker, nodes: count = 3 } = boundary
+    const { machines, workers = 0, nodes: count = 3 } = boundary
     const processes = own.flatMap(({ name: group }) =>
-      [SERVICE, ...(hasWorker ? [WORKER] : [])].map(process => {
+      [SERVICE, WORKER].map(process => {
         return {
           name: `${group}-${process}`,
           process,
@@ -63,7 +65,10 @@ export function drawBoundaryFleet(
         name,
         labels: { zone, role: index === 0 ? 'primary' : 'replica' },
         groups: [...(known?.groups ?? []), ...own.map(group => group.name)],
-        processes: [...(known?.processes ?? []), ...processes],
+        processes: [
+          ...(known?.processes ?? []),
+          ...processes.filter(({ process }) => process === SERVICE || index < workers),
+        ],
         ...(machines === 'pods' && { isEphemeral: true }),
       })
     }

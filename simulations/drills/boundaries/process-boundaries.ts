@@ -90,7 +90,7 @@ const BAKES: readonly Boundary[] = [
     options: { bake: '10s', maxRestarts: 0 },
     nodes: 1,
     group: listed,
-    hasWorker: true,
+    workers: 1,
     onLoad: onFirst(1, [2], ({ machine }, { fleet }) =>
       fleet
         .servicesOn(machine.name)
