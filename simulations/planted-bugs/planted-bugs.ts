@@ -358,8 +358,8 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     consequence: 'processes that never acknowledged count as applied',
     guarantee: 3,
     file: 'agent/groups/ack-round',
-    before: "result: { ok: false, reason: clipReason([...all.slice(0, NAMED_MAX), ...more].join('; ')) },",
-    after: 'result: { ok: true },',
+    before: 'isTimeout: true,',
+    after: 'ok: true,',
     detectedBy: 'agent/groups/group-core',
   },
   {
