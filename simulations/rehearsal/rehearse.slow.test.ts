@@ -316,6 +316,34 @@ test("an unhealthy upstream process stalls the soak after the agent's report del
   t.is(Math.round((outcome?.endMs ?? 0) / 1_000), 10 + 1 + 60)
 })
 
+test('a soak stalls if most upstream nodes are unhealthy, although one runs the change', async t => {
+  const more = ['s2', 's3'].map(name => ({ name, liveness: 'alive' as const, groups: { staging: 1 } }))
+  const topology = { ...ORDERED, nodes: [...ORDERED.nodes, ...more] }
+  const strikes = more.map(({ name }) => injectedFault('unhealthy', name, 10_000, 600_000))
+  t.like(await play({ uses: 'eventual' }, { topology, strikes }), [
+    { end: 'paused', reason: 'prod waits, because fewer than half of the upstream nodes run the change' },
+  ])
+})
+
+test('the budget tolerates one stopped service, but neither two nor a rare process', async t => {
+  const what = { uses: 'guarded', options: { waves: ['100%'], bake: '1m', failureBudget: 1 } } as const
+  const { groups, nodes, policies } = topologyOf(what)
+  const topology = {
+    policies,
+    groups: groups.map(group => ({ ...group, processes: ['process-1'] })),
+    nodes: nodes.map(node => (node.name === 'n9' ? { ...node, groups: { web: 2 } } : node)),
+  }
+  const stop = (kind: InjectedFault['kind'], ...names: string[]) =>
+    play(what, { topology, strikes: names.map(name => injectedFault(kind, name, 5_000, 3_600_000)) })
+  t.like(await stop('restart-loop', 'n1'), [{ end: 'committed', because: 'the failure budget tolerated n1' }])
+  t.like(await stop('restart-loop', 'n1', 'n2'), [
+    { end: 'rolled-back', because: 'a process did not stay up for the bake on n1, n2' },
+  ])
+  t.like(await stop('process-crash', 'n9'), [
+    { end: 'rolled-back', because: 'a process did not stay up for the bake on n9' },
+  ])
+})
+
 test('a soak resumes only with the report that follows the acknowledgement of a restarted process', async t => {
   const strikes = [injectedFault('restart-loop', 'staging', 40_000, 7_000)]
   const [outcome] = await play({ uses: 'eventual' }, { topology: ORDERED, strikes, slowP99Ms: 10 })

@@ -402,7 +402,7 @@ const LINES: Readonly<Record<string, (data: Data) => string>> = {
     (to === undefined ? '' : `: ${describeResolvedWave({ to, kind } as ResolvedWave)}`),
   'rollout.soaking': ({ group }) => `starts the soak before ${text(group)}`,
   'rollout.stalled': ({ group }) =>
-    `pauses before ${text(group)}, because no upstream process runs the change`,
+    `pauses before ${text(group)}, because too few upstream processes run the change`,
   'rollout.stopped': ({ group, reason }) => `stops the change before ${text(group)}: ${text(reason)}`,
   'rollout.paused': ({ group, reason }) => `pauses ${text(group)}: ${text(reason)}`,
   'rollout.resumed': ({ group }) => `resumes ${text(group)}`,

@@ -1,7 +1,9 @@
-import { rolloutAddress } from '../../actors/domain/addresses.ts'
+import { jobAddress, rolloutAddress } from '../../actors/domain/addresses.ts'
 import { awaitedNodes } from '../../actors/rollout/judge-losses.ts'
 import { isExcused, isMember, judgedStatus } from '../../actors/rollout/judged-status.ts'
+import { idleGroups } from '../../actors/wait/statechart.ts'
 import type { FoldedRecord } from '../../runtime/core/leader/leader.ts'
+import { runsSomewhere } from '../../runtime/core/leader/stalled-waits.ts'
 import { groupNamed } from '../../runtime/core/leader/state-queries.ts'
 import { followersOf } from '../../runtime/core/leader/waves/wave-outlook.ts'
 import { contextAt, liveContexts } from '../../runtime/core/kernel/actor-record.ts'
@@ -109,14 +111,14 @@ export class RolloutWatch {
         this.#end('paused', data['reason'], this.describeWait(view, group), nowMs)
       }
       if (type === 'rollout.stalled' && data['job'] === this.#job)
-        this.#end('paused', `${text(group)} waits, because no upstream process runs the change`, null, nowMs)
+        this.#end('paused', describeStall(view, text(group)), null, nowMs)
       if (type === 'rollout.stopped' && data['job'] === this.#job)
         this.#stop ??= {
           reason: `the change was stopped before ${text(group)}`,
           because: text(data['reason']),
         }
       if (type === 'group.committed') this.#paused.delete(key)
-      if (type === 'job.ended' && data['job'] === this.#job) this.#ended(data, nowMs)
+      if (type === 'job.ended' && data['job'] === this.#job) this.#ended(data, view, nowMs)
     }
     this.#lost.clear()
     for (const rollout of liveContexts(view.list('rollout')))
@@ -147,7 +149,7 @@ export class RolloutWatch {
     this.#rejecting.set(group, nodes.add(node))
   }
 
-  #ended(data: Readonly<Record<string, unknown>>, nowMs: number): void {
+  #ended(data: Readonly<Record<string, unknown>>, view: StateView, nowMs: number): void {
     if (data['state'] !== 'succeeded') {
       this.#verdict ??= {
         end: 'failed',
@@ -159,7 +161,12 @@ export class RolloutWatch {
       return
     }
     this.#committedAtMs = nowMs
-    this.#verdict ??= { end: 'committed', reason: null, because: null, atMs: nowMs }
+    this.#verdict ??= {
+      end: 'committed',
+      reason: null,
+      because: describeTolerated(view, this.#job),
+      atMs: nowMs,
+    }
   }
 
   #refused(key: string, { node, reason }: Readonly<Record<string, unknown>>): void {
@@ -182,6 +189,21 @@ export class RolloutWatch {
     const [head = ''] = text(reason).split(': ')
     this.#verdict = { end, reason: head, because, atMs }
   }
+}
+
+function describeStall(view: StateView, group: string): string {
+  const idle = liveContexts(view.list('wait')).flatMap(wait => (wait.group === group ? idleGroups(wait) : []))
+  return idle.some(name => runsSomewhere(view, name))
+    ? `${group} waits, because fewer than half of the upstream nodes run the change`
+    : `${group} waits, because no upstream process runs the change`
+}
+
+/** Names the nodes in trouble that the failure budget let a commit pass. */
+function describeTolerated(view: StateView, job: string): string | null {
+  const nodes = (contextAt(view, jobAddress(job))?.outcomes ?? []).flatMap(
+    ({ group, revision }) => contextAt(view, rolloutAddress(group, revision ?? 0))?.tolerated ?? [],
+  )
+  return nodes.length === 0 ? null : `the failure budget tolerated ${namesOf([...new Set(nodes)].sort())}`
 }
 
 /**

@@ -35,7 +35,7 @@ export function missingEvidence(view: StateView, record: ActorRecord<'wait'>): s
     : `no process in ${idle.join(', ')} is up, healthy and running it`
 }
 
-function runsSomewhere(view: StateView, group: string): boolean {
+export function runsSomewhere(view: StateView, group: string): boolean {
   const { running = {}, committed } = groupNamed(view, group) ?? {}
   return Object.keys(running).some(revision => Number(revision) >= (committed?.revision ?? 0))
 }

@@ -21,7 +21,7 @@ export interface RehearsalOutcome {
   readonly end: RehearsalEnd
   /** The policy's reason for not committing, or null if it committed. */
   readonly reason: string | null
-  /** Describes the nodes that it waited for or that rejected the change. Null if none stood out. */
+  /** Describes the nodes that it waited for or tolerated, or that rejected the change. Null if none stood out. */
   readonly because: string | null
   /** Time from the change until all of its groups committed, or null if they never did. */
   readonly commitMs: number | null

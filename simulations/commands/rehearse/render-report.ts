@@ -125,7 +125,7 @@ function verdictOf(outcome: RehearsalOutcome): string {
       rejected === null
         ? ''
         : `, but ${rejected.nodes} of ${rejected.of} nodes of ${rejected.group} rejected it (${percent(shareRejected(outcome))})`
-    return `committed after ${duration(commitMs ?? endMs)}${but}`
+    return `committed after ${duration(commitMs ?? endMs)}${but}${because === null ? '' : `; ${because}`}`
   }
   const why = because === null ? (reason ?? '') : `${reason}, because ${because}`
   const blast = blastRadius > 0 ? ` (blast radius ${percent(blastRadius)})` : ''
