@@ -1,3 +1,4 @@
+import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import type { Behaviour } from '../cluster/simulated-process.ts'
 import { type JournalEvent, PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
@@ -63,6 +64,15 @@ function possiblyFailedNodes(history: RolloutHistory, step: Step): Set<string> {
   const harmed = history.reactionsIn(step).filter(({ behaviour }) => !HARMLESS_BEHAVIOURS.includes(behaviour))
   const unsteady = history.unsteadyNodes(step.group.name, { fromMs: step.start.atMs, toMs: step.toMs })
   return new Set([...harmed.map(({ node }) => node), ...unsteady])
+}
+
+/** The failure budget does not cover a process that fails on most of its updated nodes. */
+function mayFailOnMostNodes(history: RolloutHistory, step: Step): boolean {
+  const failed = possiblyFailedNodes(history, step)
+  return [...groupBy(history.reactionsIn(step), ({ process }) => process).values()].some(reactions => {
+    const nodes = [...new Set(reactions.map(({ node }) => node))]
+    return 2 * nodes.filter(node => failed.has(node)).length > nodes.length
+  })
 }
 
 /** Returns whether the group is steady, and its nodes accepted the candidate or rejected it within the budget. */
@@ -223,6 +233,7 @@ function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: J
   )
   return (
     size > tolerated ||
+    (hasWaves(step.policy) && mayFailOnMostNodes(history, step)) ||
     (uses === 'guarded' && failsRequests(history, step)) ||
     (options.checks !== undefined && (hasErrors || isInconclusive)) ||
     (hasTimedOut(history, step, period) &&

@@ -1,4 +1,5 @@
 import { policyChain } from '../cluster/topology.ts'
+import { immediateJobs } from './declared-jobs.ts'
 import { type Evidence, type ReadRecord, type Violation, asViolations } from './evidence.ts'
 import { reportedGroups } from './wire-history.ts'
 
@@ -6,7 +7,7 @@ import { reportedGroups } from './wire-history.ts'
  * Checks guarantee 3 against the nodes' reports. `strong` commits only after every node has staged the revision,
  * `eventual` after at least a third have applied it, and other policies after at least one has. `deterministic-fold.ts`
  * checks the full quorum, which depends on absent nodes, in each state. Also checks that a revision reported as staged
- * survives a power loss.
+ * survives a power loss. An urgent change needs no node that is unreachable or was already broken.
  */
 export function quorumCommits({ topology, records, wire }: Evidence): Violation[] {
   /** `GROUP REVISION` of the rollouts that ran under `eventual` instead of the group's policy. */
@@ -16,12 +17,17 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
   const reporters = new Map<string, Set<string>>()
   /** For each `GROUP NODE`, whether its last report listed no process. */
   const isUnread = new Map<string, boolean>()
+  const isUnwritable = new Map<string, boolean>()
+  const immediate = immediateJobs(records)
   const premature = records.flatMap(read => {
     for (const { route, body } of read.inputs)
-      for (const { group, progress, programs, processes } of route === 'report' ? reportedGroups(body) : []) {
+      for (const { group, progress, programs, processes, unwritable } of route === 'report'
+        ? reportedGroups(body)
+        : []) {
         const node = String(body['node'])
+        isUnwritable.set(`${group} ${node}`, unwritable === true)
         isUnread.set(`${group} ${node}`, (programs?.length ?? processes) === 0)
-        const key = `${group} ${progress?.revision} ${progress?.phase}`
+        const key = `${group} ${progress?.revision} ${progress?.excused ? 'excused' : progress?.phase}`
         reporters.set(key, (reporters.get(key) ?? new Set()).add(node))
       }
     for (const { type, data } of read.outputs)
@@ -29,10 +35,18 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
         plain.add(`${String(data['group'])} ${String(data['revision'])}`)
     const before = members.copy()
     members.apply(read)
-    return commitsIn(read).flatMap(({ group, revision }) => {
+    return commitsIn(read).flatMap(({ group, revision, job }) => {
       const { policy } = topology.groups.find(({ name }) => name === group) ?? {}
       const uses = plain.has(`${group} ${revision}`) ? 'eventual' : policy && policyChain(policy).at(-1)?.uses
-      const required = [...(before.get(group) ?? [])].filter(node => members.of(group).has(node))
+      const isExcused = (node: string) =>
+        immediate.has(job) &&
+        (members.offline.has(node) ||
+          members.unlinked.has(node) ||
+          isUnwritable.get(`${group} ${node}`) === true ||
+          reporters.get(`${group} ${revision} excused`)?.has(node))
+      const required = [...(before.get(group) ?? [])].filter(
+        node => members.of(group).has(node) && !isExcused(node),
+      )
       const phases = uses === 'strong' ? ['staged', 'activated', 'applied'] : ['applied']
       const ready = required.filter(node =>
         phases.some(phase => reporters.get(`${group} ${revision} ${phase}`)?.has(node)),
@@ -59,12 +73,13 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
 }
 
 /** Returns a record's commits, except those that restore content, which need no acknowledgements. */
-function commitsIn({ outputs }: ReadRecord): Record<'group' | 'revision', string>[] {
+function commitsIn({ outputs }: ReadRecord): Record<'group' | 'revision' | 'job', string>[] {
   return outputs
     .filter(({ type, data }) => type === 'group.committed' && !RESTORING.has(String(data['kind'])))
     .map(({ data }) => ({
       group: String(data['group']),
       revision: String(data['revision']),
+      job: String(data['job']),
     }))
 }
 
@@ -72,6 +87,8 @@ const RESTORING: ReadonlySet<string> = new Set(['rollback', 'restore', 'adopted'
 
 /** Tracks group membership from the journal. */
 class Members {
+  readonly unlinked = new Set<string>()
+  readonly offline = new Set<string>()
   readonly #groups = new Map<string, Set<string>>()
 
   of(group: string): Set<string> {
@@ -89,6 +106,9 @@ class Members {
       const [group, node] = [String(data['group']), String(data['node'])]
       if (type === 'subscription.joined' || type === 'subscription.returned') this.of(group).add(node)
       if (type === 'subscription.left' || type === 'subscription.absent') this.of(group).delete(node)
+      if (type === 'node.liveness')
+        this.offline[['offline', 'left'].includes(String(data['liveness'])) ? 'add' : 'delete'](node)
+      if (type === 'node.link') this.unlinked[data['fault'] === null ? 'delete' : 'add'](node)
       if (type === 'group.deleted') this.of(group).clear()
       if (type === 'node.draining' || type === 'node.removed')
         for (const nodes of this.#groups.values()) nodes.delete(node)
