@@ -69,10 +69,16 @@ export function withCrashTime(counts: CrashCounts, now: Now): CrashCounts {
   return next
 }
 
-/** Returns the processes that are in a crash loop, or have crashed twice since a monotonic time. */
-export function crashingProcesses(counts: CrashCounts, sinceMs = Infinity): readonly string[] {
-  return [...counts].flatMap(([process, { lost, loopsUntilMs, recentMs: [firstMs = -Infinity] = [] }]) =>
-    lost !== undefined || loopsUntilMs !== undefined || firstMs >= sinceMs ? process : [],
+/** Returns the processes that are in a crash loop, or have crashed this often since a monotonic time. */
+export function crashingProcesses(
+  counts: CrashCounts,
+  sinceMs = Infinity,
+  times: 1 | 2 = 2,
+): readonly string[] {
+  return [...counts].flatMap(([process, { lost, loopsUntilMs, recentMs }]) =>
+    lost !== undefined || loopsUntilMs !== undefined || (recentMs?.at(-times) ?? -Infinity) >= sinceMs
+      ? process
+      : [],
   )
 }
 

@@ -41,7 +41,8 @@ export function beginMitigation(draft: Draft): void {
   if (sameGeneration(generation, record.active))
     return change(draft, { mitigation: { generation, faults: mitigation?.faults ?? [] } })
   const polled = poll(draft)
-  const present = presentFaults(draft)
+  // A rollback may follow the first crash of a loop, and a fallback would restore the values that it removed.
+  const present = presentFaults(draft, sameGeneration(generation, committedOf(draft.state)) ? 1 : 2)
   // A process that has not recovered since the last mitigation may show its earlier faults again.
   const lasting = (mitigation?.faults ?? []).filter(({ process }) => includesFault(present, process))
   change(draft, {
@@ -61,10 +62,10 @@ function poll({ state, actions }: Draft, fields?: { readonly stop: true }): read
 }
 
 /** A missing process also counts as crashing, because nothing shows that it could start. */
-export function presentFaults({ state, now }: Draft): readonly ProcessFault[] {
+export function presentFaults({ state, now }: Draft, crashesMin?: 1 | 2): readonly ProcessFault[] {
   const { programs, crashes, hung } = state
   const stale = [...programs.connected.values()].filter(({ status }) => status?.state === 'stale')
-  const crashing = crashingProcesses(crashes, now.monotonicMs - BOOT_LOOP_WINDOW_MS)
+  const crashing = crashingProcesses(crashes, now.monotonicMs - BOOT_LOOP_WINDOW_MS, crashesMin)
   return [
     ...faultsOf('unhealthy', unhealthyProcesses(programs).keys()),
     ...faultsOf('hung', [...hung, ...silentProcesses(state, 'isOverdue')]),

@@ -5,8 +5,10 @@ import { runIncident } from './run-incident.ts'
 
 /** The step shares no factor with the sizes of the matrix, so the sample has each outage and each extent. */
 const STEP = process.env['KONOR_TEST'] === 'full' ? 1 : 7
+/** The abort follows a single crash. The agents used to fall back to the aborted values. */
+const REGRESSION = 'guarded/rollback/aborted/crashing-fast'
 
-for (const incident of INCIDENTS.filter((_, index) => index % STEP === 0))
+for (const incident of INCIDENTS.filter(({ name }, index) => index % STEP === 0 || name === REGRESSION))
   test.serial(incident.name, async t => {
     const { failure } = await runIncident(incident)
     t.is(failure, undefined, `rerun: konor simulate --incidents ${incident.name} --trace`)
