@@ -66,12 +66,15 @@ function possiblyFailedNodes(history: RolloutHistory, step: Step): Set<string> {
   return new Set([...harmed.map(({ node }) => node), ...unsteady])
 }
 
-/** The failure budget does not cover a process that fails on most of its updated nodes. */
+/** Only a higher percentage budget covers a process that fails on most of its updated nodes. */
 function mayFailOnMostNodes(history: RolloutHistory, step: Step): boolean {
   const failed = possiblyFailedNodes(history, step)
+  const { failureBudget } = step.policy.with
+  const shares = typeof failureBudget === 'string' ? ['50%', failureBudget] : ['50%']
   return [...groupBy(history.reactionsIn(step), ({ process }) => process).values()].some(reactions => {
     const nodes = [...new Set(reactions.map(({ node }) => node))]
-    return 2 * nodes.filter(node => failed.has(node)).length > nodes.length
+    const { length } = nodes.filter(node => failed.has(node))
+    return shares.every(share => length > nodesIn(share, nodes.length, Math.floor))
   })
 }
 
