@@ -6,6 +6,8 @@ import { clipText } from '../../runtime/network/links/clip-text.ts'
  * acknowledgement. If none connects, the revision is rejected only when no instance of that process accepted it.
  */
 export interface AckRound {
+  /** Processes that became unhealthy on a mitigation. An old crash loop does not excuse them from this round. */
+  readonly newlyUnhealthy?: readonly string[]
   readonly activation: number
   /** Monotonic milliseconds. */
   readonly deadlineMs: number

@@ -148,7 +148,8 @@ export function excuseOldFaults(draft: Draft): void {
   forgetRecovered(draft)
   excuseKills(draft)
   const { applying, preparing, record } = draft.state
-  const applied = applying && withExcuses(draft.state, applying, record.active)
+  const applied =
+    applying && withExcuses(draft.state, withNewlyUnhealthy(draft.state, applying), record.active)
   if (applied !== applying) change(draft, { applying: applied })
   const round = preparing && withExcuses(draft.state, preparing.round, preparing.candidate)
   if (round !== null && round !== preparing?.round)
@@ -198,8 +199,19 @@ function forgetRecovered(draft: Draft): void {
   if (faults.length < mitigation.faults.length) change(draft, { mitigation: { ...mitigation, faults } })
 }
 
+function withNewlyUnhealthy(state: GroupState, round: AckRound): AckRound {
+  const { newlyUnhealthy = [] } = round
+  const added = [...unhealthyProcesses(state.programs).keys()].filter(
+    process =>
+      hadFault(state, process) && !mayBeUnhealthy(state, process) && !newlyUnhealthy.includes(process),
+  )
+  return added.length === 0 ? round : { ...round, newlyUnhealthy: [...newlyUnhealthy, ...added] }
+}
+
 function withExcuses(state: GroupState, round: AckRound, generation: HeldGeneration | null): AckRound {
-  const faults = oldFaultsFor(state, generation)
+  const faults = oldFaultsFor(state, generation).filter(
+    ({ process }) => !round.newlyUnhealthy?.includes(process) || mayBeUnhealthy(state, process),
+  )
   const mayBeAbsent = (process: string): boolean =>
     faults.some(one => one.process === process && one.cause !== 'unhealthy')
   const cannotAnswer = (key: string): boolean => {
