@@ -69,7 +69,7 @@ export interface CountedNode {
   readonly baked?: Revision | undefined
   /** The onset of the node's oldest flag, or `counted` if it serves requests and has no flag. */
   readonly requests?: Revision | 'counted' | undefined
-  /** Set if the node has a service: the onset of its newest fault, or `counted` if it has none. Since fold version 28. */
+  /** The onset of the node's newest fault, or `counted` if it has a service and no fault. Since fold version 28. */
   readonly service?: Revision | 'counted' | undefined
   /** Absent until the first report since fold version 26. */
   readonly condition?: NodeCondition | undefined

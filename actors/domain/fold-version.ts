@@ -184,7 +184,7 @@ export const SINCE = {
   // Version 28. Also: a selection can tally trouble, and a wait can have the failure budgets of its upstream groups.
   /** An undo, a rollback or an urgent change counts only the nodes that can answer. A new hang is a new fault. */
   mitigationsArrive: 28,
-  /** A revision runs only while its processes work on half of the nodes. A degraded group reports each new rejection. */
+  /** A revision runs only while half of the nodes work. A degraded group reports each new rejection. */
   soaksNeedHalf: 28,
 } as const
 

@@ -2,7 +2,6 @@
  * The one definition of health, for waves, soaks, excuses and alerts. A process works if it is up, healthy, answering
  * and not in a crash loop. A node is in trouble if one of its processes rejected the values, or does not work.
  */
-import type { Amount } from './cohort.ts'
 import type { FaultCause } from './node-condition.ts'
 import type { ProcessReport } from './report.ts'
 
@@ -43,6 +42,6 @@ export function works(instance: ProcessReport): boolean {
  * Whether one process name is in trouble on over half of its nodes. Four mailers fit the budget of 160 nodes, so the
  * budget alone would hide them. Only a higher percentage raises the limit.
  */
-export function isWidespread(troubled: number, nodes: number, budget: Amount): boolean {
+export function isWidespread(troubled: number, nodes: number, budget: number | string): boolean {
   return 100 * troubled > nodes * Math.max(50, typeof budget === 'string' ? Number.parseInt(budget, 10) : 0)
 }

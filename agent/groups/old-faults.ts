@@ -102,7 +102,7 @@ export function isStillHung(state: GroupState, { process, isOverdue, isPolled }:
   )
 }
 
-/** An instance stopped cleanly. That is no new fault if it was already unhealthy, or has just accepted the mitigation. */
+/** A clean stop is no new fault if the instance was already unhealthy, or has just accepted the mitigation. */
 export function excuseStop(draft: Draft, { process, status, answered }: ConnectedInstance): void {
   const { state } = draft
   const { active } = state.record

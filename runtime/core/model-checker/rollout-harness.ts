@@ -167,7 +167,11 @@ export class RolloutHarness {
   report(play: ModelState, node: string, phase: ProgressPhase): ModelState {
     return this.#change(play, node, counted => ({
       ...counted,
-      progress: { revision: REVISION, phase, ...(phase === 'rejected' && { reason: 'app: no reason given' }) },
+      progress: {
+        revision: REVISION,
+        phase,
+        ...(phase === 'rejected' && { reason: 'app: no reason given' }),
+      },
       active: phase === 'applied' ? REVISION : counted.active,
       owes: undefined,
       ...(counted.condition && phase === 'applied' && { condition: HEALTHY }),
