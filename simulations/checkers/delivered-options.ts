@@ -71,7 +71,7 @@ function wrongSelections(history: RolloutHistory, { inputs, record, atMs }: Read
 function selectionRules(
   history: RolloutHistory,
   step: Step,
-  { members, controls, wanted, awaited, awaitsAffected }: CohortSelection,
+  { members, controls, wanted, awaited, awaitsAffected, dropped }: CohortSelection,
   atMs: number,
 ): Rules {
   if (members === null) return {}
@@ -84,6 +84,8 @@ function selectionRules(
     'keeps the candidate from its control nodes': controls.every(node => !members.includes(node)),
     'has control nodes only as a canary': step.policy.uses === 'canary' || controls.length === 0,
   }
+  // A large selection lists only its new members.
+  if (dropped !== undefined) return always
   if (!history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs: atMs })) return always
   const reach = reachOf(step)
   const excusable = history.excusableNodes(step)

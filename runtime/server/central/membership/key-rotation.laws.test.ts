@@ -69,7 +69,12 @@ class RotationModel {
     const host = {
       address: 'central:1',
       keyring,
-      member: { self: { id: 'central' }, records: () => [], get: (id: string) => ({ id, status: 'alive' }) },
+      member: {
+        self: { id: 'central' },
+        records: () => [],
+        sampleAddresses: () => [],
+        get: (id: string) => ({ id, status: 'alive' }),
+      },
       peerKeys: (withinMs: number) => {
         const sinceMs = clock.monotonicMs() - withinMs
         return peerKeysOf(
