@@ -12,6 +12,7 @@ import { budgetOf, type Counts, type CountedNode, type Outstanding } from '../..
 import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
 import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import type { ActorEvent, Instruction, Stamp } from '../../../actors/domain/instruction.ts'
+import { bakeRulesOf } from '../../../policies/kit/bake-options.ts'
 import type { NodeCondition } from '../../../actors/domain/node-condition.ts'
 import { decidingCounts } from '../../../policies/vocabulary/guards.ts'
 import type { ProgressPhase } from '../../../actors/domain/report.ts'
@@ -284,7 +285,7 @@ export class RolloutHarness {
     const draft = this.#draftOf(play)
     const before = play.nodes.find(({ node }) => node === name)?.counted
     if (before === undefined) return play
-    const after = withCondition(change(before))
+    const after = withCondition(change(before), bakeRulesOf(this.#policy.options) !== undefined)
     const ran = after.active === REVISION
     draft.nodes = play.nodes.map(one =>
       one.node === name ? { ...one, counted: after, ran: one.ran || ran } : one,
@@ -301,12 +302,12 @@ export class RolloutHarness {
   }
 }
 
-/** Waves count by process name, so the condition must show what the node's process owes. */
-function withCondition(counted: CountedNode): CountedNode {
+/** Waves count by process name, so the condition shows what the process owes. Only a bake detects restarts. */
+function withCondition(counted: CountedNode, hasBake: boolean): CountedNode {
   const { condition, programs, owes } = counted
   if (condition === undefined || condition === BROKEN || condition === YOUNG) return counted
   if (programs === 'missing') return { ...counted, condition: MISSING }
-  return { ...counted, condition: owes === 'uptime' ? UNSTABLE : HEALTHY }
+  return { ...counted, condition: hasBake && owes === 'uptime' ? UNSTABLE : HEALTHY }
 }
 
 function isRefill(play: ModelState, control: string): boolean {
