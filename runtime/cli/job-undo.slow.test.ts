@@ -125,9 +125,8 @@ test('the result of a mitigation and the status of its group name a node without
   const { root, konor } = await startShop(t)
   const { token } = (await root('POST', 'groups/shop/tokens', {})).body
   const client = await joinNode(t, 'shop', { name: 'n1', tokens: [token] })
-  let changes = 0
-  client.onChange(() => {
-    if (++changes === 2) throw new Error('too large')
+  client.onChange(({ previous }) => {
+    if (previous.values['pool'] === 5) throw new Error('too large')
   })
   const urgent = await konor('config set /shop pool=5 --urgent --message incident --wait -o json')
   const { id, groups } = JSON.parse(urgent.out)
