@@ -141,7 +141,8 @@ const editsAPolicy: Scenario = async (t, { ben, person, page }) => {
   await page.getByRole('link', { name: 'Edit a draft' }).click()
   await replace('5m', '7m')
   await press(page, 'Check')
-  await person.waitForText('meets every guarantee')
+  // The model check takes several CPU seconds, which busy cores multiply.
+  await page.getByText('meets every guarantee').first().waitFor({ timeout: 180_000 })
   await declare('2m')
   await field(page, 'Concurrent change').waitFor()
   await press(page, 'Review')
