@@ -50,8 +50,8 @@ export function invariantHistoryOf(state: KernelState): InvariantHistory {
 }
 
 /**
- * Checks the invariants that must hold after every record. It uses only the state and none of the code under test: it
- * recounts the subscriptions and recomputes quorums.
+ * Checks the invariants that must hold after every record. It recounts the subscriptions and recomputes quorums. From
+ * the code under test, it takes only whether a rejection repeats an old fault.
  */
 export function checkRecord(
   state: KernelState,
@@ -319,15 +319,7 @@ function checkCommit(state: KernelState, { data }: Output): void {
   const followers = countedSubscriptionsOf(state, group)
   const phaseOf = ({ progress }: SubscriptionContext) =>
     progress?.revision === revision ? progress.phase : 'pending'
-  if (mitigation !== undefined) {
-    const working = followers.filter(one => !one.offline && !one.faults?.length && !one.progress?.excused)
-    return assertInvariant(
-      3,
-      working.length === 0 ||
-        followers.some(one => ['staged', 'activated', 'applied'].includes(phaseOf(one))),
-      `${group} committed the urgent ${revision}, which no node has accepted`,
-    )
-  }
+  if (mitigation !== undefined) return checkUrgentCommit(contextOf(record), followers, phaseOf)
   if (policy?.chart === 'policy:strong@1') {
     const missing = followers.filter(one => !['staged', 'activated', 'applied'].includes(phaseOf(one)))
     assertInvariant(
@@ -357,6 +349,33 @@ function checkCommit(state: KernelState, { data }: Output): void {
     3,
     asked.length === 0 || (isQuorum(applied, voters.length, quorum) && isFloor(applied, asked.length, floor)),
     `eventual committed ${group}@${revision} with ${applied} of ${voters.length}`,
+  )
+}
+
+/** The working nodes that lack an urgent change must be few enough for the whole group to reach its quorum. */
+function checkUrgentCommit(
+  { group, revision, policy, mitigation }: RolloutContext,
+  followers: readonly SubscriptionContext[],
+  phaseOf: (node: SubscriptionContext) => string,
+): void {
+  const hasAccepted = (one: SubscriptionContext) => ['staged', 'activated', 'applied'].includes(phaseOf(one))
+  const working = followers.filter(one => !one.offline && !one.faults?.length && !one.progress?.excused)
+  const subject = `${group} committed the urgent ${revision}`
+  assertInvariant(
+    3,
+    working.length === 0 || followers.some(hasAccepted),
+    `${subject}, which no node has accepted`,
+  )
+  const isStrong = policy?.chart === 'policy:strong@1'
+  const lacking = working
+    .filter(({ node }) => mitigation?.census?.unlinked.includes(node) !== true)
+    .filter(one => (isStrong ? !hasAccepted(one) : one.programs !== 'none' && phaseOf(one) !== 'applied'))
+  const { quorum = '100%', failureBudget = 0 } = policy?.options ?? {}
+  const others = followers.length - lacking.length + Number(failureBudget)
+  assertInvariant(
+    3,
+    lacking.length === 0 || isQuorum(others, followers.length, quorum),
+    `${subject} without ${lacking.map(({ node }) => node).join()}`,
   )
 }
 

@@ -1,5 +1,6 @@
 import test from 'ava'
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import { FOLD_VERSION } from '../../../../actors/domain/fold-version.ts'
 import { checkRecord, invariantHistoryOf } from '../check-invariants.ts'
 import { foldedAs, foldNext } from '../folded-as.test.kit.ts'
 import { NODES, PolicyScenario } from './policies.test.kit.ts'
@@ -39,3 +40,16 @@ test('a group that an older central left steady violates no invariant until its 
     message: /is steady/,
   })
 })
+
+for (const uses of ['strong', 'eventual'])
+  test(`the invariants refuse an urgent commit under ${uses} that most working nodes lack`, async t => {
+    const { core } = await PolicyScenario.start(`{ uses: ${uses} }`)
+    await core.set({ enabled: false }, '/web', { urgent: true })
+    await core.applied('web', 2, ...NODES.slice(0, 1))
+    await core.stop()
+    const { state } = await foldedAs(FOLD_VERSION, core)
+    const commit = { type: 'group.committed', data: { group: 'web', revision: 2, kind: 'change' } }
+    t.throws(() => checkRecord(state, [commit] as never, [{}] as never, invariantHistoryOf(state)), {
+      message: `web committed the urgent 2 without ${NODES.slice(1).join()}`,
+    })
+  })
