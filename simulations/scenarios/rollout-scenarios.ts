@@ -56,7 +56,7 @@ export const ROLLOUT_SCENARIOS: readonly Scenario[] = [
       'either. The job does not wait for them, and an operator must restart the processes.',
     topology: webCluster(3, EVENTUAL),
     events: [change(2, 'alice', 1), change(6, 'bob', 2, 'hang')],
-    lastsS: 24,
+    lastsS: 50,
   },
   {
     name: 'crash-loop',
