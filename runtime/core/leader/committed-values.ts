@@ -14,6 +14,11 @@ import { samePlaintext } from '../governance/seal-entries.ts'
 import type { Preparation } from './preparation.ts'
 import { NO_ENTRIES_DIGEST, NO_ENTRIES } from '../planner/observed.ts'
 import { mapInBlob } from '../manifest/canonical-entries.ts'
+import type { ProcessTally } from '../../../actors/domain/cohort.ts'
+import { budgetOf } from '../../../actors/domain/counts.ts'
+import type { RolloutContext } from '../../../actors/rollout/context.ts'
+import { judgeProcesses, withProcessesTallied } from '../../../actors/rollout/trouble.ts'
+import { affectedBy, countedNodes } from './waves/affected-nodes.ts'
 
 /** A group, and its newest revision whose rollout has finished. */
 export interface SourceGroup {
@@ -25,7 +30,7 @@ export interface SourceGroup {
 
 /**
  * Returns the groups that have finished a rollout of a path, newest version first. Throws `KONOR_ENGINE_NOT_PROMOTABLE`
- * if there is none, or if a node rejected what one of them committed.
+ * if there is none, or if more nodes rejected what one of them committed than its policy tolerates.
  */
 export function sourceGroups(view: StateView, path: string, reader: Reader): readonly SourceGroup[] {
   if (contextAt(view, configSetAddress(path)) === undefined)
@@ -61,10 +66,25 @@ function whyNotPromotable(
   if (outcome !== 'committed') return 'has no revision that rolled out successfully'
   const record = view.get(groupAddress(group.name))
   // A degraded group leaves that state as soon as its next rollout starts.
-  const rejected = contextAt(view, rolloutAddress(group.name, revision))?.counts.rejected ?? 0
+  const rollout = contextAt(view, rolloutAddress(group.name, revision))
+  const rejected = rollout?.counts.rejected ?? 0
+  if (rollout !== undefined && rejected > 0 && areRejectionsTolerated(view, rollout)) return undefined
   const isDegraded =
     record !== undefined && (isInState(record, 'degraded') || (!isInState(record, 'steady') && rejected > 0))
   return isDegraded ? 'is degraded, because a node rejected its committed revision' : undefined
+}
+
+/** Applies both limits of a wave: the failure budget, and half of the nodes of each process. */
+function areRejectionsTolerated(view: StateView, rollout: RolloutContext): boolean {
+  const budget = rollout.policy?.options.failureBudget ?? 0
+  if (rollout.counts.rejected > budgetOf(rollout.counts, budget)) return false
+  const nodes = countedNodes(view, rollout.group)
+  const affected = affectedBy(view, rollout.group, rollout.revision, nodes)
+  const tally = nodes.reduce<ProcessTally>(
+    (sum, { node, told }) => withProcessesTallied(rollout, sum, node, told, 1),
+    { processes: [], ...(affected && { affected }) },
+  )
+  return judgeProcesses(tally, budget) !== 'fatal'
 }
 
 export function groupLabel(reader: Reader, name: string): string {

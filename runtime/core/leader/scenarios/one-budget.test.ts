@@ -1,6 +1,8 @@
 import test, { type ExecutionContext } from 'ava'
 import { desiredStateOf } from '../../../server/central/link-host/desired-state.ts'
 import { excuseNotes } from '../../../server/central/reads/excuse-notes.ts'
+import { SEES_ALL } from '../../governance/reader.ts'
+import { sourceGroups } from '../committed-values.ts'
 import { NODE } from '../core.test.kit.ts'
 import { type Host, LivingFleet } from './living-fleet.test.kit.ts'
 import { gradualWith, MINUTE_MS } from './lost-nodes.test.kit.ts'
@@ -185,3 +187,24 @@ test('the job does not name a node that returns after the commit', async t => {
   await fleet.core.liveness('alive', 'host-1')
   t.is(fleet.note, '')
 })
+
+for (const [process, nodes] of [
+  ['web', 2],
+  ['mailer', 1],
+] as const)
+  test(`a promotion tolerates one rejection, until ${process} rejects on ${nodes} more nodes`, async t => {
+    const fleet = await start(t, 8, { failureBudget: 2 })
+    const sources = () => sourceGroups(fleet.core.leader.view, '/living', SEES_ALL)
+    const late = fleet.hosts.slice(0, nodes)
+    for (const host of late) {
+      if (process !== 'web') host.start(process)
+      host.rejecting.add(process)
+      await fleet.setOnline(host, false)
+    }
+    fleet.hosts[7]?.rejecting.add('web')
+    await fleet.write()
+    t.is(await fleet.finish(LONG_MS), 'committed')
+    t.is(sources().length, 1)
+    for (const host of late) await fleet.setOnline(host, true)
+    t.throws(sources, { message: /living is degraded/ })
+  })

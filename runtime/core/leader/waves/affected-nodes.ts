@@ -3,8 +3,10 @@
 import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { bundleFor } from '../../../../actors/domain/layering.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
-import { contextAt } from '../../kernel/actor-record.ts'
+import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
+import { contextAt, contextOf, isInState } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
+import { groupNamed } from '../state-queries.ts'
 
 /** Whether a node's values differ between two revisions. False for every node if neither has overrides. */
 export function changesBundle(
@@ -25,4 +27,23 @@ export function affectedAmong(
 ): readonly string[] | undefined {
   const names = nodes.map(({ node }) => node).filter(isAffected)
   return names.length === 0 || names.length === nodes.length ? undefined : names.sort()
+}
+
+export function countedNodes(view: StateView, group: string): readonly SubscriptionContext[] {
+  return view
+    .listBelow(`sub/${group}/`)
+    .filter(record => isInState(record, 'following'))
+    .map(record => contextOf(record))
+}
+
+export function affectedBy(
+  view: StateView,
+  group: string,
+  revision: number,
+  nodes: readonly { readonly node: string }[],
+): readonly string[] | undefined {
+  const revisions: readonly GroupRevision[] = groupNamed(view, group)?.revisions ?? []
+  const before = revisions.find(one => one.revision < revision && one.outcome === 'committed')
+  const after = revisions.find(one => one.revision === revision)
+  return affectedAmong(nodes, node => changesBundle(view, node, before, after))
 }

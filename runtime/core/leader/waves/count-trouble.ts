@@ -4,20 +4,18 @@ import { nodeAddress, rolloutAddress, waitAddress } from '../../../../actors/dom
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { budgetOf } from '../../../../actors/domain/counts.ts'
 import { isWidespread } from '../../../../actors/domain/process-health.ts'
-import type { GroupRevision } from '../../../../actors/group/context.ts'
 import { hasRejected, isExcused } from '../../../../actors/rollout/judged-status.ts'
 import { takeCensus } from '../../../../actors/rollout/mitigation.ts'
 import { processesOf, troubledProcesses } from '../../../../actors/rollout/trouble.ts'
 import { isCrashLoop } from '../../../../actors/subscription/derive-condition.ts'
-import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import type { WaitContext } from '../../../../actors/wait/statechart.ts'
 import { crashKey, upstreamBudget } from '../../../../actors/wait/upstream-trouble.ts'
-import { contextAt, contextOf, isInState } from '../../kernel/actor-record.ts'
+import { contextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { keysText } from '../committed-values.ts'
 import { groupNamed } from '../state-queries.ts'
 import type { StepExecutor } from '../step-runner.ts'
-import { affectedAmong, changesBundle } from './affected-nodes.ts'
+import { affectedBy, countedNodes } from './affected-nodes.ts'
 
 /** A quorum may answer an urgent change before the few nodes of a rare process do, so the rollout must know them. */
 export const censusStep: StepExecutor = {
@@ -98,23 +96,4 @@ function excessTrouble(view: StateView, wait: WaitContext, group: string): strin
       return `${process} failed on ${troubled} of its ${own.length} nodes`
   }
   return undefined
-}
-
-function countedNodes(view: StateView, group: string): readonly SubscriptionContext[] {
-  return view
-    .listBelow(`sub/${group}/`)
-    .filter(record => isInState(record, 'following'))
-    .map(record => contextOf(record))
-}
-
-function affectedBy(
-  view: StateView,
-  group: string,
-  revision: number,
-  nodes: readonly { readonly node: string }[],
-): readonly string[] | undefined {
-  const revisions: readonly GroupRevision[] = groupNamed(view, group)?.revisions ?? []
-  const before = revisions.find(one => one.revision < revision && one.outcome === 'committed')
-  const after = revisions.find(one => one.revision === revision)
-  return affectedAmong(nodes, node => changesBundle(view, node, before, after))
 }
