@@ -185,6 +185,8 @@ export interface JobContext {
   readonly stackOutcomes?: readonly DeploymentOutcome[]
   readonly logs?: readonly LogPart[]
   readonly edits?: readonly KeyEdit[]
+  /** The blob that records the manifests which the job's versions do not show. The fold never reads it. */
+  readonly submitted?: Digest
   /** The ConfigSet versions that this job restores, because it is a rollback of those paths. */
   readonly broughtBack?: readonly RestoredVersion[]
   /** The job ignores `spec.after`, because it is a rollback or a user chose to skip the wait. */
@@ -344,6 +346,7 @@ export interface JobInput extends Pick<
   | 'specs'
   | 'stacks'
   | 'edits'
+  | 'submitted'
   | 'broughtBack'
   | 'skipsWait'
   | 'ignoresRequests'

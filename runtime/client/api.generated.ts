@@ -379,6 +379,7 @@ export interface Diff {
     readonly path: string
     readonly changes: ReadonlyArray<EntryDiff>
     readonly kept?: ReadonlyArray<string>
+    readonly skipped?: ReadonlyArray<string>
     /** with `kept`, whether every group has committed the other keys */
     readonly restCommitted?: boolean
   }>
@@ -1412,6 +1413,10 @@ export interface Request {
   readonly documents?: string
   /** whether the manifests keep edits */
   readonly keepEdits?: boolean
+  /** whether the manifests leave rejected values out */
+  readonly skipRejected?: boolean
+  /** the job whose undone or stopped values the manifests deliver again */
+  readonly redeliver?: string
   /** for a promotion, where its values ran. Editing the request removes it */
   readonly evidence?: {
     readonly from: {
@@ -1646,6 +1651,33 @@ export interface Source {
   readonly target?: boolean
   /** the Namespace that owns the resource */
   readonly namespace?: string
+}
+
+export interface Submission {
+  readonly job: string
+  readonly state: "committed" | "pending" | "stopped"
+  readonly waitsFor: ReadonlyArray<string>
+  readonly stopped: ReadonlyArray<{
+    readonly cause: "rejected" | "undone" | "aborted" | "cancelled" | "failed"
+    readonly keys: ReadonlyArray<string>
+    readonly groups: ReadonlyArray<string>
+    /** an explanation with the way to continue. The wording may change */
+    readonly text: string
+    /** absent for a change of layers, a job's own failure, and a path that the caller may not read */
+    readonly path?: string
+    /** the job that introduced the values */
+    readonly job?: string
+    /** that job's message */
+    readonly message?: string
+    /** the command that delivers the values. DIR stands for the directory of the manifests */
+    readonly command?: string
+  }>
+  /** the committed edits that replace submitted values */
+  readonly kept: ReadonlyArray<{
+    readonly path: string
+    readonly keys: ReadonlyArray<string>
+    readonly text: string
+  }>
 }
 
 export interface Sync {
@@ -3495,6 +3527,10 @@ export interface PostApplyParameters {
   readonly forcePrune?: boolean | undefined
   /** keep each edited key that its manifest has not changed since the last apply */
   readonly keepEdits?: boolean | undefined
+  /** with `keepEdits`, do not offer a rejected value again */
+  readonly skipRejected?: boolean | undefined
+  /** with `keepEdits`, also deliver the undone or stopped values of this job */
+  readonly redeliver?: string | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
@@ -3526,6 +3562,10 @@ export interface PostPlanParameters {
   readonly forcePrune?: boolean | undefined
   /** keep each edited key that its manifest has not changed since the last apply */
   readonly keepEdits?: boolean | undefined
+  /** with `keepEdits`, do not offer a rejected value again */
+  readonly skipRejected?: boolean | undefined
+  /** with `keepEdits`, also deliver the undone or stopped values of this job */
+  readonly redeliver?: string | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3540,6 +3580,10 @@ export interface PostDiffParameters {
   readonly forcePrune?: boolean | undefined
   /** keep each edited key that its manifest has not changed since the last apply */
   readonly keepEdits?: boolean | undefined
+  /** with `keepEdits`, do not offer a rejected value again */
+  readonly skipRejected?: boolean | undefined
+  /** with `keepEdits`, also deliver the undone or stopped values of this job */
+  readonly redeliver?: string | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3622,6 +3666,15 @@ export interface GetJobsIdPlanParameters {
   readonly fresh?: boolean | undefined
   /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
+  /** the ID, or at least its last 6 characters */
+  readonly id: string
+}
+
+export interface GetJobsIdSubmissionParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
   /** the ID, or at least its last 6 characters */
   readonly id: string
 }
@@ -4383,6 +4436,10 @@ export interface PostRequestsParameters {
   readonly fresh?: boolean | undefined
   /** keep each edited key that its manifest has not changed since the last apply */
   readonly keepEdits?: boolean | undefined
+  /** with `keepEdits`, do not offer a rejected value again */
+  readonly skipRejected?: boolean | undefined
+  /** with `keepEdits`, also deliver the undone or stopped values of this job */
+  readonly redeliver?: string | undefined
   readonly body: PostRequestsBody
 }
 
@@ -4417,6 +4474,10 @@ export interface PutRequestsIdParameters {
   readonly fresh?: boolean | undefined
   /** keep each edited key that its manifest has not changed since the last apply */
   readonly keepEdits?: boolean | undefined
+  /** with `keepEdits`, do not offer a rejected value again */
+  readonly skipRejected?: boolean | undefined
+  /** with `keepEdits`, also deliver the undone or stopped values of this job */
+  readonly redeliver?: string | undefined
   readonly id: string
   readonly body: PutRequestsIdBody
 }
@@ -4483,6 +4544,10 @@ export interface PostRequestsPreviewParameters {
   readonly fresh?: boolean | undefined
   /** keep each edited key that its manifest has not changed since the last apply */
   readonly keepEdits?: boolean | undefined
+  /** with `keepEdits`, do not offer a rejected value again */
+  readonly skipRejected?: boolean | undefined
+  /** with `keepEdits`, also deliver the undone or stopped values of this job */
+  readonly redeliver?: string | undefined
   readonly body: PostRequestsPreviewBody
 }
 
@@ -5404,13 +5469,15 @@ export interface Operations {
   getJobsId(parameters: GetJobsIdParameters, options?: CallOptions): Promise<Job>
   /** `GET /api/v1/jobs/{id}/plan`: Get the plan of a job */
   getJobsIdPlan(parameters: GetJobsIdPlanParameters, options?: CallOptions): Promise<Plan>
+  /** `GET /api/v1/jobs/{id}/submission`: Check whether every group has committed the values that a job submitted, including repeated ones */
+  getJobsIdSubmission(parameters: GetJobsIdSubmissionParameters, options?: CallOptions): Promise<Submission>
   /** `POST /api/v1/jobs/{id}/undo`: Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys */
   postJobsIdUndo(parameters: PostJobsIdUndoParameters & { readonly dryRun?: false | undefined }, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/jobs/{id}/undo`: Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys */
   postJobsIdUndo(parameters: PostJobsIdUndoParameters, options?: WriteOptions): Promise<Job | Preview>
   /** `POST /api/v1/jobs/{id}/cancel`: Cancel a queued job. The mode abort-and-observe also aborts a running job and rolls back its uncommitted changes */
   postJobsIdCancel(parameters: PostJobsIdCancelParameters, options?: WriteOptions): Promise<Job>
-  /** `POST /api/v1/jobs/{id}/retry`: Retry a paused or failed job */
+  /** `POST /api/v1/jobs/{id}/retry`: Deliver the stopped values of a job again, with their order and soak */
   postJobsIdRetry(parameters: PostJobsIdRetryParameters, options?: WriteOptions): Promise<Job>
   /** `GET /api/v1/config`: List ConfigSets */
   getConfig(parameters?: GetConfigParameters, options?: CallOptions): Promise<ConfigSetPage>
@@ -5815,6 +5882,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   getJobs: {"method":"GET","path":"/api/v1/jobs","takesIndex":true},
   getJobsId: {"method":"GET","path":"/api/v1/jobs/{id}","takesIndex":true},
   getJobsIdPlan: {"method":"GET","path":"/api/v1/jobs/{id}/plan","takesIndex":true},
+  getJobsIdSubmission: {"method":"GET","path":"/api/v1/jobs/{id}/submission","takesIndex":true},
   postJobsIdUndo: {"method":"POST","path":"/api/v1/jobs/{id}/undo"},
   postJobsIdCancel: {"method":"POST","path":"/api/v1/jobs/{id}/cancel"},
   postJobsIdRetry: {"method":"POST","path":"/api/v1/jobs/{id}/retry"},

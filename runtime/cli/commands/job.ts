@@ -113,7 +113,10 @@ function declareCancel(job: CliCommand): void {
 function declareRetry(job: CliCommand): void {
   job
     .command('retry')
-    .summary('retry a paused or failed job')
+    .summary('deliver the stopped values of a job again')
+    .description(
+      'Deliver the stopped values of a job again, if they are still declared. Each group keeps its order, soak and policy. The stopped values of other jobs stay out.',
+    )
     .argument('<id>', ID_HELP)
     .option('--wait', 'wait for the job to finish')
     .example('konor job retry 01J… --wait', 'Retry a job and wait for it')
@@ -121,8 +124,9 @@ function declareRetry(job: CliCommand): void {
     .run(async (session, id: string, options: { readonly wait?: boolean }) => {
       const client = session.client()
       const route = jobRoute(id)
-      const [one] = options.wait === true ? (await client.get<JobView>(route)).groups : []
-      const awaitNodes = one === undefined ? undefined : await watchRetry(session, client, one.group)
+      const [one, other] = options.wait === true ? (await client.get<JobView>(route)).groups : []
+      const awaitNodes =
+        one === undefined || other !== undefined ? undefined : await watchRetry(session, client, one.group)
       const view = await client.post<JobView>(`${route}/retry`)
       const ended = await finishWrite(session, client, view, options)
       await awaitNodes?.(ended)

@@ -15,16 +15,14 @@ import { renderEvidence } from '../output/evidence-text.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { type QueueFlags, urgentOption, urgentQuery } from '../queue-options.ts'
 import { repeated, usageError } from '../arguments.ts'
-import { keepEditsOption, manifestQuery } from '../manifest-options.ts'
+import { addMergeOptions, type ManifestFlags, manifestQuery } from '../manifest-options.ts'
 
-interface CreateOptions {
-  readonly file?: readonly string[]
+interface CreateOptions extends ManifestFlags {
   readonly title?: string
   readonly remove?: readonly string[]
   readonly string?: boolean
   readonly seal?: boolean
   readonly from?: string
-  readonly keepEdits?: boolean
   readonly submit?: boolean
 }
 
@@ -44,7 +42,7 @@ export function declareRequest(program: CliCommand): void {
 }
 
 function declareCreate(request: CliCommand): void {
-  request
+  const create = request
     .command('create')
     .summary('create a change request from keys or manifests')
     .argument('[path]', 'ConfigSet path')
@@ -58,7 +56,6 @@ function declareCreate(request: CliCommand): void {
     .option('--string', 'treat every value as a literal string')
     .option('--seal', 'seal these values, including in the draft')
     .option('--from <version>', 'base the change on this version when groups run different versions')
-    .addOption(keepEditsOption())
     .option('--title <text>', 'title of the request')
     .option('--submit', 'submit the request for review immediately')
     .example(
@@ -79,6 +76,7 @@ function declareCreate(request: CliCommand): void {
       printNextStep(session, made)
       if (made.problems.length > 0) throw notPublishable(made)
     })
+  addMergeOptions(create)
 }
 
 /** An invalid draft is still saved, but a script must not treat it as publishable. */

@@ -62,6 +62,7 @@ export const diffSchema = object(
         { path: text(), changes: entriesDiff },
         {
           kept: array(text('with `keepEdits`, a key whose edit or rollback stays')),
+          skipped: array(text('with `skipRejected`, a key whose rejected value is not offered again')),
           restCommitted: {
             ...boolean,
             description: 'with `kept`, whether every group has committed the other keys',

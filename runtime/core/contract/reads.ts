@@ -34,6 +34,7 @@ import type {
   HistoryView,
   JobDiff,
   JobView,
+  SubmissionView,
   KeyView,
   NodeView,
   Page,
@@ -176,6 +177,8 @@ export interface AccessReads {
 export interface JournalReads {
   /** Resolves with the job when it finishes, or with its current state after `timeoutMs`. */
   waitForJob(id: string, timeoutMs: number): Promise<JobView>
+  /** Compares everything that a job submitted with the groups' committed values. */
+  jobSubmission(id: string, reader: ValueReader): Promise<SubmissionView>
   audit(page: HistoryRequest, filter: AuditFilter): Promise<Page<AuditView>>
   /**
    * Returns an actor now or after record `atSeq`. A historical read is a replay, with limits on concurrency

@@ -63,6 +63,8 @@ export const requestSchema = object(
     ),
     documents: text('the manifests. List responses omit manifests over 1 MiB'),
     keepEdits: { ...boolean, description: 'whether the manifests keep edits' },
+    skipRejected: { ...boolean, description: 'whether the manifests leave rejected values out' },
+    redeliver: text('the job whose undone or stopped values the manifests deliver again'),
     evidence: {
       ...evidenceSchema,
       description: 'for a promotion, where its values ran. Editing the request removes it',

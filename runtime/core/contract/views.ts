@@ -7,6 +7,7 @@ export type * from './group-views.ts'
 export type * from './job-views.ts'
 export type * from './node-views.ts'
 export type * from './policy-views.ts'
+export type * from './submission-views.ts'
 export type * from './token-views.ts'
 export type * from './value-views.ts'
 

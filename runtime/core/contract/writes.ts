@@ -26,7 +26,7 @@ export interface DeclarationWrites {
   preview(
     sources: readonly ManifestSource[],
     caller: Caller,
-    options?: Pick<ApplyOptions, 'prune' | 'keepEdits'>,
+    options?: Pick<ApplyOptions, 'prune'> & MergeOptions,
   ): Promise<DryRunView>
   changeEntries(change: EntryChange, caller: Caller): Promise<JobView>
   /** Returns what `changeEntries` would change now, or throws the same errors. Writes nothing. */
@@ -264,7 +264,7 @@ export interface OrderOptions extends OperationFlags {
   readonly state?: Uint8Array
 }
 
-export interface ApplyOptions {
+export interface ApplyOptions extends MergeOptions {
   /** For manifests that hold one Deployment. */
   readonly order?: OrderOptions
   /** Throws `KONOR_ENGINE_PLAN_MOVED` unless the compiled plan has this digest. */
@@ -278,8 +278,16 @@ export interface ApplyOptions {
   /** Passes order, soak, windows and waves. Needs a message, and the right to control each group. */
   readonly urgent?: boolean
   readonly prune?: PruneOptions
+}
+
+/** How manifests merge with what happened since they were last submitted. The other options need `keepEdits`. */
+export interface MergeOptions {
   /** Keeps each edited key that a manifest has not changed since it was last submitted. */
   readonly keepEdits?: boolean
+  /** Does not offer a rejected value again, unless the manifests correct its job. */
+  readonly skipRejected?: boolean
+  /** The ID, or the end of the ID, of a job whose undone or stopped values the manifests deliver again. */
+  readonly redeliver?: string
 }
 
 /** Deletes the ConfigSets at or below `prefix` that the manifests do not declare. */
@@ -314,11 +322,9 @@ export interface EntryChange {
 }
 
 /** The content of a change request: entry changes and manifests. */
-export interface RequestContent {
+export interface RequestContent extends MergeOptions {
   readonly changes: readonly Pick<EntryChange, 'path' | 'set' | 'remove' | 'from' | 'seal' | 'unseal'>[]
   readonly sources: readonly ManifestSource[]
-  /** As in `ApplyOptions`. */
-  readonly keepEdits?: boolean
   /** Set by a promotion, for its only change. No route accepts it, so an edit removes it. */
   readonly evidence?: EvidenceView
 }

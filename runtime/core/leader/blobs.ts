@@ -1,6 +1,7 @@
 import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { corruptJournal } from '../../journal/journal-errors.ts'
+import { BlobsNeeded } from './leader.ts'
 
 /** Size of the in-memory cache of heads and bundles that the next change is likely to need. */
 export const BLOB_CACHE_BYTES_MAX = 64 * 1024 * 1024
@@ -97,4 +98,25 @@ function readLimitError(): KonorError {
   return new KonorError('KONOR_JOURNAL_TOO_LARGE', message, {
     details: { bound: 'NEEDED_BYTES_MAX', max: NEEDED_BYTES_MAX },
   })
+}
+
+/** Runs `compute` again until it has every blob that it reads. */
+export async function computeWithBlobs<Result>(
+  source: { readonly getBlob: ReadBlob },
+  compute: (blob: (digest: Digest) => Uint8Array) => Result,
+): Promise<Result> {
+  const held = new NeededBlobs(digest => source.getBlob(digest))
+  const blob = (digest: Digest): Uint8Array => {
+    const bytes = held.get(digest)
+    if (bytes === undefined) throw new BlobsNeeded([digest])
+    return bytes
+  }
+  for (;;) {
+    try {
+      return compute(blob)
+    } catch (thrown) {
+      if (!(thrown instanceof BlobsNeeded)) throw thrown
+      await held.load(thrown.digests)
+    }
+  }
 }

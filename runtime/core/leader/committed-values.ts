@@ -50,7 +50,7 @@ export function sourceGroups(view: StateView, path: string, reader: Reader): rea
 }
 
 /** A policy can still roll a revision back between its commit and the end of its rollout. */
-function finishedRevision(view: StateView, group: GroupContext): GroupRevision | null {
+export function finishedRevision(view: StateView, group: GroupContext): GroupRevision | null {
   const record = view.get(groupAddress(group.name))
   const isUnfinished = record !== undefined && isInState(record, 'rolling') && group.candidate === null
   return isUnfinished ? group.previous : group.committed

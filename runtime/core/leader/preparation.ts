@@ -48,6 +48,9 @@ export interface Preparation {
   readonly evaluate: Evaluate
 }
 
+/** The part of a `Preparation` that reads and compares stored values. */
+export type ValueReading = Pick<Preparation, 'view' | 'blob' | 'seals'>
+
 /**
  * The state-independent part of a job. The input is rebuilt from it at each fold attempt until its record is durable.
  */
@@ -63,6 +66,8 @@ export interface JobRequest {
   readonly undoes?: string
   /** Set if the job removes patches. */
   readonly undoFields?: Pick<JobInput, 'undoneVersions' | 'groupValues' | 'broughtBack'>
+  /** Set by the retry of a job: the groups that lack its values, and those that lack its layers. */
+  readonly retries?: { readonly groups: readonly string[]; readonly layers: readonly string[] }
   /** The origin of the ConfigSet version that a promotion declares. */
   readonly promotedFrom?: Origin
 }

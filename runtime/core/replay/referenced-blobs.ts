@@ -84,11 +84,20 @@ export class ReferenceFinder {
       return this.#ofRevisions([committed, previous, candidate, lastRun, restoreTo, ...revisions])
     }
     if (isKind(actor, 'job')) {
-      const { plan, specs, scope, logs = [], groupValues = [], ownVersions = [] } = contextOf(actor)
+      const {
+        plan,
+        specs,
+        submitted,
+        scope,
+        logs = [],
+        groupValues = [],
+        ownVersions = [],
+      } = contextOf(actor)
       const entries = [...groupValues, ...ownVersions].map(one => one.digest)
       return [
         ...this.#unvisited([plan]).flatMap(one => [one.blob, ...this.#ofRevisions(one.groups)]),
         specs?.before,
+        submitted,
         ...logs.map(one => one.digest),
         ...[...entries, ...(scope?.paths ?? []).map(one => one.whole)].filter(isStoredPin),
       ]

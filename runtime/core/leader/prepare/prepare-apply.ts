@@ -64,6 +64,7 @@ import {
   submittedEntries,
   withKeptEdits,
 } from './manifests/merge-edits.ts'
+import { recordSubmission } from './manifests/submitted-values.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -177,7 +178,9 @@ function validatedApply(
   )
   const adopted = adoptedGroups(view, declared, edits.length > 0)
   // Reapplying a manifest must not reintroduce a rejected version, but setting a key again is an explicit retry.
-  const retry = [...new Set(pathRequests.flatMap(one => groupsToRetry(preparation, one)))]
+  const retry = request.retries?.groups ?? [
+    ...new Set(pathRequests.flatMap(one => groupsToRetry(preparation, one))),
+  ]
   const plain = documentChanges(view, declared)
   const planned = plannedDocuments(view, plain, declared)
   const kind = orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply'
@@ -213,7 +216,7 @@ function mergesOf(
     refuseEditedPrune(preparation, removed)
   }
   const all = [...manifests, ...prunedManifests(preparation.view, request, given, removed)]
-  return mergeManifests(preparation, request.caller.principal, all, keepEdits)
+  return mergeManifests(preparation, request.caller.principal, all, request.options)
 }
 
 function recordsOf(preparation: Preparation, { request, declared, merges }: Apply): readonly PathEntries[] {
@@ -231,15 +234,18 @@ function recordsOf(preparation: Preparation, { request, declared, merges }: Appl
 
 /** The correction of a rejected job must also deliver that job's unchanged manifests. The first plan finds them. */
 function* planWholeJobs(preparation: Preparation, apply: Apply): Sliced<ApplyPlan> {
-  const plan = yield* planApply(preparation, apply, [])
+  const { urgent, skipRejected } = apply.request.options
+  const resumed = [...apply.merges].flatMap(([path, one]) => (one.resumed.length > 0 && !urgent ? path : []))
+  const plan = yield* planApply(preparation, apply, resumed)
+  if (skipRejected === true) return plan
   const { intent, job, compiled } = plan
   const rest = restOfCorrectedJobs(preparation, { ...intent, immediate: job.immediate }, compiled.refusals)
-  return rest.length === 0 ? plan : yield* planApply(preparation, apply, rest)
+  return rest.length === 0 ? plan : yield* planApply(preparation, apply, [...resumed, ...rest])
 }
 
 function* planApply(preparation: Preparation, apply: Apply, repeated: readonly string[]): Sliced<ApplyPlan> {
-  const { request, pathRequests, declared, adopted, retry, removed, planned, ownEntries } = apply
-  const intent = intentOf(preparation, request, declared, { pathRequests, removed, ownEntries })
+  const { request, pathRequests, declared, adopted, retry, removed, planned, ownEntries, merges } = apply
+  const intent = intentOf(preparation, request, declared, { pathRequests, removed, ownEntries, merges })
   const redeclared = [...pathsToRedeclare(preparation.view, intent, request), ...repeated]
   const versions = newVersions(preparation, declared, redeclared)
   const documents = retry.length > 0 ? declared : declared.filter(one => !versions.unchanged.has(one))
@@ -250,7 +256,7 @@ function* planApply(preparation: Preparation, apply: Apply, repeated: readonly s
     ),
     touched: [],
     removed,
-    relayered: [],
+    relayered: request.retries?.layers ?? [],
     planned,
     adopted,
     redeclared,
@@ -310,6 +316,8 @@ function declarationOf(
   const { request, kind, pathRequests, declared, orders, retry, pruned, removed, plain, planned } = apply
   const earlier = recordEarlierSpecs(preparation.view, declared)
   const records = recordChanges(preparation.view, recordsOf(preparation, apply))
+  const sets = [...withOrigin(request, versions.changes), ...pruned]
+  const submission = recordSubmission(preparation, apply.merges, new Set(sets.map(({ path }) => path)))
   const input = declareInput(request, {
     ...body,
     job: jobOf(request, kind, compiled, {
@@ -319,16 +327,17 @@ function declarationOf(
       ...(planned.length > 0 && { documents: planned }),
       ...namedIn(pathRequests),
       ...earlier.field,
+      ...submission.field,
       ...job,
     }),
-    sets: [...withOrigin(request, versions.changes), ...pruned],
+    sets,
     ...records.field,
     groups: declaredGroups(documents),
     policies: declaredPolicies(preparation, documents),
     ...(references.length > 0 && { references }),
     ...(plain.length > 0 && { documents: plain }),
     ...(orders.length > 0 && { orders: orders.map(({ path, order }) => ({ path, order })) }),
-    retry: versions.changedPaths.size === 0 ? retry : [],
+    retry: versions.changedPaths.size === 0 || request.retries ? retry : [],
     ...(request.options.supersede === true && { supersede: true }),
   })
   const states = orders.flatMap(({ blob }) => blob ?? [])
@@ -339,7 +348,7 @@ function declarationOf(
     .map(one => canonicalForm(one))
   // Without kept edits, a record has the entries of its version.
   const stored = new Set(blobs.map(({ digest }) => digest))
-  for (const blob of [...records.blobs, ...own]) {
+  for (const blob of [...records.blobs, ...submission.blobs, ...own]) {
     if (!stored.has(blob.digest)) blobs.push(blob)
     stored.add(blob.digest)
   }

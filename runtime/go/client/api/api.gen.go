@@ -2494,6 +2494,54 @@ func (e SourceStatusState) Valid() bool {
 	}
 }
 
+// Defines values for SubmissionState.
+const (
+	SubmissionStateCommitted SubmissionState = "committed"
+	SubmissionStatePending   SubmissionState = "pending"
+	SubmissionStateStopped   SubmissionState = "stopped"
+)
+
+// Valid indicates whether the value is a known member of the SubmissionState enum.
+func (e SubmissionState) Valid() bool {
+	switch e {
+	case SubmissionStateCommitted:
+		return true
+	case SubmissionStatePending:
+		return true
+	case SubmissionStateStopped:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for SubmissionStoppedCause.
+const (
+	SubmissionStoppedCauseAborted   SubmissionStoppedCause = "aborted"
+	SubmissionStoppedCauseCancelled SubmissionStoppedCause = "cancelled"
+	SubmissionStoppedCauseFailed    SubmissionStoppedCause = "failed"
+	SubmissionStoppedCauseRejected  SubmissionStoppedCause = "rejected"
+	SubmissionStoppedCauseUndone    SubmissionStoppedCause = "undone"
+)
+
+// Valid indicates whether the value is a known member of the SubmissionStoppedCause enum.
+func (e SubmissionStoppedCause) Valid() bool {
+	switch e {
+	case SubmissionStoppedCauseAborted:
+		return true
+	case SubmissionStoppedCauseCancelled:
+		return true
+	case SubmissionStoppedCauseFailed:
+		return true
+	case SubmissionStoppedCauseRejected:
+		return true
+	case SubmissionStoppedCauseUndone:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for SyncChangesChange.
 const (
 	SyncChangesChangeAdded   SyncChangesChange = "added"
@@ -3585,7 +3633,8 @@ type Diff struct {
 		Path    string      `json:"path"`
 
 		// RestCommitted with `kept`, whether every group has committed the other keys
-		RestCommitted *bool `json:"restCommitted,omitempty"`
+		RestCommitted *bool    `json:"restCommitted,omitempty"`
+		Skipped       []string `json:"skipped,omitempty"`
 	} `json:"sets"`
 	Warnings []string `json:"warnings,omitempty"`
 
@@ -6936,9 +6985,15 @@ type Request struct {
 		Message string  `json:"message"`
 		Pointer *string `json:"pointer,omitempty"`
 	} `json:"problems"`
-	Reason *string      `json:"reason,omitempty"`
-	State  RequestState `json:"state"`
-	Title  string       `json:"title"`
+	Reason *string `json:"reason,omitempty"`
+
+	// Redeliver the job whose undone or stopped values the manifests deliver again
+	Redeliver *string `json:"redeliver,omitempty"`
+
+	// SkipRejected whether the manifests leave rejected values out
+	SkipRejected *bool        `json:"skipRejected,omitempty"`
+	State        RequestState `json:"state"`
+	Title        string       `json:"title"`
 
 	// Unless the actions that the caller may not perform, each with the reason
 	Unless   map[string]string `json:"unless,omitempty"`
@@ -7251,6 +7306,46 @@ type SourcePage struct {
 	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
+
+// Submission defines model for Submission.
+type Submission struct {
+	Job string `json:"job"`
+
+	// Kept the committed edits that replace submitted values
+	Kept []struct {
+		Keys []string `json:"keys"`
+		Path string   `json:"path"`
+		Text string   `json:"text"`
+	} `json:"kept"`
+	State   SubmissionState `json:"state"`
+	Stopped []struct {
+		Cause SubmissionStoppedCause `json:"cause"`
+
+		// Command the command that delivers the values. DIR stands for the directory of the manifests
+		Command *string  `json:"command,omitempty"`
+		Groups  []string `json:"groups"`
+
+		// Job the job that introduced the values
+		Job  *string  `json:"job,omitempty"`
+		Keys []string `json:"keys"`
+
+		// Message that job's message
+		Message *string `json:"message,omitempty"`
+
+		// Path absent for a change of layers, a job's own failure, and a path that the caller may not read
+		Path *string `json:"path,omitempty"`
+
+		// Text an explanation with the way to continue. The wording may change
+		Text string `json:"text"`
+	} `json:"stopped"`
+	WaitsFor []string `json:"waitsFor"`
+}
+
+// SubmissionState defines model for Submission.State.
+type SubmissionState string
+
+// SubmissionStoppedCause defines model for Submission.Stopped.Cause.
+type SubmissionStoppedCause string
 
 // Sync defines model for Sync.
 type Sync struct {
@@ -7768,6 +7863,12 @@ type PostApplyParams struct {
 
 	// KeepEdits keep each edited key that its manifest has not changed since the last apply
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
+
+	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
+
+	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
+	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
@@ -8700,6 +8801,12 @@ type PostDiffParams struct {
 	// KeepEdits keep each edited key that its manifest has not changed since the last apply
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
+	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
+
+	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
+	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
+
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
@@ -9412,6 +9519,15 @@ type PostJobsIDRetryParams struct {
 	KonorMessageBody *string `json:"Konor-Message-Body,omitempty"`
 }
 
+// GetJobsIDSubmissionParams defines parameters for GetJobsIDSubmission.
+type GetJobsIDSubmissionParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+}
+
 // PostJobsIDUndoParams defines parameters for PostJobsIDUndo.
 type PostJobsIDUndoParams struct {
 	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
@@ -9846,6 +9962,12 @@ type PostPlanParams struct {
 	// KeepEdits keep each edited key that its manifest has not changed since the last apply
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
+	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
+
+	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
+	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
+
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
@@ -10125,6 +10247,12 @@ type PostRequestsParams struct {
 	// KeepEdits keep each edited key that its manifest has not changed since the last apply
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
 
+	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
+
+	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
+	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
+
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
@@ -10145,6 +10273,12 @@ type PostRequestsPreviewParams struct {
 
 	// KeepEdits keep each edited key that its manifest has not changed since the last apply
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
+
+	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
+
+	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
+	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -10178,6 +10312,12 @@ type PutRequestsIDParams struct {
 
 	// KeepEdits keep each edited key that its manifest has not changed since the last apply
 	KeepEdits *bool `form:"keepEdits,omitempty" json:"keepEdits,omitempty"`
+
+	// SkipRejected with `keepEdits`, do not offer a rejected value again
+	SkipRejected *bool `form:"skipRejected,omitempty" json:"skipRejected,omitempty"`
+
+	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
+	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -13066,10 +13206,15 @@ type ClientInterface interface {
 	// Corresponds with GET /api/v1/jobs/{id}/plan (the `GetJobsIDPlan` operationId).
 	GetJobsIDPlan(ctx context.Context, id string, params *GetJobsIDPlanParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostJobsIDRetry Retry a paused or failed job
+	// PostJobsIDRetry Deliver the stopped values of a job again, with their order and soak
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/retry (the `PostJobsIDRetry` operationId).
 	PostJobsIDRetry(ctx context.Context, id string, params *PostJobsIDRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetJobsIDSubmission Check whether every group has committed the values that a job submitted, including repeated ones
+	//
+	// Corresponds with GET /api/v1/jobs/{id}/submission (the `GetJobsIDSubmission` operationId).
+	GetJobsIDSubmission(ctx context.Context, id string, params *GetJobsIDSubmissionParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PostJobsIDUndo Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys
 	//
@@ -15761,11 +15906,26 @@ func (c *Client) GetJobsIDPlan(ctx context.Context, id string, params *GetJobsID
 	return c.Client.Do(req)
 }
 
-// PostJobsIDRetry Retry a paused or failed job
+// PostJobsIDRetry Deliver the stopped values of a job again, with their order and soak
 //
 // Corresponds with POST /api/v1/jobs/{id}/retry (the `PostJobsIDRetry` operationId).
 func (c *Client) PostJobsIDRetry(ctx context.Context, id string, params *PostJobsIDRetryParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPostJobsIDRetryRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetJobsIDSubmission Check whether every group has committed the values that a job submitted, including repeated ones
+//
+// Corresponds with GET /api/v1/jobs/{id}/submission (the `GetJobsIDSubmission` operationId).
+func (c *Client) GetJobsIDSubmission(ctx context.Context, id string, params *GetJobsIDSubmissionParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetJobsIDSubmissionRequest(c.Server, id, params)
 	if err != nil {
 		return nil, err
 	}
@@ -18988,6 +19148,30 @@ func NewPostApplyRequestWithBody(server string, params *PostApplyParams, content
 		if params.KeepEdits != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepEdits", *params.KeepEdits, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.SkipRejected != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "skipRejected", *params.SkipRejected, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redeliver != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redeliver", *params.Redeliver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -24544,6 +24728,30 @@ func NewPostDiffRequestWithBody(server string, params *PostDiffParams, contentTy
 
 		}
 
+		if params.SkipRejected != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "skipRejected", *params.SkipRejected, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redeliver != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redeliver", *params.Redeliver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -28973,6 +29181,79 @@ func NewPostJobsIDRetryRequest(server string, id string, params *PostJobsIDRetry
 	return req, nil
 }
 
+// NewGetJobsIDSubmissionRequest constructs an http.Request for the GetJobsIDSubmission method
+func NewGetJobsIDSubmissionRequest(server string, id string, params *GetJobsIDSubmissionParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/jobs/" + pathParam0 + "/submission"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewPostJobsIDUndoRequest constructs an http.Request for the PostJobsIDUndo method
 func NewPostJobsIDUndoRequest(server string, id string, params *PostJobsIDUndoParams) (*http.Request, error) {
 	var err error
@@ -31580,6 +31861,30 @@ func NewPostPlanRequestWithBody(server string, params *PostPlanParams, contentTy
 
 		}
 
+		if params.SkipRejected != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "skipRejected", *params.SkipRejected, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redeliver != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redeliver", *params.Redeliver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -33323,6 +33628,30 @@ func NewPostRequestsRequestWithBody(server string, params *PostRequestsParams, c
 
 		}
 
+		if params.SkipRejected != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "skipRejected", *params.SkipRejected, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redeliver != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redeliver", *params.Redeliver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -33442,6 +33771,30 @@ func NewPostRequestsPreviewRequestWithBody(server string, params *PostRequestsPr
 		if params.KeepEdits != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepEdits", *params.KeepEdits, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.SkipRejected != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "skipRejected", *params.SkipRejected, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redeliver != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redeliver", *params.Redeliver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -33662,6 +34015,30 @@ func NewPutRequestsIDRequestWithBody(server string, id string, params *PutReques
 		if params.KeepEdits != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "keepEdits", *params.KeepEdits, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.SkipRejected != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "skipRejected", *params.SkipRejected, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Redeliver != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redeliver", *params.Redeliver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -39329,12 +39706,19 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /api/v1/jobs/{id}/plan (the `GetJobsIDPlan` operationId).
 	GetJobsIDPlanWithResponse(ctx context.Context, id string, params *GetJobsIDPlanParams, reqEditors ...RequestEditorFn) (*GetJobsIDPlanResponse, error)
 
-	// PostJobsIDRetryWithResponse Retry a paused or failed job
+	// PostJobsIDRetryWithResponse Deliver the stopped values of a job again, with their order and soak
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/jobs/{id}/retry (the `PostJobsIDRetry` operationId).
 	PostJobsIDRetryWithResponse(ctx context.Context, id string, params *PostJobsIDRetryParams, reqEditors ...RequestEditorFn) (*PostJobsIDRetryResponse, error)
+
+	// GetJobsIDSubmissionWithResponse Check whether every group has committed the values that a job submitted, including repeated ones
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /api/v1/jobs/{id}/submission (the `GetJobsIDSubmission` operationId).
+	GetJobsIDSubmissionWithResponse(ctx context.Context, id string, params *GetJobsIDSubmissionParams, reqEditors ...RequestEditorFn) (*GetJobsIDSubmissionResponse, error)
 
 	// PostJobsIDUndoWithResponse Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys
 	//
@@ -44724,6 +45108,46 @@ func (r PostJobsIDRetryResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r PostJobsIDRetryResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// GetJobsIDSubmissionResponse200Headers the declared response headers of an HTTP 200 response for GetJobsIDSubmission
+type GetJobsIDSubmissionResponse200Headers struct {
+	KonorIndex *string
+}
+
+// GetJobsIDSubmissionResponseDefaultHeaders the declared response headers of an HTTP default response for GetJobsIDSubmission
+type GetJobsIDSubmissionResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type GetJobsIDSubmissionResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Submission
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetJobsIDSubmissionResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *GetJobsIDSubmissionResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r GetJobsIDSubmissionResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetJobsIDSubmissionResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -50241,7 +50665,7 @@ func (c *ClientWithResponses) GetJobsIDPlanWithResponse(ctx context.Context, id 
 	return ParseGetJobsIDPlanResponse(rsp)
 }
 
-// PostJobsIDRetryWithResponse Retry a paused or failed job
+// PostJobsIDRetryWithResponse Deliver the stopped values of a job again, with their order and soak
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -50252,6 +50676,19 @@ func (c *ClientWithResponses) PostJobsIDRetryWithResponse(ctx context.Context, i
 		return nil, err
 	}
 	return ParsePostJobsIDRetryResponse(rsp)
+}
+
+// GetJobsIDSubmissionWithResponse Check whether every group has committed the values that a job submitted, including repeated ones
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /api/v1/jobs/{id}/submission (the `GetJobsIDSubmission` operationId).
+func (c *ClientWithResponses) GetJobsIDSubmissionWithResponse(ctx context.Context, id string, params *GetJobsIDSubmissionParams, reqEditors ...RequestEditorFn) (*GetJobsIDSubmissionResponse, error) {
+	rsp, err := c.GetJobsIDSubmission(ctx, id, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetJobsIDSubmissionResponse(rsp)
 }
 
 // PostJobsIDUndoWithResponse Undo the values of a job at once, in its ConfigSets and on every node. Fails with 409 if a later job changed one of its keys
@@ -60036,6 +60473,69 @@ func ParsePostJobsIDRetryResponse(rsp *http.Response) (*PostJobsIDRetryResponse,
 		response.Headers422 = &headers
 	case true:
 		var headers PostJobsIDRetryResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetJobsIDSubmissionResponse parses an HTTP response from a GetJobsIDSubmissionWithResponse call
+func ParseGetJobsIDSubmissionResponse(rsp *http.Response) (*GetJobsIDSubmissionResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetJobsIDSubmissionResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Submission
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetJobsIDSubmissionResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers GetJobsIDSubmissionResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

@@ -87,6 +87,19 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       return reads.jobPlan(reads.job(request.params.id).id)
     },
   })
+
+  addRoute(app, 'GET', '/api/v1/jobs/:id/submission', {
+    access: 'filtered',
+    tag,
+    summary:
+      'Check whether every group has committed the values that a job submitted, including repeated ones',
+    params,
+    answers: { 200: ref('Submission') },
+    async handler(request, reply) {
+      const reads = await readsAt(context, request, reply)
+      return context.control.jobSubmission(reads.job(request.params.id).id, readerOf(context, request))
+    },
+  })
   undoRoute(app, context)
   controlRoutes(app, context)
 }
@@ -131,7 +144,7 @@ function controlRoutes(app: FastifyInstance, context: ApiContext): void {
   addRoute(app, 'POST', '/api/v1/jobs/:id/retry', {
     access: 'filtered-command',
     tag,
-    summary: 'Retry a paused or failed job',
+    summary: 'Deliver the stopped values of a job again, with their order and soak',
     params,
     answers: jobResponses,
     handler: async (request, reply) =>

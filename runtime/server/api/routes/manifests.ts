@@ -23,7 +23,7 @@ import {
   urgentQuery,
   addRoute,
 } from '../schemas/route-schema.ts'
-import type { ApplyOptions } from '../../../core/contract/writes.ts'
+import type { MergeOptions, ApplyOptions } from '../../../core/contract/writes.ts'
 import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { ifSpec } from '../../../core/contract/document-views.ts'
 import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
@@ -31,10 +31,9 @@ import { fileModeSchema } from '../../../core/manifest/schema-parts.ts'
 import { isPath } from '../../../../actors/domain/names.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 
-interface ManifestQuery {
+interface ManifestQuery extends MergeOptions {
   readonly prune?: string
   readonly forcePrune?: boolean
-  readonly keepEdits?: boolean
 }
 
 /** The shape that the body parsers produce from manifests in any accepted media type. */
@@ -67,10 +66,13 @@ function manifestOptions({
   prune: prefix,
   forcePrune = false,
   keepEdits = false,
-}: ManifestQuery): Pick<ApplyOptions, 'prune' | 'keepEdits'> {
-  if (prefix === undefined) return { keepEdits }
+  skipRejected,
+  redeliver,
+}: ManifestQuery): Pick<ApplyOptions, 'prune'> & MergeOptions {
+  const merge = { keepEdits, ...(skipRejected && { skipRejected }), ...(redeliver && { redeliver }) }
+  if (prefix === undefined) return merge
   if (prefix === '/' || isPath(prefix.replace(/\/$/, '')))
-    return { keepEdits, prune: { prefix, isForced: forcePrune } }
+    return { ...merge, prune: { prefix, isForced: forcePrune } }
   throw new KonorError('KONOR_API_INVALID_REQUEST', 'prune: expected a path prefix, such as /teams/shop')
 }
 

@@ -25,6 +25,7 @@ import {
   entryDiffSchema,
   planSchema,
 } from '../../../core/contract/diff-views.ts'
+import { submissionSchema } from '../../../core/contract/submission-views.ts'
 import { jobDiffSchema, jobSchema, publishedRequestSchema } from '../../../core/contract/job-views.ts'
 import { nodeSchema } from '../../../core/contract/node-views.ts'
 import { problemSchema } from '../../../core/contract/problem-views.ts'
@@ -50,6 +51,7 @@ const common: Readonly<Record<string, Schema>> = {
   Health: healthSchema,
   Job: jobSchema,
   JobDiff: jobDiffSchema,
+  Submission: submissionSchema,
   Node: nodeSchema,
   Plan: planSchema,
   PathUsage: usageSchema,

@@ -190,4 +190,9 @@ export const keepEditsQuery = {
     ...boolean,
     description: 'keep each edited key that its manifest has not changed since the last apply',
   },
+  skipRejected: { ...boolean, description: 'with `keepEdits`, do not offer a rejected value again' },
+  redeliver: {
+    ...text('with `keepEdits`, also deliver the undone or stopped values of this job'),
+    pattern: '^[0-9a-z]{6,26}$',
+  },
 }

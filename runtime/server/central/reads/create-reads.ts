@@ -26,7 +26,9 @@ import { FoldedFeed } from './folded-feed.ts'
 import { groupView } from './group-view.ts'
 import { type HealthCheck, healthView } from './health-view.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
-import { waitForJob } from './job-reads.ts'
+import { jobRecord, waitForJob } from './job-reads.ts'
+import { submissionView } from './job-submission.ts'
+import { computeWithBlobs } from '../../../core/leader/blobs.ts'
 import { JobSummaries } from './job-summaries.ts'
 import { createKeyReads, whoAmIView } from './key-reads.ts'
 import { nodeView } from './node-view.ts'
@@ -43,6 +45,9 @@ import { type Evaluator, INLINE_EVALUATOR } from '../../../core/manifest/evaluat
 import type { ServerRegistry } from '../module.ts'
 import type { KeyRing } from '../../../lib/sealing/key-ring.ts'
 import { Seals } from '../../../lib/sealing/seals.ts'
+
+/** Compares sealed values by their bytes. */
+const NO_SEALS = new Seals({ secrets: () => [], refresh: () => false })
 
 export interface ReadsOptions {
   readonly leader: Leader & { readonly seals?: Seals }
@@ -107,6 +112,10 @@ export function createReads(options: ReadsOptions): ControlReads {
     record: (seq, signal, actor) => readRecord(journal, past, seq, signal, actor),
     rolloutTimeline: (group, revision, query, signal) => timelines.of(group, revision, query, signal),
     waitForJob: (id, timeoutMs) => waitForJob(leader, waiters, id, timeoutMs),
+    jobSubmission: (id, reader) =>
+      computeWithBlobs(leader, blob =>
+        submissionView({ view: leader.view, blob, seals: seals ?? NO_SEALS }, jobRecord(leader, id), reader),
+      ),
     tokens: (page, keep = () => true) =>
       pageOf(
         {

@@ -96,7 +96,7 @@ async function resultOf(reading: LayerReading, target: Target): Promise<Result> 
 }
 
 /** A job must stay readable while the journal is unavailable. Its result then relies on revision numbers. */
-function ignoreStorageError(thrown: unknown): undefined {
+export function ignoreStorageError(thrown: unknown): undefined {
   if (!isKonorError(thrown)) throw thrown
   return undefined
 }

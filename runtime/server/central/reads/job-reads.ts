@@ -13,6 +13,7 @@ import { notFound } from './lookup.ts'
 import { pageOf } from './page-of.ts'
 import type { WaiterRegistry } from './waiter-registry.ts'
 import { withDelivery } from './job-delivery.ts'
+import { withSkippedValues } from './job-submission.ts'
 import { jobDiff } from './job-diff.ts'
 import { withRestartKeys } from './job-restarts.ts'
 import { jobMatcher } from './job-filter.ts'
@@ -50,7 +51,10 @@ export function createJobReads(
     jobDiff: (id, options = {}) =>
       jobDiff({ view: leader.view, blobs, seals, reader: options.reader }, id, options),
     withRestartKeys: (job, reader) => withRestartKeys({ view: leader.view, blobs, seals, reader }, job),
-    withDelivery: (job, reader) => withDelivery({ view: leader.view, blobs, seals, reader }, job),
+    async withDelivery(job, reader) {
+      const reading = { view: leader.view, blobs, seals, reader }
+      return withSkippedValues(reading, await withDelivery(reading, job))
+    },
     async jobPlan(id) {
       const { plan } = contextOf(jobRecord(leader, id))
       if (plan === null)
@@ -76,7 +80,7 @@ export function waitForJob(
   })
 }
 
-function jobRecord(
+export function jobRecord(
   { view }: PositionedState,
   id: string,
   keep?: (job: JobContext) => boolean,

@@ -47,7 +47,9 @@ function listed({ documents, ...view }: RequestView): RequestView {
 async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs): Promise<RequestView> {
   const context = contextOf(record)
   const { id, title, authors, content, base, plan, needed, approvals, problems, reason, job } = context
-  const { changes, sources, evidence, keepEdits } = (await blobs.get(content)) as unknown as RequestContent
+  const { changes, sources, evidence, keepEdits, skipRejected, redeliver } = (await blobs.get(
+    content,
+  )) as unknown as RequestContent
   return {
     id,
     title,
@@ -56,6 +58,8 @@ async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs)
     authors,
     changes,
     ...(keepEdits === true && { keepEdits }),
+    ...(skipRejected === true && { skipRejected }),
+    ...(redeliver !== undefined && { redeliver }),
     ...(evidence && { evidence }),
     ...(sources.length === 0 ? {} : { documents: sources.map(({ text }) => text).join('\n---\n') }),
     plan: { digest: plan },

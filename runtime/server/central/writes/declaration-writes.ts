@@ -87,7 +87,8 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         ...undeliveredPathWarnings(
           leader.view,
           job,
-          sets.map(({ path }) => path),
+          // A pipeline's `wait --for=committed` also waits for the earlier jobs.
+          options.skipRejected === true ? [] : sets.map(({ path }) => path),
         ),
         ...layerWarnings(prepared?.from, leader, caller.principal),
         ...unmatchedSelectorWarnings(leader.view, documents),

@@ -50,6 +50,14 @@ async function* allWarnings(leader: Reading, principal: string, merges: Merges):
         yield `${merge.path}: ${verb} the edit of ${keysText(keys)} (${originOf(leader.view, writer)})${advice}`
       }
     }
+  for (const { path, skipped } of visible)
+    for (const job of new Set(skipped.map(one => one.job))) {
+      const keys = skipped.flatMap(one => (one.job === job ? one.key : []))
+      const retry = job === undefined ? 'konor rollout retry GROUP' : `konor job retry ${job}`
+      yield `${path}: skipping the rejected change of ${keysText(keys)}. Revert or correct it, or run ${retry}`
+    }
+  for (const { path, resumed } of visible.filter(one => one.resumed.length > 0))
+    yield `${path}: this change also delivers the stopped values of ${keysText(resumed)}`
   for (const { path, rollbacks } of visible)
     for (const { group, keys } of rollbacks)
       yield `${path}: keeping a user's rollback of ${keysText(keys)} in ${groupLabel(reader, group)}. To deliver the declared values, run konor rollout retry GROUP`

@@ -3,7 +3,7 @@ import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.t
 import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
 import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
-import { NeededBlobs } from '../../../core/leader/blobs.ts'
+import { computeWithBlobs } from '../../../core/leader/blobs.ts'
 import { compileJob } from '../../../core/leader/prepare/plan/compile-job.ts'
 import {
   prepareSetChange,
@@ -13,7 +13,7 @@ import {
   plannedDocuments,
   sealedDocuments,
 } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
-import { BlobsNeeded, type SealingLeader } from '../../../core/leader/leader.ts'
+import { type SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed, declaredDocument } from '../../../core/leader/state-queries.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { unmatchedSelectorWarnings, movesOf } from '../../../core/leader/selection.ts'
@@ -181,11 +181,13 @@ function keptFields(
   preparation: Preparation,
   merge: Merge | undefined,
   entries: Entries,
-): Pick<DiffView['sets'][number], 'kept' | 'restCommitted'> {
-  const kept = new Set(merge && withheldKeys(merge))
-  if (merge === undefined || kept.size === 0) return {}
+): Pick<DiffView['sets'][number], 'kept' | 'skipped' | 'restCommitted'> {
+  if (merge === undefined) return {}
+  const skipped = merge.skipped.length > 0 && { skipped: merge.skipped.map(({ key }) => key) }
+  const kept = new Set(withheldKeys({ ...merge, skipped: [] }))
+  if (kept.size === 0) return { ...skipped }
   const undelivered = undeliveredKeys(preparation, merge.path, entries)
-  return { kept: [...kept], restCommitted: [...undelivered].every(key => kept.has(key)) }
+  return { ...skipped, kept: [...kept], restCommitted: [...undelivered].every(key => kept.has(key)) }
 }
 
 function groupEffects({
@@ -280,23 +282,12 @@ export function withBlobs<Result>(
   )
 }
 
-async function loadingBlobs<Result>(
+function loadingBlobs<Result>(
   leader: SealingLeader,
   compute: (preparation: Preparation) => Result,
 ): Promise<Result> {
-  const held = new NeededBlobs(digest => leader.getBlob(digest))
-  const blob = (digest: Digest): Uint8Array => {
-    const bytes = held.get(digest)
-    if (bytes === undefined) throw new BlobsNeeded([digest])
-    return bytes
-  }
-  for (;;) {
-    try {
-      const { registry, view, position, seals } = leader
-      return compute({ registry, view, position, wallMs: 0, seals, blob, evaluate: evaluateInline })
-    } catch (thrown) {
-      if (!(thrown instanceof BlobsNeeded)) throw thrown
-      await held.load(thrown.digests)
-    }
-  }
+  return computeWithBlobs(leader, blob => {
+    const { registry, view, position, seals } = leader
+    return compute({ registry, view, position, wallMs: 0, seals, blob, evaluate: evaluateInline })
+  })
 }

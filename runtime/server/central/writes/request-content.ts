@@ -5,7 +5,7 @@ import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.t
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import type { RequestContent } from '../../../core/contract/writes.ts'
+import type { MergeOptions, RequestContent } from '../../../core/contract/writes.ts'
 import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
@@ -163,8 +163,12 @@ export function draftWarnings(
   ]
 }
 
-export function optionsOf({ keepEdits }: RequestContent): Pick<RequestContent, 'keepEdits'> {
-  return keepEdits === true ? { keepEdits } : {}
+export function optionsOf({ keepEdits, skipRejected, redeliver }: MergeOptions): MergeOptions {
+  return {
+    ...(keepEdits && { keepEdits }),
+    ...(skipRejected && { skipRejected }),
+    ...(redeliver && { redeliver }),
+  }
 }
 
 /** Returns what the content's manifests do to edits. Unlike the job, this also exists for an invalid draft. */
@@ -172,9 +176,9 @@ export function draftMerges(
   preparation: Preparation,
   principal: string,
   documents: readonly ManifestDocument[],
-  { changes, keepEdits = false }: RequestContent,
+  content: RequestContent,
 ): Merges {
-  return mergeManifests(preparation, principal, manifestsAmong(documents, changes), keepEdits)
+  return mergeManifests(preparation, principal, manifestsAmong(documents, content.changes), content)
 }
 
 /** Returns the job that would publish the content, or undefined for an invalid draft. */
@@ -266,7 +270,7 @@ function problemsOf({ message, errors }: KonorError): readonly DraftProblem[] {
 function sealedContent(
   preparation: Preparation,
   read: ReadSources,
-  { changes, sources, evidence, keepEdits }: RequestContent,
+  { changes, sources, evidence, ...options }: RequestContent,
 ): RequestContent {
   return {
     changes: changes.map(change => {
@@ -275,7 +279,7 @@ function sealedContent(
       return { ...change, set: sealAt(preparation, path, given, { ...(unseal && { unseal }) }) }
     }),
     sources: sealedSources(preparation, read, sources),
-    ...(keepEdits === true && { keepEdits }),
+    ...optionsOf(options),
     ...(evidence && { evidence }),
   }
 }

@@ -7,6 +7,7 @@ import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { plainJob } from '../../../core/leader/prepare/plan/job-input.ts'
 import { prepareKeep, prepareRetry } from '../../../core/leader/prepare/prepare-held.ts'
+import { prepareJobRetry } from '../../../core/leader/prepare/prepare-job-retry.ts'
 import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.ts'
 import { failureBudgetOf } from '../../../../actors/domain/group-plan.ts'
@@ -21,7 +22,7 @@ import { groupRecord } from '../reads/group-reads.ts'
 import { stateText } from '../reads/lookup.ts'
 import { withBlobs } from './preview.ts'
 import { jobRequest, submitJob, submitPlain, type WritesContext, isAuthorized } from './writes-context.ts'
-import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { DiffView, RollbackPreview } from '../../../core/contract/diff-views.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
@@ -119,7 +120,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
         if (retried !== undefined) return retried
       }
       const submission = jobRequest(context, caller, 'job.retry')
-      return submitJob(context, submission, preparation => prepareRetryOf(preparation, submission, id))
+      return submitJob(context, submission, preparation => prepareJobRetry(preparation, submission, id))
     },
   }
 }
@@ -198,22 +199,6 @@ async function skipWait(
 function isPaused({ leader }: WritesContext, group: string): boolean {
   const record = leader.view.get(groupAddress(group))
   return record !== undefined && stateText(record) === 'rolling.paused'
-}
-
-/** Retries a failed job with a new job that moves its group's held pins to their heads. */
-function prepareRetryOf(preparation: Preparation, submission: JobRequest, id: string): Prepared {
-  const record = preparation.view.get(jobAddress(id))
-  if (record === undefined) throw notFound('job', id)
-  const { groups } = contextOf(record)
-  const [group] = groups
-  if (group === undefined || groups.length > 1) {
-    throw new KonorError(
-      'KONOR_ENGINE_NOT_POSSIBLE',
-      `job ${id} affects ${groups.length} groups: retry each with 'konor rollout retry GROUP'`,
-      { details: { job: id, groups } },
-    )
-  }
-  return prepareRetry(preparation, submission, group)
 }
 
 function notFound(what: string, name: string): KonorError {

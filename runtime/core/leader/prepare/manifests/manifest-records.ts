@@ -14,7 +14,7 @@ import { changedKeys, withEdit } from '../../../manifest/edit-entries.ts'
 import type { ConfigSetDocument, Entries } from '../../../manifest/manifest-document.ts'
 import type { ManifestRecord } from '../../commands/declare-body.ts'
 import { pinnedEntries, valueIn } from '../../committed-values.ts'
-import type { Preparation } from '../../preparation.ts'
+import type { Preparation, ValueReading } from '../../preparation.ts'
 import { declaredSet, deltaHint } from '../versions/documents-to-changes.ts'
 import { withSealed } from '../versions/edited-set.ts'
 import { agreeAt } from '../versions/patches.ts'
@@ -25,7 +25,7 @@ function recordDigest(view: StateView, path: string): Digest | undefined {
   return contextAt(view, configSetAddress(path))?.manifest
 }
 
-export function recordedEntries(preparation: Preparation, path: string): Entries | undefined {
+export function recordedEntries(preparation: ValueReading, path: string): Entries | undefined {
   const digest = recordDigest(preparation.view, path)
   return digest && pinnedEntries(preparation, { version: 0, digest })
 }

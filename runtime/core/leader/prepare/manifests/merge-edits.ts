@@ -10,26 +10,20 @@
  */
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
 import type { JobScope } from '../../../../../actors/job/context.ts'
+import type { MergeOptions } from '../../../contract/writes.ts'
 import { readerOf } from '../../../governance/reader.ts'
 import { changedKeys } from '../../../manifest/edit-entries.ts'
 import type { Entries, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { keysText } from '../../committed-values.ts'
-import {
-  changeOfJob,
-  jobsChanging,
-  names,
-  undeliveredKeys,
-  versionOfJob,
-  withValuesOf,
-} from '../../job-scope.ts'
+import { changeOfJob, jobsChanging, names, undeliveredKeys, withValuesOf } from '../../job-scope.ts'
 import type { Preparation } from '../../preparation.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
-import { droppedValues } from './dropped-values.ts'
-import { agreeAt, patchOf } from '../versions/patches.ts'
-import { memoized } from '../checks/schema-check.ts'
-import { type UserRollback, userRollbacks, wasRejected } from './user-rollbacks.ts'
+import { heldKeys, type MissingValue, missingValuesOf } from './missing-values.ts'
+import { decideOnValues, type Decision, type MergedValue } from './resume-values.ts'
+import { agreeAt } from '../versions/patches.ts'
+import { type UserRollback, userRollbacks } from './user-rollbacks.ts'
 
 /** What a manifest does to the edits of its ConfigSet. */
 export interface Merge {
@@ -43,6 +37,10 @@ export interface Merge {
   readonly overwritten: readonly string[]
   /** With `keepEdits`, the rollbacks that stay in effect. */
   readonly rollbacks: readonly UserRollback[]
+  /** With `skipRejected`, the rejected values that the job does not offer again. */
+  readonly skipped: readonly MissingValue[]
+  /** With `keepEdits`, the stopped keys that the job delivers, because it corrects or redelivers their job. */
+  readonly resumed: readonly string[]
 }
 
 export type Merges = ReadonlyMap<string, Merge>
@@ -61,76 +59,75 @@ export function mergeManifests(
   preparation: Preparation,
   principal: string,
   manifests: readonly PathEntries[],
-  keepEdits: boolean,
+  options: MergeOptions,
 ): Merges {
+  const { keepEdits = false, skipRejected = false, redeliver } = options
+  if (!keepEdits && (skipRejected || redeliver !== undefined))
+    throw new KonorError('KONOR_ENGINE_INVALID', 'skipRejected and redeliver require keepEdits')
   if (manifests.length === 0) return new Map()
   const reader = readerOf(preparation.view, principal)
-  const all = manifests.map(one => compare(preparation, one, reader.may('editor', one.path)))
-  const hasKey = (job: string, test: (one: Comparison, key: string) => boolean): boolean =>
-    all.some(one => {
-      const own = versionOfJob(preparation.view, job, one.path)
-      return own !== undefined && patchOf(preparation, one.path, own).keys.some(key => test(one, key))
-    })
-  const rollbacks = new Map(all.map(({ path }) => [path, keepEdits ? userRollbacks(preparation, path) : []]))
-  // A manifest that changes one value of a rolled-back job corrects that job, and needs its other values.
-  const corrected = new Set(
-    all.flatMap(({ path, dropped, isNew }) => [
-      ...(rollbacks.get(path) ?? []).flatMap(({ job, keys }) => (keys.some(isNew) ? job : [])),
-      ...[...dropped].flatMap(([key, job]) => (isNew(key) ? job : [])),
-    ]),
+  const all = manifests.map(one => ({
+    path: one.path,
+    values: compare(preparation, one, reader.may('editor', one.path), keepEdits),
+  }))
+  const decisions = decideOnValues(
+    preparation.view,
+    all.flatMap(({ values }) => values),
+    options,
   )
-  // Dropped values count as edits only while a user's decision against their job stands.
-  const staysDropped = memoized(job => {
-    if (hasKey(job, (one, key) => one.isNew(key))) return false
-    return (
-      !wasRejected(preparation.view, job) ||
-      hasKey(job, (one, key) => !one.dropped.has(key) && one.edited.includes(key))
-    )
-  })
-  const merges = all.map(({ path, base, edited, dropped, isUnchanged }): Merge => {
-    const unchanged = edited.filter(isUnchanged).filter(key => {
-      const job = dropped.get(key)
-      return job === undefined || staysDropped(job)
-    })
+  const merges = all.map(({ path, values }): Merge => {
+    const decided = (decision: Decision): readonly MergedValue[] =>
+      values.filter(one => decisions.get(one) === decision)
+    const [unchanged, resumed] = [keysOf(decided('kept')), keysOf(decided('resumed'))]
+    const released = new Set([...resumed, ...keysOf(values.filter(one => one.manifest !== 'repeats'))])
+    const rollbacks = (keepEdits ? userRollbacks(preparation, path) : [])
+      .map(one => ({ ...one, keys: one.keys.filter(key => !released.has(key)) }))
+      .filter(({ keys }) => keys.length > 0)
+    const rolledBack = new Set(rollbacks.flatMap(({ keys }) => keys))
     return {
       path,
-      base,
+      base: declaredSet(preparation, path).version,
       kept: keepEdits ? unchanged : [],
       reverted: keepEdits ? [] : unchanged,
-      overwritten: edited.filter(key => !isUnchanged(key) && !dropped.has(key)),
-      rollbacks: (rollbacks.get(path) ?? []).filter(({ job }) => !corrected.has(job)),
+      overwritten: keysOf(
+        values.filter(
+          ({ manifest, state }) => manifest === 'changes' && state !== 'held' && state !== 'dropped',
+        ),
+      ),
+      rollbacks,
+      skipped: decided('skipped').filter(({ key, state }) => state !== 'held' || !rolledBack.has(key)),
+      resumed: keepEdits ? resumed : [],
     }
   })
   return new Map(merges.map(one => [one.path, one]))
 }
 
-interface Comparison extends Pick<Merge, 'path' | 'base'> {
-  /** The keys in which the head differs from both manifests. */
-  readonly edited: readonly string[]
-  /** The `droppedValues` among those keys. */
-  readonly dropped: ReadonlyMap<string, string>
-  readonly isUnchanged: (key: string) => boolean
-  /** Whether the manifest differs from both the last one and the head. */
-  readonly isNew: (key: string) => boolean
+function keysOf(values: readonly MissingValue[]): readonly string[] {
+  return values.map(({ key }) => key)
 }
 
-function compare(preparation: Preparation, { path, entries }: PathEntries, isEditor: boolean): Comparison {
-  const [head, agree] = [declaredSet(preparation, path), agreeAt(preparation, path)]
-  const last = { path, entries: recordedEntries(preparation, path) ?? head.entries }
-  const differs = (key: string): boolean => !agree(key, entries, head.entries)
-  const edited = keysEditedSince(preparation, last, head.entries).filter(differs)
-  // A comparison by plaintext would confirm a viewer's guess about an earlier secret.
-  const isUnchanged = (key: string): boolean =>
-    isEditor ? agree(key, last.entries, entries) : !changedKeys(last.entries, entries).has(key)
-  const dropped = droppedValues(preparation, last, edited)
-  return {
-    path,
-    base: head.version,
-    edited,
-    dropped,
-    isUnchanged,
-    isNew: key => differs(key) && !isUnchanged(key),
+/** Returns the missing values of a path's last manifest, with what the new one does to each. */
+function compare(
+  preparation: Preparation,
+  { path, entries }: PathEntries,
+  isEditor: boolean,
+  keepEdits: boolean,
+): readonly MergedValue[] {
+  const [head, agree] = [declaredSet(preparation, path).entries, agreeAt(preparation, path)]
+  const last = { path, entries: recordedEntries(preparation, path) ?? head }
+  const held = keepEdits ? heldKeys(preparation, path) : new Set<string>()
+  const actionOn = ({ key, state }: MissingValue): MergedValue['manifest'] => {
+    if (agree(key, entries, head)) return state === 'held' ? 'repeats' : 'adopts'
+    // A comparison by plaintext would confirm a viewer's guess about an earlier secret.
+    const isSame = isEditor ? agree(key, last.entries, entries) : !changedKeys(last.entries, entries).has(key)
+    return isSame ? 'repeats' : 'changes'
   }
+  return missingValuesOf(preparation, last, held).map(value => ({ ...value, manifest: actionOn(value) }))
+}
+
+/** Returns the keys in which the new head does not follow the manifest. */
+export function undeclaredKeys({ kept, skipped }: Merge): readonly string[] {
+  return [...kept, ...keysOf(skipped.filter(({ state }) => state === 'dropped'))]
 }
 
 /** Adds the kept edits. A deleted ConfigSet stays deleted, unless its manifest has a new value. */
@@ -141,7 +138,8 @@ export function withKeptEdits(
 ): readonly ManifestDocument[] {
   return documents.flatMap((document): ManifestDocument[] => {
     if (document.kind !== 'ConfigSet') return [document]
-    const { kept = [] } = merges.get(document.path) ?? {}
+    const merge = merges.get(document.path)
+    const kept = merge ? undeclaredKeys(merge) : []
     if (kept.length === 0) return [document]
     const head = declaredSet(preparation, document.path)
     const entries = withValuesOf(document.entries, head.entries, kept)
@@ -150,13 +148,13 @@ export function withKeptEdits(
 }
 
 /** Returns the entries that a manifest submitted, in their stored form. `merged` is the sealed new head. */
-export function submittedEntries(preparation: Preparation, { path, kept }: Merge, merged: Entries): Entries {
-  return withValuesOf(merged, recordedEntries(preparation, path) ?? NO_ENTRIES, kept)
+export function submittedEntries(preparation: Preparation, merge: Merge, merged: Entries): Entries {
+  return withValuesOf(merged, recordedEntries(preparation, merge.path) ?? NO_ENTRIES, undeclaredKeys(merge))
 }
 
 /** Returns the keys whose declared values the job must not deliver. */
-export function withheldKeys({ kept, rollbacks }: Merge): readonly string[] {
-  return [...new Set([...kept, ...rollbacks.flatMap(({ keys }) => keys)])]
+export function withheldKeys({ kept, rollbacks, skipped }: Merge): readonly string[] {
+  return [...new Set([...kept, ...rollbacks.flatMap(({ keys }) => keys), ...keysOf(skipped)])]
 }
 
 /** Returns the job's own entries for each path with withheld keys. They differ from the new head in just those keys. */

@@ -12,7 +12,7 @@ import type { Preparation } from '../../preparation.ts'
 import { groupNamed, groupsLayering } from '../../state-queries.ts'
 import { heldChange } from '../versions/baseline.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
-import { agreeAt, writersByKey } from '../versions/patches.ts'
+import { agreeAt, finalJob, writersByKey } from '../versions/patches.ts'
 
 /** The declared values of one path that a user rolled back in one group. */
 export interface UserRollback {
@@ -53,22 +53,14 @@ export function userRollbacks(preparation: Preparation, path: string): readonly 
   })
 }
 
-/** Whether a policy rolled a job back, and no user did. */
-export function wasRejected(view: StateView, id: string): boolean {
+/** Whether a user aborted, canceled or rolled back a job. An evicted job is assumed to be one of these. */
+export function wasStoppedByUser(view: StateView, id: string): boolean {
   const job = finalJob(view, id)
-  if (job === undefined || job.groups.some(group => wasStopped(view, job, group))) return false
-  const isDiscarded = job.groups
+  if (job === undefined || job.groups.some(group => wasStopped(view, job, group))) return true
+  return job.groups
     .flatMap(name => groupNamed(view, name) ?? [])
     .flatMap(group => discardedRevisions(view, group))
     .some(one => one.job === job.id || one.carries?.includes(job.id))
-  return !isDiscarded && job.outcomes.some(({ outcome }) => outcome === 'rolled-back')
-}
-
-/** Returns a job, or the last one that took it over. */
-function finalJob(view: StateView, id = ''): JobContext | undefined {
-  const job = contextAt(view, jobAddress(id))
-  const next = contextAt(view, jobAddress(job?.supersededBy ?? ''))
-  return next?.replaces?.includes(id) ? finalJob(view, next.id) : job
 }
 
 /** A job that a user stops in a queue or a soak leaves no revision in the group. */

@@ -44,6 +44,7 @@ import {
 import { isDeletionQueued } from './replacing-plans.ts'
 import { groupNamed } from '../../state-queries.ts'
 import { passesSchemasField } from '../checks/validate-values.ts'
+import type { Merges } from '../manifests/merge-edits.ts'
 import type { Sliced } from '../../../kernel/slices.ts'
 
 /** What a job changes, and how its caller named it. */
@@ -66,6 +67,7 @@ interface IntentOptions {
   readonly removed?: readonly string[]
   /** For documents with kept edits, the entries that the job may deliver. */
   readonly ownEntries?: ReadonlyMap<string, Entries>
+  readonly merges?: Merges
 }
 
 /** Compares the documents with the heads. */
@@ -73,26 +75,28 @@ export function intentOf(
   preparation: Preparation,
   request: JobRequest,
   documents: readonly ManifestDocument[],
-  { pathRequests = [], removed = [], ownEntries }: IntentOptions,
+  { pathRequests = [], removed = [], ownEntries, merges }: IntentOptions,
 ): JobIntent {
   refuseUnexplainedUrgency(request)
   const asked = new Map(pathRequests.map(one => [one.path, one]))
   const sets = documents.filter(document => document.kind === 'ConfigSet')
   const changes = new Map<string, OwnChange>([
-    ...sets.map(
-      ({ path, entries }) =>
-        [path, ownChange(preparation, path, entries, asked.get(path), ownEntries?.get(path))] as const,
-    ),
+    ...sets.map(({ path, entries }) => {
+      const change = ownChange(preparation, path, entries, asked.get(path), ownEntries?.get(path))
+      return [path, withResumedKeys(request, change, merges?.get(path)?.resumed)] as const
+    }),
     ...removed.map(
       path =>
         [path, { ...ownChange(preparation, path, NO_ENTRIES), keys: undefined, whole: undefined }] as const,
     ),
   ])
-  const layers = documents.flatMap(document => {
-    if (document.kind !== 'Group') return []
-    const before = groupNamed(preparation.view, document.name)
-    return before !== undefined && isSameLayering(before, document) ? [] : [document.name]
-  })
+  const layers =
+    request.retries?.layers ??
+    documents.flatMap(document => {
+      if (document.kind !== 'Group') return []
+      const before = groupNamed(preparation.view, document.name)
+      return before !== undefined && isSameLayering(before, document) ? [] : [document.name]
+    })
   const intent = {
     changes,
     layers,
@@ -130,6 +134,17 @@ function ownChange(
   const change = { entries, replaced: new Set(replaced) }
   if (named !== undefined) return { ...change, keys: named }
   return { ...change, keys: differing, whole: { digest: canonicalForm(own).digest, entries: own } }
+}
+
+/** With `skipRejected`, a job delivers only listed keys. An open job's value stays out even if it is rejected later. */
+function withResumedKeys(
+  { options }: JobRequest,
+  change: OwnChange,
+  resumed: readonly string[] = [],
+): OwnChange {
+  if (options.urgent === true) return change
+  const keys = resumed.length === 0 ? change.keys : change.keys && new Set([...change.keys, ...resumed])
+  return { ...change, keys, ...(options.skipRejected === true && { whole: undefined }) }
 }
 
 /**
@@ -304,7 +319,8 @@ function scopeField({ changes, layers }: Replacement): Partial<JobInput> {
 }
 
 /** Returns whether an ordinary job must store its keys, because its versions may not show them. */
-function needsScope({ intent, own, replacement }: Draft): boolean {
+function needsScope({ request, intent, own, replacement }: Draft): boolean {
+  if (request.options.skipRejected === true) return true
   const { ended, replans, changes, repeatsWaiting } = replacement
   // A version with a kept edit does not show what its job delivers.
   const hasVersions = [...own.changes].every(
@@ -394,7 +410,7 @@ function compileDraft(
   return compileJobSliced(preparation, {
     ...compile,
     touched: [...changes.keys()].filter(path => !own.changes.has(path)),
-    relayered: layers.filter(group => !own.layers.includes(group)),
+    relayered: [...compile.relayered, ...layers.filter(group => !own.layers.includes(group))],
     skipsWait: job.skipsWait,
     withdrawn: new Set([
       ...withdrawn,

@@ -90,6 +90,13 @@ export function writersByKey(
   return writers
 }
 
+/** Returns a job, or the last one that took it over. */
+export function finalJob(view: StateView, id = ''): JobContext | undefined {
+  const job = contextAt(view, jobAddress(id))
+  const next = contextAt(view, jobAddress(job?.supersededBy ?? ''))
+  return next?.replaces?.includes(id) ? finalJob(view, next.id) : job
+}
+
 /** Returns a job and the retained jobs that it took over, directly or through others, oldest first. */
 export function withTakenOver(
   view: StateView,

@@ -83,7 +83,7 @@ export function committedRevisions({
 
 /** Returns a revision's entries of a path, or undefined if it lacks that layer. */
 export function entriesIn(
-  preparation: Preparation,
+  preparation: Pick<Preparation, 'blob'>,
   revision: Pick<GroupRevision, 'pins'> | null | undefined,
   path: string,
 ): Entries | undefined {

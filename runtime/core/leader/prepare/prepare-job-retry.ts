@@ -1,0 +1,120 @@
+// Retries one job: writes its stopped values again as an ordinary change, with that change's order and soak.
+
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { isSameLayering } from '../../../../actors/domain/layering.ts'
+import type { JobContext } from '../../../../actors/job/context.ts'
+import type { Entries } from '../../manifest/manifest-document.ts'
+import { declareInput } from '../input-of.ts'
+import { editTo, jobsRelayering, withValuesOf } from '../job-scope.ts'
+import type { JobRequest, Preparation, Prepared } from '../preparation.ts'
+import { groupNamed, groupsLayering } from '../state-queries.ts'
+import { blockerAt } from './checks/blockers.ts'
+import { recordedEntries } from './manifests/manifest-records.ts'
+import { heldKeys, missingValuesOf, tiedValues } from './manifests/missing-values.ts'
+import { plainJob } from './plan/job-input.ts'
+import { prepareApply } from './prepare-apply.ts'
+import { prepareRetry } from './prepare-held.ts'
+import { declaredSet } from './versions/documents-to-changes.ts'
+import { documentAt, pathRequestOf } from './versions/edited-set.ts'
+import { agreeAt, editedKeys, finalJob, withTakenOver } from './versions/patches.ts'
+import { entriesIn } from './versions/ran-before.ts'
+import { deliveredPatches } from './versions/restoration.ts'
+
+/** One path of a job's groups. */
+interface RetriedSet {
+  readonly path: string
+  /** The job's stopped keys, and the head with its values of them. */
+  readonly keys: readonly string[]
+  readonly entries: Entries
+  /** Whether they are exactly the held keys. */
+  readonly isAllHeld: boolean
+}
+
+export function prepareJobRetry(preparation: Preparation, request: JobRequest, id: string): Prepared {
+  const { view } = preparation
+  const job = finalJob(view, id)
+  if (job === undefined)
+    throw new KonorError('KONOR_ENGINE_NOT_FOUND', `job ${id} not found`, {
+      details: { what: 'job', name: id },
+    })
+  const only = job.groups.length === 1 ? job.groups[0] : undefined
+  if (only !== undefined && job.kind !== 'apply') return prepareRetry(preparation, request, only)
+  const jobs = withTakenOver(view, job)
+  const all = retriedSets(preparation, job, jobs)
+  // The retry of a group also clears its quarantines if nothing is held.
+  if (only !== undefined && all.every(({ isAllHeld }) => isAllHeld))
+    return prepareRetry(preparation, request, only)
+  const sets = all.filter(({ keys }) => keys.length > 0)
+  const layers = stoppedLayers(preparation, jobs)
+  const groups = [...new Set([...layers, ...sets.flatMap(set => groupsLacking(preparation, set))])].sort()
+  // Authorize first, because later errors describe the job. The fold denies this input and audits that.
+  const retry = groups.length > 0 ? groups : job.groups
+  if (retry.some(name => blockerAt(preparation, request.caller.principal, `group/${name}`) !== undefined))
+    return { input: declareInput(request, { job: plainJob(request, 'apply', [], []), retry }) }
+  if (groups.length === 0)
+    throw new KonorError(
+      'KONOR_ENGINE_NOT_POSSIBLE',
+      `job ${id} has no stopped value that is still declared`,
+      {
+        details: { job: id, groups: job.groups },
+        help: 'Nothing was changed. To retry everything that one group lacks, run `konor rollout retry GROUP`.',
+      },
+    )
+  const message = request.caller.message ?? `Retry of job ${id}`
+  return prepareApply(
+    preparation,
+    { ...request, caller: { ...request.caller, message }, retries: { groups, layers } },
+    sets.map(({ path, entries }) => documentAt(path, declaredSet(preparation, path).labels, entries)),
+    sets.map(({ path, entries, keys }) => ({
+      ...pathRequestOf({ path, ...editTo(entries, keys) }),
+      written: [],
+    })),
+  )
+}
+
+/** A value that an edit has dropped from the head is still declared if the last manifest has it. */
+function retriedSets(
+  preparation: Preparation,
+  job: JobContext,
+  jobs: readonly JobContext[],
+): readonly RetriedSet[] {
+  const { view } = preparation
+  const sets = [...new Set(job.groups.flatMap(name => groupNamed(view, name)?.sets ?? []))].flatMap(path => {
+    const { entries: head, deleted } = declaredSet(preparation, path)
+    const entries = recordedEntries(preparation, path) ?? head
+    return deleted ? [] : { path, head, entries, held: heldKeys(preparation, path) }
+  })
+  const ids = new Set(jobs.map(({ id }) => id))
+  const declared = tiedValues(sets.flatMap(set => missingValuesOf(preparation, set, set.held)))
+    .filter(part => part.some(value => value.jobs.some(id => ids.has(id))))
+    .flat()
+    .filter(({ state }) => state === 'held' || state === 'dropped')
+  return sets.map(({ path, head, entries, held }) => {
+    const agree = agreeAt(preparation, path)
+    const edits = jobs.filter(({ id }) => editedKeys(view, id, path) !== undefined)
+    const edited = deliveredPatches(preparation, edits, path).flatMap(patch =>
+      patch.keys.filter(key => held.has(key) && agree(key, patch.entries, head)),
+    )
+    const own = declared.filter(one => one.path === path)
+    const dropped = own.flatMap(({ key, state }) => (state === 'dropped' ? key : []))
+    const keys = [...new Set([...own.map(({ key }) => key), ...edited])]
+    const isAllHeld = dropped.length === 0 && keys.length === held.size
+    return { path, keys, entries: withValuesOf(head, entries, dropped), isAllHeld }
+  })
+}
+
+function stoppedLayers({ view }: Preparation, jobs: readonly JobContext[]): readonly string[] {
+  return [...new Set(jobs.flatMap(({ relayered }) => relayered))].filter(name => {
+    const group = groupNamed(view, name)
+    if (group === undefined || jobsRelayering(view, name).length > 0) return false
+    return group.committed === null || !isSameLayering(group, group.committed)
+  })
+}
+
+function groupsLacking(preparation: Preparation, { path, keys, entries }: RetriedSet): readonly string[] {
+  const agree = agreeAt(preparation, path)
+  return groupsLayering(preparation.view, path).flatMap(({ name, committed }) => {
+    const running = entriesIn(preparation, committed, path)
+    return running && keys.every(key => agree(key, running, entries)) ? [] : name
+  })
+}

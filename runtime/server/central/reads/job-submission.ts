@@ -1,0 +1,170 @@
+// Describes the state of a job's submitted values. Hidden paths and groups count, but the view does not name them.
+
+import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
+import type { JobContext } from '../../../../actors/job/context.ts'
+import type { ValueReader } from '../../../core/contract/reads.ts'
+import type { JobView, StoppedValues, SubmissionView } from '../../../core/contract/views.ts'
+import {
+  type ActorRecord,
+  contextAt,
+  contextOf,
+  isDone,
+  isInState,
+} from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { keysText } from '../../../core/leader/committed-values.ts'
+import { versionOfJob } from '../../../core/leader/job-scope.ts'
+import type { ValueReading } from '../../../core/leader/preparation.ts'
+import { type Finding, judgeSubmission } from '../../../core/leader/prepare/judge-submission.ts'
+import { redeliverCommand } from '../../../core/leader/prepare/manifests/resume-values.ts'
+import type { SubmittedSet } from '../../../core/leader/prepare/manifests/submitted-values.ts'
+import { wasStoppedByUser } from '../../../core/leader/prepare/manifests/user-rollbacks.ts'
+import { undoOf } from '../../../core/leader/prepare/undo/prepare-undo.ts'
+import { successorOf } from '../../../core/leader/prepare/versions/baseline.ts'
+import { finalJob } from '../../../core/leader/prepare/versions/patches.ts'
+import { ignoreStorageError } from './job-delivery.ts'
+import type { LayerReading } from './revision-layers.ts'
+
+/** Maximum length of each list in the view. */
+const LISTED_MAX = 100
+
+const ENDINGS: Readonly<Record<StoppedValues['cause'], string>> = {
+  rejected: 'was rolled back',
+  undone: 'was undone',
+  aborted: 'was stopped by a user',
+  cancelled: 'was canceled',
+  failed: 'failed',
+}
+
+/** The findings that have the same state, path and job. */
+interface Cluster extends Pick<Finding, 'state' | 'path' | 'job'> {
+  readonly keys: Set<string>
+  readonly groups: Set<string>
+}
+
+export function submissionView(
+  reading: ValueReading,
+  record: ActorRecord<'job'>,
+  reader: ValueReader,
+): SubmissionView {
+  const { view } = reading
+  const job = contextOf(record)
+  const clusters = clustersOf(job.kind === 'apply' ? judgeSubmission(reading, job) : [])
+  const inState = (...states: readonly Finding['state'][]): readonly Cluster[] =>
+    clusters.filter(({ state }) => states.includes(state))
+  const values = inState('stopped', 'undone').slice(0, LISTED_MAX)
+  const stopped =
+    values.length > 0 ? values.map(one => stoppedValues(view, reader, one)) : ownFailure(view, record)
+  const open = new Set([
+    ...inState('pending').flatMap(one => one.job ?? []),
+    ...(isDone(record) ? [] : [successorOf(view, job.id)?.id ?? job.id]),
+  ])
+  const progress = open.size > 0 ? 'pending' : 'committed'
+  return {
+    job: job.id,
+    state: stopped.length > 0 ? 'stopped' : progress,
+    waitsFor: [...open]
+      .filter(id => reader.mayList(jobAddress(id)))
+      .sort()
+      .slice(0, LISTED_MAX),
+    stopped,
+    kept: inState('kept')
+      .flatMap(one => keptEdit(view, reader, one))
+      .slice(0, LISTED_MAX),
+  }
+}
+
+function clustersOf(findings: readonly Finding[]): readonly Cluster[] {
+  const clusters = new Map<string, Cluster>()
+  for (const { key, group, ...common } of findings) {
+    const id = [common.state, common.job, common.path].join()
+    const cluster = clusters.get(id) ?? { ...common, keys: new Set(), groups: new Set() }
+    if (key !== undefined) cluster.keys.add(key)
+    cluster.groups.add(group)
+    clusters.set(id, cluster)
+  }
+  return [...clusters.values()]
+}
+
+/** A job can also fail in a part that declares no values, such as a deployment or a rollback. */
+function ownFailure(view: StateView, record: ActorRecord<'job'>): StoppedValues[] {
+  const { id, kind, relayered, stacks = [], stackOutcomes = [] } = contextOf(record)
+  const isDeployed = stackOutcomes.filter(({ outcome }) => outcome === 'succeeded').length === stacks.length
+  const hasFailed = isDone(record) && !isInState(record, 'succeeded') && (kind !== 'apply' || !isDeployed)
+  const areLayersUndone = undoOf(view, id)?.relayered.some(group => relayered.includes(group)) === true
+  if (!hasFailed && !areLayersUndone) return []
+  const cause = areLayersUndone ? 'undone' : causeOf(view, contextOf(record))
+  const text = `job ${id} ${ENDINGS[cause]}. For details, run konor describe job ${id}`
+  return [{ cause, job: id, keys: [], groups: [], text }]
+}
+
+function causeOf(view: StateView, job: JobContext | undefined): StoppedValues['cause'] {
+  const record = view.get(jobAddress(job?.id ?? ''))
+  if (job === undefined || record === undefined) return 'failed'
+  if (isInState(record, 'cancelled')) return 'cancelled'
+  if (wasStoppedByUser(view, job.id)) return 'aborted'
+  // A job learns of a rollback only when the nodes have restored their values.
+  return !isDone(record) || job.outcomes.some(({ outcome }) => outcome === 'rolled-back')
+    ? 'rejected'
+    : 'failed'
+}
+
+/** The history of a path shows its jobs and their messages to each of its viewers. */
+function stoppedValues(view: StateView, reader: ValueReader, cluster: Cluster): StoppedValues {
+  const { path, job, state } = cluster
+  const last = finalJob(view, job)
+  const cause = state === 'undone' ? state : causeOf(view, last)
+  const groups = [...cluster.groups].filter(name => reader.mayList(groupAddress(name)))
+  const isShown =
+    path === undefined ? !job || reader.mayReadText(jobAddress(job)) : reader.may('viewer', path)
+  if (!isShown)
+    return { cause, keys: [], groups: [], text: `a change that you cannot view ${ENDINGS[cause]}` }
+  const keys = [...cluster.keys].sort()
+  const message = job && (contextAt(view, jobAddress(job)) ?? versionOfJob(view, job, path ?? ''))?.message
+  const command = commandFor(view, cluster, groups)
+  const what = path === undefined ? 'the layers' : `${keysText(keys)} in ${path}`
+  const where = groups.length > 0 ? keysText(groups) : 'a group that you cannot view'
+  const title = message ? ` (${JSON.stringify(message.split('\n', 1)[0])})` : ''
+  const origin = job === undefined ? 'An earlier job' : `Job ${job}${title}`
+  return {
+    cause,
+    keys: keys.slice(0, LISTED_MAX),
+    groups: groups.slice(0, LISTED_MAX),
+    text: `the change of ${what} is missing in ${where}. ${origin} made that change, which ${ENDINGS[cause]}. Revert or correct it, or deliver it with: ${command}`,
+    ...(path && { path }),
+    ...(job && { job }),
+    ...(message && { message }),
+    command,
+  }
+}
+
+function commandFor(view: StateView, { job, state }: Cluster, groups: readonly string[]): string {
+  if (job === undefined) return `konor rollout retry ${groups[0] ?? 'GROUP'}`
+  const isRetained = view.get(jobAddress(job)) !== undefined
+  return state === 'stopped' && isRetained ? `konor job retry ${job}` : redeliverCommand(job)
+}
+
+function keptEdit(view: StateView, reader: ValueReader, cluster: Cluster): SubmissionView['kept'] {
+  const { path = '', job = '' } = cluster
+  if (!reader.may('viewer', path)) return []
+  const keys = [...cluster.keys].sort()
+  const by = versionOfJob(view, job, path)?.by
+  const origin = by === undefined ? '' : ` (job ${job} by ${by})`
+  const text = `${path}: the edit of ${keysText(keys)}${origin} runs in place of the submitted value`
+  return [{ path, keys: keys.slice(0, LISTED_MAX), text }]
+}
+
+/** Adds the rejected values that `skipRejected` left out to a job's note. */
+export async function withSkippedValues(
+  { view, blobs, reader }: LayerReading,
+  shown: JobView,
+): Promise<JobView> {
+  const digest = contextAt(view, jobAddress(shown.id))?.submitted
+  const sets = digest && (await blobs.get(digest).catch(ignoreStorageError))
+  const named = Object.entries((sets ?? {}) as Readonly<Record<string, SubmittedSet>>)
+    .filter(([path]) => reader?.may('viewer', path) !== false)
+    .flatMap(([path, { skipped = [] }]) => skipped.map(key => `${key} in ${path}`))
+  if (named.length === 0) return shown
+  const note = `skipped the rejected values of earlier jobs: ${keysText(named)}`
+  return { ...shown, note: [shown.note ?? [], note].flat().join('. ') }
+}
