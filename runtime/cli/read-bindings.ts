@@ -9,8 +9,9 @@ import {
 } from '../../agent/kube-sync/copies.ts'
 import { isEndpoint } from '../../agent/kube-sync/pod-scrape.ts'
 import { didYouMean } from '../core/manifest/nearest-name.ts'
-import { isMap, isNode, isSeq, LineCounter, parseDocument } from 'yaml'
+import { isMap, isNode, isSeq, Lexer, LineCounter, parseDocument } from 'yaml'
 import { readText, sizeOf } from './text-file.ts'
+import { findMisleadingSpace } from '../lib/text/no-break-spaces.ts'
 
 /** Each group takes one of the agent's 512 connections. */
 const BINDINGS_MAX = 256
@@ -47,7 +48,10 @@ export function readBindings(file: string): readonly Binding[] {
   }
   if (sizeOf(file) > FILE_BYTES_MAX) throw fault(0, `expected a file of at most ${FILE_BYTES_MAX / 1024} KiB`)
   const options = { schema: 'failsafe', lineCounter, prettyErrors: false, logLevel: 'error' } as const
-  const { contents, errors } = parseDocument(readText(file, 'the bindings'), options)
+  const text = readText(file, 'the bindings')
+  const { contents, errors } = parseDocument(text, options)
+  const space = findMisleadingSpace(text, Lexer)
+  if (space !== undefined) throw fault(space.offset, space.message)
   if (errors[0] !== undefined) throw fault(errors[0].pos[0], `invalid YAML: ${errors[0].message}`)
   if (!isSeq(contents) || contents.items.length === 0 || contents.items.length > BINDINGS_MAX)
     throw fault(contents, `expected a list of 1 to ${BINDINGS_MAX} bindings`)

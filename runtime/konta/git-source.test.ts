@@ -51,3 +51,18 @@ test('reports the SSH error for a repository that is inaccessible over SSH', asy
     message: 'cannot access git@localhost:infra.git: git@localhost: Permission denied (publickey).',
   })
 })
+
+test('names the line of a no-break space in a Compose file', async t => {
+  const url = tempDir(t)
+  mkdirSync(join(url, 'apps/web'), { recursive: true })
+  writeFileSync(join(url, 'apps/web/compose.yaml'), 'services:\n  web:\n    image:\u00A0nginx\n')
+  for (const command of [
+    'init -qb main',
+    'add -A',
+    '-c user.name=t -c user.email=t@example.org commit -qm a',
+  ])
+    execFileSync('git', ['-C', url, ...command.split(' ')])
+  const source = new GitSource({ name: '', url, branch: 'main', path: '' }, tempDir(t))
+  const { apps } = await source.inspect(await source.fetch())
+  t.regex(apps[0]?.problem ?? '', /^apps\/web\/compose.yaml:3: column 11 has a no-break space/)
+})

@@ -13,6 +13,7 @@ import { largeFileIn } from './large-files.ts'
 import { LAYOUT_FILE, type Layout, PLAIN_LAYOUT, releaseTreeOf } from './release-tree.ts'
 import { reasonOf } from '../lib/ports/node/run-command.ts'
 import type { RepositorySettings } from './settings.ts'
+import { findMisleadingSpace } from '../lib/text/no-break-spaces.ts'
 
 /** The file in an application's folder that names the group whose values it uses. */
 const GROUP_FILE = 'konor.yaml'
@@ -91,8 +92,8 @@ export class GitSource {
         throw appFailedError(
           `it is a symbolic link to ${await files.text(entry)}, which is not in the repository`,
         )
-      const read = (file: string) => readTextFile(files, file)
-      const variables = variablesIn(await read(`${path}/.env`))
+      const read = (file: string) => readYamlFile(files, file)
+      const variables = variablesIn(await readTextFile(files, `${path}/.env`))
       const names = [...(folder.children?.keys() ?? [])]
       const composeFiles = composeFilesOf(names, variables)
       if (composeFiles.length === 0)
@@ -145,6 +146,14 @@ export class GitSource {
 async function readTextFile(files: CommitFiles, path: string): Promise<string> {
   const { entry } = await files.find(path)
   return entry === undefined || entry.children !== undefined ? '' : files.text(entry)
+}
+
+async function readYamlFile(files: CommitFiles, path: string): Promise<string> {
+  const { Lexer } = await import('yaml')
+  const text = await readTextFile(files, path)
+  const space = findMisleadingSpace(text, Lexer)
+  if (space !== undefined) throw appFailedError(`${path}:${space.line}: ${space.message}`)
+  return text
 }
 
 async function groupIn(text: string): Promise<Pick<FoundApp, 'group' | 'problem'>> {

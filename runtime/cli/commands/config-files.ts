@@ -104,15 +104,15 @@ async function warnOfOtherVersions(client: Client, path: string, io: CliIo): Pro
 
 /** The ConfigMap is named after the last part of the path, which reverses `config import --as configmap`. */
 async function configMap(path: string, values: Entries): Promise<string> {
-  const { stringify } = await import('yaml')
+  const { yamlText } = await import('../../lib/text/yaml-text.ts')
   const metadata = { name: path.slice(path.lastIndexOf('/') + 1).replaceAll('_', '-') }
   const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, variableText(value)]))
-  return stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data }, { compat: 'yaml-1.1' })
+  return yamlText({ apiVersion: 'v1', kind: 'ConfigMap', metadata, data })
 }
 
 /** Renders ConfigSets as manifests that `apply` accepts. */
 async function manifests(client: Client, path: string, query: ReadQuery): Promise<string> {
-  const { stringify } = await import('yaml')
+  const { yamlText } = await import('../../lib/text/yaml-text.ts')
   const isTree = path.endsWith('/')
   const route = path === '/' ? '/api/v1/config/' : configRoute(path)
   const sets = isTree
@@ -126,12 +126,7 @@ async function manifests(client: Client, path: string, query: ReadQuery): Promis
     })
     const entries = await valuesAt(client, set.path, query)
     const metadata = { path: own, ...(Object.keys(labels).length === 0 ? {} : { labels }) }
-    documents.push(
-      stringify(
-        { apiVersion: API_VERSION, kind: 'ConfigSet', metadata, spec: { entries } },
-        { compat: 'yaml-1.1' },
-      ),
-    )
+    documents.push(yamlText({ apiVersion: API_VERSION, kind: 'ConfigSet', metadata, spec: { entries } }))
   }
   return documents.join('---\n')
 }

@@ -14,6 +14,7 @@ import type { Reloads } from '../../lib/ports/reloads.ts'
 import { WEBHOOK_SECRET_LENGTH_MIN, webhookOf, WEBHOOKS_MAX, webhookUrl } from '../../lib/webhook/webhook.ts'
 import { readText } from '../text-file.ts'
 import { durationMs, parseDuration } from '../../../actors/domain/duration.ts'
+import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
 
 const REPOSITORY = ['name', 'url', 'branch', 'path', 'interval', 'token', 'token_file', 'commit_from']
 const KNOWN = {
@@ -44,12 +45,14 @@ export type Environment = Readonly<Record<string, string | undefined>>
 
 /** Reads the settings and reports all problems at once. */
 export async function readSettings(file: string, env: Environment): Promise<KontaSettings> {
-  const { parse } = await import('yaml')
+  const { Lexer, parse } = await import('yaml')
   if (!existsSync(file))
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `configuration file ${file} not found`, {
       help: 'Create it as described in `docs/guides/konta/compose-apps.md`, or specify another file with `--config FILE`.',
     })
   const text = readText(file, 'the configuration')
+  const space = findMisleadingSpace(text, Lexer)
+  if (space !== undefined) throw invalid(file, [`line ${space.line}: ${space.message}`])
   let found: unknown
   try {
     found = parse(text)

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { LineCounter, parseDocument, type ScalarTag } from 'yaml'
+import { Lexer, LineCounter, parseDocument, type ScalarTag } from 'yaml'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { VALUE_DEPTH_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { isSchema } from '../../core/manifest/schema-parts.ts'
@@ -13,6 +13,7 @@ import {
   readModuleFile,
 } from './derived-form.ts'
 import { isSmallEnough } from './form-size.ts'
+import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
 
 /** JSON nesting limits, tried in order until the form fits in an offer. */
 const DEPTHS = [22, 14, 10, 8, 6, 4, 2]
@@ -60,8 +61,11 @@ function notesOf({ secrets, unresolved, isCut }: ChartSchema): readonly string[]
 
 /** Reads YAML as Helm does: version 1.1, where `yes` is true, but without dates and base-60 numbers. */
 function readYamlMap(file: string): Schema {
+  const text = readModuleFile(file)
+  const space = findMisleadingSpace(text, Lexer)
+  if (space !== undefined) throw invalidFile(`${file}:${space.line}`, space.message)
   const lineCounter = new LineCounter()
-  const document = parseDocument(readModuleFile(file), {
+  const document = parseDocument(text, {
     schema: 'yaml-1.1',
     customTags: tags => [
       ...tags.filter(

@@ -1,9 +1,10 @@
 // Parses the file of `konor run --services`. Its fields are the flags of `konor run`, so a new flag needs no code here.
 import { Command, CommanderError, type Option } from 'commander'
-import { isMap, isNode, isScalar, isSeq, LineCounter, type Pair, parseDocument } from 'yaml'
+import { isMap, isNode, isScalar, isSeq, Lexer, LineCounter, type Pair, parseDocument } from 'yaml'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { didYouMean } from '../../core/manifest/nearest-name.ts'
 import { readText, sizeOf } from '../text-file.ts'
+import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
 
 export const SERVICES_MAX = 32
 export const SERVICES_FILE_BYTES_MAX = 256 * 1024
@@ -31,13 +32,16 @@ export function readServices(file: string, options: readonly Option[]): Declared
   const fault: ErrorAtNode = (node, message) => faultAt((isNode(node) && node.range?.[0]) || 0, message)
   if (sizeOf(file) > SERVICES_FILE_BYTES_MAX)
     throw faultAt(0, `expected a file of at most ${SERVICES_FILE_BYTES_MAX / 1024} KiB`)
+  const text = readText(file, 'the services')
   // Every scalar stays text, as on a command line. A mode such as 0640 would otherwise become the number 640.
-  const { contents, errors } = parseDocument(readText(file, 'the services'), {
+  const { contents, errors } = parseDocument(text, {
     schema: 'failsafe',
     lineCounter: lines,
     prettyErrors: false,
     logLevel: 'error',
   })
+  const space = findMisleadingSpace(text, Lexer)
+  if (space !== undefined) throw faultAt(space.offset, space.message)
   const [error] = errors
   if (error?.code === 'MULTIPLE_DOCS') throw faultAt(error.pos[0], 'expected one YAML document')
   if (error !== undefined) throw faultAt(error.pos[0], `invalid YAML: ${error.message}`)

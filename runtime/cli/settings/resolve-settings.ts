@@ -7,6 +7,7 @@ import { readText } from '../text-file.ts'
 import { flagsOf, isPath, type Setting, type SettingSection, variableOf } from './setting.ts'
 import { SETTINGS } from './settings.ts'
 import { repeated } from '../arguments.ts'
+import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
 
 export interface SettingSources {
   /** Values passed as flags, by setting name. */
@@ -209,7 +210,10 @@ export async function readConfigFile(
 
 async function parseFile(file: string): Promise<FileSettings> {
   const text = readText(file, 'the configuration')
-  const { parse } = await import('yaml')
+  const { Lexer, parse } = await import('yaml')
+  const space = findMisleadingSpace(text, Lexer)
+  if (space !== undefined)
+    throw new KonorError('KONOR_CLI_CONFIG_INVALID', `${file}:${space.line}: ${space.message}`)
   try {
     return asMap(parse(text, { logLevel: 'error' }) ?? {}, file, '')
   } catch (cause) {

@@ -2,7 +2,6 @@ import type { ManifestSource } from './manifest-document.ts'
 
 /** Matches a line that opens or closes a Markdown code fence. */
 const FENCE = /^(`{3,}|~{3,})[ \t]*[\w-]*[ \t]*$/
-const NO_BREAK_SPACE = /^[ \t]*\u00a0|:\u00a0/m
 
 /** Normalizes legacy line endings and removes a pasted Markdown fence. Preserves line numbers. */
 export function normalizeSource(source: ManifestSource): ManifestSource {
@@ -35,15 +34,9 @@ export function fenceProblem(text: string): { readonly line: number; readonly me
   }
 }
 
-/**
- * Returns a hint about misleading whitespace. YAML treats no-break spaces as letters and does not allow tabs for
- * indentation.
- */
+/** Returns a hint if a line is indented with a tab, which YAML does not allow. */
 export function whitespaceHint(text: string): string {
-  const hint = (found: RegExpExecArray | null, what: string): string =>
-    found === null ? '' : ` (line ${text.slice(0, found.index).split('\n').length} ${what})`
-  return (
-    hint(NO_BREAK_SPACE.exec(text), 'has a no-break space, U+00A0: use ordinary spaces') ||
-    hint(/^ *\t+ *[^\s#]/m.exec(text), 'starts with a tab: indent with spaces')
-  )
+  const found = /^ *\t+ *[^\s#]/m.exec(text)
+  if (found === null) return ''
+  return ` (line ${text.slice(0, found.index).split('\n').length} starts with a tab: indent with spaces)`
 }

@@ -22,6 +22,7 @@ import type { YamlWarning, ReadDocument } from './read-document.ts'
 import { readJson } from './read-json.ts'
 import { type Findings, type ReadValue, toJson } from './to-json.ts'
 import { stepsOf } from './json-pointer.ts'
+import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
 
 export type OnProblem = (line: number, problem: Problem) => void
 
@@ -80,6 +81,11 @@ function readYaml(source: ManifestSource, onProblem: OnProblem, isForeign = fals
     offset => message => onProblem(lineAt(offset), { pointer: '', message }),
   )
   if (tokens === undefined) return []
+  const space = findMisleadingSpace(source.text, Lexer)
+  if (space !== undefined) {
+    onProblem(space.line, { pointer: '', message: space.message })
+    return []
+  }
   const documents: ReadDocument[] = []
   // Another program's file may declare YAML 1.1, and is then parsed as such.
   for (const document of new Composer({ ...OPTIONS, ...(!isForeign && { schema: 'core' }) }).compose(

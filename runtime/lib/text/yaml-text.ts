@@ -1,4 +1,5 @@
 import { Document, type ScalarTag, visit } from 'yaml'
+import { hasMisleadingSpace } from './no-break-spaces.ts'
 
 /** Characters that YAML parsers treat as line breaks or reject when unescaped. */
 const MUST_BE_ESCAPED = /[\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g
@@ -30,7 +31,8 @@ export function yamlText(value: unknown): string {
   })
   visit(document, {
     Scalar: (_key, node) => {
-      if (typeof node.value === 'string' && MUST_BE_QUOTED.test(node.value)) node.type = 'QUOTE_DOUBLE'
+      if (typeof node.value !== 'string') return
+      if (MUST_BE_QUOTED.test(node.value) || hasMisleadingSpace(node.value)) node.type = 'QUOTE_DOUBLE'
     },
   })
   // Any remaining such characters are inside double quotes, where escaping is safe.

@@ -1,4 +1,4 @@
-import { parseDocument } from 'yaml'
+import { Lexer, parseDocument } from 'yaml'
 import type { AlertSeverity } from '../../../../actors/alert/statechart.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { chatAdapter } from './adapters/chat.ts'
@@ -7,6 +7,7 @@ import { pagerDutyAdapter } from './adapters/pagerduty.ts'
 import type { Channel } from './receiver-adapter.ts'
 import { choiceField, type ReceiverFields } from './receiver-fields.ts'
 import { isMap } from '../../../../actors/domain/is-map.ts'
+import { findMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
 
 const RECEIVER_ADAPTERS = {
   slack: chatAdapter('slack'),
@@ -55,6 +56,8 @@ export function parseReceivers(text: string, file: string, readFile: (file: stri
 }
 
 function parseReceiversYaml(text: string, refuse: Refuse): unknown {
+  const space = findMisleadingSpace(text, Lexer)
+  if (space !== undefined) refuse(`line ${space.line}: ${space.message}`)
   // Parse every value as a string, so that a numeric password keeps its leading zeros.
   const document = parseDocument(text, { schema: 'failsafe', logLevel: 'error' })
   const [fault] = [...document.errors, ...document.warnings]

@@ -1,5 +1,6 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { dirname, join, posix, relative, resolve, sep } from 'node:path'
+import { Lexer } from 'yaml'
 import { ENGINES } from '../../../../actors/domain/engine-plan.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { unreadableFile } from '../../../../actors/domain/errors/unreadable-file.ts'
@@ -14,9 +15,18 @@ import {
   terraformFilesIn,
 } from '../../../lib/module-files/terraform-text.ts'
 import { isWithin } from './is-within.ts'
+import { findMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
 
 /** Excludes Git history, downloaded providers, and state files, which hold secrets. */
 const EXCLUDED = /^\.git$|^\.terraform$|\.tfstate/
+
+/** The YAML files of a module that the runner parses, by engine. Other files may be templates. */
+const PARSED_YAML: Readonly<Record<string, RegExp>> = {
+  kubernetes: /\.ya?ml$/,
+  crossplane: /\.ya?ml$/,
+  helm: /^(Chart|values)\.yaml$/,
+  pulumi: /^Pulumi\.ya?ml$/,
+}
 
 /** The parts of an Offer that packing needs. Paths are relative to `base`, the manifest's folder. */
 interface Offer {
@@ -183,12 +193,23 @@ function pack(
       throw refusal(offer, `exceeds ${bound} at ${path} in the folder ${join(offer.base, folder)}`, help)
     }
     const bytes = readFileSync(place)
+    refuseMisleadingSpace(offer, path, bytes)
     const mode = packedMode(bytes, found.mode, offer.root !== undefined)
     files.set(path, bytes.toString('base64'))
     if (mode !== undefined) modes.set(path, mode)
   }
   for (const folder of folders) add(folder, folder, [])
   return { files, modes }
+}
+
+/** The runner does not check this, because an offer that central has stored must keep working. */
+function refuseMisleadingSpace(offer: Offer, path: string, bytes: Buffer): void {
+  const isParsed = offer.modules.some(
+    ({ engine, folder }) => isWithin(folder, path) && PARSED_YAML[engine]?.test(posix.relative(folder, path)),
+  )
+  const space = isParsed ? findMisleadingSpace(bytes.toString(), Lexer) : undefined
+  if (space !== undefined)
+    throw refusal(offer, `has invalid YAML in ${path}:${space.line}: ${space.message}`, 'Correct the file.')
 }
 
 function isExcluded(name: string): boolean {

@@ -14,8 +14,9 @@ const SOURCE_FILES_MAX = 20_000
 const SOURCE_BYTES_MAX = 128 * 1024 * 1024
 
 const MAY_BE_MANIFEST = /\.(ya?ml|json)$/i
-/** Also matches a mistyped version, so that the file is reported instead of skipped. */
-const OUR_VERSION = /(^[^#\n]{0,200}\bapiVersion["']?|"apiVersion")\s*:\s*["']?(konor|\w{0,8}kestra)/im
+/** Also matches a mistyped version and a no-break space, so that the file is reported instead of skipped. */
+const OUR_VERSION =
+  /(^[^#\n]{0,200}\bapiVersion["']?|"apiVersion")\s*:[\s\x80-\xFF]*["']?(konor|\w{0,8}kestra)/im
 /** Guesses the module folders of an offer that cannot be parsed. */
 const MODULE_NAMED = new RegExp(`\\b(?:${ENGINES.join('|')})["']?\\s*:\\s*["']?([\\w./-]+)`, 'g')
 const BYTE_ORDER_MARK = /^(\xEF\xBB\xBF|\xFF\xFE|\xFE\xFF)/

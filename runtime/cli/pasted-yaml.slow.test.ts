@@ -1,0 +1,53 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test from 'ava'
+import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
+import { parseManifests } from '../core/manifest/parse-manifests.ts'
+import { REGISTRY } from '../modules.ts'
+import { parseReceivers } from '../monitoring/notifications/alerts/receivers.ts'
+import { withModules } from '../platform/sources/disk/offer-modules.ts'
+import { listFolder, manifestsIn } from '../platform/sources/disk/source-folder.ts'
+import { readValues } from './formats/read-values.ts'
+import { readSettings } from './konta/read-settings.ts'
+import { chartForm } from './offer-init/chart-form.ts'
+import { readBindings } from './read-bindings.ts'
+import { readServices } from './services/read-services.ts'
+import { readConfigFile } from './settings/resolve-settings.ts'
+
+const PASTED = 'db:\n  host:\u00A0a\n'
+
+const pack = (file: string, engine: string) =>
+  withModules({ file, text: `{ kind: Offer, metadata: { name: a }, spec: { engines: [${engine}: .] } }` })
+
+const READERS: Readonly<Record<string, (file: string) => unknown>> = {
+  'a manifest': file => parseManifests([{ file, text: PASTED }], REGISTRY.kinds),
+  'an import': file => readValues(PASTED, 'yaml', file),
+  'the settings': file => readConfigFile(file, 'client'),
+  "konta's settings": file => readSettings(file, {}),
+  'a services file': file => readServices(file, []),
+  'the bindings': readBindings,
+  'the alert receivers': file => parseReceivers(PASTED, file, () => ''),
+  "a chart's form": file => chartForm(join(file, '..')),
+  "an offer's chart": file => pack(file, 'helm'),
+  "an offer's Kubernetes manifest": file => pack(file, 'kubernetes'),
+}
+
+for (const [name, read] of Object.entries(READERS))
+  test(`names the line of a no-break space in ${name}`, async t => {
+    const file = join(tempDir(t), 'values.yaml')
+    writeFileSync(file, PASTED)
+    await t.throwsAsync(async () => read(file), { message: /(line |:)2\b.*column 8 has a no-break space/ })
+  })
+
+test('a source does not skip a manifest with a no-break space after apiVersion', async t => {
+  const folder = tempDir(t)
+  writeFileSync(join(folder, 'a.yaml'), 'apiVersion:\u00A0konorkestra/v1\n')
+  t.like(await manifestsIn(folder, await listFolder(folder), new Set()), [{ file: 'a.yaml' }])
+})
+
+test("does not read a chart's templates as YAML", t => {
+  const folder = tempDir(t)
+  mkdirSync(join(folder, 'templates'))
+  writeFileSync(join(folder, 'templates/values.yaml'), PASTED)
+  t.truthy(pack(join(folder, 'offer.yaml'), 'helm').source.offers?.['a']?.['templates/values.yaml'])
+})
