@@ -135,6 +135,28 @@ test("in the guide's pipeline, a revert passes a soaking merge", async t => {
   t.true(Number(after?.revision) <= Number(committed?.revision) + 1, 'production had no revision in between')
 })
 
+test('the errors of --prune print the commands that remove a service', async t => {
+  const { write, sh, ok } = await checkout(t)
+  const apply = 'konor apply -f config/ --keep-edits --prune /shop --force-prune --wait'
+  write(
+    'config/blog.yaml',
+    manifests(
+      'ConfigSet /shop/blog/a { entries: { a: 1 } }',
+      'ConfigSet /shop/blog/b { entries: { a: 1 } }',
+      'Group blog-a { sets: [/shop/blog/a], policy: eventual }',
+      'Group blog-b { sets: [/shop/blog/b], policy: eventual, after: { groups: [blog-a] } }',
+    ),
+  )
+  await ok(`${apply}; konor config set /shop/blog/a a=2 --wait; rm config/blog.yaml`)
+  for (const command of [/`(konor delete group .*?)`/, /`(konor delete configset .*?)`/]) {
+    const { err } = await sh(apply)
+    t.regex(err, command)
+    await ok(command.exec(err)?.[1] ?? '')
+  }
+  await ok(apply)
+  t.notRegex(await ok('konor get groups; konor get configsets'), /blog/)
+})
+
 test("the guide's imports are one job each, and their export applies without a change", async t => {
   const { root, write, ok } = await checkout(t)
   await root('PATCH', 'config/teams/shop/db/', { set: { kept: 1 } })

@@ -9,7 +9,7 @@ import { resourcesNeededBy } from '../../../manifest/document-references.ts'
 import { DOCUMENTS_MAX } from '../../../manifest/manifest-bounds.ts'
 import type { ManifestDocument } from '../../../manifest/manifest-document.ts'
 import type { SetChange } from '../../commands/declare-body.ts'
-import { formatNames, groupsListing } from '../../commands/in-use.ts'
+import { formatNames, groupsListing, USERS_NAMED_MAX } from '../../commands/in-use.ts'
 import type { JobRequest, Preparation } from '../../preparation.ts'
 import { configSetAddress } from '../../../../../actors/domain/address.ts'
 import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../planner/observed.ts'
@@ -20,7 +20,7 @@ import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-r
 /**
  * Returns the deletions of an apply with `prune`: the ConfigSets at or below the prefix that the documents do not
  * declare. A ConfigSet stays if it holds a deployment's outputs or if the caller may not see it. The fold authorizes
- * each deletion.
+ * each deletion. Errors have their advice in the message, because the API does not send `help`.
  */
 export function prunedSets(
   view: StateView,
@@ -32,9 +32,10 @@ export function prunedSets(
   const isBelow = (path: string): boolean => isInScope(prune, path)
   const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])))
   if (![...declared].some(isBelow))
-    throw new KonorError('KONOR_ENGINE_INVALID', `the manifests declare no ConfigSet below ${prune.prefix}`, {
-      help: 'Nothing was changed. Check the directory and the prefix. To delete the last ConfigSet, use `konor delete configset PATH`.',
-    })
+    throw new KonorError(
+      'KONOR_ENGINE_INVALID',
+      `the manifests declare no ConfigSet below ${prune.prefix}. Check the directory and the prefix. To delete the last ConfigSet, use \`konor delete configset PATH\``,
+    )
   const present = view
     .list('configset')
     .map(record => contextOf(record))
@@ -77,12 +78,18 @@ export function refuseEditedPrune(preparation: Preparation, removed: readonly st
   const edited = removed.flatMap(path => {
     const entries = recordedEntries(preparation, path) ?? NO_ENTRIES
     const keys = keysEditedSince(preparation, { path, entries }, declaredSet(preparation, path).entries)
-    return keys.length === 0 ? [] : `${path} (${keysText(keys)})`
+    return keys.length === 0 ? [] : { path, text: `${path} (${keysText(keys)})` }
   })
   if (edited.length === 0) return
-  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot prune edited ConfigSets: ${keysText(edited)}`, {
-    help: 'Nothing was changed. Add a manifest for each, or delete it with `konor delete configset PATH`.',
-  })
+  const commands = edited.map(
+    ({ path }) =>
+      `konor delete configset ${path}${groupsListing(preparation.view, path).length > 0 ? ' --force' : ''} --wait`,
+  )
+  const names = keysText(edited.map(({ text }) => text))
+  throw new KonorError(
+    'KONOR_ENGINE_NOT_POSSIBLE',
+    `cannot prune edited ConfigSets: ${names}. Add a manifest for each. To delete them with their edits, ${runFirst(commands)}`,
+  )
 }
 
 function isOfDeployment(view: StateView, path: string): boolean {
@@ -93,13 +100,15 @@ function isOfDeployment(view: StateView, path: string): boolean {
 function refuseTooMany({ prefix, isForced }: PruneOptions, paths: readonly string[], present: number): void {
   const what = `pruning would delete ${paths.length} of the ${present} ConfigSets below ${prefix}`
   if (paths.length > DOCUMENTS_MAX)
-    throw new KonorError('KONOR_ENGINE_INVALID', `${what}, and one job deletes at most ${DOCUMENTS_MAX}`, {
-      help: 'Nothing was changed. Prune longer prefixes one at a time.',
-    })
+    throw new KonorError(
+      'KONOR_ENGINE_INVALID',
+      `${what}, and one job deletes at most ${DOCUMENTS_MAX}. Prune longer prefixes one at a time`,
+    )
   if (isForced || !isMassDeletion(paths.length, present)) return
-  throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `${what}: ${formatNames(paths, 'path')}`, {
-    help: 'Nothing was changed. Check the directory and the prefix. To delete more than half of the ConfigSets at once, add --force-prune.',
-  })
+  throw new KonorError(
+    'KONOR_ENGINE_NOT_POSSIBLE',
+    `${what}: ${formatNames(paths, 'path')}. Check the directory and the prefix. To delete more than half of the ConfigSets at once, add --force-prune`,
+  )
 }
 
 /** A group that the job declares counts with its new list, so one commit can remove a ConfigSet and its last use. */
@@ -114,15 +123,34 @@ function refuseSetsInUse(
       .filter(document => document.kind === 'Group')
       .map(group => [group.name, new Set(resourcesNeededBy(group).map(({ to }) => to))]),
   )
+  const undeclaredUsers = (path: string): readonly string[] =>
+    groupsListing(view, path).filter(name => !declared.has(name))
   for (const path of paths) {
-    const kept = groupsListing(view, path).filter(name => !declared.has(name))
+    const kept = undeclaredUsers(path)
     const added = [...declared].flatMap(([name, needed]) => (needed.has(configSetAddress(path)) ? name : []))
     if (kept.length + added.length === 0) continue
     const names = [...added, ...kept.filter(isVisible)]
     const users = names.length === 0 ? 'a group' : formatNames(names, 'group')
-    throw new KonorError('KONOR_ENGINE_IN_USE', `cannot prune ${path}, because it is listed by ${users}`, {
-      details: { path },
-      help: 'Nothing was changed. Remove the path from these groups, or restore its manifest.',
-    })
+    // Deleting groups does not help while the files themselves list the path.
+    const leftover = added.length > 0 ? [] : [...new Set(paths.flatMap(undeclaredUsers))].filter(isVisible)
+    throw new KonorError(
+      'KONOR_ENGINE_IN_USE',
+      `cannot prune ${path}, because it is listed by ${users}. ${inUseHelp(leftover)}`,
+      {
+        details: { path },
+      },
+    )
   }
+}
+
+function inUseHelp(leftover: readonly string[]): string {
+  const help = 'Remove the path from spec.sets, or restore its manifest'
+  if (leftover.length === 0) return help
+  const commands = leftover.map(name => `konor delete group ${name} --force --wait`)
+  return `${help}. To delete the groups too, if no process needs them, ${runFirst(commands)}`
+}
+
+/** The next attempt names the commands that exceed the limit. */
+function runFirst(commands: readonly string[]): string {
+  return `run \`${commands.slice(0, USERS_NAMED_MAX).join(' && ')}\`, and try again`
 }
