@@ -4,10 +4,11 @@ import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { type Cohort, type WaveList } from '../../actors/domain/cohort.ts'
 import type { ResolvedPolicy } from '../../actors/domain/group-plan.ts'
+import type { StateConfig } from '../../actors/domain/statechart.ts'
 import { needsPlan, type OfferTo, waveListOf } from '../vocabulary/intents.ts'
 import { offersIn } from './check-machine.ts'
 import { type EligibleNode, inSelectionOrder } from './choose-nodes.ts'
-import { type ExpectedWave, healthyRun, healthyRunWith } from './healthy-run.ts'
+import { type ExpectedWave, healthyRun, healthyRunWith, type Move } from './healthy-run.ts'
 import { nextWave, type PlannedWave, planWaves } from './plan-waves.ts'
 import { machineNamed } from './policy-statechart.ts'
 
@@ -59,12 +60,31 @@ function offeredWaves(policy: ResolvedPolicy, progress: Progress): OfferedWave[]
     : run
 }
 
-function runOn({ chart, options }: ResolvedPolicy, { nodes, salt, offered }: Progress): OfferedWave[] {
+function runOn({ chart, options }: ResolvedPolicy, progress: Progress): OfferedWave[] {
   const machine = machineNamed(chart)
   if (machine === undefined) return []
+  return [...new Set(movesOn(machine, options, progress).flatMap(({ wave }) => wave ?? []))]
+}
+
+/** Returns the healthy run of any statechart on these nodes, and adds the nodes of its waves to `offered`. */
+export function expectedMoves(
+  machine: StateConfig,
+  options: ResolvedPolicy['options'],
+  progress: Progress,
+): readonly Move[] {
+  const moves = movesOn(machine, options, progress)
+  const last = moves.at(-1)?.wave
+  for (const name of last?.order.slice(0, last.reached) ?? []) progress.offered.add(name)
+  return moves
+}
+
+function movesOn(
+  machine: StateConfig,
+  options: ResolvedPolicy['options'],
+  { nodes, salt, offered }: Progress,
+): readonly Move<OfferedWave>[] {
   let visits = 0
   const online = nodes.filter(({ offline }) => !offline).length
-  const waves = new Set<OfferedWave>()
   const moves = healthyRunWith<OfferedWave>(machine, options, (offer, before) => {
     const { number = 0, order: earlier = [...offered], reached: start = offered.size } = before ?? {}
     const whole = waveListOf(options, offer)
@@ -100,8 +120,7 @@ function runOn({ chart, options }: ResolvedPolicy, { nodes, salt, offered }: Pro
       reached,
     }
   })
-  for (const { wave } of moves) if (wave !== undefined) waves.add(wave)
-  return visits > NODE_VISITS_MAX ? [] : [...waves]
+  return visits > NODE_VISITS_MAX ? [] : moves
 }
 
 /**

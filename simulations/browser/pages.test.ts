@@ -169,6 +169,7 @@ const stylesDiagrams: Scenario = async (t, { ben, person, page }) => {
     await route.fulfill({ json })
   })
   await person.goTo(`/jobs/${job.id}`)
+  await page.getByText('Details: groups, steps and plan').click()
   t.is((await styleOf('.statechart > path')).fill, 'none')
   const configSet = await styleOf('.statechart > g:first-of-type > rect')
   const runningStep = await styleOf('.statechart > g:last-of-type > rect')

@@ -3,7 +3,9 @@ import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import { finishWrite, refuseIfSucceeded, isStatusPrinted, printJobStatus, submitJob } from '../follow-job.ts'
 import { watchRetry } from '../node-responses.ts'
-import { jobColumns } from '../output/columns.ts'
+import { isExplainedByGroups } from '../../core/contract/job-stages.ts'
+import { jobColumns, jobTitle } from '../output/columns.ts'
+import { groupLines } from '../output/job-progress.ts'
 import { printableItem } from '../output/print.ts'
 import { jobTimeoutHelp } from '../output/timeout-help.ts'
 import { previewUndo } from '../preview-undo.ts'
@@ -53,11 +55,14 @@ function declareShow(job: CliCommand): void {
       const view = await session.client().get<JobView>(jobRoute(id))
       await session.print(printableItem(view, jobColumns, `job/${view.id}`))
       if (view.message !== undefined) session.io.note(`message: ${visibleText(view.message)}`)
+      if (view.summary !== undefined && !jobTitle(view).startsWith(view.summary))
+        session.io.note(`change: ${visibleText(view.summary)}`)
       for (const line of requestLines(view.request)) session.io.note(line)
+      if (view.finishedAt === undefined) for (const { text } of groupLines(view)) session.io.note(text)
       if (
         view.reason !== undefined &&
         !isStatusPrinted(view) &&
-        (view.state === 'failed' || view.finishedAt === undefined)
+        (view.state === 'failed' || (view.finishedAt === undefined && !isExplainedByGroups(view)))
       )
         session.io.note(`reason: ${visibleText(view.reason)}`)
       if (view.supersededBy !== undefined) session.io.note(`superseded by job ${view.supersededBy}`)

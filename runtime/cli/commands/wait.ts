@@ -1,5 +1,4 @@
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { visibleText } from '../../lib/text/printable-text.ts'
 import { retryingClient } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { conditionOf, type ConditionState } from '../condition.ts'
@@ -16,6 +15,7 @@ import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { upgradeRoute } from '../follow-upgrade.ts'
 import { displayName } from '../../core/contract/display-name.ts'
 import type { CliCommand, ProgramParts } from '../cli-command.ts'
+import { stateCheck, waitForJobs } from '../wait-for-jobs.ts'
 import { usageError } from '../arguments.ts'
 
 const POLL_MS = 200
@@ -51,17 +51,26 @@ export function declareWait(program: CliCommand, { resources }: ProgramParts): v
       const isOfUpgrade = kind.singular === 'offer' && !['exists', 'deleted'].includes(options.for)
       const route = isOfUpgrade ? upgradeRoute(name) : kind.route(name)
       const client = retryingClient(session.client(), session.io, session.timeoutMs)
-      const printReason = createReasonPrinter(session, target)
+      const waitForResource = (): Promise<'holds' | 'never'> => {
+        const printReason = createReasonPrinter(session, target)
+        return poll(session, target, options.for, async () => {
+          const view = await unlessMissing(client.get<unknown>(route))
+          const verdict = condition(view)
+          printReason(view, verdict)
+          return { verdict, view }
+        })
+      }
       const verdict = await withInterruptHint(
         session.io,
         `stopped waiting for ${target}; any running change continues`,
-        () =>
-          poll(session, target, options.for, async () => {
-            const view = await unlessMissing(client.get<unknown>(route))
-            const verdict = condition(view)
-            printReason(view, verdict)
-            return { verdict, view }
-          }),
+        kind.singular === 'job'
+          ? () =>
+              waitForJobs(
+                session,
+                `${target} is not ${options.for} yet`,
+                stateCheck(client, route, condition),
+              )
+          : waitForResource,
       )
       const names = [target]
       const data = { thing: target, condition: options.for, holds: verdict === 'holds' }
@@ -75,7 +84,7 @@ export function declareWait(program: CliCommand, { resources }: ProgramParts): v
     })
 }
 
-type WaitReasons = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor' | 'note', string>> &
+type WaitReasons = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor', string>> &
   Pick<GroupView, 'wentBack'> &
   Pick<DeploymentView, 'delivery'> & { readonly held?: unknown }
 
@@ -84,12 +93,9 @@ type WaitReasons = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor' | '
  */
 function createReasonPrinter({ io, settings }: Session, target: string) {
   let printed = ''
-  let printedNote: string | undefined
   return (view: unknown, verdict: ConditionState): void => {
     if (settings.isOn('quiet')) return
-    const { state, reason, frozen, wentBack, waitsFor, held, delivery, note } = (view ?? {}) as WaitReasons
-    if (note !== undefined && note !== printedNote) io.note(`note: ${visibleText(note)}`)
-    printedNote = note
+    const { state, reason, frozen, wentBack, waitsFor, held, delivery } = (view ?? {}) as WaitReasons
     // A deployment's `held` is a string. A group's is a list.
     const ordered = typeof held === 'string' ? held : waitsFor && `waiting for ${waitsFor}`
     const instead = verdict === 'never' ? ' Wait with --for=committed.' : ''

@@ -17,6 +17,7 @@ import type { Column } from '../../core/kinds/column.ts'
 import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { displayName } from '../../core/contract/display-name.ts'
+import { relevanceRank } from '../../core/contract/job-stages.ts'
 import { firstLineOf } from '../../core/contract/change-message.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 
@@ -93,7 +94,7 @@ export const jobColumns: readonly Column<JobView>[] = [
     sparse: true,
     wide: true,
   },
-  { title: 'CHANGE', cell: changeText, lengthMax: 60 },
+  { title: 'CHANGE', cell: changeText, brief: jobTitle, lengthMax: 60 },
   { title: 'BY', cell: job => job.by },
   { title: 'CREATED', age: 'AGE', cell: job => job.createdAt },
   { title: 'REASON', cell: job => job.reason, wide: true },
@@ -196,6 +197,13 @@ function markSkips(
   return urgent === true ? `${text} (urgent)` : text
 }
 
+/** Names a job by its message, or else by what it changed. */
+export function jobTitle(job: JobView): string {
+  const title = job.request?.title || firstLineOf(job.message ?? '')
+  if (title === '') return changeText(job)
+  return job.summary === 'no changes' ? `no changes: ${title}` : title
+}
+
 /** An older central returns no summary. Neither does the response to a write. */
 function changeText({ summary, kind, groups, deployments = [] }: JobView): string {
   if (summary !== undefined) return summary
@@ -225,24 +233,26 @@ const BRIEF_OUTCOMES_MAX = 4
 
 type Outcome = GroupOutcome | DeploymentOutcome
 
-/** Failures have rank 0. An aborted group is often only the result of another group's failure. */
-const OUTCOME_RANKS: Readonly<Record<string, number>> = {
-  aborted: 1,
-  pending: 2,
-  committed: 3,
-  succeeded: 3,
-  unchanged: 4,
-}
+/** Failures have rank 0. */
+const DEPLOYMENT_RANKS: Readonly<Record<string, number>> = { pending: 1, succeeded: 2 }
 
 function briefOutcomesText(groups: readonly Outcome[]): string {
   return outcomesText(groups, groups.length > BRIEF_OUTCOMES_MAX ? 1 : BRIEF_OUTCOMES_MAX)
 }
 
+function positionText({ outcome, progress }: GroupOutcome): string {
+  if (progress?.phase !== 'rolling' || progress.wave === undefined) return progress?.phase ?? outcome
+  return `wave-${progress.wave.index}/${progress.wave.of}`
+}
+
 /** Formats outcomes as `web:committed,db:failed`. If the list is truncated, the worst outcomes come first. */
 function outcomesText(groups: readonly Outcome[], namedMax = OUTCOMES_NAMED_MAX): string {
   const more = groups.length - namedMax
-  const rank = ({ outcome }: Outcome): number => OUTCOME_RANKS[outcome] ?? 0
+  const rank = (one: Outcome): number =>
+    'group' in one ? relevanceRank(one) : (DEPLOYMENT_RANKS[one.outcome] ?? 0)
   const named = more <= 0 ? groups : groups.toSorted((a, b) => rank(a) - rank(b)).slice(0, namedMax)
-  const text = named.map(one => `${'group' in one ? one.group : one.path}:${one.outcome}`).join(',')
+  const text = named
+    .map(one => ('group' in one ? `${one.group}:${positionText(one)}` : `${one.path}:${one.outcome}`))
+    .join(',')
   return more <= 0 ? text : `${text},+${more}`
 }

@@ -12,6 +12,7 @@ import {
   actorColumns,
   auditColumns,
   jobColumns,
+  jobTitle,
   nodeColumns,
   requestColumns,
   stepColumns,
@@ -29,6 +30,8 @@ import { invalidValue, usageError } from '../arguments.ts'
 import { parseTime, TIME_FORMATS } from '../../core/contract/parse-time.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+import { stagesOf } from '../../core/contract/job-stages.ts'
+import { futureTime } from '../output/job-progress.ts'
 import { jobDetailLines } from '../output/job-text.ts'
 
 const nodeGroupColumns: readonly Column<NodeView['groups'][number]>[] = [
@@ -89,8 +92,19 @@ const nodes: ResourceType = {
 const outcomeColumns: readonly Column<JobView['groups'][number]>[] = [
   { title: 'GROUP', cell: outcome => outcome.group },
   { title: 'REVISION', cell: ({ revision, undone }) => undone ?? revision },
-  { title: 'OUTCOME', cell: outcome => outcome.outcome },
-  { title: 'REASON', cell: outcome => outcome.reason },
+  { title: 'OUTCOME', cell: ({ outcome, progress }) => progress?.phase ?? outcome },
+  {
+    title: 'WAVE',
+    cell: ({ progress }) => progress?.wave && `${progress.wave.index}/${progress.wave.of}`,
+    sparse: true,
+  },
+  {
+    title: 'NODES',
+    cell: ({ progress }) => progress?.nodes && `${progress.nodes.delivered}/${progress.nodes.total}`,
+    sparse: true,
+  },
+  { title: 'EARLIEST-FINISH', cell: ({ progress }) => futureTime(progress?.earliestEndAt), sparse: true },
+  { title: 'REASON', cell: ({ reason, progress }) => progress?.waitsFor ?? reason },
   { title: 'RESTART-REQUIRED', cell: outcome => outcome.restartRequired?.join(', '), sparse: true },
   { title: 'UNTESTED', cell: outcome => outcome.untested?.join(', '), sparse: true },
 ]
@@ -110,6 +124,11 @@ const jobs: ResourceType = {
       columns: jobColumns,
       nameOf: (job: JobView) => job.id,
       parts: [
+        tableSection(
+          'Change',
+          (job: JobView) => (job.summary === undefined || jobTitle(job).startsWith(job.summary) ? [] : [job]),
+          [{ title: 'SUMMARY', cell: job => job.summary }],
+        ),
         tableSection('Note', (job: JobView) => (job.note === undefined ? [] : [job]), [
           { title: 'TEXT', cell: job => job.note },
         ]),
@@ -120,7 +139,7 @@ const jobs: ResourceType = {
           { title: 'TITLE', cell: ({ title }) => title },
         ]),
         tableSection('Steps', (job: JobView) => job.plan.steps, stepColumns),
-        tableSection('Groups', (job: JobView) => job.groups, outcomeColumns),
+        tableSection('Groups', (job: JobView) => stagesOf(job).flat(), outcomeColumns),
         tableSection('Deployments', (job: JobView) => job.deployments ?? [], deploymentOutcomeColumns),
       ],
     },

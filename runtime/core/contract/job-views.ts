@@ -4,6 +4,7 @@ import {
   flag,
   type Infer,
   integer,
+  narrow,
   nullable,
   object,
   oneOf,
@@ -14,6 +15,7 @@ import {
 import { deploymentOutcomeSchema } from './deployment-views.ts'
 import { cause } from './cause.ts'
 import type { EntryDiff } from './diff-views.ts'
+import { GROUP_PHASES, type GroupPhase } from './group-status.ts'
 import { nodeDeliverySchema } from './node-delivery.ts'
 import { writeWarnings } from './problem-views.ts'
 
@@ -40,6 +42,31 @@ const step = object(
 )
 export interface StepView extends Infer<typeof step> {}
 
+const earliestEndAt = {
+  ...time,
+  description:
+    'when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job',
+}
+
+const groupProgress = object(
+  { phase: narrow<GroupPhase>(text(GROUP_PHASES.join(', '))) },
+  {
+    wave: object({ index: integer, of: integer }),
+    step: { ...integer, description: "the position in the `steps` of the group's rollout, starting at 1" },
+    nodes: {
+      ...object({ total: integer, delivered: integer }),
+      description: 'how many nodes of the group serve the revision. Omitted until the rollout starts',
+    },
+    waitsFor: text('a sentence that describes what the change is waiting for'),
+    waitsForNodes: flag('true if `waitsFor` names nodes or processes. That is normal at the start of a wave'),
+    needsPerson: flag('true if the change continues only after a manual action'),
+    soakEndsAt: time,
+    earliestEndAt,
+  },
+)
+/** Where a job's change is in one group. */
+export interface GroupProgress extends Infer<typeof groupProgress> {}
+
 const groupOutcome = object(
   {
     group: text(),
@@ -47,6 +74,10 @@ const groupOutcome = object(
     outcome: oneOf('pending', 'committed', 'rolled-back', 'aborted', 'unchanged', 'failed'),
   },
   {
+    progress: {
+      ...groupProgress,
+      description: 'where the change is, for up to 50 pending groups of a job. Responses to writes omit it',
+    },
     undone: {
       ...integer,
       description: 'the revision that was rolled back. `revision` is then its replacement',
@@ -171,6 +202,7 @@ export const jobSchema = object(
     note: text(
       'what the state does not show: a replaced value, excused nodes, or the `delivery` of each group',
     ),
+    earliestEndAt,
     finishedAt: time,
     message: text('the change message'),
     request: ref<PublishedRequest>('PublishedRequest'),

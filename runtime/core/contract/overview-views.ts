@@ -41,6 +41,10 @@ const needCase = object(
     revision: integer,
     committed: integer,
     held: array(heldSchema),
+    alsoHeld: {
+      ...object({ count: integer, groups: array(text()) }),
+      description: 'the other groups that do not run this rejected job. `groups` has the first few',
+    },
     job: text(),
     by: text(),
     /** The job's change message. */

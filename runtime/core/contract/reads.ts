@@ -60,6 +60,8 @@ export interface StateReads extends ModuleReads {
   job(id: string, keep?: Reader['seesJob']): JobView
   jobs(page: PageRequest, filter?: JobFilter, keep?: Reader['seesJob']): Page<JobView>
   jobPlan(id: string): Promise<PlanView>
+  /** Adds `progress` to the pending groups of open jobs, and the earliest time at which they end. */
+  withProgress(jobs: readonly JobView[], reader?: Reader): readonly JobView[]
   /** Adds `restartRequired` to those groups of a job whose values the reader may see. */
   withRestartKeys(job: JobView, reader?: ValueReader): Promise<JobView>
   /** Adds `delivery` and its note to an undo, a rollback or an urgent job. It scans the nodes, so lists omit it. */

@@ -9,7 +9,10 @@ import { redactJob } from './redact.ts'
 
 type Guarded = DeploymentReads &
   PlatformReads &
-  Pick<StateReads, 'job' | 'jobs' | 'jobSummary' | 'jobDiff' | 'withRestartKeys' | 'withDelivery'>
+  Pick<
+    StateReads,
+    'job' | 'jobs' | 'jobSummary' | 'jobDiff' | 'withRestartKeys' | 'withDelivery' | 'withProgress'
+  >
 
 /** Applies a reader's permissions to offers, deployments, their graph and their jobs. */
 export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
@@ -47,6 +50,7 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
     },
     jobSummary: id => reads.jobSummary(id, reader.seesAll ? undefined : reader.asOf(jobAddress(id)).mayList),
     jobDiff: (id, options) => reads.jobDiff(id, { ...options, sees: reader.mayList, reader }),
+    withProgress: jobs => reads.withProgress(jobs, reader.seesAll ? undefined : reader),
     withRestartKeys: job => reads.withRestartKeys(job, reader),
     withDelivery: job => reads.withDelivery(job, reader),
     jobLog(id) {

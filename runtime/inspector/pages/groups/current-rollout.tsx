@@ -59,7 +59,7 @@ function Details({ group, status }: { readonly group: GroupView; readonly status
       <>
         <RevisionChanges group={name} revision={rollout.revision} keysMax={KEYS_MAX} />
         {job !== undefined && <ChangeOrigin job={job} policy={rollout.policy} />}
-        <RolloutCard group={group} hidesHeader />
+        <RolloutCard group={group} />
       </>
     )
   return (

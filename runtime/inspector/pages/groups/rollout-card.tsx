@@ -4,44 +4,22 @@ import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { countedNodes, revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
 import { useList } from '../../app/list.ts'
 import { Reason, Status } from '../../parts/status.tsx'
-import { ContinueRollout } from '../../parts/control-button.tsx'
 import { PolicySteps } from '../../parts/policy-steps.tsx'
 import { useNow } from '../../parts/time.tsx'
 import { clockTime, namesText, plural, formatRemaining, groupHref } from '../../parts/format-text.ts'
-import { GroupLink } from '../../parts/links.tsx'
-import { phasesOf, statusOf } from '../../../core/contract/group-status.ts'
+import { phasesOf } from '../../../core/contract/group-status.ts'
 
-interface RolloutCardProps {
-  readonly group: GroupView
-  /** Omits the heading and buttons, which the group's own page already has, and adds the policy's steps. */
-  readonly hidesHeader?: boolean
-}
-
-/** Summarizes a rollout: its progress, what it waits for, and its next deadline. */
-export function RolloutCard({ group, hidesHeader = false }: RolloutCardProps) {
-  const { name, rollout } = group
+/** Summarizes a rollout: the policy's steps, its progress, what it waits for, and its next deadline. */
+export function RolloutCard({ group }: { readonly group: GroupView }) {
+  const { rollout } = group
   if (rollout === undefined) return null
-  const { policy, revision } = rollout
   return (
     <article class="card">
-      {!hidesHeader && (
-        <header>
-          <GroupLink name={name} />
-          <span class="quiet">
-            revision {revision}, policy {policy}
-          </span>
-          <Status is={statusOf(group, 'rollout')?.phase ?? group.state} />
-        </header>
-      )}
-      {hidesHeader && (
-        <PolicySteps
-          steps={rollout.steps}
-          markerOf={step =>
-            step !== rollout.step ? undefined : rollout.state === 'paused' ? 'paused' : 'now'
-          }
-        />
-      )}
-      <RolloutProgress group={group} action={!hidesHeader && <ContinueRollout group={group} />} />
+      <PolicySteps
+        steps={rollout.steps}
+        markerOf={step => (step !== rollout.step ? undefined : rollout.state === 'paused' ? 'paused' : 'now')}
+      />
+      <RolloutProgress group={group} />
     </article>
   )
 }

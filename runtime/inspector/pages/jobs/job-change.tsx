@@ -30,12 +30,13 @@ export function Urgent() {
   )
 }
 
-/** What a job changed, as a link to the job, followed by its message and its request. */
+/** A link with a job's message, followed by what the job changed and by its request. */
 export function JobChange({ job }: { readonly job: JobView }) {
+  const message = firstLineOf(job.message ?? '')
   return (
     <span class="reason">
-      <a href={`/jobs/${job.id}`}>{changeText(job)}</a> {job.urgent === true && <Urgent />}
-      {job.message !== undefined && <q>{firstLineOf(job.message)}</q>} {job.request !== undefined && '· '}
+      <a href={`/jobs/${job.id}`}>{message || changeText(job)}</a> {job.urgent === true && <Urgent />}
+      {message !== '' && <span class="quiet">({changeText(job)})</span>} {job.request !== undefined && '· '}
       <RequestLink of={job.request} />
     </span>
   )

@@ -1,31 +1,32 @@
-import type { GroupView, JobView, StepView } from '../../../core/contract/views.ts'
+import { relevanceRank, stagesOf } from '../../../core/contract/job-stages.ts'
+import type { GroupProgress } from '../../../core/contract/job-views.ts'
+import type { GroupOutcome, GroupView, JobView } from '../../../core/contract/views.ts'
 import { useResource } from '../../data/resource.ts'
 import { Panel } from '../../parts/panel.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
-import { Time } from '../../parts/time.tsx'
+import { Time, useNow } from '../../parts/time.tsx'
 import { plural, groupHref } from '../../parts/format-text.ts'
 import { GroupLink } from '../../parts/links.tsx'
-import { ControlButton } from '../../parts/control-button.tsx'
+import { ContinueRollout, ControlButton } from '../../parts/control-button.tsx'
+import { RolloutProgress } from '../groups/rollout-card.tsx'
 
-/** Shows an ordered job's way through its groups. Each stage holds the groups that can roll out together. */
+/** Maximum number of groups shown per stage. The table of groups lists all of them. */
+const STAGE_GROUPS_MAX = 8
+
+/** Shows a job's state as its way through its groups. */
 export function JobStages({ job }: { readonly job: JobView }) {
-  // A long stage is cut off, so the groups that have committed come last.
-  const committed = new Set(
-    job.groups.filter(({ outcome }) => outcome === 'committed').map(({ group }) => group),
-  )
-  const rank = (step: StepView): number => Number(committed.has(groupOf(step)))
-  const stages = stagesOf(job.plan.steps).map(steps => steps.toSorted((a, b) => rank(a) - rank(b)))
-  if (stages.length < 2) return null
+  if (job.groups.length === 0) return null
+  const stages = stagesOf(job).map(groups => groups.toSorted((a, b) => relevanceRank(a) - relevanceRank(b)))
   return (
     <Panel title="Environments">
       <ol class="stages" aria-label="Rollout order">
-        {stages.map((steps, at) => (
+        {stages.map((groups, at) => (
           <li key={at}>
-            {steps.slice(0, STAGE_GROUPS_MAX).map(step => (
-              <StageGroup key={step.id} job={job} step={step} />
+            {groups.slice(0, STAGE_GROUPS_MAX).map(one => (
+              <StageGroup key={one.group} job={job.id} of={one} />
             ))}
-            {steps.length > STAGE_GROUPS_MAX && (
-              <p class="quiet">and {plural(steps.length - STAGE_GROUPS_MAX, 'more group')}</p>
+            {groups.length > STAGE_GROUPS_MAX && (
+              <p class="quiet">and {plural(groups.length - STAGE_GROUPS_MAX, 'more group')} under Details</p>
             )}
           </li>
         ))}
@@ -34,60 +35,65 @@ export function JobStages({ job }: { readonly job: JobView }) {
   )
 }
 
-/** Maximum number of groups shown per stage. The table of groups lists all of them. */
-const STAGE_GROUPS_MAX = 8
-
-/** Groups the rollout steps by the length of the longest chain before them. */
-function stagesOf(all: readonly StepView[]): readonly (readonly StepView[])[] {
-  const steps = new Map(all.filter(({ kind }) => kind === 'rollout').map(step => [groupOf(step), step]))
-  const depths = new Map<StepView, number>()
-  const depthOf = (step: StepView): number => {
-    const before = (step.after?.groups ?? []).flatMap(group => steps.get(group) ?? [])
-    const depth = depths.get(step) ?? Math.max(0, ...before.map(one => depthOf(one) + 1))
-    depths.set(step, depth)
-    return depth
-  }
-  const stages: StepView[][] = []
-  for (const step of steps.values()) (stages[depthOf(step)] ??= []).push(step)
-  return stages
-}
-
-function groupOf({ target }: StepView): string {
-  return target.slice('group/'.length)
-}
-
-function StageGroup({ job, step }: { readonly job: JobView; readonly step: StepView }) {
-  const name = groupOf(step)
-  const { outcome = 'pending', reason, untested } = job.groups.find(({ group }) => group === name) ?? {}
-  const isWaiting = step.state === 'pending' && step.after !== undefined
+function StageGroup({ job, of }: { readonly job: string; readonly of: GroupOutcome }) {
+  const { group, outcome, reason, untested, progress } = of
   return (
-    <article class="card" aria-label={name}>
+    <article class="card" aria-label={group}>
       <header>
-        <GroupLink name={name} /> <Status is={outcome === 'pending' ? step.state : outcome} />
+        <GroupLink name={group} /> <Status is={progress?.phase ?? outcome} />
       </header>
-      {reason !== outcome && <Reason text={reason} />}
+      {progress === undefined ? (
+        reason !== outcome && <Reason text={reason} />
+      ) : (
+        <OpenGroup job={job} name={group} progress={progress} />
+      )}
+      {progress?.nodes !== undefined && of.revision === null && <Reason text={reason} />}
       {untested && <p class="quiet">Untested: {untested.join(', ')}</p>}
-      {isWaiting && <Wait job={job.id} name={name} />}
     </article>
   )
 }
 
-function Wait({ job, name }: { readonly job: string; readonly name: string }) {
-  const { data } = useResource<GroupView>(groupHref(name))
-  const waiting = data?.statuses?.find(one => one.subject === 'pending' && one.job === job)
-  if (waiting === undefined) return null
+interface OpenGroupProps {
+  readonly job: string
+  readonly name: string
+  readonly progress: GroupProgress
+}
+
+/** The group's own view adds the counts of the wave, and the actions that the user may take. */
+function OpenGroup({ job, name, progress: { nodes, waitsFor, soakEndsAt, earliestEndAt } }: OpenGroupProps) {
+  const { data } = useResource<GroupView>(groupHref(name), {
+    changesContinuously: ({ rollout }) => rollout !== undefined,
+  })
+  const canSkip = data?.statuses?.some(one => one.job === job && one.actions.includes('skip-wait'))
   return (
     <>
-      {waiting.until !== undefined && (
+      {nodes !== undefined && data?.rollout !== undefined ? (
+        <RolloutProgress group={data} action={<ContinueRollout group={data} />} />
+      ) : (
+        <Reason text={waitsFor} />
+      )}
+      {soakEndsAt !== undefined && (
         <p>
-          Starts at <Time at={waiting.until} />
+          Starts at <Time at={soakEndsAt} />
         </p>
       )}
-      {waiting.actions.includes('skip-wait') && (
+      <EarliestFinish at={earliestEndAt} />
+      {canSkip && (
         <div class="actions">
           <ControlButton verb="skip-wait" of={name} />
         </div>
       )}
     </>
+  )
+}
+
+/** A time that has come is no forecast, so it is not shown. */
+export function EarliestFinish({ at }: { readonly at: string | undefined }) {
+  const nowMs = useNow(10_000)
+  if (at === undefined || Date.parse(at) <= nowMs) return null
+  return (
+    <p>
+      Earliest finish: <Time at={at} />
+    </p>
   )
 }

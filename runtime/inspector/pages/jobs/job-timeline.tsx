@@ -5,15 +5,17 @@ import { RolloutTimeline } from '../groups/rollout-timeline.tsx'
 import { groupHref } from '../../parts/format-text.ts'
 import { QuerySelect } from '../../parts/inputs.tsx'
 
-/** Shows a job's rollout in one group: the group that the URL names, or else the first that rolled back. */
+/** Shows a job's rollout in one group: the group that the URL names, or else one that rolled back or is rolling out. */
 export function JobTimeline({ job: { id, groups } }: { readonly job: JobView }) {
   const route = useRoute()
   const moved = groups.filter(
-    ({ outcome, revision }) => outcome === 'pending' || (outcome !== 'unchanged' && revision !== null),
+    ({ outcome, revision, progress }) =>
+      progress?.nodes !== undefined || (outcome !== 'unchanged' && revision !== null),
   )
   const shown =
     moved.find(({ group }) => group === route.query.get('group')) ??
     moved.find(({ outcome }) => outcome === 'rolled-back') ??
+    moved.find(({ outcome }) => outcome === 'pending') ??
     moved[0]
   const known = shown?.undone ?? shown?.revision ?? undefined
   // A job gets its revision from the group only when the rollout finishes.

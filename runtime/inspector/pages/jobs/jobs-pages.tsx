@@ -1,30 +1,28 @@
 import { useState } from 'preact/hooks'
 import type { DeploymentOutcome, DeploymentView } from '../../../core/contract/deployment-views.ts'
-import type { Page, PlanView } from '../../../core/contract/views.ts'
-import type { GroupOutcome, GroupView, JobView, StepView } from '../../../core/contract/views.ts'
+import type { Page } from '../../../core/contract/views.ts'
+import type { GroupOutcome, GroupView, JobView } from '../../../core/contract/views.ts'
 import { isTimeout } from '../../../core/contract/cause.ts'
 import { undoCommand } from '../../../core/contract/stop-command.ts'
-import type { Plan } from '../../../core/planner/plan.ts'
+import { isExplainedByGroups } from '../../../core/contract/job-stages.ts'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action, useBlocker } from '../../parts/action.tsx'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
-import { JsonView } from '../../parts/json-view.tsx'
 import { Table, ListTable } from '../../parts/table.tsx'
 import { Reason, Status } from '../../parts/status.tsx'
 import { ContinueDeployment, ContinueRollout, ControlButton } from '../../parts/control-button.tsx'
 import { Age, Time } from '../../parts/time.tsx'
 import { addressHref, deploymentHref, namesText, groupHref } from '../../parts/format-text.ts'
-import { RolloutCard } from '../groups/rollout-card.tsx'
 import { RevisionChanges } from '../groups/revision-changes.tsx'
 import { NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
 import { changeText, JobChange, targetsOf, titleOf, Urgent } from './job-change.tsx'
 import { JobStages } from './job-stages.tsx'
 import { JobTimeline } from './job-timeline.tsx'
 import { JobLog } from './job-log.tsx'
-import { PlanGraph } from './plan-graph.tsx'
+import { JobDetails } from './job-details.tsx'
 import { UndoJob } from './undo-job.tsx'
 import { GroupLink } from '../../parts/links.tsx'
 import { Authors, RequestLink } from './authors.tsx'
@@ -165,43 +163,21 @@ export function JobPage({ id }: { readonly id: string }) {
                 <Reason text={found.note} />
               </p>
             )}
-            {found.reason !== undefined && (
+            {found.reason !== undefined && !isExplainedByGroups(found) && (
               <p class="note warn">
                 <Reason text={found.reason} />
               </p>
             )}
             <JobActions job={found} path={path} />
+            <JobStages job={found} />
             <WrittenValues job={found} path={path} />
             <RestartNotes job={found} />
-            <JobStages job={found} />
-            {!ENDED.has(found.state) && <Rollouts job={found} />}
             <JobTimeline job={found} />
             <NodeDetailsPanel />
             {found.deployments !== undefined && <Deployments outcomes={found.deployments} />}
-            {(found.groups.length > 0 || found.deployments === undefined) && (
-              <Panel title="Groups">
-                <Table
-                  caption="Outcome by group"
-                  empty="This job affects no groups."
-                  keyOf={({ group }) => group}
-                  rows={found.groups}
-                  columns={[
-                    { title: 'Group', cell: ({ group }) => <GroupLink name={group} /> },
-                    {
-                      title: 'Revision',
-                      cell: ({ undone, revision }) => undone ?? revision ?? '',
-                      isNumber: true,
-                    },
-                    { title: 'Outcome', cell: ({ outcome }) => <Status is={outcome} /> },
-                    { title: 'Reason', cell: ({ reason, outcome }) => reason !== outcome && reason },
-                  ]}
-                />
-              </Panel>
-            )}
             {found.kind === 'apply' && <JobChanges job={found} />}
             {found.deployments !== undefined && <JobLog job={id} />}
-            <Steps steps={found.plan.steps} />
-            {found.plan.digest !== null && <PlanPanel path={path} steps={found.plan.steps} />}
+            <JobDetails job={found} path={path} />
           </>
         )}
       </Loaded>
@@ -273,28 +249,8 @@ function Deployments({ outcomes }: { readonly outcomes: readonly DeploymentOutco
   )
 }
 
-/** Maximum number of rollouts shown per job. Each needs its own request. */
+/** Maximum number of stopped groups that get actions. Each needs its own request. */
 const ROLLOUTS_MAX = 12
-
-/** Shows the job's progress, and what it waits for, in each pending group. */
-function Rollouts({ job: { id, groups } }: { readonly job: JobView }) {
-  const open = groups.filter(({ outcome }) => outcome === 'pending')
-  return (
-    <div class="cards">
-      {open.slice(0, ROLLOUTS_MAX).map(({ group }) => (
-        <Rollout key={group} job={id} name={group} />
-      ))}
-      {open.length > ROLLOUTS_MAX && (
-        <p class="quiet">and {open.length - ROLLOUTS_MAX} more in the table of groups</p>
-      )}
-    </div>
-  )
-}
-
-function Rollout({ job, name }: { readonly job: string; readonly name: string }) {
-  const { data } = useResource<GroupView>(groupHref(name), { changesContinuously: () => true })
-  return data?.rollout?.job === job ? <RolloutCard group={data} /> : null
-}
 
 /** Shown while this job is the reason that the group holds a path. */
 function HeldPathAction({
@@ -335,7 +291,7 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
     undoCommand({ kind, job: id }) !== undefined && job.undoneBy === undefined && !denied.includes('undo')
   const timedOut = stopped.filter(({ cause }) => isTimeout(cause)).slice(0, ROLLOUTS_MAX)
   const canRetry =
-    state === 'failed' && job.undoneBy === undefined && (groups.length === 1 || deployments !== undefined)
+    state === 'failed' && job.undoneBy === undefined && (groups.length > 0 || deployments !== undefined)
   const otherReversals = (
     <>
       {stopped.slice(0, ROLLOUTS_MAX).map(({ group }) => (
@@ -386,48 +342,6 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
       {!isUndoEnough && otherReversals}
       {timedOut.length === 0 && retry}
     </div>
-  )
-}
-
-/** Lists the steps with their attempts, which show that a retrying step is not stuck. */
-function Steps({ steps }: { readonly steps: readonly StepView[] }) {
-  return (
-    <Panel title="Steps">
-      <Table
-        caption="Plan steps"
-        empty="This job has no steps."
-        keyOf={({ id }) => id}
-        rows={steps}
-        columns={[
-          { title: 'Step', cell: ({ kind, target }) => `${kind} ${target}` },
-          { title: 'State', cell: ({ state }) => <Status is={state} /> },
-          { title: 'Attempts', cell: ({ attempts }) => attempts, isNumber: true },
-          { title: 'Next attempt', cell: ({ nextAt }) => nextAt !== undefined && <Age at={nextAt} /> },
-          { title: 'Error', cell: ({ error }) => error?.message },
-        ]}
-      />
-    </Panel>
-  )
-}
-
-function PlanPanel({ path, steps }: { readonly path: string; readonly steps: readonly StepView[] }) {
-  const plan = useResource<PlanView>(`${path}/plan`)
-  return (
-    <Panel title="Plan">
-      <Loaded of={plan}>
-        {({ digest, plan: body }) => (
-          <>
-            <PlanGraph plan={body as unknown as Plan} steps={steps} />
-            <details>
-              <summary>
-                Full plan <code>{digest.slice(0, 12)}</code>
-              </summary>
-              <JsonView value={body} />
-            </details>
-          </>
-        )}
-      </Loaded>
-    </Panel>
   )
 }
 

@@ -11,6 +11,7 @@ import { PendingWait } from '../groups/pending-change.tsx'
 import { RolloutProgress } from '../groups/rollout-card.tsx'
 import { Authors } from '../jobs/authors.tsx'
 import { titleOf, Urgent } from '../jobs/job-change.tsx'
+import { EarliestFinish } from '../jobs/job-stages.tsx'
 import { SetDiffs } from '../jobs/job-diff.tsx'
 
 /**
@@ -51,6 +52,7 @@ export function JobCard({ of: { id, group, status } }: { readonly of: JobProgres
           <Reason text={job?.reason} />
         </p>
       )}
+      <EarliestFinish at={job?.earliestEndAt} />
       {actions.length > 0 && (
         <div class="actions">
           <GroupActions group={group.name} of={{ ...status, actions }} />

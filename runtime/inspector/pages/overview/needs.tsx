@@ -5,7 +5,7 @@ import { Changed, ControlButton } from '../../parts/control-button.tsx'
 import { Time } from '../../parts/time.tsx'
 import { Thaw } from './freeze.tsx'
 import { HeldPaths } from '../groups/config-status.tsx'
-import { NodeLink } from '../../parts/links.tsx'
+import { GroupLink, NodeLink } from '../../parts/links.tsx'
 import { Authors, RequestLink } from '../jobs/authors.tsx'
 import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
 import { deploymentHref, offerHref, groupHref } from '../../parts/format-text.ts'
@@ -141,6 +141,7 @@ function SingleNeed({ kind, of }: NeedProps) {
           <Subject {...{ kind, of }} /> {NEED_TEXTS[kind].one}
         </h3>
         <NeedReason {...{ kind, of }} />
+        <AlsoHeld of={of} />
         <Change of={of} />
         <Origin of={of} />
       </div>
@@ -161,6 +162,7 @@ function GroupedNeeds({ need: { kind, count, cases, isRemainder } }: { readonly 
       {first !== undefined && !isRemainder && (
         <>
           <NeedReason kind={kind} of={first} />
+          <AlsoHeld of={first} />
           <Origin of={first} />
         </>
       )}
@@ -219,6 +221,18 @@ function NeedReason({ kind, of: { reason, waits, nodes = [], held = [] } }: Need
       <HeldPaths held={held.slice(0, KEYS_MAX)} />
       {held.length > KEYS_MAX && <p class="quiet">and {held.length - KEYS_MAX} more</p>}
     </>
+  )
+}
+
+function AlsoHeld({ of: { alsoHeld } }: { readonly of: CaseView }) {
+  if (alsoHeld === undefined) return null
+  const { count, groups } = alsoHeld
+  return (
+    <p>
+      The change is also stopped for{' '}
+      {groups.map((name, at) => [at > 0 && ', ', <GroupLink key={name} name={name} />])}
+      {count > groups.length && ` and ${(count - groups.length).toLocaleString()} more`}.
+    </p>
   )
 }
 

@@ -9,6 +9,7 @@ import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import type { DeploymentState } from '../../../core/contract/deployment-states.ts'
 import { NEED_TONES, type NeedKind } from '../../../core/contract/need-kinds.ts'
+import { groupBy } from '../../../lib/collections/group-by.ts'
 import { ALL, type Case, failingCase, groupCase, withDetails } from './group-cases.ts'
 
 /** Maximum items per kind. The last item collects all further causes. */
@@ -50,7 +51,10 @@ export async function collectNeeds({ reads, requests, upgrades, now }: NeedsInpu
     ...(now?.sources.flatMap(sourceCases) ?? []),
     ...(now?.isFrozen === true ? [frozenCase(groups)] : []),
   ]
-  const items = fold([...own, ...alertCases(now?.alerts ?? [], own, groups)], uncompared).map(item => ({
+  const items = fold(
+    [...mergeHeldGroups(own), ...alertCases(now?.alerts ?? [], own, groups)],
+    uncompared,
+  ).map(item => ({
     ...item,
     cases: item.cases.map(one =>
       withDetails(reads, { ...one, reason: reasonExcerpt(one.reason, REASON_LENGTH_MAX) }),
@@ -61,6 +65,25 @@ export async function collectNeeds({ reads, requests, upgrades, now }: NeedsInpu
   const unknown = now.sources.filter(({ status }) => status.state === 'unknown').length
   const sources = unknown === 1 ? '1 source' : `${unknown} sources`
   return { items, unseen: unknown === 0 ? [] : [`This central has not polled ${sources}.`] }
+}
+
+const REJECTION_KINDS: readonly NeedKind[] = ['went-back', 'group-degraded', 'rollout-refused']
+
+/** If staging rejects a job, production holds it too. That is a detail of the rejection, and no item of its own. */
+function mergeHeldGroups(cases: readonly Case[]): readonly Case[] {
+  const isRejection = ({ kind, view }: Case): boolean =>
+    REJECTION_KINDS.includes(kind) && view.job !== undefined
+  const rejected = new Set(cases.filter(isRejection).map(({ cause }) => cause))
+  const isResult = ({ kind, cause }: Case): boolean => kind === 'group-held' && rejected.has(cause)
+  const results = groupBy(cases.filter(isResult), ({ cause }) => cause)
+  return cases
+    .filter(one => !isResult(one))
+    .map(one => {
+      const held = isRejection(one) ? results.get(one.cause) : undefined
+      if (held === undefined) return one
+      const groups = held.slice(0, CASES_MAX).map(({ view }) => view.name)
+      return { ...one, view: { ...one.view, alsoHeld: { count: held.length, groups } } }
+    })
 }
 
 type Uncompared = Partial<Record<NeedKind, number>>

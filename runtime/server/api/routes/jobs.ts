@@ -48,7 +48,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       const reads = await readsAt(context, request, reply)
       const { diff, ...filter } = request.query
       const { items, next } = reads.jobs(limitedForDiffs(pageRequest('jobs', request.query), diff), filter)
-      const jobs = await Promise.all(items.map(job => withSummary(reads, job)))
+      const jobs = await Promise.all(reads.withProgress(items).map(job => withSummary(reads, job)))
       // One job at a time, so that a page cannot crowd out writes in the journal's queue.
       for (const [at, job] of jobs.entries()) jobs[at] = await reads.withRestartKeys(job)
       return withOpaqueCursor('jobs', {
@@ -67,7 +67,8 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: ref('Job') },
     async handler(request, reply) {
       const reads = await readsAt(context, request, reply)
-      const found = await reads.withDelivery(reads.job(request.params.id))
+      const stored = reads.job(request.params.id)
+      const found = await reads.withDelivery(reads.withProgress([stored])[0] ?? stored)
       const job = await withSummary(reads, await reads.withRestartKeys(found))
       const diff = request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true }) : undefined
       const denied = context.control.deniedJobActions(authenticatedCallerOf(request).principal, job.id)

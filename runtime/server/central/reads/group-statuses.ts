@@ -93,8 +93,13 @@ function accepts(run: ActorRecord<'policy-run'> | undefined, event: string): boo
   return run !== undefined && activeStates(run).some(({ on = {} }) => Object.hasOwn(on, event))
 }
 
-function rolloutPhase(
-  { state, rollout, candidate, frozen }: GroupView,
+interface RolloutFacts extends Pick<GroupView, 'state' | 'rollout'> {
+  readonly candidate?: object | undefined
+  readonly frozen?: string | undefined
+}
+
+export function rolloutPhase(
+  { state, rollout, candidate, frozen }: RolloutFacts,
   run: ActorRecord<'policy-run'> | undefined,
 ): GroupPhase {
   if (state === 'paused') return 'paused'
@@ -157,7 +162,7 @@ function pendingStatus(facts: GroupFacts, job: string): GroupStatus {
   }
 }
 
-function pendingPhase(view: StateView, group: string, id: string): GroupPhase {
+export function pendingPhase(view: StateView, group: string, id: string): GroupPhase {
   const wait = waitRecordOf(view, id, group)
   if (wait === undefined) {
     const job = contextAt(view, jobAddress(id))

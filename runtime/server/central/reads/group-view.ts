@@ -133,7 +133,7 @@ function reasonOf(
 }
 
 /** A rollback also counts as a rollout, although it has no decisions left. */
-function groupState(record: ActorRecord): GroupView['state'] {
+export function groupState(record: ActorRecord): GroupView['state'] {
   switch (stateText(record)) {
     case 'rolling.paused':
       return 'paused'

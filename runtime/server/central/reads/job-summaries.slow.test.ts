@@ -78,6 +78,8 @@ test('a summary names policies, documents and deployments', async t => {
     await summaryOf(t, root.ask, await root.apply('Policy fast { uses: eventual }')),
     'applied policy fast',
   )
+  t.is(await applied('Policy fast { uses: eventual }'), 'no changes')
+  t.is(await applied('Policy fast { uses: strong }'), 'applied policy fast')
   t.is(await deleted('policies/fast'), 'deleted policy fast')
   t.is(await applied('Deployment /shop/db { uses: postgres }'), 'deployed postgres at /shop/db')
   t.is(await applied('Deployment /shop/db { uses: postgres }'), 'redeployed postgres at /shop/db')

@@ -171,7 +171,7 @@ async function changesOfJob(sources: JobSources, job: JobContext): Promise<reado
       .filter(({ address }) => !['group', 'deployment'].includes(kindOf(address)))
       .map(documentChange),
   ]
-  return changes.length > 0 ? changes : auditedChanges(job, await sources.audit(job))
+  return changes.length > 0 ? changes : auditedChanges(view, job, await sources.audit(job))
 }
 
 function groupChanges(groups: readonly string[], text: (group: string) => string): readonly JobChange[] {
@@ -259,12 +259,21 @@ function resourceChange(verb: string, address: Address): JobChange {
   }
 }
 
+/** A pipeline declares every policy on each run. */
+function repeatsPolicy(view: StateView, job: JobContext, name: string): boolean {
+  const policy = contextAt(view, policyAddress(name))
+  const existed = policy !== undefined && (policy.createdSeq ?? 0) < job.createdSeq
+  return existed && job.specs?.policies.includes(name) !== true
+}
+
 /** A job does not store the policies that it declares, the documents that it deletes, or a change of `after`. */
-function auditedChanges(job: JobContext, audit: JobAudit | undefined): readonly JobChange[] {
+function auditedChanges(view: StateView, job: JobContext, audit: JobAudit | undefined): readonly JobChange[] {
   const deleted = audit?.action === 'policy.delete' ? [audit.resource] : (audit?.deleted ?? [])
   return [
     ...deleted.map(address => resourceChange('deleted', address as Address)),
-    ...(audit?.policies ?? []).map(name => resourceChange('applied', policyAddress(name))),
+    ...(audit?.policies ?? [])
+      .filter(name => !repeatsPolicy(view, job, name))
+      .map(name => resourceChange('applied', policyAddress(name))),
     ...groupChanges(audit?.reordered ?? [], group => `changed the rollout order of group ${group}`),
     ...groupChanges(
       [...new Set([...job.groups, ...(job.specs?.choices ?? [])])],

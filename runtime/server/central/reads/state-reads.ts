@@ -20,6 +20,8 @@ import { createConfigReads } from './config-reads.ts'
 import { createEffectiveReads } from './effective-reads.ts'
 import { findKeys } from './find-keys.ts'
 import { createGroupReads, groupRecord } from './group-reads.ts'
+import { withProgress } from './job-progress.ts'
+import { RolloutDurations } from './rollout-duration.ts'
 import { createJobReads } from './job-reads.ts'
 import type { JobSummaries } from './job-summaries.ts'
 import { livenessOf, notFound } from './lookup.ts'
@@ -52,8 +54,11 @@ export interface StateSources extends ReadContext {
 /** Creates the reads that depend only on a state. They work on both current and past states. */
 export function createStateReads(sources: StateSources): StateReads {
   const { state: positioned, blobs, summaries, now, wallMs, registry, version } = sources
+  const durations = new RolloutDurations()
   return {
     ...createJobReads(positioned, blobs, wallMs, sources.seals),
+    withProgress: (jobs, reader) =>
+      withProgress({ view: positioned.view, now: now(), wallMs: wallMs(), durations, reader }, jobs),
     jobSummary: (id, keep) => summaries.of(positioned.view, id, keep),
     ...createConfigReads(positioned, blobs, wallMs, sources),
     ...createGroupReads(positioned, now, wallMs),

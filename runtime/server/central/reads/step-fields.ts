@@ -1,6 +1,7 @@
 // The steps in the views of a policy and of a rollout.
 
 import type { ResolvedPolicy } from '../../../../actors/domain/group-plan.ts'
+import type { StateConfig } from '../../../../actors/domain/statechart.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { machineNamed } from '../../../../policies/kit/policy-statechart.ts'
 import { currentStep, type PolicyStep, policySteps } from '../../../../policies/kit/policy-steps.ts'
@@ -13,12 +14,14 @@ import { stateText } from './lookup.ts'
 /** Clients poll a rollout, and its policy does not change. */
 const known = new WeakMap<ResolvedPolicy, readonly PolicyStep[]>()
 
+export function chartOf({ chart }: ResolvedPolicy): StateConfig {
+  return machineNamed(chart) ?? CORE_STATECHARTS.find(({ name }) => name === chart)?.config ?? {}
+}
+
 function stepsOf(policy: ResolvedPolicy): readonly PolicyStep[] {
   const cached = known.get(policy)
   if (cached !== undefined) return cached
-  const chart =
-    machineNamed(policy.chart) ?? CORE_STATECHARTS.find(({ name }) => name === policy.chart)?.config
-  const steps = policySteps(chart ?? {}, policy.options)
+  const steps = policySteps(chartOf(policy), policy.options)
   known.set(policy, steps)
   return steps
 }

@@ -1,0 +1,58 @@
+// Implements `konor wait job/ID`.
+
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { unlessMissing } from '../client/remote-error.ts'
+import { hasEnded } from '../core/contract/job-end.ts'
+import type { JobView } from '../core/contract/views.ts'
+import type { Client } from './client/client.ts'
+import type { Condition, ConditionState } from './condition.ts'
+import { createTimeoutCheck } from './follow-timeout.ts'
+import { groupLines, JobProgress } from './output/job-progress.ts'
+import type { Session } from './session.ts'
+import { sleep } from './sleep.ts'
+
+const POLL_MS = 200
+
+interface JobPoll {
+  readonly verdict: ConditionState
+  /** The jobs whose progress is shown. */
+  readonly jobs: readonly JobView[]
+}
+
+export function stateCheck(
+  client: Pick<Client, 'get'>,
+  route: string,
+  condition: Condition,
+): () => Promise<JobPoll> {
+  return async () => {
+    const job = await unlessMissing(client.get<JobView>(route))
+    return { verdict: condition(job), jobs: job === undefined ? [] : [job] }
+  }
+}
+
+/** Polls until the condition holds or can no longer hold. A timeout reports where the jobs are. */
+export async function waitForJobs(
+  { io, timeoutMs }: Pick<Session, 'io' | 'timeoutMs'>,
+  timeoutText: string,
+  check: () => Promise<JobPoll>,
+): Promise<'holds' | 'never'> {
+  const isTimedOut = createTimeoutCheck(timeoutMs)
+  const progress = new JobProgress(io)
+  for (;;) {
+    const { verdict, jobs } = await check()
+    progress.show(jobs)
+    // The progress of any one job restarts the timeout.
+    if (verdict === 'not-yet' && ![...jobs, undefined].map(isTimedOut).at(-1)) {
+      await sleep(POLL_MS)
+      continue
+    }
+    progress.finish(jobs)
+    if (verdict !== 'not-yet') return verdict
+    const lines = io.watched
+      ? []
+      : jobs.filter(({ state }) => !hasEnded(state)).flatMap(job => groupLines(job))
+    throw new KonorError('KONOR_CLI_TIMED_OUT', timeoutText, {
+      errors: lines.map(({ text }) => ({ message: text })),
+    })
+  }
+}
