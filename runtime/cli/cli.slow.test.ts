@@ -164,7 +164,10 @@ test('wait exits with 0 if the condition holds, 1 if it never will, and 7 on tim
   reject()
   const never = await konor(['wait', job, '--for=succeeded'])
   t.is(never.code, 1)
-  t.is(never.err, `${job} failed: payments rolled-back (rejected: n1: app: not a number)\n`)
+  t.is(
+    never.err,
+    `${job}  /teams/payments: set limit\n  payments  rolled-back: rejected: n1: app: not a number\n  job failed\n`,
+  )
   t.is((await konor(['wait', 'group/payments', '--for=steady'])).code, 0)
   t.is((await konor(['wait', job, '--for=ended'])).code, 0)
   t.is((await konor(['wait', job, '--for=wonderful'])).code, 2)

@@ -24,8 +24,7 @@ const NODE_LIVENESS = ['alive', 'suspect', 'offline']
  * unknown.
  */
 export function conditionOf(kind: string, wanted: string): Condition {
-  // Prefixes such as `state=` and `condition=` are optional.
-  const text = wanted.replace(/^(condition|state|lifecycle|liveness)=/, '')
+  const text = conditionName(wanted)
   if (text === 'exists') return view => (view === undefined ? 'not-yet' : 'holds')
   if (text === 'deleted') return view => (view === undefined ? 'holds' : 'not-yet')
   const own = OF_KIND[kind]?.(text)
@@ -34,8 +33,13 @@ export function conditionOf(kind: string, wanted: string): Condition {
   throw usageError(`--for=${text}: unknown condition for kind ${kind}; expected ${known}`)
 }
 
+/** Prefixes such as `state=` and `condition=` are optional. */
+export function conditionName(wanted: string): string {
+  return wanted.replace(/^(condition|state|lifecycle|liveness)=/, '')
+}
+
 const KNOWN: Readonly<Record<string, readonly string[]>> = {
-  job: JOB_STATES,
+  job: ['committed', ...JOB_STATES],
   group: [...GROUP_STATES, 'committed', 'applied', 'revision=N'],
   deployment: DEPLOYMENT_STATES,
   offer: [...UPGRADE_STATES.map(displayName), 'ended'],

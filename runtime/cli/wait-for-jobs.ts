@@ -19,6 +19,12 @@ interface JobPoll {
   readonly jobs: readonly JobView[]
 }
 
+export interface WaitResult {
+  readonly verdict: ConditionState
+  /** Further fields of the JSON output. */
+  readonly details?: object
+}
+
 export function stateCheck(
   client: Pick<Client, 'get'>,
   route: string,
@@ -31,23 +37,25 @@ export function stateCheck(
 }
 
 /** Polls until the condition holds or can no longer hold. A timeout reports where the jobs are. */
-export async function waitForJobs(
+export async function waitForJobs<Poll extends JobPoll>(
   { io, timeoutMs }: Pick<Session, 'io' | 'timeoutMs'>,
   timeoutText: string,
-  check: () => Promise<JobPoll>,
-): Promise<'holds' | 'never'> {
+  check: () => Promise<Poll>,
+  pollMs = POLL_MS,
+): Promise<Poll> {
   const isTimedOut = createTimeoutCheck(timeoutMs)
   const progress = new JobProgress(io)
   for (;;) {
-    const { verdict, jobs } = await check()
+    const poll = await check()
+    const { verdict, jobs } = poll
     progress.show(jobs)
     // The progress of any one job restarts the timeout.
     if (verdict === 'not-yet' && ![...jobs, undefined].map(isTimedOut).at(-1)) {
-      await sleep(POLL_MS)
+      await sleep(pollMs)
       continue
     }
     progress.finish(jobs)
-    if (verdict !== 'not-yet') return verdict
+    if (verdict !== 'not-yet') return poll
     const lines = io.watched
       ? []
       : jobs.filter(({ state }) => !hasEnded(state)).flatMap(job => groupLines(job))

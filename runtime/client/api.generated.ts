@@ -798,6 +798,32 @@ export interface Job {
     readonly group: string
     readonly revision: number | null
     readonly outcome: "pending" | "committed" | "rolled-back" | "aborted" | "unchanged" | "failed"
+    /** where the change is, for up to 50 pending groups of a job. Responses to writes omit it */
+    readonly progress?: {
+      /** rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady */
+      readonly phase: string
+      readonly wave?: {
+        readonly index: number
+        readonly of: number
+      }
+      /** the position in the `steps` of the group's rollout, starting at 1 */
+      readonly step?: number
+      /** how many nodes of the group serve the revision. Omitted until the rollout starts */
+      readonly nodes?: {
+        readonly total: number
+        readonly delivered: number
+      }
+      /** a sentence that describes what the change is waiting for */
+      readonly waitsFor?: string
+      /** true if `waitsFor` names nodes or processes. That is normal at the start of a wave */
+      readonly waitsForNodes?: boolean
+      /** true if the change continues only after a manual action */
+      readonly needsPerson?: boolean
+      /** ISO 8601, UTC */
+      readonly soakEndsAt?: string
+      /** when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job */
+      readonly earliestEndAt?: string
+    }
     /** the revision that was rolled back. `revision` is then its replacement */
     readonly undone?: number
     /** changed keys that a process of this group will use only after a restart */
@@ -861,6 +887,8 @@ export interface Job {
   readonly undoneBy?: string
   /** what the state does not show: a replaced value, excused nodes, or the `delivery` of each group */
   readonly note?: string
+  /** when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job */
+  readonly earliestEndAt?: string
   /** ISO 8601, UTC */
   readonly finishedAt?: string
   /** the change message */
@@ -2005,6 +2033,11 @@ export interface GetNeedsAnswer {
         /** with `plus`, a job whose change the group does not run */
         readonly missingJob?: string
       }>
+      /** the other groups that do not run this rejected job. `groups` has the first few */
+      readonly alsoHeld?: {
+        readonly count: number
+        readonly groups: ReadonlyArray<string>
+      }
       readonly job?: string
       readonly by?: string
       readonly message?: string

@@ -1,7 +1,7 @@
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { retryingClient } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
-import { conditionOf, type ConditionState } from '../condition.ts'
+import { conditionName, conditionOf, type ConditionState } from '../condition.ts'
 import { ExitWith } from '../run-program.ts'
 import type { DeploymentView } from '../../core/contract/deployment-views.ts'
 import type { UpgradeView } from '../../core/contract/upgrade-views.ts'
@@ -15,7 +15,9 @@ import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { upgradeRoute } from '../follow-upgrade.ts'
 import { displayName } from '../../core/contract/display-name.ts'
 import type { CliCommand, ProgramParts } from '../cli-command.ts'
-import { stateCheck, waitForJobs } from '../wait-for-jobs.ts'
+import type { ResourceType } from '../resources/resource-type.ts'
+import { waitForSubmission } from '../wait-for-submission.ts'
+import { stateCheck, type WaitResult, waitForJobs } from '../wait-for-jobs.ts'
 import { usageError } from '../arguments.ts'
 
 const POLL_MS = 200
@@ -25,14 +27,18 @@ export function declareWait(program: CliCommand, { resources }: ProgramParts): v
     .command('wait')
     .summary('wait for a resource to meet a condition')
     .description(
-      'Wait for a resource to meet a condition. Exit code 0 means that the condition is met. Exit code 1 means that it can no longer be met, for example because the job failed. Exit code 7 means a timeout.',
+      'Wait for a resource to meet a condition. Exit code 0 means that the condition is met. Exit code 1 means that it can no longer be met, for example because the job failed. Exit code 7 means a timeout. For a job, `committed` covers every value that the job submitted, including those that it only repeated. It waits for the other jobs that deliver them, and fails at once if one was rejected, undone, aborted or canceled.',
     )
     .argument('<resource>', 'KIND/NAME, such as job/ID, group/NAME, node/NAME or deployment/PATH')
     .requiredOption(
       '--for <condition>',
-      'a state (succeeded, steady, ready, operating, alive …), applied, revision=N, exists or deleted',
+      'a state (succeeded, steady, ready, operating, alive …), committed, applied, revision=N, exists or deleted',
     )
-    .example('konor wait job/01J… --for=succeeded --timeout 5m', 'Wait for a job in a pipeline')
+    .example(
+      'konor wait job/01J… --for=committed',
+      'Wait in a pipeline until every group has the submitted values',
+    )
+    .example('konor wait job/01J… --for=succeeded --timeout 5m', 'Wait only for the changes of one job')
     .example(
       'konor wait group/payments-prod --for=revision=12',
       'Wait until a group commits revision 12 or later',
@@ -45,35 +51,13 @@ export function declareWait(program: CliCommand, { resources }: ProgramParts): v
       const slash = target.indexOf('/')
       if (slash <= 0) throw usageError(`${JSON.stringify(target)}: expected KIND/NAME`)
       const kind = resourceTypeNamed(target.slice(0, slash), supportedBy('wait', resources))
-      const condition = conditionOf(kind.singular, options.for)
-      const name = target.slice(slash + 1)
-      // An offer's state is the state of its upgrade.
-      const isOfUpgrade = kind.singular === 'offer' && !['exists', 'deleted'].includes(options.for)
-      const route = isOfUpgrade ? upgradeRoute(name) : kind.route(name)
-      const client = retryingClient(session.client(), session.io, session.timeoutMs)
-      const waitForResource = (): Promise<'holds' | 'never'> => {
-        const printReason = createReasonPrinter(session, target)
-        return poll(session, target, options.for, async () => {
-          const view = await unlessMissing(client.get<unknown>(route))
-          const verdict = condition(view)
-          printReason(view, verdict)
-          return { verdict, view }
-        })
-      }
-      const verdict = await withInterruptHint(
+      const { verdict, details } = await withInterruptHint(
         session.io,
         `stopped waiting for ${target}; any running change continues`,
-        kind.singular === 'job'
-          ? () =>
-              waitForJobs(
-                session,
-                `${target} is not ${options.for} yet`,
-                stateCheck(client, route, condition),
-              )
-          : waitForResource,
+        () => waitFor(session, kind, target, options.for),
       )
       const names = [target]
-      const data = { thing: target, condition: options.for, holds: verdict === 'holds' }
+      const data = { thing: target, condition: options.for, holds: verdict === 'holds', ...details }
       await session.print({
         data,
         names,
@@ -82,6 +66,33 @@ export function declareWait(program: CliCommand, { resources }: ProgramParts): v
       })
       if (verdict === 'never') throw new ExitWith(1)
     })
+}
+
+async function waitFor(
+  session: Session,
+  kind: ResourceType,
+  target: string,
+  wanted: string,
+): Promise<WaitResult> {
+  const name = target.slice(target.indexOf('/') + 1)
+  const connect = () => retryingClient(session.client(), session.io, session.timeoutMs)
+  const isJob = kind.singular === 'job'
+  if (isJob && conditionName(wanted) === 'committed') return waitForSubmission(session, connect(), name)
+  const condition = conditionOf(kind.singular, wanted)
+  // An offer's state is the state of its upgrade.
+  const isOfUpgrade = kind.singular === 'offer' && !['exists', 'deleted'].includes(wanted)
+  const route = isOfUpgrade ? upgradeRoute(name) : kind.route(name)
+  const client = connect()
+  if (isJob)
+    return waitForJobs(session, `${target} is not ${wanted} yet`, stateCheck(client, route, condition))
+  const printReason = createReasonPrinter(session, target)
+  const verdict = await poll(session, target, wanted, async () => {
+    const view = await unlessMissing(client.get<unknown>(route))
+    const verdict = condition(view)
+    printReason(view, verdict)
+    return { verdict, view }
+  })
+  return { verdict }
 }
 
 type WaitReasons = Partial<Record<'state' | 'reason' | 'frozen' | 'waitsFor', string>> &

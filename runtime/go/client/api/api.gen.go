@@ -4291,6 +4291,12 @@ type GetNeedsAnswer struct {
 			// Actions what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group
 			Actions []string `json:"actions,omitempty"`
 
+			// AlsoHeld the other groups that do not run this rejected job. `groups` has the first few
+			AlsoHeld *struct {
+				Count  int64    `json:"count"`
+				Groups []string `json:"groups"`
+			} `json:"alsoHeld,omitempty"`
+
 			// At ISO 8601, UTC
 			At        *time.Time `json:"at,omitempty"`
 			By        *string    `json:"by,omitempty"`
@@ -5019,6 +5025,9 @@ type Job struct {
 	} `json:"deployments,omitempty"`
 	Diff *JobDiff `json:"diff,omitempty"`
 
+	// EarliestEndAt when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job
+	EarliestEndAt *time.Time `json:"earliestEndAt,omitempty"`
+
 	// FinishedAt ISO 8601, UTC
 	FinishedAt *time.Time `json:"finishedAt,omitempty"`
 	Groups     []struct {
@@ -5040,7 +5049,41 @@ type Job struct {
 		} `json:"delivery,omitempty"`
 		Group   string           `json:"group"`
 		Outcome JobGroupsOutcome `json:"outcome"`
-		Reason  *string          `json:"reason,omitempty"`
+
+		// Progress where the change is, for up to 50 pending groups of a job. Responses to writes omit it
+		Progress *struct {
+			// EarliestEndAt when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job
+			EarliestEndAt *time.Time `json:"earliestEndAt,omitempty"`
+
+			// NeedsPerson true if the change continues only after a manual action
+			NeedsPerson *bool `json:"needsPerson,omitempty"`
+
+			// Nodes how many nodes of the group serve the revision. Omitted until the rollout starts
+			Nodes *struct {
+				Delivered int64 `json:"delivered"`
+				Total     int64 `json:"total"`
+			} `json:"nodes,omitempty"`
+
+			// Phase rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady
+			Phase string `json:"phase"`
+
+			// SoakEndsAt ISO 8601, UTC
+			SoakEndsAt *time.Time `json:"soakEndsAt,omitempty"`
+
+			// Step the position in the `steps` of the group's rollout, starting at 1
+			Step *int64 `json:"step,omitempty"`
+
+			// WaitsFor a sentence that describes what the change is waiting for
+			WaitsFor *string `json:"waitsFor,omitempty"`
+
+			// WaitsForNodes true if `waitsFor` names nodes or processes. That is normal at the start of a wave
+			WaitsForNodes *bool `json:"waitsForNodes,omitempty"`
+			Wave          *struct {
+				Index int64 `json:"index"`
+				Of    int64 `json:"of"`
+			} `json:"wave,omitempty"`
+		} `json:"progress,omitempty"`
+		Reason *string `json:"reason,omitempty"`
 
 		// RestartRequired changed keys that a process of this group will use only after a restart
 		RestartRequired []string `json:"restartRequired,omitempty"`
