@@ -71,7 +71,7 @@ test("the guide's pipelines diff with a read-only key, and apply and prune on me
   write('config/old.yaml', manifests('ConfigSet /shop/old { entries: { a: 1 } }'))
   await ok(`${blockWith('policy schema')}cp konor.schema.json config/`)
   await ok(
-    "git init -q && git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m 'Open' -m 'Für alle.'",
+    "git init -qb main && git remote add origin . && git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m 'Open' -m 'Für alle.'",
   )
 
   const proposed = await ok(diff, diffKey)
@@ -82,8 +82,8 @@ test("the guide's pipelines diff with a read-only key, and apply and prune on me
   t.is((await root('GET', 'config/shop/prod/db-password?reveal=true')).body.value, 'correct horse battery')
   t.regex(await ok(diff, diffKey), /no changes/)
   const [version] = (await root('GET', 'history/shop/prod')).body.items
-  t.regex(version.message, /^\w+ Open\n\nFür alle\.$/)
-  t.regex(await ok('konor config history /shop/prod'), /^1 .* \w+ Open$/m)
+  t.regex(version.message, /^\w+ a: Open\n\nFür alle\.$/)
+  t.regex(await ok('konor config history /shop/prod'), /^1 .* \w+ a: Open$/m)
   t.regex((await sh(`konor job show ${version.job}`)).err, /Open\n {2}\| \n {2}\| Für alle\./)
 
   rmSync(join(cwd, 'config/old.yaml'))
@@ -119,7 +119,11 @@ test("in the guide's pipeline, a revert passes a soaking merge", async t => {
   const running = async (group: string) =>
     (await cluster.control.send<EffectiveView>('GET', `/api/v1/groups/${group}/effective`)).body.entries
   write('config/staging.yaml', manifests('Group staging { sets: [/shop/prod], policy: eventual }'))
-  await (await merge('git init -q; git config user.name a; git config user.email a@example.com')).wait()
+  await (
+    await merge(
+      'git init -qb main; git remote add origin .; git config user.name a; git config user.email a@example.com',
+    )
+  ).wait()
 
   await (await replace('policy: eventual', '&, after: { groups: [staging], soak: 1h }')).wait()
   const { committed } = await cluster.control.group('shop-prod')

@@ -45,14 +45,19 @@ test("the path's commands work, and the checklist's policy survives a day in pro
 async function operateProduction(t: ExecutionContext, run: Run): Promise<void> {
   const inCi = (key: string, script: string) =>
     `(unset KONOR_API_KEY_FILE; export KONOR_API_KEY=$${key}\n${script}\n)`
+  const applyAt = (commit: string) =>
+    run(`rm -rf runner; git clone -q . runner; git -C runner checkout -q ${commit}
+    ${inCi('apply_key', `cd runner\n${PIPELINE.apply}`)}
+    source runner/job.env`)
   const merge = async (edit: string) => {
     await run(`${edit}\n${inCi('diff_key', PIPELINE.diff)}`)
-    await run(`git commit -qam Merge\n${inCi('apply_key', PIPELINE.apply)}\nsource job.env`)
+    await run('git commit -qam Merge')
+    await applyAt('HEAD')
   }
   const mergeValue = (key: string, value: string) =>
     merge(`sed -i 's/${key}: .*/${key}: ${value}/' config/base.yaml`)
   const pipelineExits = (code: number) =>
-    run(`code=0; ${inCi('diff_key', PIPELINE.wait)} || code=$?; echo "exit $code."`, `exit ${code}.`)
+    run(`code=0; ${inCi('diff_key', PIPELINE.wait)} 2>&1 || code=$?; echo "exit $code."`, `exit ${code}.`)
   const showJob = async () => JSON.parse(await run('konor job show "$job" -o json')) as JobView
   const allServe = (answer: string) => run('curl -fs 127.0.0.1:{3001,3002,3004}', `${answer}\n`.repeat(3))
 
@@ -71,15 +76,29 @@ async function operateProduction(t: ExecutionContext, run: Run): Promise<void> {
   const good = await showJob()
   t.regex(good.note ?? '', /excused .*web-3/)
 
+  // A rerun of an older commit's pipeline applies the tip.
+  await applyAt('HEAD~')
+  await pipelineExits(0)
+  await allServe('limit=600 checkout=true')
+
   // Staging's layer hides this key, so only production's first wave can stop the change.
   await mergeValue('database', 'db.example')
   await pipelineExits(1)
-  const bad = (await showJob()).groups.find(({ group }) => group === 'shop-prod')
+  const rejected = await showJob()
+  const bad = rejected.groups.find(({ group }) => group === 'shop-prod')
   t.is(bad?.outcome, 'rolled-back')
   t.regex(bad?.reason ?? '', /shop failed [\d.]+% of \d+ requests/)
-  t.regex((await run("grep -l 'database is now db.example' web-?.log")).trim(), /^web-\d\.log$/)
 
-  await run(UNDO)
+  // A rerun stays red, and so does a later merge. Both name the bad commit, and neither sends its value again.
+  const commit = (await run('git rev-parse --short HEAD')).trim()
+  await applyAt('HEAD')
+  t.regex(await pipelineExits(1), new RegExp(`${commit} Ada: Merge`))
+  await merge("echo '    banner: sale' >> config/base.yaml")
+  t.regex(await pipelineExits(1), new RegExp(`${commit} Ada: Merge`))
+  await run('konor wait "$job" --for=succeeded; konor read shop-prod banner', 'sale')
+  t.is(await run("cat web-?.log | grep -c 'database is now db.example'").then(Number), 1)
+
+  await run(`job=${rejected.id}\n${UNDO}`)
   await run(`job=${good.id}\n${UNDO}`)
   await allServe('limit=500 checkout=true')
 
@@ -88,6 +107,8 @@ async function operateProduction(t: ExecutionContext, run: Run): Promise<void> {
 
   // Git still has both undone values and `checkout: true`.
   await merge("echo '# The shop' >> config/base.yaml")
+  await pipelineExits(1)
+  await merge("sed -i 's/limit: 600/limit: 500/; s/db.example/db.internal/' config/base.yaml")
   await pipelineExits(0)
   await allServe('limit=500 checkout=false')
   await run('rm web-3.pid; deploy web-3 shop-prod 3003', 'limit=500 checkout=false')
