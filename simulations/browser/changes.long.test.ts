@@ -49,7 +49,7 @@ const keepsWhatWasTyped: Scenario = async (t, { ben, person, page }) => {
   await person.clickAndConfirm('Apply')
   await person.goTo('/jobs')
   const row = page.getByRole('row', { name: /\/kept: set limit/ })
-  t.regex(await row.innerText(), /^\/kept: set limit for the sale – 50 %\s+key\/ana[^]*\d+[sm] ago/)
+  t.regex(await row.innerText(), /^for the sale – 50 % \(\/kept: set limit\)\s+key\/ana[^]*\d+[sm] ago/)
   t.regex((await row.locator('time').getAttribute('title')) ?? '', /\d{4}.*\d\d:\d\d:\d\d/)
 }
 

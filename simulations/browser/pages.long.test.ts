@@ -116,6 +116,7 @@ const showsCauseAndRemedy: Scenario = async (t, { person, page }) => {
   const job = { id: 'j1', kind: 'apply', state: 'failed', by: 'ana', plan: { digest: null, steps: [] } }
   await answer('jobs/j1', { ...job, createdAt: '2001-01-01T00:00:00Z', groups: [refused] })
   await person.goTo('/jobs/j1')
+  await page.getByText('Details: groups, steps and plan').click()
   t.regex(await page.getByRole('row', { name: /web/ }).innerText(), /web\s+3\s/)
 
   const counts = { nodes: 3, live: 1, has: 0, programs: 0, applied: 0, absent: 1 }

@@ -6,7 +6,7 @@ import { isTimeout } from '../../../core/contract/cause.ts'
 import { undoCommand } from '../../../core/contract/stop-command.ts'
 import { isExplainedByGroups } from '../../../core/contract/job-stages.ts'
 import { useAll } from '../../app/list.ts'
-import { navigate, useRoute, withQuery } from '../../app/route.ts'
+import { useRoute, withQuery } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
 import { Action, useBlocker } from '../../parts/action.tsx'
@@ -23,6 +23,7 @@ import { JobStages } from './job-stages.tsx'
 import { JobTimeline } from './job-timeline.tsx'
 import { JobLog } from './job-log.tsx'
 import { JobDetails } from './job-details.tsx'
+import { canRetry, RetryJob } from './retry-job.tsx'
 import { UndoJob } from './undo-job.tsx'
 import { GroupLink } from '../../parts/links.tsx'
 import { Authors, RequestLink } from './authors.tsx'
@@ -290,8 +291,6 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
   const canUndo =
     undoCommand({ kind, job: id }) !== undefined && job.undoneBy === undefined && !denied.includes('undo')
   const timedOut = stopped.filter(({ cause }) => isTimeout(cause)).slice(0, ROLLOUTS_MAX)
-  const canRetry =
-    state === 'failed' && job.undoneBy === undefined && (groups.length > 0 || deployments !== undefined)
   const otherReversals = (
     <>
       {stopped.slice(0, ROLLOUTS_MAX).map(({ group }) => (
@@ -314,26 +313,13 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
       />
     </>
   )
-  const retry = (
-    <Action
-      verb="retry"
-      object="this job"
-      isHidden={!canRetry || denied.includes('retry')}
-      command={`konor job retry ${id}`}
-      effect={`Central tries the change again for ${namesText(targetsOf(job))}.`}
-      act={async () => {
-        // This job stays failed, so show the new job.
-        const retried = await send<JobView>('POST', `${path}/retry`)
-        navigate(`/jobs/${retried.id}`)
-      }}
-    />
-  )
+  const retry = <RetryJob job={job} />
   if (isReadOnly) return null
   // An undo leaves deployments as they are.
   const isUndoEnough = canUndo && deployments === undefined
   return (
     <div class="actions">
-      {!canRetry &&
+      {!canRetry(job) &&
         timedOut.map(({ group }) => (
           <HeldPathAction key={group} verb="retry" job={id} name={group} isNamed />
         ))}

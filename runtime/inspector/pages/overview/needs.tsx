@@ -9,6 +9,9 @@ import { GroupLink, NodeLink } from '../../parts/links.tsx'
 import { Authors, RequestLink } from '../jobs/authors.tsx'
 import { pageOfSubject } from '../../../core/contract/inspector-sections.ts'
 import { deploymentHref, offerHref, groupHref } from '../../parts/format-text.ts'
+import type { JobView } from '../../../core/contract/views.ts'
+import { useResource } from '../../data/resource.ts'
+import { canRetry, RetryJob } from '../jobs/retry-job.tsx'
 import { GroupActions } from '../groups/group-actions.tsx'
 
 /** Number of changed keys that an item shows. Its confirmation dialog shows more. */
@@ -266,7 +269,7 @@ function Buttons({ kind, of }: NeedProps) {
       {actions === undefined ? (
         verbs.map(verb => <ControlButton key={verb} verb={verb} of={name} />)
       ) : (
-        <GroupActions group={name} of={{ ...of, actions }} />
+        <GroupButtons of={of} />
       )}
       {verbs.length === 0 && href !== undefined && (
         <a class="button" href={href}>
@@ -274,6 +277,23 @@ function Buttons({ kind, of }: NeedProps) {
         </a>
       )}
     </div>
+  )
+}
+
+/** An item that covers several groups retries the job, because a group's retry would leave the others behind. */
+function GroupButtons({ of }: { readonly of: CaseView }) {
+  const { name, job: id, alsoHeld, actions = [] } = of
+  const path = alsoHeld && id && actions.includes('retry') ? `/jobs/${id}` : undefined
+  const { data: job, problem } = useResource<JobView>(path)
+  const isOfJob = path !== undefined && (job === undefined ? problem === undefined : canRetry(job))
+  return (
+    <>
+      {isOfJob && job && <RetryJob job={job} />}
+      <GroupActions
+        group={name}
+        of={{ ...of, actions: actions.filter(one => !isOfJob || one !== 'retry') }}
+      />
+    </>
   )
 }
 
