@@ -21,7 +21,7 @@ export function totalMs(moves: readonly Move[], options: PolicyOptions): number 
     .reduce((sumMs, time) => sumMs + (isDuration(time) ? durationMs(time) : 0), 0)
 }
 
-/** A state outside the healthy run, such as `closed`, counts as the end of its wave. */
+/** A state outside the healthy run, such as `overtime`, counts as the end of its wave. */
 export function timeLeftMs(moves: readonly Move[], options: PolicyOptions, at: RunPosition): number {
   const waveOf = ({ before }: Move): number => before?.wave?.number ?? 0
   const own = movesFrom(
@@ -31,7 +31,8 @@ export function timeLeftMs(moves: readonly Move[], options: PolicyOptions, at: R
   const later = moves.filter(move => waveOf(move) > at.wave && waveOf(move) <= at.lastWave)
   const running = own.find(({ from, delay }) => delay !== undefined && `${at.state}.`.startsWith(`${from}.`))
   const unstarted = [...own.filter(move => move !== running), ...later]
-  return (at.timerMs(running?.delay ?? 'calendar') ?? 0) + totalMs(unstarted, options)
+  const runningMs = running?.delay === undefined ? 0 : (at.timerMs(running.delay) ?? 0)
+  return runningMs + totalMs(unstarted, options)
 }
 
 function movesFrom(moves: readonly Move[], state: string): readonly Move[] {

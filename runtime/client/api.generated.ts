@@ -821,7 +821,7 @@ export interface Job {
       readonly needsPerson?: boolean
       /** ISO 8601, UTC */
       readonly soakEndsAt?: string
-      /** when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job */
+      /** when the remaining soaks and bakes can be over. Omitted during a freeze, a closed window, a rollback or a wait for a user, and for an urgent job */
       readonly earliestEndAt?: string
     }
     /** the revision that was rolled back. `revision` is then its replacement */
@@ -887,7 +887,7 @@ export interface Job {
   readonly undoneBy?: string
   /** what the state does not show: a replaced value, excused nodes, or the `delivery` of each group */
   readonly note?: string
-  /** when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job */
+  /** when the remaining soaks and bakes can be over. Omitted during a freeze, a closed window, a rollback or a wait for a user, and for an urgent job */
   readonly earliestEndAt?: string
   /** ISO 8601, UTC */
   readonly finishedAt?: string

@@ -45,7 +45,7 @@ export interface StepView extends Infer<typeof step> {}
 const earliestEndAt = {
   ...time,
   description:
-    'when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job',
+    'when the remaining soaks and bakes can be over. Omitted during a freeze, a closed window, a rollback or a wait for a user, and for an urgent job',
 }
 
 const groupProgress = object(

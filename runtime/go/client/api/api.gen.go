@@ -5025,7 +5025,7 @@ type Job struct {
 	} `json:"deployments,omitempty"`
 	Diff *JobDiff `json:"diff,omitempty"`
 
-	// EarliestEndAt when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job
+	// EarliestEndAt when the remaining soaks and bakes can be over. Omitted during a freeze, a closed window, a rollback or a wait for a user, and for an urgent job
 	EarliestEndAt *time.Time `json:"earliestEndAt,omitempty"`
 
 	// FinishedAt ISO 8601, UTC
@@ -5052,7 +5052,7 @@ type Job struct {
 
 		// Progress where the change is, for up to 50 pending groups of a job. Responses to writes omit it
 		Progress *struct {
-			// EarliestEndAt when the remaining soaks and bakes can be over. Omitted during a freeze, a rollback or a wait for a user, and for an urgent job
+			// EarliestEndAt when the remaining soaks and bakes can be over. Omitted during a freeze, a closed window, a rollback or a wait for a user, and for an urgent job
 			EarliestEndAt *time.Time `json:"earliestEndAt,omitempty"`
 
 			// NeedsPerson true if the change continues only after a manual action

@@ -66,7 +66,6 @@ for (const [name, minutes, spec] of [
   ['empty waves', 20, 'uses: gradual'],
   ['skipped waves', 15, 'uses: gradual, with: { skipEmptyWaves: true }'],
   ['a chain', 27, 'uses: canary, with: { cohort: 1, bake: 7m, then: gradual }'],
-  ['no waves', 0, 'uses: eventual'],
 ] as const)
   test(`the earliest end is the real end with ${name}`, async t => {
     const { pipeline, progress, applyWave } = await start(t, `Policy waves { ${spec} }`)
@@ -91,6 +90,14 @@ test('a queued job ends after the rollout ahead, and a pause or a freeze leaves 
   await pipeline.writes.rollout('prod', 'resume', ADMIN)
   await pipeline.writes.freeze(ADMIN)
   t.like(progress(first), { phase: 'frozen', minutes: undefined })
+})
+
+test('a closed window names its opening time, and no earlier end', async t => {
+  const policy = 'Policy waves { uses: constrained, with: { windows: [{ from: "03:00", to: "04:00" }] } }'
+  const { pipeline, progress } = await start(t, policy)
+  const found = progress(await pipeline.set('/prod', { a: 1 }))
+  t.like(found, { phase: 'awaiting-window', minutes: undefined })
+  t.regex(found.waitsFor ?? '', /03:00/)
 })
 
 test('a replaced job shows the progress of its successor', async t => {

@@ -125,7 +125,8 @@ function currentRollout(
     { state, rollout, candidate: group.candidate ?? undefined, frozen: frozenGroup(view, group) },
     run,
   )
-  if (MANUAL_PHASES.includes(phase)) return { rollout, phase, endMs: Infinity }
+  // The timer of a closed window is only the next check of the calendar. The text names the opening time.
+  if (MANUAL_PHASES.includes(phase) || phase === 'awaiting-window') return { rollout, phase, endMs: Infinity }
   return {
     rollout,
     phase,
