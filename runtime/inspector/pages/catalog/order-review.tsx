@@ -195,15 +195,15 @@ function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChang
 }
 
 function AsYaml({ order }: { readonly order: Order }) {
-  const [yaml, setYaml] = useState<{ stringify(value: unknown): string }>()
+  const [yaml, setYaml] = useState<{ yamlText(value: unknown): string }>()
   // Load the 30 kB YAML library lazily. Until then, show JSON, which is also valid YAML.
-  useEffect(() => void import('yaml').then(setYaml, () => undefined), [])
+  useEffect(() => void import('../../../lib/text/yaml-text.ts').then(setYaml, () => undefined), [])
   return (
     <>
       <h3>
         Manifest for Git or <code>konor apply -f</code>
       </h3>
-      <Copyable name="the YAML" text={yaml?.stringify(order) ?? JSON.stringify(order, null, 2)} />
+      <Copyable name="the YAML" text={yaml?.yamlText(order) ?? JSON.stringify(order, null, 2)} />
     </>
   )
 }

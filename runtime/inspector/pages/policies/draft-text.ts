@@ -4,6 +4,7 @@ import { type Fields, isFields, plainMachine } from '../../../../policies/kit/pl
 import type { PolicyView } from '../../../core/contract/views.ts'
 import type { Declared } from '../setup/documents.ts'
 import type * as Yaml from 'yaml'
+import { findMisleadingSpace, hasMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
 
 /** Returns the manifest that declares a policy. Built-in names are reserved, so a copy gets another name. */
 export function manifestOf({
@@ -33,6 +34,9 @@ const ONE_LINE_MAX = 48
 export function yamlOf(yaml: typeof Yaml, manifest: object): string {
   const document = new yaml.Document(manifest, { aliasDuplicateObjects: false })
   yaml.visit(document, {
+    Scalar(_key, node) {
+      if (typeof node.value === 'string' && hasMisleadingSpace(node.value)) node.type = 'QUOTE_DOUBLE'
+    },
     Collection(key, node) {
       node.flow = key === 'value' && JSON.stringify(node).length <= ONE_LINE_MAX
     },
@@ -55,6 +59,8 @@ export function readDraft(
   yaml: typeof Yaml,
   text: string,
 ): ParsedDraft | { readonly errors: readonly string[] } {
+  const space = findMisleadingSpace(text, yaml.Lexer)
+  if (space !== undefined) return { errors: [`Line ${space.line}: ${space.message}`] }
   let document: unknown
   try {
     // The JSON round trip rejects a recursive alias.

@@ -3,7 +3,9 @@ import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { tryParseJson } from '../../../lib/text/try-parse-json.ts'
 import { Field } from '../../parts/form.tsx'
 import { ShowButton } from '../../parts/redacted.tsx'
+import type * as Yaml from 'yaml'
 import { type Option, optionValue } from './documents.ts'
+import { findMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
 
 /** Typed text by option name. */
 export type TypedOptions = Readonly<Record<string, string>>
@@ -45,15 +47,20 @@ export function OptionFields({ options, typed, change }: OptionFieldsProps) {
 
 /** Parses the options that are filled in. Central validates them. */
 export function useOptionValues(options: readonly Option[], typed: Partial<TypedOptions>) {
-  const [yaml, setYaml] = useState<{ parse(text: string): unknown }>()
+  const [yaml, setYaml] = useState<typeof Yaml>()
   useEffect(() => void import('yaml').then(setYaml, () => undefined), [])
   const given: Record<string, unknown> = {}
   let wrong: string | undefined
   for (const option of options) {
     const text = typed[option.name] ?? ''
     if (text.trim() === '') continue
+    const parse = (one: string): unknown => {
+      if (yaml && findMisleadingSpace(one, yaml.Lexer))
+        wrong ??= `${option.name} has a no-break space: use an ordinary space, or quote the text`
+      return yaml === undefined ? JSON.parse(one) : yaml.parse(one)
+    }
     try {
-      given[option.name] = optionValue(option, text, one => (yaml ?? JSON).parse(one))
+      given[option.name] = optionValue(option, text, parse)
     } catch {
       wrong ??= `${option.name} is not valid YAML`
     }

@@ -176,12 +176,11 @@ async function assertNameIsFree({
 }
 
 function AsYaml({ document }: { readonly document: Declared }) {
-  const [yaml, setYaml] = useState<{ stringify(value: unknown, options: object): string }>()
+  const [yaml, setYaml] = useState<{ yamlText(value: unknown): string }>()
   // Until the YAML library loads, show JSON, which is also valid YAML.
-  useEffect(() => void import('yaml').then(setYaml, () => undefined), [])
+  useEffect(() => void import('../../../lib/text/yaml-text.ts').then(setYaml, () => undefined), [])
   // Quote strings such as `yes` and `0644`, as `konor apply` requires.
-  const toYaml = (one: Declared): string =>
-    yaml?.stringify(one, { compat: 'yaml-1.1' }) ?? JSON.stringify(one, null, 2)
+  const toYaml = (one: Declared): string => yaml?.yamlText(one) ?? JSON.stringify(one, null, 2)
   return (
     <section aria-label="Manifest">
       <h2>Manifest</h2>

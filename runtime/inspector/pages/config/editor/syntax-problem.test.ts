@@ -14,3 +14,7 @@ test('a syntax warning names its line, and valid files get none', t => {
   ] as const)
     t.is(syntaxProblem(syntax, text)?.summary, summary)
 })
+
+test('marks a no-break space that turns a map into a string', t => {
+  t.like(syntaxProblem('YAML', 'db:\n  host:\u00A0a'), { offset: 11, summary: 'Invalid YAML in line 2' })
+})

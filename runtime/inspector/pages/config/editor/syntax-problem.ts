@@ -1,6 +1,7 @@
 import { printParseErrorCode, visit } from 'jsonc-parser'
-import { parseAllDocuments } from 'yaml'
+import { Lexer, parseAllDocuments } from 'yaml'
 import type { Syntax } from './syntax.ts'
+import { findMisleadingSpace } from '../../../../lib/text/no-break-spaces.ts'
 
 /** Parsing more would freeze the page. */
 const LENGTH_MAX = 256 * 1_024
@@ -32,6 +33,8 @@ export function syntaxProblem(syntax: Syntax, text: string): SyntaxProblem | und
 }
 
 function yamlError(text: string): ParseError | undefined {
+  const space = findMisleadingSpace(text, Lexer)
+  if (space !== undefined) return { offset: space.offset, detail: space.message }
   const [error] = parseAllDocuments(text, { prettyErrors: false }).flatMap(({ errors }) => errors)
   return error && { offset: Math.min(error.pos[0], text.length), detail: error.message }
 }
