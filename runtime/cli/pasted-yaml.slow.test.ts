@@ -39,6 +39,15 @@ for (const [name, read] of Object.entries(READERS))
     await t.throwsAsync(async () => read(file), { message: /(line |:)2\b.*column 8 has a no-break space/ })
   })
 
+test('a manifest that central accepted earlier keeps its meaning', t => {
+  const text =
+    'apiVersion: konorkestra/v1\nkind: ConfigSet\nmetadata: { path: /a }\nspec: { entries: { a: 1\u00A0} }'
+  t.throws(() => parseManifests([{ file: 'a', text }], REGISTRY.kinds), { message: /no-break space/ })
+  t.like(parseManifests([{ file: 'a', text, wasAccepted: true }], REGISTRY.kinds), [
+    { entries: { a: '1\u00A0' } },
+  ])
+})
+
 test('a source does not skip a manifest with a no-break space after apiVersion', async t => {
   const folder = tempDir(t)
   writeFileSync(join(folder, 'a.yaml'), 'apiVersion:\u00A0konorkestra/v1\n')

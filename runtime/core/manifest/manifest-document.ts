@@ -115,6 +115,8 @@ export type ManifestDocument = ConfigSetDocument | GroupDocument | PolicyDocumen
 export interface ManifestSource {
   readonly file: string
   readonly text: string
+  /** Central accepted this text earlier, so it keeps its meaning even with a misleading no-break space. */
+  readonly wasAccepted?: boolean
   /** The module files of each offer, by offer name. Maps paths relative to the manifest to base64 content. */
   readonly offers?: Readonly<Record<string, Readonly<Record<string, string>>>>
   /** The octal mode of each file with a non-default mode, keyed like `offers`. */

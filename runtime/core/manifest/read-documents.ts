@@ -81,7 +81,7 @@ function readYaml(source: ManifestSource, onProblem: OnProblem, isForeign = fals
     offset => message => onProblem(lineAt(offset), { pointer: '', message }),
   )
   if (tokens === undefined) return []
-  const space = findMisleadingSpace(source.text, Lexer)
+  const space = source.wasAccepted === true ? undefined : findMisleadingSpace(source.text, Lexer)
   if (space !== undefined) {
     onProblem(space.line, { pointer: '', message: space.message })
     return []

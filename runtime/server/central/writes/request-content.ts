@@ -256,9 +256,12 @@ function basesOf(
 
 function problemsOf({ message, errors }: KonorError): readonly DraftProblem[] {
   if (errors === undefined || errors.length === 0) return [{ message }]
-  return errors
-    .slice(0, PROBLEMS_MAX)
-    .map(one => ({ message: one.message, ...(one.pointer === undefined ? {} : { pointer: one.pointer }) }))
+  return errors.slice(0, PROBLEMS_MAX).map(one => ({
+    // A syntax error has no pointer, so only its line locates it.
+    message:
+      one.pointer === '' && one.line !== undefined ? `${one.file}:${one.line}: ${one.message}` : one.message,
+    ...(one.pointer === undefined ? {} : { pointer: one.pointer }),
+  }))
 }
 
 /**
@@ -304,7 +307,7 @@ function sealedSource(
   source: ManifestSource,
   together: readonly ManifestDocument[],
 ): ManifestSource {
-  const documents = readDocuments(source, () => {}).map(({ value }) => ({
+  const documents = readDocuments({ ...source, wasAccepted: true }, () => {}).map(({ value }) => ({
     typed: value,
     sealed: sealedDocument(preparation, value as unknown as ConfigSetManifest, together),
   }))

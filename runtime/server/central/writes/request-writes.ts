@@ -268,7 +268,11 @@ async function readStored(context: WritesContext, id: string): Promise<ReadSourc
   const found = context.leader.view.get(requestAddress(id))
   if (found === undefined) return parseAhead(context, [])
   const { sources } = await withBlobs(context.leader, preparation => contentOf(preparation, found))
-  return parseAhead(context, sources)
+  const wasAccepted = contextOf(found).plan !== null
+  return parseAhead(
+    context,
+    sources.map(source => ({ ...source, wasAccepted })),
+  )
 }
 
 async function propose(
