@@ -3,6 +3,7 @@ import { drawHistory, type History, type Operation } from './draw-history.test.k
 import { changedKeys, type Evidence, nameOf, type Request, valuesText } from './evidence.test.kit.ts'
 import { goodSurvives, validPasses } from './failure-properties.test.kit.ts'
 import { pause, schemas, undo, wholeJobs } from './gate-properties.test.kit.ts'
+import * as gitProperties from './git-properties.test.kit.ts'
 import * as jobProperties from './job-properties.test.kit.ts'
 import * as paceProperties from './pace-properties.test.kit.ts'
 import { runHistory } from './run-history.test.kit.ts'
@@ -18,10 +19,12 @@ const PROPERTIES = {
   validPasses,
 }
 
+const GIT_PROPERTIES = { ...gitProperties, order: jobProperties.order, jobsEnd: jobProperties.jobsEnd }
+
 /** Returns the first violation of each property. */
 export function violationsOf(evidence: Evidence): ReadonlyMap<string, string> {
   const found = new Map<string, string>(evidence.crash === undefined ? [] : [['crash', evidence.crash]])
-  for (const [name, property] of Object.entries(PROPERTIES)) {
+  for (const [name, property] of Object.entries(evidence.history.git ? GIT_PROPERTIES : PROPERTIES)) {
     const [first] = property(evidence)
     if (first !== undefined) found.set(name, first)
   }
@@ -29,10 +32,10 @@ export function violationsOf(evidence: Evidence): ReadonlyMap<string, string> {
 }
 
 /** Returns the failing seeds of an inclusive range, by property. */
-export async function checkSeeds(first: number, last: number) {
+export async function checkSeeds(first: number, last: number, draw = drawHistory) {
   const failures: Record<string, { seed: number; violation: string }[]> = {}
   for (let seed = first; seed <= last; seed++)
-    for (const [name, violation] of violationsOf(await runHistory(drawHistory(seed))))
+    for (const [name, violation] of violationsOf(await runHistory(draw(seed))))
       (failures[name] ??= []).push({ seed, violation })
   return failures
 }
@@ -58,7 +61,7 @@ function* simplerAt(history: History, index: number): Iterable<History> {
   const one = history.operations[index]
   yield replaced()
   if (one?.do !== 'write') return
-  if (one.as !== 'edit') yield replaced({ ...one, as: 'edit' })
+  if (one.as !== 'edit' && !history.git) yield replaced({ ...one, as: 'edit' })
   if (one.isUrgent) yield replaced({ ...one, isUrgent: false })
   if (one.badIn !== undefined) yield replaced({ ...one, badIn: undefined })
   const keys = [...one.set, ...one.remove]
@@ -78,6 +81,9 @@ export function traceOf(evidence: Evidence): string {
     if (one.operation.do !== 'resume' || one.refusal === undefined) lines[one.at] = requestText(one)
     const successor = one.successor === undefined ? '' : ` (taken over by ${one.successor})`
     if (one.end) lines[one.end.at] = `    ${nameOf(one)} ${one.end.state}${successor} ${one.end.reason}`
+    const { at, state, stopped = [] } = one.pipeline ?? {}
+    const causes = stopped.map(({ keys, job, cause }) => `, ${keys.join(' ')} of ${job} ${cause}`).join('')
+    if (at) lines[at] = `    the pipeline of ${nameOf(one)} is ${state}${causes}`
   }
   for (const { at, is, group, node, job, values, before } of evidence.events(
     'offers',
@@ -100,7 +106,7 @@ export function traceOf(evidence: Evidence): string {
   return requests.reduce((all, one) => (one.job ? all.replaceAll(one.job, nameOf(one)) : all), text)
 }
 
-function requestText({ operation: one, changes, repeats, refusal, behind }: Request): string {
+function requestText({ operation: one, changes, repeats, refusal, behind, git }: Request): string {
   return [
     'id' in one && `#${one.id}`,
     one.do,
@@ -110,6 +116,7 @@ function requestText({ operation: one, changes, repeats, refusal, behind }: Requ
     'node' in one && one.node,
     valuesText(changes),
     Object.keys(repeats).length > 0 && 'in a manifest',
+    git && 'in Git',
     ...(one.do === 'write'
       ? [
           `by ${one.by}`,

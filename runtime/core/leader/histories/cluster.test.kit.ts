@@ -217,7 +217,8 @@ export class Cluster {
   async #deliver(node: Node, target: GroupRevision): Promise<void> {
     const [evidence, { name, group, values: before }, { revision, job }] = [this.#evidence, node, target]
     const values = await this.#valuesOf(target, node.paths)
-    const isBad = Object.values(values).some(value => evidence.isBad(value, group))
+    const isBad =
+      evidence.healedAt === Infinity && Object.values(values).some(value => evidence.isBad(value, group))
     const is = isBad ? 'rejects' : 'runs'
     evidence.deliveries.push({ at: evidence.tick(), is, group, node: name, job, values, before })
     node.answered = revision

@@ -45,18 +45,20 @@ type GroupVerb = 'answer' | 'pause' | 'resume' | 'abort' | 'retry' | 'keep' | 's
 export type Operation =
   | Write
   | {
-      readonly do: 'job undo' | 'revert' | 'cancel' | 'cancel --abort'
+      readonly do: 'job undo' | 'job retry' | 'revert' | 'cancel' | 'cancel --abort'
       readonly id: number
       readonly of: number
     }
   | { readonly do: 'config undo'; readonly path: string }
   | { readonly do: GroupVerb; readonly group: string }
   | { readonly do: 'offline' | 'online'; readonly node: string }
-  | { readonly do: 'freeze' | 'thaw' | 'wait' | 'settle' | 'restart' }
+  | { readonly do: 'freeze' | 'thaw' | 'wait' | 'settle' | 'restart' | 'rerun' | 'continue' }
 
 export interface History {
   readonly groups: readonly Group[]
   readonly hasSchema: boolean
+  /** If set, manifests and reverts are merges in Git, whose pipeline has this flag. */
+  readonly git?: 'keep-edits' | 'skip-rejected'
   readonly operations: readonly Operation[]
 }
 
@@ -126,7 +128,7 @@ export function drawHistory(seed: number): History {
       case 'restart':
         return { do: verb }
       default:
-        return { do: verb, group: random.pick(groups).name }
+        return { do: verb as GroupVerb, group: random.pick(groups).name }
     }
   }
   for (let left = 8 + random.integer(14); left > 0; left--)
@@ -213,7 +215,7 @@ export function groupOf(name: string, after?: string, nodes = [`${name}1`], hasO
   return { name, paths: [BASE, ...own, ...(hasOverride ? [OVERRIDE] : [])], nodes, ...(after && { after }) }
 }
 
-function drawGroups(random: SeededRandom, needsOrder: boolean): readonly Group[] {
+export function drawGroups(random: SeededRandom, needsOrder: boolean): readonly Group[] {
   const [isOrdered, hasDev, hasBank, hasOverride, hasWaves] = [needsOrder ? 1 : 0.3, 0.2, 0.3, 0.25, 0.3].map(
     share => random.fraction() < share,
   )
@@ -255,4 +257,10 @@ function writeDrawer(random: SeededRandom, groups: readonly Group[], hasSchema: 
       badIn: random.fraction() < bad ? random.pick(reached).name : undefined,
     }
   }
+}
+
+export function entriesAt(path: string, values: Values): Record<string, number> {
+  return Object.fromEntries(
+    keysOf([path]).flatMap(key => (values[key] === undefined ? [] : [[key, values[key]]])),
+  )
 }

@@ -1,4 +1,5 @@
 // What users and processes can observe of one history. The properties read nothing else.
+import type { SubmissionView } from '../../contract/views.ts'
 import {
   type Group,
   type History,
@@ -28,6 +29,9 @@ export interface Request {
   /** The job that `supersededBy` named while this one was open. */
   successor?: string
   end?: JobEnd
+  /** The repository that a pipeline applied, and the result of its wait. */
+  git?: Values
+  pipeline?: SubmissionView & { readonly at: number }
 }
 
 export interface JobEnd {
@@ -105,6 +109,8 @@ export class Evidence {
   /** The moments at which the clock advanced. */
   readonly steps: number[] = []
   final?: FinalState
+  /** From this moment, processes accept every value. */
+  healedAt = Infinity
   /** An unexpected error, which ended the history. */
   crash?: string
   #now = 0

@@ -7,18 +7,20 @@ import { ROOT, TestCore } from '../core.test.kit.ts'
 import { checkInvariants } from '../invariants.test.kit.ts'
 import { Cluster, documentText } from './cluster.test.kit.ts'
 import {
+  entriesAt,
   type History,
   keysOf,
   type Operation,
   pathOf,
   type User,
-  type Values,
   type Write,
 } from './draw-history.test.kit.ts'
 import { changedKeys, Evidence, pick, type Request } from './evidence.test.kit.ts'
+import { continuePipeline, merge, pollPipelines, revertOf } from './git-pipeline.test.kit.ts'
 
 const SETTLE_STEPS = 7
 const RECOVERY_STEPS_MAX = 300
+const COMMANDS_MAX = 12
 
 export async function runHistory(history: History): Promise<Evidence> {
   const evidence = new Evidence(history)
@@ -27,6 +29,7 @@ export async function runHistory(history: History): Promise<Evidence> {
     await cluster.declare()
     for (const operation of history.operations) await perform(cluster, evidence, operation)
     await recover(cluster, evidence)
+    if (history.git !== undefined) await turnGreen(cluster, evidence)
   } catch (thrown) {
     evidence.crash = thrown instanceof Error ? (thrown.stack ?? thrown.message) : String(thrown)
   } finally {
@@ -50,11 +53,25 @@ async function recover(cluster: Cluster, evidence: Evidence): Promise<void> {
     if (step % SETTLE_STEPS === 0 && evidence.accepted('pause', 'offline').length > 0)
       for (const { name } of evidence.history.groups) await run({ do: 'resume', group: name })
     await cluster.wait()
+    await pollPipelines(cluster, evidence)
   }
   await cluster.wait()
   if (hasOpenJobs(evidence)) return
   checkFinalState(cluster.core.kernel.state)
   evidence.final = await cluster.finalState()
+}
+
+/** Reruns the pipeline, and follows its advice until it is green. */
+async function turnGreen(cluster: Cluster, evidence: Evidence): Promise<void> {
+  evidence.healedAt = evidence.tick()
+  for (let round = 0; round < COMMANDS_MAX; round++) {
+    await perform(cluster, evidence, { do: 'rerun' })
+    const rerun = evidence.requests.at(-1)
+    await recover(cluster, evidence)
+    if (rerun?.pipeline?.state !== 'stopped') return
+    await perform(cluster, evidence, { do: 'continue' })
+    await recover(cluster, evidence)
+  }
 }
 
 async function perform(cluster: Cluster, evidence: Evidence, operation: Operation): Promise<void> {
@@ -76,17 +93,31 @@ async function perform(cluster: Cluster, evidence: Evidence, operation: Operatio
     request.changes = pick(after, changedKeys(declared, after))
   }
   await cluster.observe()
+  await pollPipelines(cluster, evidence)
   checkInvariants(cluster.core.kernel.state)
 }
 
 async function submit(cluster: Cluster, evidence: Evidence, request: Request): Promise<JobView | undefined> {
   const [{ writes }, { operation: one }] = [cluster, request]
-  const { job = '', declared = {}, changes = {} } = evidence.targetOf(request) ?? {}
+  const target = evidence.targetOf(request)
+  const { job = '', declared = {}, changes = {} } = target ?? {}
   switch (one.do) {
     case 'write':
       request.changes = { ...pick({}, one.remove), ...Object.fromEntries(one.set.map(key => [key, one.id])) }
-      return write(cluster, request, one)
+      return evidence.history.git && one.as !== 'edit'
+        ? merge(cluster, evidence, request)
+        : write(cluster, request, one)
+    case 'rerun':
+      return merge(cluster, evidence, request)
+    case 'continue':
+      return continuePipeline(cluster, evidence, request)
+    case 'job retry':
+      return writes.retryJob(job, ROOT)
     case 'revert':
+      if (evidence.history.git && target) {
+        request.changes = revertOf(evidence, target)
+        return merge(cluster, evidence, request)
+      }
       request.changes = pick(declared, Object.keys(changes))
       return write(cluster, request, {
         as: one.id % 3 === 0 ? 'manifest' : 'edit',
@@ -162,10 +193,4 @@ async function write(
   const text = paths.map(path => documentText('ConfigSet', path, { entries: entriesAt(path, all) })).join('')
   const onFailure = as === 'rollback-all' ? as : 'keep'
   return writes.apply([{ file: 'history.yaml', text }], { urgent, onFailure }, callerOf(by))
-}
-
-function entriesAt(path: string, values: Values): Record<string, number> {
-  return Object.fromEntries(
-    keysOf([path]).flatMap(key => (values[key] === undefined ? [] : [[key, values[key]]])),
-  )
 }

@@ -4,19 +4,25 @@ import { groupOf, type History, type Operation, OVERRIDE } from './draw-history.
 const GROUP = /^group (\w+)(?: after (\w+))?( with override)?: (.+)$/
 const WRITE = /^#(\d+) (urgent )?(edit|manifest|rollback-all) (.+) by (root|shop|bank)(?:, bad in (\w+))?$/
 const OTHERS = [
-  /^#(?<id>\d+) (?<do>job undo|revert|cancel|cancel --abort) #(?<of>\d+)$/,
+  /^#(?<id>\d+) (?<do>job undo|job retry|revert|cancel|cancel --abort) #(?<of>\d+)$/,
   /^(?<do>config undo) (?<path>\S+)$/,
   /^(?<do>offline|online) (?<node>\S+)$/,
   /^(?<do>answer|pause|resume|abort|retry|keep|skip-wait|rollout undo) (?<group>\w+)$/,
-  /^(?<do>freeze|thaw|wait|settle|restart)$/,
+  /^(?<do>freeze|thaw|wait|settle|restart|rerun)$/,
 ]
 
-export function formatSteps({ groups, hasSchema, operations }: History): string {
+export function formatSteps({ groups, hasSchema, git, operations }: History): string {
   const head = groups.map(({ name, after, paths, nodes }) => {
     const override = paths.includes(OVERRIDE) ? ' with override' : ''
     return `group ${name}${after ? ` after ${after}` : ''}${override}: ${nodes.join(' ')}`
   })
-  return [...head, ...(hasSchema ? ['schema'] : []), '', ...operations.map(formatStep)].join('\n')
+  return [
+    ...head,
+    ...(hasSchema ? ['schema'] : []),
+    ...(git ? [`git ${git}`] : []),
+    '',
+    ...operations.map(formatStep),
+  ].join('\n')
 }
 
 function formatStep(one: Operation): string {
@@ -34,8 +40,11 @@ export function parseSteps(text: string): History {
     const [, name, after, override, nodes = ''] = GROUP.exec(line) ?? []
     return name === undefined ? [] : groupOf(name, after, nodes.split(' '), override !== undefined)
   })
-  const operations = lines.filter(line => line !== 'schema' && !GROUP.test(line)).map(parseStep)
-  return { groups, hasSchema: lines.includes('schema'), operations }
+  const git = (['keep-edits', 'skip-rejected'] as const).find(flag => lines.includes(`git ${flag}`))
+  const operations = lines
+    .filter(line => line !== 'schema' && line !== `git ${git}` && !GROUP.test(line))
+    .map(parseStep)
+  return { groups, hasSchema: lines.includes('schema'), operations, ...(git && { git }) }
 }
 
 function parseStep(line: string): Operation {

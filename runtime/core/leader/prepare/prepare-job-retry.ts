@@ -10,7 +10,8 @@ import type { JobRequest, Preparation, Prepared } from '../preparation.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
 import { blockerAt } from './checks/blockers.ts'
 import { recordedEntries } from './manifests/manifest-records.ts'
-import { heldKeys, missingValuesOf, tiedValues } from './manifests/missing-values.ts'
+import { heldKeys, type MissingValue, missingValuesOf, tiedValues } from './manifests/missing-values.ts'
+import { redeliverCommand } from './manifests/resume-values.ts'
 import { plainJob } from './plan/job-input.ts'
 import { prepareApply } from './prepare-apply.ts'
 import { prepareRetry } from './prepare-held.ts'
@@ -28,6 +29,8 @@ interface RetriedSet {
   readonly entries: Entries
   /** Whether they are exactly the held keys. */
   readonly isAllHeld: boolean
+  /** A value that belongs to them, but that a user undid or replaced with a stopped edit. */
+  readonly obstacle: MissingValue | undefined
 }
 
 export function prepareJobRetry(preparation: Preparation, request: JobRequest, id: string): Prepared {
@@ -42,7 +45,7 @@ export function prepareJobRetry(preparation: Preparation, request: JobRequest, i
   const jobs = withTakenOver(view, job)
   const all = retriedSets(preparation, job, jobs)
   // The retry of a group also clears its quarantines if nothing is held.
-  if (only !== undefined && all.every(({ isAllHeld }) => isAllHeld))
+  if (only !== undefined && all.every(({ isAllHeld, obstacle }) => isAllHeld && obstacle === undefined))
     return prepareRetry(preparation, request, only)
   const sets = all.filter(({ keys }) => keys.length > 0)
   const layers = stoppedLayers(preparation, jobs)
@@ -51,6 +54,7 @@ export function prepareJobRetry(preparation: Preparation, request: JobRequest, i
   const retry = groups.length > 0 ? groups : job.groups
   if (retry.some(name => blockerAt(preparation, request.caller.principal, `group/${name}`) !== undefined))
     return { input: declareInput(request, { job: plainJob(request, 'apply', [], []), retry }) }
+  for (const { obstacle } of all) if (obstacle !== undefined) throw partialRetryError(id, obstacle)
   if (groups.length === 0)
     throw new KonorError(
       'KONOR_ENGINE_NOT_POSSIBLE',
@@ -72,6 +76,20 @@ export function prepareJobRetry(preparation: Preparation, request: JobRequest, i
   )
 }
 
+function partialRetryError(id: string, { path, state, job = id }: MissingValue): KonorError {
+  const [why, advice] =
+    state === 'undone'
+      ? ['was undone', `To deliver all values together, run \`${redeliverCommand(job)}\`.`]
+      : [
+          'was replaced by an edit that is stopped too',
+          `Undo or retry that edit first: \`konor config history ${path}\` names its job.`,
+        ]
+  return new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot retry job ${id}: a part of its change ${why}`, {
+    details: { job: id },
+    help: `Nothing was changed. ${advice}`,
+  })
+}
+
 /** A value that an edit has dropped from the head is still declared if the last manifest has it. */
 function retriedSets(
   preparation: Preparation,
@@ -85,21 +103,30 @@ function retriedSets(
     return deleted ? [] : { path, head, entries, held: heldKeys(preparation, path) }
   })
   const ids = new Set(jobs.map(({ id }) => id))
-  const declared = tiedValues(sets.flatMap(set => missingValuesOf(preparation, set, set.held)))
+  const tied = tiedValues(sets.flatMap(set => missingValuesOf(preparation, set, set.held)))
     .filter(part => part.some(value => value.jobs.some(id => ids.has(id))))
     .flat()
-    .filter(({ state }) => state === 'held' || state === 'dropped')
   return sets.map(({ path, head, entries, held }) => {
     const agree = agreeAt(preparation, path)
     const edits = jobs.filter(({ id }) => editedKeys(view, id, path) !== undefined)
     const edited = deliveredPatches(preparation, edits, path).flatMap(patch =>
       patch.keys.filter(key => held.has(key) && agree(key, patch.entries, head)),
     )
-    const own = declared.filter(one => one.path === path)
+    const values = tied.filter(one => one.path === path)
+    const own = values.filter(({ state }) => state === 'held' || state === 'dropped')
+    const isLacking = (key: string): boolean => {
+      const [merge = [], edit = []] = [entries, head].map(one =>
+        groupsLacking(preparation, { path, keys: [key], entries: one }),
+      )
+      return held.has(key) && !edited.includes(key) && merge.some(group => edit.includes(group))
+    }
+    const obstacle = values.find(({ state, key }) =>
+      state === 'edited' ? isLacking(key) : state === 'undone',
+    )
     const dropped = own.flatMap(({ key, state }) => (state === 'dropped' ? key : []))
     const keys = [...new Set([...own.map(({ key }) => key), ...edited])]
     const isAllHeld = dropped.length === 0 && keys.length === held.size
-    return { path, keys, entries: withValuesOf(head, entries, dropped), isAllHeld }
+    return { path, keys, entries: withValuesOf(head, entries, dropped), isAllHeld, obstacle }
   })
 }
 
@@ -111,7 +138,10 @@ function stoppedLayers({ view }: Preparation, jobs: readonly JobContext[]): read
   })
 }
 
-function groupsLacking(preparation: Preparation, { path, keys, entries }: RetriedSet): readonly string[] {
+function groupsLacking(
+  preparation: Preparation,
+  { path, keys, entries }: Pick<RetriedSet, 'path' | 'keys' | 'entries'>,
+): readonly string[] {
   const agree = agreeAt(preparation, path)
   return groupsLayering(preparation.view, path).flatMap(({ name, committed }) => {
     const running = entriesIn(preparation, committed, path)

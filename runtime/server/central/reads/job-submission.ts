@@ -49,10 +49,11 @@ export function submissionView(
 ): SubmissionView {
   const { view } = reading
   const job = contextOf(record)
-  const clusters = clustersOf(job.kind === 'apply' ? judgeSubmission(reading, job) : [])
+  const clusters = clustersOf(view, job.kind === 'apply' ? judgeSubmission(reading, job) : [])
   const inState = (...states: readonly Finding['state'][]): readonly Cluster[] =>
     clusters.filter(({ state }) => states.includes(state))
-  const values = inState('stopped', 'undone').slice(0, LISTED_MAX)
+  // An earlier job's retry may need the undone or later values, so their commands come first.
+  const values = [...inState('undone'), ...inState('stopped')].slice(0, LISTED_MAX)
   const stopped =
     values.length > 0 ? values.map(one => stoppedValues(view, reader, one)) : ownFailure(view, record)
   const open = new Set([
@@ -74,7 +75,8 @@ export function submissionView(
   }
 }
 
-function clustersOf(findings: readonly Finding[]): readonly Cluster[] {
+/** The newest job comes first. */
+function clustersOf(view: StateView, findings: readonly Finding[]): readonly Cluster[] {
   const clusters = new Map<string, Cluster>()
   for (const { key, group, ...common } of findings) {
     const id = [common.state, common.job, common.path].join()
@@ -83,7 +85,8 @@ function clustersOf(findings: readonly Finding[]): readonly Cluster[] {
     cluster.groups.add(group)
     clusters.set(id, cluster)
   }
-  return [...clusters.values()]
+  const seqOf = ({ job = '' }: Cluster): number => contextAt(view, jobAddress(job))?.createdSeq ?? 0
+  return [...clusters.values()].sort((a, b) => seqOf(b) - seqOf(a))
 }
 
 /** A job can also fail in a part that declares no values, such as a deployment or a rollback. */
@@ -101,6 +104,8 @@ function ownFailure(view: StateView, record: ActorRecord<'job'>): StoppedValues[
 function causeOf(view: StateView, job: JobContext | undefined): StoppedValues['cause'] {
   const record = view.get(jobAddress(job?.id ?? ''))
   if (job === undefined || record === undefined) return 'failed'
+  if (job.narrowedBy !== undefined && isInState(record, 'succeeded'))
+    return causeOf(view, finalJob(view, job.narrowedBy))
   if (isInState(record, 'cancelled')) return 'cancelled'
   if (wasStoppedByUser(view, job.id)) return 'aborted'
   // A job learns of a rollback only when the nodes have restored their values.

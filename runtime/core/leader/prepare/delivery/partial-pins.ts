@@ -260,13 +260,16 @@ export class PartialPins {
   ): readonly number[] {
     const stored = declaredSet(this.#preparation, path)
     const unstored = changedKeys(stored.entries, declared)
-    const own = versionOfJob(this.#preparation.view, this.#delivery.job.id, path)?.version ?? head.version
+    const ownVersion = versionOfJob(this.#preparation.view, this.#delivery.job.id, path)?.version
+    const own = ownVersion ?? head.version
     // A queued write may have overwritten the job's value, and later versions of other keys are not the job's.
     const { ownVersions } = contextAt(this.#preparation.view, jobAddress(this.#delivery.job.id)) ?? {}
     const written = ownVersions?.find(one => one.path === path)?.version ?? head.version
     const removalOf = (key: string): number | undefined => {
       const job = joining.find(one => names(changeOfJob(this.#preparation, one, path), key))
-      return job && versionOfJob(this.#preparation.view, job.id, path)?.version
+      if (job !== undefined) return versionOfJob(this.#preparation.view, job.id, path)?.version
+      // A retry has no version, and the head may be that of another stopped job.
+      return ownVersion ?? writerOf(this.#preparation, path, [key], [declared])?.version
     }
     const versions = keys.map(key =>
       unstored.has(key) ? written : versionOfKey(stored, key) || (removalOf(key) ?? own),

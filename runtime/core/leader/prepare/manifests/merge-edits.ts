@@ -16,13 +16,20 @@ import { changedKeys } from '../../../manifest/edit-entries.ts'
 import type { Entries, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { keysText } from '../../committed-values.ts'
-import { changeOfJob, jobsChanging, names, undeliveredKeys, withValuesOf } from '../../job-scope.ts'
+import {
+  changeOfJob,
+  jobsChanging,
+  names,
+  undeliveredKeys,
+  versionOfJob,
+  withValuesOf,
+} from '../../job-scope.ts'
 import type { Preparation } from '../../preparation.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
 import { heldKeys, type MissingValue, missingValuesOf } from './missing-values.ts'
 import { decideOnValues, type Decision, type MergedValue } from './resume-values.ts'
-import { agreeAt } from '../versions/patches.ts'
+import { agreeAt, patchOf } from '../versions/patches.ts'
 import { type UserRollback, userRollbacks } from './user-rollbacks.ts'
 
 /** What a manifest does to the edits of its ConfigSet. */
@@ -66,14 +73,16 @@ export function mergeManifests(
     throw new KonorError('KONOR_ENGINE_INVALID', 'skipRejected and redeliver require keepEdits')
   if (manifests.length === 0) return new Map()
   const reader = readerOf(preparation.view, principal)
-  const all = manifests.map(one => ({
-    path: one.path,
-    values: compare(preparation, one, reader.may('editor', one.path), keepEdits),
-  }))
+  const all = manifests.map(one => compare(preparation, one, reader.may('editor', one.path), keepEdits))
   const decisions = decideOnValues(
-    preparation.view,
+    preparation,
     all.flatMap(({ values }) => values),
     options,
+    job =>
+      all.flatMap(({ path, isNew }) => {
+        const own = versionOfJob(preparation.view, job, path)
+        return (own ? patchOf(preparation, path, own).keys : []).filter(isNew).map(key => ({ path, key }))
+      }),
   )
   const merges = all.map(({ path, values }): Merge => {
     const decided = (decision: Decision): readonly MergedValue[] =>
@@ -106,23 +115,33 @@ function keysOf(values: readonly MissingValue[]): readonly string[] {
   return values.map(({ key }) => key)
 }
 
-/** Returns the missing values of a path's last manifest, with what the new one does to each. */
+interface Comparison {
+  readonly path: string
+  /** The missing values of the last manifest. */
+  readonly values: readonly MergedValue[]
+  /** Whether the manifest differs from both the last one and the head. */
+  readonly isNew: (key: string) => boolean
+}
+
 function compare(
   preparation: Preparation,
   { path, entries }: PathEntries,
   isEditor: boolean,
   keepEdits: boolean,
-): readonly MergedValue[] {
+): Comparison {
   const [head, agree] = [declaredSet(preparation, path).entries, agreeAt(preparation, path)]
   const last = { path, entries: recordedEntries(preparation, path) ?? head }
   const held = keepEdits ? heldKeys(preparation, path) : new Set<string>()
+  // A comparison by plaintext would confirm a viewer's guess about an earlier secret.
+  const isUnchanged = (key: string): boolean =>
+    isEditor ? agree(key, last.entries, entries) : !changedKeys(last.entries, entries).has(key)
+  const isNew = (key: string): boolean => !agree(key, entries, head) && !isUnchanged(key)
   const actionOn = ({ key, state }: MissingValue): MergedValue['manifest'] => {
-    if (agree(key, entries, head)) return state === 'held' ? 'repeats' : 'adopts'
-    // A comparison by plaintext would confirm a viewer's guess about an earlier secret.
-    const isSame = isEditor ? agree(key, last.entries, entries) : !changedKeys(last.entries, entries).has(key)
-    return isSame ? 'repeats' : 'changes'
+    if (isNew(key)) return 'changes'
+    return state !== 'held' && agree(key, entries, head) ? 'adopts' : 'repeats'
   }
-  return missingValuesOf(preparation, last, held).map(value => ({ ...value, manifest: actionOn(value) }))
+  const values = missingValuesOf(preparation, last, held).map(one => ({ ...one, manifest: actionOn(one) }))
+  return { path, values, isNew }
 }
 
 /** Returns the keys in which the new head does not follow the manifest. */

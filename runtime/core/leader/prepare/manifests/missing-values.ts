@@ -8,9 +8,8 @@
  *     3      host=y port=2    rejected   {host user port} {banner}
  */
 import { jobAddress } from '../../../../../actors/domain/addresses.ts'
-import { contextAt, isInState } from '../../../kernel/actor-record.ts'
+import { contextAt, contextOf, isInState } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
-import type { Entries } from '../../../manifest/manifest-document.ts'
 import { versionsAt } from '../../job-scope.ts'
 import type { Preparation } from '../../preparation.ts'
 import { groupsLayering } from '../../state-queries.ts'
@@ -87,14 +86,22 @@ function failedWriters(
 ): readonly string[] {
   const { view } = preparation
   const agree = agreeAt(preparation, path)
-  const running = groupsLayering(view, path)
-    .flatMap(({ committed }): Entries[] => [entriesIn(preparation, committed, path) ?? entries])
+  let running = groupsLayering(view, path)
+    .map(({ committed }) => entriesIn(preparation, committed, path) ?? entries)
     .filter(one => !agree(key, one, entries))
   const jobs: string[] = []
   for (const change of histories.changes(key, upTo)) {
+    running = running.filter(one => !agree(key, one, change.entries))
     const record = view.get(jobAddress(change.version.job))
-    const hasSucceeded = record === undefined || (change.isInEffect && isInState(record, 'succeeded'))
-    if (!isWrite(change) || hasSucceeded || running.every(one => agree(key, one, change.entries))) break
+    if (running.length === 0 || !isWrite(change) || record === undefined) break
+    // The groups may run a later edit, which no earlier version has.
+    if (
+      upTo < Infinity &&
+      change.isInEffect &&
+      isInState(record, 'succeeded') &&
+      !contextOf(record).narrowedBy
+    )
+      break
     jobs.push(change.version.job)
   }
   return jobs

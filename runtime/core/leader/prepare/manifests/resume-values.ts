@@ -2,8 +2,11 @@
 
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
 import type { MergeOptions } from '../../../contract/writes.ts'
-import type { StateView } from '../../../kernel/kernel-state.ts'
 import { keysText } from '../../committed-values.ts'
+import { changeOfJob, mayStillDeliver, names } from '../../job-scope.ts'
+import type { Preparation } from '../../preparation.ts'
+import { groupsLayering } from '../../state-queries.ts'
+import { successorOf } from '../versions/baseline.ts'
 import { memoized } from '../checks/schema-check.ts'
 import { type MissingValue, tiedValues } from './missing-values.ts'
 import { wasStoppedByUser } from './user-rollbacks.ts'
@@ -21,11 +24,17 @@ export interface MergedValue extends MissingValue {
  */
 export type Decision = 'resumed' | 'offered' | 'skipped' | 'kept'
 
-/** Decides about each value that the manifests repeat. Throws if they would deliver half of an undone job. */
+type PathKey = Pick<MissingValue, 'path' | 'key'>
+
+/**
+ * Decides about each value that the manifests repeat. Throws if they would deliver half of an undone job.
+ * @param changedKeysOf Returns those of a job's keys for which the manifests have a new value.
+ */
 export function decideOnValues(
-  view: StateView,
+  preparation: Preparation,
   values: readonly MergedValue[],
   { keepEdits, skipRejected, redeliver }: MergeOptions,
+  changedKeysOf: (job: string) => readonly PathKey[],
 ): ReadonlyMap<MergedValue, Decision> {
   const isNamed = ({ jobs }: MergedValue): boolean =>
     redeliver !== undefined && jobs.some(job => job.endsWith(redeliver))
@@ -34,33 +43,60 @@ export function decideOnValues(
       'KONOR_ENGINE_NOT_POSSIBLE',
       `cannot redeliver job ${redeliver}: these manifests have no undone or stopped value of it`,
     )
-  const isStoppedByUser = memoized(job => wasStoppedByUser(view, job))
+  const isStoppedByUser = memoized(job => wasStoppedByUser(preparation.view, job))
   const decisions = new Map<MergedValue, Decision>()
   for (const part of tiedValues(values)) {
     const repeated = part.filter(({ manifest }) => manifest === 'repeats')
     const undone = repeated.filter(({ state }) => state === 'undone')
     const isRequested = part.some(isNamed)
-    if (keepEdits === true && !isRequested) refuseHalfCommit(part, undone)
-    const isResumed = isRequested || (undone.length === 0 && repeated.length < part.length)
+    const job = undone[0]?.job
+    if (keepEdits === true && !isRequested && job !== undefined)
+      refuseHalfCommit(
+        job,
+        [...part.filter(one => one.manifest === 'changes'), ...changedKeysOf(job)],
+        undone,
+      )
+    const isCorrected = repeated.length < part.length || correctsOpenJob(preparation, part, changedKeysOf)
+    const isResumed = isRequested || (undone.length === 0 && isCorrected)
     const hasUserDecided = repeated.some(({ state }) => state !== 'held' && state !== 'dropped')
-    const decide = ({ state, job = '' }: MergedValue): Decision => {
+    const decide = ({ state, job: own = '' }: MergedValue): Decision => {
       if (state === 'edited') return 'kept'
       if (isResumed) return 'resumed'
-      if (state !== 'held' && (hasUserDecided || isStoppedByUser(job))) return 'kept'
+      if (state !== 'held' && (hasUserDecided || isStoppedByUser(own))) return 'kept'
       return skipRejected === true ? 'skipped' : 'offered'
     }
-    for (const value of repeated) decisions.set(value, decide(value))
+    // A dropped value that returns to the head needs the rest of its commit.
+    const isReturning =
+      repeated.some(one => one.state === 'dropped' && decide(one) === 'offered') &&
+      !repeated.some(one => isStoppedByUser(one.job ?? ''))
+    for (const value of repeated) decisions.set(value, isReturning ? 'resumed' : decide(value))
   }
   return decisions
 }
 
-/** After an undo, nobody knows which key was bad. Neither the old nor the undone value is safe beside the new one. */
-function refuseHalfCommit(part: readonly MergedValue[], undone: readonly MergedValue[]): void {
-  const changed = part.filter(({ manifest }) => manifest === 'changes')
-  const job = undone[0]?.job
-  if (job === undefined || changed.length === 0) return
-  const named = (values: readonly MergedValue[]): string =>
-    keysText(values.map(({ path, key }) => `${key} in ${path}`))
+/** A job that one group has stopped may still be open in another. That group needs its stopped values too. */
+function correctsOpenJob(
+  preparation: Preparation,
+  part: readonly MissingValue[],
+  changedKeysOf: (job: string) => readonly PathKey[],
+): boolean {
+  const { view } = preparation
+  const paths = new Set(part.map(({ path }) => path))
+  return [...new Set(part.flatMap(({ jobs }) => jobs))].some(id => {
+    const job = successorOf(view, id)
+    if (job === undefined) return false
+    return changedKeysOf(id)
+      .filter(({ path, key }) => names(changeOfJob(preparation, job, path), key))
+      .flatMap(({ path }) => groupsLayering(view, path))
+      .some(({ name, sets }) => mayStillDeliver(view, job, name) && sets.some(path => paths.has(path)))
+  })
+}
+
+/** An undo does not show which key was bad. Neither the old nor the undone value is safe beside the new one. */
+function refuseHalfCommit(job: string, changed: readonly PathKey[], undone: readonly PathKey[]): void {
+  if (changed.length === 0) return
+  const named = (values: readonly PathKey[]): string =>
+    keysText([...new Set(values.map(({ path, key }) => `${key} in ${path}`))])
   throw new KonorError(
     'KONOR_ENGINE_NOT_POSSIBLE',
     `cannot deliver half of the undone job ${job}: the manifests change ${named(changed)}, and repeat the undone value of ${named(undone)}`,

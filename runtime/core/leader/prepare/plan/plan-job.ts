@@ -44,7 +44,7 @@ import {
 import { isDeletionQueued } from './replacing-plans.ts'
 import { groupNamed } from '../../state-queries.ts'
 import { passesSchemasField } from '../checks/validate-values.ts'
-import type { Merges } from '../manifests/merge-edits.ts'
+import type { Merge, Merges } from '../manifests/merge-edits.ts'
 import type { Sliced } from '../../../kernel/slices.ts'
 
 /** What a job changes, and how its caller named it. */
@@ -83,7 +83,7 @@ export function intentOf(
   const changes = new Map<string, OwnChange>([
     ...sets.map(({ path, entries }) => {
       const change = ownChange(preparation, path, entries, asked.get(path), ownEntries?.get(path))
-      return [path, withResumedKeys(request, change, merges?.get(path)?.resumed)] as const
+      return [path, withResumedKeys(request, change, merges?.get(path))] as const
     }),
     ...removed.map(
       path =>
@@ -136,15 +136,24 @@ function ownChange(
   return { ...change, keys: differing, whole: { digest: canonicalForm(own).digest, entries: own } }
 }
 
-/** With `skipRejected`, a job delivers only listed keys. An open job's value stays out even if it is rejected later. */
+/** The job takes the stopped keys that it delivers again from their job, which may still be open in other groups. */
 function withResumedKeys(
-  { options }: JobRequest,
+  { options, retries }: JobRequest,
   change: OwnChange,
-  resumed: readonly string[] = [],
+  merge: Merge | undefined,
 ): OwnChange {
   if (options.urgent === true) return change
-  const keys = resumed.length === 0 ? change.keys : change.keys && new Set([...change.keys, ...resumed])
-  return { ...change, keys, ...(options.skipRejected === true && { whole: undefined }) }
+  const { keys = [], replaced } = change
+  const resumed = retries ? [...keys] : (merge?.resumed ?? [])
+  return {
+    ...change,
+    ...(resumed.length > 0 && {
+      keys: new Set([...keys, ...resumed]),
+      replaced: new Set([...replaced, ...resumed]),
+    }),
+    // Only listed keys are delivered, so an open job's value also stays out if it is rejected later.
+    ...(options.skipRejected === true && { whole: undefined }),
+  }
 }
 
 /**

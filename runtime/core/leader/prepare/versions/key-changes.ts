@@ -91,10 +91,11 @@ export function isWrite({ kind }: Pick<KeyChange, 'kind'>): boolean {
   return kind === 'manifest' || kind === 'edit'
 }
 
-function kindOf(view: StateView, path: string, { job }: VersionEntry, key: string): KeyChange['kind'] {
+function kindOf(view: StateView, path: string, { job, atMs }: VersionEntry, key: string): KeyChange['kind'] {
   const named = editedKeys(view, job, path)
-  if (named?.includes(key) === false) return 'drop'
-  const { undoes, undoneVersions, broughtBack } = contextAt(view, jobAddress(job)) ?? {}
+  const { undoes, undoneVersions, broughtBack, createdAtMs } = contextAt(view, jobAddress(job)) ?? {}
+  // A queued edit declares another version when it starts, only to drop values.
+  if (named !== undefined && (!named.includes(key) || atMs !== createdAtMs)) return 'drop'
   if ((undoes ?? undoneVersions ?? broughtBack) !== undefined) return 'undo'
   return named === undefined ? 'manifest' : 'edit'
 }
