@@ -117,7 +117,7 @@ test('apply prints the job, and an error names the file and line', async t => {
   t.is(applied.code, 0)
   const job = JSON.parse(applied.out) as { id: string }
   t.like(job, { kind: 'apply', state: 'running' })
-  t.true(applied.err.includes(`konor wait job/${job.id} --for=succeeded`), applied.err)
+  t.true(applied.err.includes(`konor wait job/${job.id} --for=committed`), applied.err)
   t.is((await konor(['apply', '-f', '-'], { input: withLimit(2) })).code, 0)
 
   mkdirSync(join(home, 'dir'))

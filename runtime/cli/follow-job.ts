@@ -220,7 +220,7 @@ export async function finishWrite(
   if (options.wait === true) return followJob(session, client, job, acceptedOutcome)
   await session.print(printableItem(job, jobColumns, `job/${job.id}`))
   if (job.state !== 'cancelled')
-    session.io.note(`job accepted; follow it with: konor wait job/${job.id} --for=succeeded`)
+    session.io.note(`job accepted; follow it with: konor wait job/${job.id} --for=committed`)
   printJobStatus(session.io, job)
   return job
 }

@@ -1357,6 +1357,8 @@ export interface Problem {
     readonly file?: string
     readonly line?: number
   }>
+  /** the next step, if it differs from the advice on the code's page */
+  readonly help?: string
   readonly details?: { readonly [key: string]: unknown }
 }
 

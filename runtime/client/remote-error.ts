@@ -23,7 +23,8 @@ export class RemoteError extends Error {
   }
 
   get help(): string | undefined {
-    const { code } = this.problem
+    const { code, help } = this.problem
+    if (help !== undefined) return help
     return Object.hasOwn(errors, code) ? errors[code as keyof typeof errors].help : undefined
   }
 }

@@ -66,7 +66,9 @@ export function declareApply(program: CliCommand): void {
       }
       const job = await client.write<JobView>('POST', '/api/v1/apply', { body, query })
       printWarnings(session.io, job)
-      const isQuiet = session.settings.isOn('quiet') && options.wait !== true
+      // With `--skip-rejected`, central's warnings already name the held values.
+      const isQuiet =
+        (session.settings.isOn('quiet') || options.skipRejected === true) && options.wait !== true
       const applied = { body, query: { keepEdits: options.keepEdits } }
       const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, applied)
       if (options.wait !== true) printHeld(session, held)

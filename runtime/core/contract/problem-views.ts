@@ -15,6 +15,7 @@ export const problemSchema = object(
     ),
   },
   {
+    help: text("the next step, if it differs from the advice on the code's page"),
     /** Details of this occurrence, such as the changed version or the exceeded limit. */
     details: mapOf(opaque<unknown>()),
   },

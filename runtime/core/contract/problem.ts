@@ -28,6 +28,7 @@ export function problemOf(error: KonorError, instance: string, traceId: string):
     retryable,
     traceId,
     errors: error.errors,
+    ...(error.help !== undefined && error.help !== error.spec.help && { help: error.help }),
     ...(Object.keys(error.details).length > 0 ? { details: error.details } : {}),
   }
 }

@@ -56,7 +56,7 @@ export function* commandsContinue({ requests }: Evidence): Iterable<string> {
 }
 
 /**
- * A group that commits a merge's value, or the correction of a red one, has no older value in that merge's other keys.
+ * A group that commits a merge's value, or the correction of a stopped one, has no older value in that merge's other keys.
  * A hotfix takes its key out of the merge.
  */
 export function* wholeCommits(evidence: Evidence): Iterable<string> {
@@ -69,7 +69,9 @@ export function* wholeCommits(evidence: Evidence): Iterable<string> {
       const writerOf = (key: string) =>
         [one, ...laterOf(key)].findLast(({ changes }) => has(changes, key, values[key]))
       const isCorrection = ({ operation, at: mergedAt }: Request): boolean =>
-        operation.do === 'write' && mergedAt > (one.pipeline?.at ?? Infinity)
+        operation.do === 'write' &&
+        mergedAt > (one.pipeline?.at ?? Infinity) &&
+        keys.some(key => committedAt(evidence, group, mergedAt)[key] !== one.changes[key])
       const arrives = (key: string): boolean =>
         values[key] !== before[key] &&
         writerOf(key) !== undefined &&

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import test from 'ava'
-import { traceOf, violationsOf } from './check-histories.test.kit.ts'
+import { checkSeeds, traceOf, violationsOf } from './check-histories.test.kit.ts'
+import { drawGitHistory } from './draw-git-history.test.kit.ts'
 import { drawHistory } from './draw-history.test.kit.ts'
 import type { Evidence } from './evidence.test.kit.ts'
 import { isExcused } from './failure-properties.test.kit.ts'
@@ -21,6 +22,10 @@ test('overlapping writes, undos and pauses keep every property', t => {
       [],
       `README.md in this folder explains how to shrink seed ${seed}`,
     )
+})
+
+test('merges, reverts, reruns, hotfixes and undos in Git keep every property', async t => {
+  t.deepEqual(await checkSeeds(1, 32, drawGitHistory), {})
 })
 
 test('at most 15 % of the successful good writes are excused if they are marked as failed', t => {

@@ -64,7 +64,7 @@ export function prepareJobRetry(preparation: Preparation, request: JobRequest, i
         help: 'Nothing was changed. To retry everything that one group lacks, run `konor rollout retry GROUP`.',
       },
     )
-  const message = request.caller.message ?? `Retry of job ${id}`
+  const message = request.caller.message ?? `Retry: ${job.message?.split('\n', 1)[0] ?? `job ${id}`}`
   return prepareApply(
     preparation,
     { ...request, caller: { ...request.caller, message }, retries: { groups, layers } },

@@ -88,7 +88,9 @@ class ReturnSearch {
       const other = keys.length === 0 ? undefined : await this.#entries(digest)
       return new Set(other && keys.filter(key => isSame(key, valueIn(entries, key), valueIn(other, key))))
     }
-    const named = new Set(set.merge && [...set.merge.reverted, ...withheldKeys(set.merge)])
+    const named = new Set(
+      set.merge && [...set.merge.reverted, ...set.merge.resumed, ...withheldKeys(set.merge)],
+    )
     const warnings: string[] = []
     for (const reversal of reversals) {
       const suspects = (await this.#suspects(set, entries, reversal)).filter(key => !named.has(key))

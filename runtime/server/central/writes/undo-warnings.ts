@@ -20,11 +20,13 @@ export function undoWarnings(
   const { job, action } = declarationOf(input)
   const restarts =
     from && job.immediate === 'undo' ? restartWarnings(view, principal, from.compiled.groupPlans) : []
-  // A key rotation changes no value.
+  // A key rotation changes no value. The retry of one job repeats only the values that its caller chose.
   const returning = returningValueWarnings(
     view,
     principal,
-    action === SEAL_ACTION ? [] : writtenSets(view, job, from),
+    action === SEAL_ACTION || (action === 'job.retry' && job.kind === 'apply')
+      ? []
+      : writtenSets(view, job, from),
   )
   return async leader => [
     ...restarts,

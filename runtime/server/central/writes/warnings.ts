@@ -45,7 +45,7 @@ export function undeliveredPathWarnings(
     .slice(0, NAMED_MAX)
     .map(
       ({ path, id }) =>
-        `${path} is unchanged, but job ${id} is still delivering an earlier change of it: to wait for that job, run konor wait job/${id} --for=succeeded`,
+        `${path} is unchanged, but job ${id} is still delivering an earlier change of it: to wait for that job, run konor wait job/${id} --for=committed`,
     )
 }
 

@@ -91,6 +91,7 @@ function failedWriters(
     .filter(one => !agree(key, one, entries))
   const jobs: string[] = []
   for (const change of histories.changes(key, upTo)) {
+    if (change.kind === 'drop') continue
     running = running.filter(one => !agree(key, one, change.entries))
     const record = view.get(jobAddress(change.version.job))
     if (running.length === 0 || !isWrite(change) || record === undefined) break

@@ -1,0 +1,128 @@
+import test from 'ava'
+import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
+import type { ApplyOptions } from '../../../core/contract/writes.ts'
+import { SEES_ALL } from '../../../core/governance/reader.ts'
+import { ADMIN, ROOT } from '../../../core/leader/core.test.kit.ts'
+import { MINUTE, Pipeline } from '../../../core/leader/pipeline.test.kit.ts'
+import { createReads } from '../reads/create-reads.ts'
+import { readsOf } from './writes.test.kit.ts'
+
+const FLAGS = { keepEdits: true, skipRejected: true }
+const files = (base: string, more: readonly string[] = []) => [
+  { file: 'git.yaml', text: manifests(`ConfigSet /base { entries: { ${base} } }`, ...more) },
+]
+
+async function merge(
+  { writes, core }: Pipeline,
+  base: string,
+  more?: string[],
+  options: ApplyOptions = FLAGS,
+) {
+  const { id } = await writes.apply(files(base, more), options, { ...ADMIN, message: base })
+  await core.quiet()
+  return id
+}
+
+const submission = ({ core }: Pipeline, job: string, reader = SEES_ALL) =>
+  createReads(readsOf(core)).jobSubmission(job, reader)
+
+async function rejected(pipeline: Pipeline, base: string, more?: string[]): Promise<string> {
+  const job = await merge(pipeline, base, more)
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  return job
+}
+
+test('an empty merge waits for a repeated removal, but not for a later merge', async t => {
+  const pipeline = await Pipeline.start(t)
+  const before = await merge(pipeline, 'pool: 1, color: red')
+  const removal = await merge(pipeline, 'pool: 1')
+  await pipeline.accept('dev', 'staging')
+  const empty = await merge(pipeline, 'pool: 1')
+  t.like(await submission(pipeline, empty), { state: 'pending', waitsFor: [removal] })
+  t.is((await submission(pipeline, before)).state, 'committed')
+  await pipeline.finish()
+  t.is((await submission(pipeline, empty)).state, 'committed')
+})
+
+test('a later merge skips a rejected value, names it, and blames its job', async t => {
+  const pipeline = await Pipeline.start(t)
+  const bad = await rejected(pipeline, 'pool: 9, color: red')
+  const { diff } = await pipeline.writes.preview(files('pool: 9, color: blue'), ADMIN, FLAGS)
+  t.deepEqual(diff.sets[0]?.skipped, ['pool'])
+  const later = await merge(pipeline, 'pool: 9, color: blue')
+  t.like(await pipeline.values('dev'), { pool: 1, color: 'blue' })
+  const { note = '' } = await createReads(readsOf(pipeline.core)).withDelivery(pipeline.view(later))
+  t.regex(note, /skipped .*pool in \/base/)
+  t.like((await submission(pipeline, later)).stopped, [
+    { cause: 'rejected', keys: ['pool'], message: 'pool: 9, color: red', command: `konor job retry ${bad}` },
+  ])
+  const hidden = await submission(pipeline, later, { ...SEES_ALL, may: () => false })
+  t.is(hidden.state, 'stopped')
+  t.notRegex(JSON.stringify(hidden), /pool|base/)
+})
+
+test('a retry delivers one job with its soak, and needs the right to control each group', async t => {
+  const pipeline = await Pipeline.start(t)
+  const { writes, core } = pipeline
+  const first = await rejected(pipeline, 'pool: 9, color: red')
+  await rejected(pipeline, 'pool: 9, color: bad')
+  await writes.createApiKey({ name: 'dev', teams: ['devs'] }, ROOT)
+  await core.apply(manifests('Namespace /prod { roles: { publisher: [ops], viewer: [devs] } }'), {}, ROOT)
+  await t.throwsAsync(writes.retryJob(first, { ...ROOT, principal: 'key/dev' }), {
+    code: 'KONOR_ENGINE_DENIED',
+  })
+  await writes.retryJob(first, ROOT)
+  await pipeline.accept('dev', 'staging')
+  await pipeline.wait(20 * MINUTE)
+  t.deepEqual(await pipeline.valuesOf('pool'), [9, 9, 1])
+  await pipeline.finish()
+  t.like(await pipeline.committed('prod'), { pool: 9, color: 'red' })
+  t.is((await submission(pipeline, first)).state, 'committed')
+})
+
+test('a rejected layer keeps the pipeline red until its job is retried', async t => {
+  const pipeline = await Pipeline.start(t)
+  const layer = [
+    'ConfigSet /extra { entries: { x: 1 } }',
+    'Group dev { sets: [/base, /dev, /extra], policy: eventual }',
+  ]
+  const bad = await rejected(pipeline, 'pool: 2, color: red', layer)
+  const rerun = await merge(pipeline, 'pool: 2, color: red', layer)
+  t.regex((await submission(pipeline, rerun)).stopped.at(-1)?.text ?? '', /the layers is missing in dev/)
+  await pipeline.writes.retryJob(bad, ADMIN)
+  t.is((await submission(pipeline, rerun)).state, 'pending')
+  await pipeline.finish()
+  t.like(await pipeline.committed('dev'), { x: 1, pool: 2 })
+  t.is((await submission(pipeline, rerun)).state, 'committed')
+})
+
+for (const skipRejected of [true, false])
+  test(`the revert of an undone merge delivers the merge that it took over: skipRejected ${skipRejected}`, async t => {
+    const pipeline = await Pipeline.start(t)
+    const commit = (base: string) => merge(pipeline, base, [], { keepEdits: true, skipRejected })
+    await commit('pool: 2, color: blue')
+    await pipeline.undo(await commit('pool: 3, color: blue'))
+    await commit('pool: 3, color: blue, log: 1')
+    await pipeline.finish()
+    t.like(await pipeline.committed('prod'), { pool: 1, color: 'red', log: 1 })
+    await commit('pool: 2, color: blue, log: 1')
+    await pipeline.finish()
+    t.like(await pipeline.committed('prod'), { pool: 2, color: 'blue' })
+  })
+
+test('the API refuses half of an undone commit, and its advice keeps a hotfix', async t => {
+  const { root } = await startTestCentral(t)
+  const post = async (entries: string, route = 'apply?') =>
+    (await root('POST', `${route}keepEdits=true`, files(entries)[0]?.text)).body
+  await post('host: old, user: old')
+  const { id } = await post('host: typo, user: new')
+  await root('POST', `jobs/${id}/undo`)
+  await root('PUT', 'config/base/checkout', { value: false })
+  t.regex((await post('host: new, user: new', 'diff?')).detail, /change host .* undone value of user/)
+  await post('host: old, user: new')
+  t.regex((await post('host: new, user: new')).help, new RegExp(`Revert .* --redeliver ${id}`))
+  await post('host: new, user: new', `apply?redeliver=${id}&`)
+  const valueOf = async (key: string) => (await root('GET', `config/base/${key}`)).body.value
+  t.deepEqual(await Promise.all(['host', 'user', 'checkout'].map(valueOf)), ['new', 'new', false])
+})
