@@ -191,6 +191,8 @@ export interface JobContext {
   readonly broughtBack?: readonly RestoredVersion[]
   /** The job ignores `spec.after`, because it is a rollback or a user chose to skip the wait. */
   readonly skipsWait?: true
+  /** A new group or layer also starts without the stopped values of other jobs. The fold never reads it. */
+  readonly skipsRejected?: true
   /** The failed requests of this retry are intended. Since fold version 27. */
   readonly ignoresRequests?: true
   /** An immediate job waits for no other job. An undo commits at once, and an urgent change rolls out in one wave. */
@@ -349,6 +351,7 @@ export interface JobInput extends Pick<
   | 'submitted'
   | 'broughtBack'
   | 'skipsWait'
+  | 'skipsRejected'
   | 'ignoresRequests'
   | 'immediate'
   | 'passesFreeze'

@@ -1,7 +1,7 @@
 import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { corruptJournal } from '../../journal/journal-errors.ts'
-import { BlobsNeeded } from './leader.ts'
+import { BlobsNeeded, type Leader } from './leader.ts'
 
 /** Size of the in-memory cache of heads and bundles that the next change is likely to need. */
 export const BLOB_CACHE_BYTES_MAX = 64 * 1024 * 1024
@@ -102,12 +102,12 @@ function readLimitError(): KonorError {
 
 /** Runs `compute` again until it has every blob that it reads. */
 export async function computeWithBlobs<Result>(
-  source: { readonly getBlob: ReadBlob },
+  source: Pick<Leader, 'getBlob' | 'cachedBlob'>,
   compute: (blob: (digest: Digest) => Uint8Array) => Result,
 ): Promise<Result> {
   const held = new NeededBlobs(digest => source.getBlob(digest))
   const blob = (digest: Digest): Uint8Array => {
-    const bytes = held.get(digest)
+    const bytes = held.get(digest) ?? source.cachedBlob?.(digest)
     if (bytes === undefined) throw new BlobsNeeded([digest])
     return bytes
   }

@@ -56,7 +56,7 @@ export function* commandsContinue({ requests }: Evidence): Iterable<string> {
 }
 
 /**
- * A group that commits a merge's value, or the correction of a stopped one, has no older value in that merge's other keys.
+ * A group that commits a merge's value, or the correction of a stopped one, has no older value in its other keys.
  * A hotfix takes its key out of the merge.
  */
 export function* wholeCommits(evidence: Evidence): Iterable<string> {

@@ -3,13 +3,14 @@
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { isSameLayering } from '../../../../actors/domain/layering.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
-import { isFailure, type JobContext, outcomeIn } from '../../../../actors/job/context.ts'
-import { contextOf, liveContextAt } from '../../kernel/actor-record.ts'
+import type { JobContext } from '../../../../actors/job/context.ts'
+import { liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { changedKeys, withEdit } from '../../manifest/edit-entries.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { finishedRevision } from '../committed-values.ts'
 import {
+  type Change,
   changeOfJob,
   entriesOfVersion,
   includesUnnamed,
@@ -21,15 +22,17 @@ import {
 } from '../job-scope.ts'
 import type { ValueReading } from '../preparation.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
+import { memoized } from './checks/schema-check.ts'
 import { recordedEntries } from './manifests/manifest-records.ts'
-import { type SubmittedSet, submittedSets } from './manifests/submitted-values.ts'
+import { hasCommittedIn, layerWriters } from './manifests/missing-layers.ts'
+import type { SubmissionRecord, SubmittedSet } from './manifests/submitted-values.ts'
 import { isWrite, type KeyChange, KeyHistories } from './versions/key-changes.ts'
 import { agreeAt, editedKeys } from './versions/patches.ts'
 import { entriesIn } from './versions/ran-before.ts'
 
 /** A submitted value that one group has not simply committed. Without a path, it concerns the group's layers. */
 export interface Finding {
-  readonly state: 'pending' | 'kept' | 'stopped' | 'undone'
+  readonly state: 'pending' | 'kept' | 'stopped' | 'dropped' | 'undone'
   readonly group: string
   readonly path?: string
   readonly key?: string
@@ -39,22 +42,19 @@ export interface Finding {
 
 type Verdict = Pick<Finding, 'state' | 'job'> | undefined
 
-export function judgeSubmission(reading: ValueReading, job: JobContext): readonly Finding[] {
-  const { view } = reading
-  const sets = [...submittedSets(reading, job)]
-  const groups = new Set([
-    ...job.relayered.flatMap(name => groupNamed(view, name) ?? []),
-    ...sets.flatMap(([path]) =>
-      groupsLayering(view, path).filter(one => job.edits === undefined || !one.committed?.pins[path]),
+/** Judges the layers of the job's groups, and of those that still lack one of its ConfigSets. */
+export function judgeGroups(view: StateView, job: JobContext, { sets, groups }: SubmissionRecord): Finding[] {
+  const declared = new Map(Object.entries(groups))
+  const all = new Set([
+    ...[...declared.keys()].flatMap(name => groupNamed(view, name) ?? []),
+    ...Object.keys(sets).flatMap(path =>
+      groupsLayering(view, path).filter(one => !one.committed?.pins[path]),
     ),
   ])
-  return [
-    ...sets.flatMap(([path, set]) => judgeSet(reading, job, path, set)),
-    ...[...groups].flatMap(group => {
-      const verdict = judgeLayers(view, job, group)
-      return verdict ? { ...verdict, group: group.name } : []
-    }),
-  ]
+  return [...all].flatMap(group => {
+    const verdict = judgeLayers(view, job, group, declared.get(group.name))
+    return verdict ? { ...verdict, group: group.name } : []
+  })
 }
 
 /** One ConfigSet of a job, beside its present state. */
@@ -67,9 +67,11 @@ interface Comparison {
   readonly head: Entries
   /** The last manifest, unless the job is an edit. */
   readonly manifest: Entries | undefined
+  /** Returns the open jobs that may still deliver the path to a group. */
+  readonly openIn: (group: string) => readonly { readonly id: string; readonly change: Change }[]
 }
 
-function judgeSet(
+export function judgeSet(
   reading: ValueReading,
   job: JobContext,
   path: string,
@@ -88,7 +90,11 @@ function judgeSet(
   const declared = own === undefined ? (manifest ?? head) : entriesOfVersion(reading, own)
   const submitted = own && edit ? withEdit(declared, edit.set, edit.remove) : declared
   const histories = new KeyHistories(reading, path)
+  const open = jobsChanging(view, path).map(one => ({ ...one, change: changeOfJob(reading, one, path) }))
   const comparison = {
+    openIn: memoized(group =>
+      open.filter(one => one.groups.includes(group) && mayStillDeliver(view, one, group)),
+    ),
     reading,
     histories,
     path,
@@ -148,37 +154,33 @@ function judgeKey(comparison: Comparison, group: GroupContext, key: string, comm
   const isUndone = later.some(
     one => one.kind === 'undo' && one.version.version > (last?.version.version ?? 0),
   )
-  return { state: isUndone ? 'undone' : 'stopped', job: last?.version.job }
+  return { state: isUndone ? 'undone' : 'dropped', job: last?.version.job }
 }
 
 /** Returns the first open job that may still deliver a key to a group. */
-function carrierOf(
-  { reading, path, head }: Comparison,
-  { name }: GroupContext,
-  key: string,
-): string | undefined {
-  const open = jobsChanging(reading.view, path)
-    .filter(job => job.groups.includes(name) && mayStillDeliver(reading.view, job, name))
-    .map(job => ({ id: job.id, change: changeOfJob(reading, job, path) }))
+function carrierOf({ openIn, head }: Comparison, { name }: GroupContext, key: string): string | undefined {
+  const open = openIn(name)
   const own = open.find(({ change }) => names(change, key))
   return (own ?? open.find(({ change }) => includesUnnamed(change, head, key)))?.id
 }
 
 /** A group lacks its declared layers before its first commit, and while a change of them is open or stopped. */
-function judgeLayers(view: StateView, job: JobContext, group: GroupContext): Verdict {
+function judgeLayers(
+  view: StateView,
+  job: JobContext,
+  group: GroupContext,
+  undone: string | null | undefined,
+): Verdict {
   const { name, committed, createdSeq = 0, holder } = group
-  if ((committed !== null && isSameLayering(group, committed)) || createdSeq > job.createdSeq)
-    return undefined
-  const writers = view
-    .list('job')
-    .map(contextOf)
-    .filter(({ relayered }) => relayered.includes(name))
-    .sort((a, b) => a.createdSeq - b.createdSeq)
+  if (createdSeq > job.createdSeq) return undefined
+  const writers = layerWriters(view, name)
   const own = writers.findLastIndex(one => one.createdSeq <= job.createdSeq)
-  const hasCommitted = ({ outcomes }: JobContext): boolean =>
-    !isFailure(outcomeIn(outcomes, name)?.outcome ?? 'pending')
+  const undoes = writers.at(-1)?.undoes
+  if (undoes !== undefined && undoes === (undone ?? writers[own]?.id)) return { state: 'undone', job: undoes }
+  if (committed !== null && isSameLayering(group, committed)) return undefined
   // Only a later job's layers are missing.
-  if (own < 0 ? writers.length > 0 : writers.slice(own, -1).some(hasCommitted)) return undefined
+  const since = writers.slice(undone ? own + 1 : own, -1)
+  if (own < 0 ? writers.length > 0 : since.some(one => hasCommittedIn(one, name))) return undefined
   const carrier = jobsRelayering(view, name).find(one => mayStillDeliver(view, one, name))?.id
   const isCandidate = group.candidate !== null && isSameLayering(group, group.candidate)
   const open = carrier ?? (isCandidate ? openJob(view, holder) : undefined)

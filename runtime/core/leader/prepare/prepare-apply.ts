@@ -57,6 +57,7 @@ import { type PathEntries, recordChanges, recordSealedLike } from './manifests/m
 import {
   manifestsAmong,
   mergeManifests,
+  type Merged,
   type Merges,
   ownEntriesOf,
   refuseUnkeptEdits,
@@ -64,6 +65,7 @@ import {
   submittedEntries,
   withKeptEdits,
 } from './manifests/merge-edits.ts'
+import { type LayerMerge, withKeptLayers } from './manifests/missing-layers.ts'
 import { recordSubmission } from './manifests/submitted-values.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
@@ -140,6 +142,7 @@ interface Apply {
   /** The paths of `pruned`. */
   readonly removed: readonly string[]
   readonly merges: Merges
+  readonly layers: LayerMerge
   readonly ownEntries: ReadonlyMap<string, Entries>
   /** The changes of the kinds that central only stores, and those of them that the plan's digest covers. */
   readonly plain: ReturnType<typeof documentChanges>
@@ -168,8 +171,8 @@ function validatedApply(
   refuseBadOrder(view, given)
   const pruned = prunedSets(view, request, given)
   const removed = pruned.map(({ path }) => path)
-  const merges = mergesOf(preparation, request, given, pathRequests, removed)
-  const merged = withKeptEdits(preparation, given, merges)
+  const { merges, layers } = mergesOf(preparation, request, given, pathRequests, removed)
+  const merged = withKeptEdits(preparation, withKeptLayers(view, given, layers), merges)
   const declared = documentsToDeclare(preparation, request, merged, pathRequests)
   const ownEntries = ownEntriesOf(preparation, declared, merges)
   const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
@@ -195,6 +198,7 @@ function validatedApply(
     pruned,
     removed,
     merges,
+    layers,
     ownEntries,
     plain,
     planned,
@@ -207,8 +211,9 @@ function mergesOf(
   given: readonly ManifestDocument[],
   pathRequests: readonly PathRequest[],
   removed: readonly string[],
-): Merges {
-  if (!MANIFEST_ACTIONS.has(request.action)) return new Map()
+): Merged {
+  if (!MANIFEST_ACTIONS.has(request.action))
+    return { merges: new Map(), layers: { resumed: request.retries?.layers ?? [], undone: new Map() } }
   const { keepEdits = false } = request.options
   const manifests = manifestsAmong(given, pathRequests)
   if (keepEdits) {
@@ -216,7 +221,13 @@ function mergesOf(
     refuseEditedPrune(preparation, removed)
   }
   const all = [...manifests, ...prunedManifests(preparation.view, request, given, removed)]
-  return mergeManifests(preparation, request.caller.principal, all, request.options)
+  return mergeManifests(
+    preparation,
+    request.caller.principal,
+    all,
+    request.options,
+    given.filter(one => one.kind === 'Group'),
+  )
 }
 
 function recordsOf(preparation: Preparation, { request, declared, merges }: Apply): readonly PathEntries[] {
@@ -245,7 +256,14 @@ function* planWholeJobs(preparation: Preparation, apply: Apply): Sliced<ApplyPla
 
 function* planApply(preparation: Preparation, apply: Apply, repeated: readonly string[]): Sliced<ApplyPlan> {
   const { request, pathRequests, declared, adopted, retry, removed, planned, ownEntries, merges } = apply
-  const intent = intentOf(preparation, request, declared, { pathRequests, removed, ownEntries, merges })
+  const relayered = request.options.urgent === true ? [] : apply.layers.resumed
+  const intent = intentOf(preparation, request, declared, {
+    pathRequests,
+    removed,
+    ownEntries,
+    merges,
+    relayered,
+  })
   const redeclared = [...pathsToRedeclare(preparation.view, intent, request), ...repeated]
   const versions = newVersions(preparation, declared, redeclared)
   const documents = retry.length > 0 ? declared : declared.filter(one => !versions.unchanged.has(one))
@@ -256,7 +274,7 @@ function* planApply(preparation: Preparation, apply: Apply, repeated: readonly s
     ),
     touched: [],
     removed,
-    relayered: request.retries?.layers ?? [],
+    relayered,
     planned,
     adopted,
     redeclared,
@@ -284,6 +302,9 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): rea
     refuseDependentUrgency(preparation, refusals, body.replans?.find(one => one.scope)?.job)
   return [
     ...violations,
+    ...[...apply.layers.undone].map(
+      ([group, id]) => `group ${group}: keeping the undo of the layers of job ${id}`,
+    ),
     ...gateWarnings(preparation, principal, refusals, steps.order),
     ...queueWarnings(view, job),
     ...pauseWarnings(preparation, principal, steps.groups),
@@ -317,7 +338,11 @@ function declarationOf(
   const earlier = recordEarlierSpecs(preparation.view, declared)
   const records = recordChanges(preparation.view, recordsOf(preparation, apply))
   const sets = [...withOrigin(request, versions.changes), ...pruned]
-  const submission = recordSubmission(preparation, apply.merges, new Set(sets.map(({ path }) => path)))
+  const submission = recordSubmission(
+    preparation,
+    apply,
+    new Set([...sets.map(({ path }) => path), ...intent.layers]),
+  )
   const input = declareInput(request, {
     ...body,
     job: jobOf(request, kind, compiled, {

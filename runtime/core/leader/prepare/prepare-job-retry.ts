@@ -1,15 +1,15 @@
 // Retries one job: writes its stopped values again as an ordinary change, with that change's order and soak.
 
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { isSameLayering } from '../../../../actors/domain/layering.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import type { Entries } from '../../manifest/manifest-document.ts'
 import { declareInput } from '../input-of.ts'
-import { editTo, jobsRelayering, withValuesOf } from '../job-scope.ts'
+import { editTo, withValuesOf } from '../job-scope.ts'
 import type { JobRequest, Preparation, Prepared } from '../preparation.ts'
 import { groupNamed, groupsLayering } from '../state-queries.ts'
 import { blockerAt } from './checks/blockers.ts'
 import { recordedEntries } from './manifests/manifest-records.ts'
+import { areLayersHeld, layerWriters } from './manifests/missing-layers.ts'
 import { heldKeys, type MissingValue, missingValuesOf, tiedValues } from './manifests/missing-values.ts'
 import { redeliverCommand } from './manifests/resume-values.ts'
 import { plainJob } from './plan/job-input.ts'
@@ -44,11 +44,17 @@ export function prepareJobRetry(preparation: Preparation, request: JobRequest, i
   if (only !== undefined && job.kind !== 'apply') return prepareRetry(preparation, request, only)
   const jobs = withTakenOver(view, job)
   const all = retriedSets(preparation, job, jobs)
+  const held = job.groups
+    .flatMap(name => groupNamed(view, name) ?? [])
+    .filter(one => areLayersHeld(view, one))
+  const layers = held
+    .map(({ name }) => name)
+    .filter(name => jobs.some(one => one.id === layerWriters(view, name).at(-1)?.id))
+  const isAllHeld =
+    layers.length === held.length && all.every(one => one.isAllHeld && one.obstacle === undefined)
   // The retry of a group also clears its quarantines if nothing is held.
-  if (only !== undefined && all.every(({ isAllHeld, obstacle }) => isAllHeld && obstacle === undefined))
-    return prepareRetry(preparation, request, only)
+  if (only !== undefined && isAllHeld) return prepareRetry(preparation, request, only)
   const sets = all.filter(({ keys }) => keys.length > 0)
-  const layers = stoppedLayers(preparation, jobs)
   const groups = [...new Set([...layers, ...sets.flatMap(set => groupsLacking(preparation, set))])].sort()
   // Authorize first, because later errors describe the job. The fold denies this input and audits that.
   const retry = groups.length > 0 ? groups : job.groups
@@ -127,14 +133,6 @@ function retriedSets(
     const keys = [...new Set([...own.map(({ key }) => key), ...edited])]
     const isAllHeld = dropped.length === 0 && keys.length === held.size
     return { path, keys, entries: withValuesOf(head, entries, dropped), isAllHeld, obstacle }
-  })
-}
-
-function stoppedLayers({ view }: Preparation, jobs: readonly JobContext[]): readonly string[] {
-  return [...new Set(jobs.flatMap(({ relayered }) => relayered))].filter(name => {
-    const group = groupNamed(view, name)
-    if (group === undefined || jobsRelayering(view, name).length > 0) return false
-    return group.committed === null || !isSameLayering(group, group.committed)
   })
 }
 

@@ -6832,10 +6832,13 @@ type Problem struct {
 		// Pointer JSON pointer
 		Pointer *string `json:"pointer,omitempty"`
 	} `json:"errors"`
-	Instance  string `json:"instance"`
-	Retryable bool   `json:"retryable"`
-	Status    int64  `json:"status"`
-	Title     string `json:"title"`
+
+	// Help the next step, if it differs from the advice on the code's page
+	Help      *string `json:"help,omitempty"`
+	Instance  string  `json:"instance"`
+	Retryable bool    `json:"retryable"`
+	Status    int64   `json:"status"`
+	Title     string  `json:"title"`
 
 	// TraceID W3C trace id
 	TraceID string `json:"traceId"`

@@ -27,8 +27,7 @@ import { groupView } from './group-view.ts'
 import { type HealthCheck, healthView } from './health-view.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { jobRecord, waitForJob } from './job-reads.ts'
-import { submissionView } from './job-submission.ts'
-import { computeWithBlobs } from '../../../core/leader/blobs.ts'
+import { readSubmission } from './job-submission.ts'
 import { JobSummaries } from './job-summaries.ts'
 import { createKeyReads, whoAmIView } from './key-reads.ts'
 import { nodeView } from './node-view.ts'
@@ -112,10 +111,7 @@ export function createReads(options: ReadsOptions): ControlReads {
     record: (seq, signal, actor) => readRecord(journal, past, seq, signal, actor),
     rolloutTimeline: (group, revision, query, signal) => timelines.of(group, revision, query, signal),
     waitForJob: (id, timeoutMs) => waitForJob(leader, waiters, id, timeoutMs),
-    jobSubmission: (id, reader) =>
-      computeWithBlobs(leader, blob =>
-        submissionView({ view: leader.view, blob, seals: seals ?? NO_SEALS }, jobRecord(leader, id), reader),
-      ),
+    jobSubmission: (id, reader) => readSubmission(leader, seals ?? NO_SEALS, jobRecord(leader, id), reader),
     tokens: (page, keep = () => true) =>
       pageOf(
         {

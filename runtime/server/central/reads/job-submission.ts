@@ -15,11 +15,16 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { versionOfJob } from '../../../core/leader/job-scope.ts'
 import type { ValueReading } from '../../../core/leader/preparation.ts'
-import { type Finding, judgeSubmission } from '../../../core/leader/prepare/judge-submission.ts'
+import { type Finding, judgeGroups, judgeSet } from '../../../core/leader/prepare/judge-submission.ts'
 import { redeliverCommand } from '../../../core/leader/prepare/manifests/resume-values.ts'
-import type { SubmittedSet } from '../../../core/leader/prepare/manifests/submitted-values.ts'
+import {
+  submissionOf,
+  type SubmissionRecord,
+} from '../../../core/leader/prepare/manifests/submitted-values.ts'
 import { wasStoppedByUser } from '../../../core/leader/prepare/manifests/user-rollbacks.ts'
-import { undoOf } from '../../../core/leader/prepare/undo/prepare-undo.ts'
+import { computeWithBlobs } from '../../../core/leader/blobs.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
+import type { Seals } from '../../../lib/sealing/seals.ts'
 import { successorOf } from '../../../core/leader/prepare/versions/baseline.ts'
 import { finalJob } from '../../../core/leader/prepare/versions/patches.ts'
 import { ignoreStorageError } from './job-delivery.ts'
@@ -42,20 +47,38 @@ interface Cluster extends Pick<Finding, 'state' | 'path' | 'job'> {
   readonly groups: Set<string>
 }
 
-export function submissionView(
-  reading: ValueReading,
+/** Implements `Control.jobSubmission`. Each path is judged alone, so that a missing blob repeats only its part. */
+export async function readSubmission(
+  leader: Leader,
+  seals: Seals,
   record: ActorRecord<'job'>,
   reader: ValueReader,
-): SubmissionView {
-  const { view } = reading
+): Promise<SubmissionView> {
+  const read = <Result>(compute: (reading: ValueReading) => Result): Promise<Result> =>
+    computeWithBlobs(leader, blob => compute({ view: leader.view, blob, seals }))
   const job = contextOf(record)
-  const clusters = clustersOf(view, job.kind === 'apply' ? judgeSubmission(reading, job) : [])
+  if (job.kind !== 'apply') return submissionView(leader.view, record, [], reader)
+  const submitted = await read(reading => submissionOf(reading, job))
+  const findings = [judgeGroups(leader.view, job, submitted)]
+  for (const [path, set] of Object.entries(submitted.sets))
+    findings.push(await read(reading => judgeSet(reading, job, path, set)))
+  return submissionView(leader.view, record, findings.flat(), reader)
+}
+
+function submissionView(
+  view: StateView,
+  record: ActorRecord<'job'>,
+  findings: readonly Finding[],
+  reader: ValueReader,
+): SubmissionView {
+  const job = contextOf(record)
+  const clusters = clustersOf(view, findings)
   const inState = (...states: readonly Finding['state'][]): readonly Cluster[] =>
     clusters.filter(({ state }) => states.includes(state))
   // An earlier job's retry may need the undone or later values, so their commands come first.
-  const values = [...inState('undone'), ...inState('stopped')].slice(0, LISTED_MAX)
+  const values = [...inState('undone'), ...inState('stopped', 'dropped')].slice(0, LISTED_MAX)
   const stopped =
-    values.length > 0 ? values.map(one => stoppedValues(view, reader, one)) : ownFailure(view, record)
+    values.length > 0 ? values.map(one => stoppedValues(view, reader, one, job)) : ownFailure(view, record)
   const open = new Set([
     ...inState('pending').flatMap(one => one.job ?? []),
     ...(isDone(record) ? [] : [successorOf(view, job.id)?.id ?? job.id]),
@@ -91,12 +114,11 @@ function clustersOf(view: StateView, findings: readonly Finding[]): readonly Clu
 
 /** A job can also fail in a part that declares no values, such as a deployment or a rollback. */
 function ownFailure(view: StateView, record: ActorRecord<'job'>): StoppedValues[] {
-  const { id, kind, relayered, stacks = [], stackOutcomes = [] } = contextOf(record)
+  const { id, kind, stacks = [], stackOutcomes = [] } = contextOf(record)
   const isDeployed = stackOutcomes.filter(({ outcome }) => outcome === 'succeeded').length === stacks.length
   const hasFailed = isDone(record) && !isInState(record, 'succeeded') && (kind !== 'apply' || !isDeployed)
-  const areLayersUndone = undoOf(view, id)?.relayered.some(group => relayered.includes(group)) === true
-  if (!hasFailed && !areLayersUndone) return []
-  const cause = areLayersUndone ? 'undone' : causeOf(view, contextOf(record))
+  if (!hasFailed) return []
+  const cause = causeOf(view, contextOf(record))
   const text = `job ${id} ${ENDINGS[cause]}. For details, run konor describe job ${id}`
   return [{ cause, job: id, keys: [], groups: [], text }]
 }
@@ -115,7 +137,12 @@ function causeOf(view: StateView, job: JobContext | undefined): StoppedValues['c
 }
 
 /** The history of a path shows its jobs and their messages to each of its viewers. */
-function stoppedValues(view: StateView, reader: ValueReader, cluster: Cluster): StoppedValues {
+function stoppedValues(
+  view: StateView,
+  reader: ValueReader,
+  cluster: Cluster,
+  awaited: JobContext,
+): StoppedValues {
   const { path, job, state } = cluster
   const last = finalJob(view, job)
   const cause = state === 'undone' ? state : causeOf(view, last)
@@ -126,7 +153,9 @@ function stoppedValues(view: StateView, reader: ValueReader, cluster: Cluster): 
     return { cause, keys: [], groups: [], text: `a change that you cannot view ${ENDINGS[cause]}` }
   const keys = [...cluster.keys].sort()
   const message = job && (contextAt(view, jobAddress(job)) ?? versionOfJob(view, job, path ?? ''))?.message
-  const command = commandFor(view, cluster, groups)
+  // No manifest declares the value of an edit.
+  const isGone = awaited.edits !== undefined && path !== undefined && state !== 'stopped'
+  const command = isGone ? `konor config set ${path} KEY=VALUE` : commandFor(view, cluster, groups)
   const what = path === undefined ? 'the layers' : `${keysText(keys)} in ${path}`
   const where = groups.length > 0 ? keysText(groups) : 'a group that you cannot view'
   const title = message ? ` (${JSON.stringify(message.split('\n', 1)[0])})` : ''
@@ -146,7 +175,7 @@ function stoppedValues(view: StateView, reader: ValueReader, cluster: Cluster): 
 function commandFor(view: StateView, { job, state }: Cluster, groups: readonly string[]): string {
   if (job === undefined) return `konor rollout retry ${groups[0] ?? 'GROUP'}`
   const isRetained = view.get(jobAddress(job)) !== undefined
-  return state === 'stopped' && isRetained ? `konor job retry ${job}` : redeliverCommand(job)
+  return state !== 'undone' && isRetained ? `konor job retry ${job}` : redeliverCommand(job)
 }
 
 function keptEdit(view: StateView, reader: ValueReader, cluster: Cluster): SubmissionView['kept'] {
@@ -165,8 +194,8 @@ export async function withSkippedValues(
   shown: JobView,
 ): Promise<JobView> {
   const digest = contextAt(view, jobAddress(shown.id))?.submitted
-  const sets = digest && (await blobs.get(digest).catch(ignoreStorageError))
-  const named = Object.entries((sets ?? {}) as Readonly<Record<string, SubmittedSet>>)
+  const record = digest && (await blobs.get(digest).catch(ignoreStorageError))
+  const named = Object.entries((record as SubmissionRecord | undefined)?.sets ?? {})
     .filter(([path]) => reader?.may('viewer', path) !== false)
     .flatMap(([path, { skipped = [] }]) => skipped.map(key => `${key} in ${path}`))
   if (named.length === 0) return shown

@@ -89,7 +89,7 @@ test('a rejected layer keeps the pipeline red until its job is retried', async t
   ]
   const bad = await rejected(pipeline, 'pool: 2, color: red', layer)
   const rerun = await merge(pipeline, 'pool: 2, color: red', layer)
-  t.regex((await submission(pipeline, rerun)).stopped.at(-1)?.text ?? '', /the layers is missing in dev/)
+  t.regex((await submission(pipeline, rerun)).stopped[0]?.text ?? '', /the layers is missing in dev/)
   await pipeline.writes.retryJob(bad, ADMIN)
   t.is((await submission(pipeline, rerun)).state, 'pending')
   await pipeline.finish()
@@ -125,4 +125,61 @@ test('the API refuses half of an undone commit, and its advice keeps a hotfix', 
   await post('host: new, user: new', `apply?redeliver=${id}&`)
   const valueOf = async (key: string) => (await root('GET', `config/base/${key}`)).body.value
   t.deepEqual(await Promise.all(['host', 'user', 'checkout'].map(valueOf)), ['new', 'new', false])
+})
+
+const extra = (entries: string, sets = '/base, /dev, /extra') => [
+  `ConfigSet /extra { entries: { ${entries} } }`,
+  `Group dev { sets: [${sets}], policy: eventual }`,
+]
+
+for (const [pool, color] of [
+  [2, 'bad'],
+  [9, 'blue'],
+] as const)
+  test(`a correction to ${pool} and ${color} delivers a rejected commit with its new layer`, async t => {
+    const pipeline = await Pipeline.start(t)
+    await rejected(pipeline, 'pool: 9', extra('color: bad'))
+    await merge(pipeline, `pool: ${pool}`, extra(`color: ${color}`))
+    t.like(await pipeline.values('dev'), { pool, color })
+  })
+
+test('an undone layer stays out until Git reverts it, and can then be merged again', async t => {
+  const pipeline = await Pipeline.start(t)
+  const commit = async (sets?: string) => {
+    const job = await merge(pipeline, 'pool: 1, color: red', extra('x: 1', sets))
+    await pipeline.accept('dev')
+    return { job, state: (await submission(pipeline, job)).state, values: await pipeline.values('dev') }
+  }
+  await commit('/base, /dev')
+  await pipeline.undo((await commit()).job)
+  t.like(await commit(), { state: 'stopped', values: { x: undefined } })
+  t.like(await commit('/base, /dev'), { state: 'committed' })
+  t.like(await commit(), { state: 'committed', values: { x: 1 } })
+})
+
+test('a new group starts without the rejected value, and gets it with the retry', async t => {
+  const pipeline = await Pipeline.start(t)
+  const bad = await rejected(pipeline, 'pool: 9, color: red')
+  await merge(pipeline, 'pool: 9, color: blue', [
+    'Group eu { sets: [/base], policy: eventual, after: { groups: [dev] } }',
+  ])
+  await pipeline.finish()
+  t.deepEqual(await pipeline.committed('eu'), { pool: 1, color: 'blue' })
+  await pipeline.writes.retryJob(bad, ADMIN)
+  await pipeline.finish()
+  t.like(await pipeline.committed('eu'), { pool: 9 })
+})
+
+test('the revert of an undone ConfigSet can prune it', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.undo(await merge(pipeline, 'pool: 1, color: red', extra('x: 1')))
+  await pipeline.finish()
+  const options = { ...FLAGS, prune: { prefix: '/extra', isForced: true } }
+  const revert = await merge(
+    pipeline,
+    'pool: 1, color: red',
+    extra('', '/base, /dev').with(0, 'ConfigSet /extra/other { entries: {} }'),
+    options,
+  )
+  t.is((await submission(pipeline, revert)).state, 'committed')
 })

@@ -178,7 +178,7 @@ export function draftMerges(
   documents: readonly ManifestDocument[],
   content: RequestContent,
 ): Merges {
-  return mergeManifests(preparation, principal, manifestsAmong(documents, content.changes), content)
+  return mergeManifests(preparation, principal, manifestsAmong(documents, content.changes), content).merges
 }
 
 /** Returns the job that would publish the content, or undefined for an invalid draft. */

@@ -18,7 +18,7 @@ import type { StateView } from '../../../kernel/kernel-state.ts'
 import { canonicalForm } from '../../../manifest/canonical-entries.ts'
 import { changedKeys } from '../../../manifest/edit-entries.ts'
 import type { Entries } from '../../../manifest/manifest-document.ts'
-import { groupsBehindHead } from '../versions/baseline.ts'
+import { groupsBehindHead, heldChange } from '../versions/baseline.ts'
 import { failedNeighbors, hasValue } from './batches.ts'
 import { overwrittenValues } from '../versions/busy-keys.ts'
 import { editedKeys, writerOf } from '../versions/patches.ts'
@@ -38,13 +38,20 @@ import {
   withValuesOf,
 } from '../../job-scope.ts'
 import type { Preparation } from '../../preparation.ts'
-import { groupNamed } from '../../state-queries.ts'
+import { groupNamed, groupsLayering } from '../../state-queries.ts'
 
 /** What the job that is being compiled may deliver. */
 export interface Delivery {
   readonly job: Pick<
     JobContext,
-    'id' | 'createdSeq' | 'immediate' | 'groupValues' | 'isGoingBack' | 'passesSchemas' | 'ignoresRequests'
+    | 'id'
+    | 'createdSeq'
+    | 'immediate'
+    | 'groupValues'
+    | 'isGoingBack'
+    | 'passesSchemas'
+    | 'ignoresRequests'
+    | 'skipsRejected'
   >
   changeOf(path: string): Change | undefined
   /** Whether a group also receives the changes of another open job, which then needs no rollout of its own. */
@@ -134,6 +141,23 @@ export class PartialPins {
       if (!job.groups.includes(group) || outcomeIn(job.outcomes, group)?.reason === 'group-deleted')
         this.joins.set(`${job.id} ${group}`, { job, group })
     return this.#choose(path, oldest, head, passing, []).pin
+  }
+
+  /** With `skipsRejected`, removes from a group's first pin of a path the values that another group holds back. */
+  withoutHeldValues(path: string, first: Pin): Pin {
+    if (this.#delivery.job.skipsRejected !== true) return first
+    const own = this.#delivery.changeOf(path) ?? { keys: new Set() }
+    const entries = groupsLayering(this.#preparation.view, path).reduce((all, group) => {
+      const running = group.committed?.pins[path]
+      if (running === undefined) return all
+      const held = [...(heldChange(this.#preparation, group, path).keys ?? [])]
+      return withValuesOf(
+        all,
+        this.#load(running),
+        held.filter(key => !names(own, key)),
+      )
+    }, this.#load(first))
+    return this.restoredPin(path, entries, first, first)
   }
 
   /** Returns the head, with the job's own values in place of those that queue behind it. */

@@ -10,10 +10,10 @@
  */
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
 import type { JobScope } from '../../../../../actors/job/context.ts'
-import type { MergeOptions } from '../../../contract/writes.ts'
+import type { ApplyOptions } from '../../../contract/writes.ts'
 import { readerOf } from '../../../governance/reader.ts'
 import { changedKeys } from '../../../manifest/edit-entries.ts'
-import type { Entries, ManifestDocument } from '../../../manifest/manifest-document.ts'
+import type { Entries, GroupDocument, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { keysText } from '../../committed-values.ts'
 import {
@@ -27,6 +27,7 @@ import {
 import type { Preparation } from '../../preparation.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
+import { type LayerMerge, layerMergeOf, missingLayersOf } from './missing-layers.ts'
 import { heldKeys, type MissingValue, missingValuesOf } from './missing-values.ts'
 import { decideOnValues, type Decision, type MergedValue } from './resume-values.ts'
 import { agreeAt, patchOf } from '../versions/patches.ts'
@@ -52,6 +53,11 @@ export interface Merge {
 
 export type Merges = ReadonlyMap<string, Merge>
 
+export interface Merged {
+  readonly merges: Merges
+  readonly layers: LayerMerge
+}
+
 /** Returns the ConfigSets that did not result from edits of single keys. */
 export function manifestsAmong(
   documents: readonly ManifestDocument[],
@@ -66,17 +72,22 @@ export function mergeManifests(
   preparation: Preparation,
   principal: string,
   manifests: readonly PathEntries[],
-  options: MergeOptions,
-): Merges {
+  options: ApplyOptions,
+  groups: readonly GroupDocument[] = [],
+): Merged {
   const { keepEdits = false, skipRejected = false, redeliver } = options
   if (!keepEdits && (skipRejected || redeliver !== undefined))
     throw new KonorError('KONOR_ENGINE_INVALID', 'skipRejected and redeliver require keepEdits')
-  if (manifests.length === 0) return new Map()
   const reader = readerOf(preparation.view, principal)
   const all = manifests.map(one => compare(preparation, one, reader.may('editor', one.path), keepEdits))
+  const isChanged = (path: string): boolean => all.some(one => one.path === path && one.hasNewValue())
+  // Without `skipRejected`, a Group's manifest overrides an undo.
+  const layers = (keepEdits ? groups : [])
+    .flatMap(one => missingLayersOf(preparation.view, one, isChanged))
+    .filter(({ state }) => skipRejected || state === 'held')
   const decisions = decideOnValues(
     preparation,
-    all.flatMap(({ values }) => values),
+    [...all.flatMap(({ values }) => values), ...layers],
     options,
     job =>
       all.flatMap(({ path, isNew }) => {
@@ -108,7 +119,7 @@ export function mergeManifests(
       resumed: keepEdits ? resumed : [],
     }
   })
-  return new Map(merges.map(one => [one.path, one]))
+  return { merges: new Map(merges.map(one => [one.path, one])), layers: layerMergeOf(layers, decisions) }
 }
 
 function keysOf(values: readonly MissingValue[]): readonly string[] {
@@ -121,6 +132,7 @@ interface Comparison {
   readonly values: readonly MergedValue[]
   /** Whether the manifest differs from both the last one and the head. */
   readonly isNew: (key: string) => boolean
+  hasNewValue(): boolean
 }
 
 function compare(
@@ -141,7 +153,7 @@ function compare(
     return state !== 'held' && agree(key, entries, head) ? 'adopts' : 'repeats'
   }
   const values = missingValuesOf(preparation, last, held).map(one => ({ ...one, manifest: actionOn(one) }))
-  return { path, values, isNew }
+  return { path, values, isNew, hasNewValue: () => [...changedKeys(head, entries)].some(isNew) }
 }
 
 /** Returns the keys in which the new head does not follow the manifest. */

@@ -77,7 +77,9 @@ export function prunedManifests(
 export function refuseEditedPrune(preparation: Preparation, removed: readonly string[]): void {
   const edited = removed.flatMap(path => {
     const entries = recordedEntries(preparation, path) ?? NO_ENTRIES
-    const keys = keysEditedSince(preparation, { path, entries }, declaredSet(preparation, path).entries)
+    const head = declaredSet(preparation, path).entries
+    // The undo of a new ConfigSet leaves it empty, and the revert of its commit then loses nothing.
+    const keys = Object.keys(head).length === 0 ? [] : keysEditedSince(preparation, { path, entries }, head)
     return keys.length === 0 ? [] : { path, text: `${path} (${keysText(keys)})` }
   })
   if (edited.length === 0) return

@@ -1,7 +1,7 @@
 // Decides which missing values of the last manifests a merge delivers again.
 
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
-import type { MergeOptions } from '../../../contract/writes.ts'
+import type { ApplyOptions } from '../../../contract/writes.ts'
 import { keysText } from '../../committed-values.ts'
 import { changeOfJob, mayStillDeliver, names } from '../../job-scope.ts'
 import type { Preparation } from '../../preparation.ts'
@@ -33,7 +33,7 @@ type PathKey = Pick<MissingValue, 'path' | 'key'>
 export function decideOnValues(
   preparation: Preparation,
   values: readonly MergedValue[],
-  { keepEdits, skipRejected, redeliver }: MergeOptions,
+  { keepEdits, skipRejected, redeliver, urgent }: ApplyOptions,
   changedKeysOf: (job: string) => readonly PathKey[],
 ): ReadonlyMap<MergedValue, Decision> {
   const isNamed = ({ jobs }: MergedValue): boolean =>
@@ -56,22 +56,28 @@ export function decideOnValues(
         [...part.filter(one => one.manifest === 'changes'), ...changedKeysOf(job)],
         undone,
       )
-    const isCorrected = repeated.length < part.length || correctsOpenJob(preparation, part, changedKeysOf)
-    const isResumed = isRequested || (undone.length === 0 && isCorrected)
-    const hasUserDecided = repeated.some(({ state }) => state !== 'held' && state !== 'dropped')
-    const decide = ({ state, job: own = '' }: MergedValue): Decision => {
+    const isCorrected = part.some(isCorrection) || correctsOpenJob(preparation, part, changedKeysOf)
+    // An urgent change carries no other change.
+    const isResumed = isRequested || (undone.length === 0 && isCorrected && urgent !== true)
+    const hasUserDecided = repeated.some(
+      one => (one.state !== 'held' && one.state !== 'dropped') || isStoppedByUser(one.job ?? ''),
+    )
+    const decide = ({ state }: MergedValue): Decision => {
       if (state === 'edited') return 'kept'
       if (isResumed) return 'resumed'
-      if (state !== 'held' && (hasUserDecided || isStoppedByUser(own))) return 'kept'
+      if (state !== 'held' && hasUserDecided) return 'kept'
       return skipRejected === true ? 'skipped' : 'offered'
     }
     // A dropped value that returns to the head needs the rest of its commit.
-    const isReturning =
-      repeated.some(one => one.state === 'dropped' && decide(one) === 'offered') &&
-      !repeated.some(one => isStoppedByUser(one.job ?? ''))
+    const isReturning = repeated.some(one => one.state === 'dropped' && decide(one) === 'offered')
     for (const value of repeated) decisions.set(value, isReturning ? 'resumed' : decide(value))
   }
   return decisions
+}
+
+/** A revert of one key corrects a commit too. Copying a hotfix into Git changes nothing. */
+function isCorrection({ manifest, state }: MergedValue): boolean {
+  return manifest === 'changes' || (manifest === 'adopts' && state !== 'edited')
 }
 
 /** A job that one group has stopped may still be open in another. That group needs its stopped values too. */

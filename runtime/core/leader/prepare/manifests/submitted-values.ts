@@ -5,12 +5,12 @@ import type { JobContext, JobInput } from '../../../../../actors/job/context.ts'
 import type { Blob } from '../../../../journal/journal.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
 import { canonicalForm, mapInBlob } from '../../../manifest/canonical-entries.ts'
-import type { Entries } from '../../../manifest/manifest-document.ts'
+import type { Entries, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { editTo, versionOfJob, versionsAt } from '../../job-scope.ts'
 import type { Preparation, ValueReading } from '../../preparation.ts'
 import { recordedEntries } from './manifest-records.ts'
-import { type Merges, undeclaredKeys } from './merge-edits.ts'
+import { type Merged, undeclaredKeys } from './merge-edits.ts'
 
 /** The stored form of one manifest. */
 export type SubmittedSet = {
@@ -22,10 +22,16 @@ export type SubmittedSet = {
   readonly skipped?: readonly string[]
 }
 
-/** `versioned` lists the paths that get a new version. */
+export type SubmissionRecord = {
+  readonly sets: Readonly<Record<string, SubmittedSet>>
+  /** The declared groups whose layers the job does not change. If an undo keeps those out, this has the undone job. */
+  readonly groups: Readonly<Record<string, string | null>>
+}
+
+/** `versioned` lists the paths that get a new version, and the groups that get new layers. */
 export function recordSubmission(
   preparation: Preparation,
-  merges: Merges,
+  { merges, layers, declared }: Merged & { readonly declared: readonly ManifestDocument[] },
   versioned: ReadonlySet<string>,
 ): { readonly field: Pick<JobInput, 'submitted'>; readonly blobs: readonly Blob[] } {
   const sets = [...merges].flatMap(([path, merge]): [string, SubmittedSet][] => {
@@ -38,16 +44,17 @@ export function recordSubmission(
     }
     return [[path, set]]
   })
-  if (sets.length === 0) return { field: {}, blobs: [] }
-  const { digest, bytes } = canonicalForm(Object.fromEntries(sets))
+  const groups = declared
+    .filter(one => one.kind === 'Group')
+    .flatMap(({ name }) => (versioned.has(name) ? [] : [[name, layers.undone.get(name) ?? null] as const]))
+  if (sets.length + groups.length === 0) return { field: {}, blobs: [] }
+  const record: SubmissionRecord = { sets: Object.fromEntries(sets), groups: Object.fromEntries(groups) }
+  const { digest, bytes } = canonicalForm(record)
   return { field: { submitted: digest }, blobs: [{ digest, bytes }] }
 }
 
-/** Returns every ConfigSet that a job declared or edited, by path. The version is 0 if it is no longer known. */
-export function submittedSets(
-  { view, blob }: ValueReading,
-  job: JobContext,
-): ReadonlyMap<string, SubmittedSet> {
+/** Returns every ConfigSet and group that a job declared or edited. A version is 0 if it is no longer known. */
+export function submissionOf({ view, blob }: ValueReading, job: JobContext): SubmissionRecord {
   const paths = [...job.touched, ...(job.edits ?? []).map(({ path }) => path)]
   // An edit that repeats the head has no version of its own.
   const headAtAcceptance = (path: string): number | undefined =>
@@ -56,15 +63,13 @@ export function submittedSets(
         one.atMs <= job.createdAtMs &&
         (contextAt(view, jobAddress(one.job))?.createdSeq ?? 0) < job.createdSeq,
     )?.version
-  const recorded = job.submitted === undefined ? {} : mapInBlob(blob(job.submitted))
-  return new Map([
-    ...paths.map(
-      path =>
-        [
-          path,
-          { version: versionOfJob(view, job.id, path)?.version ?? headAtAcceptance(path) ?? 0 },
-        ] as const,
-    ),
-    ...Object.entries(recorded as Readonly<Record<string, SubmittedSet>>),
-  ])
+  const own = paths.map(
+    path =>
+      [path, { version: versionOfJob(view, job.id, path)?.version ?? headAtAcceptance(path) ?? 0 }] as const,
+  )
+  const recorded = job.submitted && (mapInBlob(blob(job.submitted)) as SubmissionRecord)
+  return {
+    sets: { ...Object.fromEntries(own), ...recorded?.sets },
+    groups: { ...Object.fromEntries(job.relayered.map(name => [name, null])), ...recorded?.groups },
+  }
 }

@@ -166,10 +166,13 @@ function* compileUnordered(
     firstPinFor:
       pins &&
       ((group, path, head) =>
-        // An ordinary job that adds a layer waits for the upstream groups itself.
-        immediate === undefined && groupNamed(view, group)?.committed
-          ? pins.ownHead(path, head)
-          : pins.firstPinFor(group, upstreamAfter(view, groups, group), path, pins.ownHead(path, head))),
+        pins.withoutHeldValues(
+          path,
+          // An ordinary job that adds a layer waits for the upstream groups itself.
+          immediate === undefined && groupNamed(view, group)?.committed
+            ? pins.ownHead(path, head)
+            : pins.firstPinFor(group, upstreamAfter(view, groups, group), path, pins.ownHead(path, head)),
+        )),
     needsRevision:
       immediate &&
       needsImmediateRevision(view, declaredGroupNames(request), request.withdrawn, immediate === 'undo'),

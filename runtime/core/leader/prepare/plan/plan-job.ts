@@ -68,6 +68,8 @@ interface IntentOptions {
   /** For documents with kept edits, the entries that the job may deliver. */
   readonly ownEntries?: ReadonlyMap<string, Entries>
   readonly merges?: Merges
+  /** The groups whose unchanged layers the job delivers again. */
+  readonly relayered?: readonly string[]
 }
 
 /** Compares the documents with the heads. */
@@ -75,7 +77,7 @@ export function intentOf(
   preparation: Preparation,
   request: JobRequest,
   documents: readonly ManifestDocument[],
-  { pathRequests = [], removed = [], ownEntries, merges }: IntentOptions,
+  { pathRequests = [], removed = [], ownEntries, merges, relayered = [] }: IntentOptions,
 ): JobIntent {
   refuseUnexplainedUrgency(request)
   const asked = new Map(pathRequests.map(one => [one.path, one]))
@@ -90,13 +92,12 @@ export function intentOf(
         [path, { ...ownChange(preparation, path, NO_ENTRIES), keys: undefined, whole: undefined }] as const,
     ),
   ])
-  const layers =
-    request.retries?.layers ??
-    documents.flatMap(document => {
-      if (document.kind !== 'Group') return []
-      const before = groupNamed(preparation.view, document.name)
-      return before !== undefined && isSameLayering(before, document) ? [] : [document.name]
-    })
+  const changedLayers = documents.flatMap(document => {
+    if (document.kind !== 'Group') return []
+    const before = groupNamed(preparation.view, document.name)
+    return before !== undefined && isSameLayering(before, document) ? [] : [document.name]
+  })
+  const layers = [...new Set([...changedLayers, ...relayered])]
   const intent = {
     changes,
     layers,
@@ -222,6 +223,7 @@ function* planOrdinary(draft: Draft): Sliced<PlannedJob> {
   const { preparation, request, replacement } = draft
   const fields: Partial<JobInput> = {
     ...(request.skipsWait === true && { skipsWait: true }),
+    ...(request.options.skipRejected === true && { skipsRejected: true }),
     ...passesSchemasField(preparation.view, request),
     ...lineageFields(request, replacement.ended),
     ...streakField(replacement.ended, request.caller.principal),
@@ -245,6 +247,7 @@ function* planQueued(draft: Draft, ahead: readonly JobContext[]): Sliced<Planned
   const replacement = replacementFor(preparation, own, ahead)
   const fields: Partial<JobInput> = {
     ...(request.skipsWait === true && { skipsWait: true }),
+    ...(request.options.skipRejected === true && { skipsRejected: true }),
     ...passesSchemasField(preparation.view, request),
     ...lineageFields(request, replacement.ended),
     behind: ahead.map(({ id }) => id),
@@ -406,7 +409,7 @@ function newJobOf(
 
 function compileDraft(
   { preparation, request, compile, own, replacement }: Draft,
-  job: Pick<JobInput, 'immediate' | 'skipsWait' | 'groupValues'>,
+  job: Pick<JobInput, 'immediate' | 'skipsWait' | 'skipsRejected' | 'groupValues'>,
 ): Sliced<CompiledJob> {
   const { ended, replans, changes, layers } = replacement
   const { view } = preparation

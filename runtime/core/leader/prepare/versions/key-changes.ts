@@ -13,10 +13,15 @@ import { valueInMap } from '../../../../../actors/domain/canonical/canonical-map
 import { decodeCanonical } from '../../../../../actors/domain/canonical/decode-cbor.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
+import { mapInBlob } from '../../../manifest/canonical-entries.ts'
+import { valueIn } from '../../committed-values.ts'
 import type { Entries } from '../../../manifest/manifest-document.ts'
 import { entriesOfVersion, versionsAt } from '../../job-scope.ts'
 import type { ValueReading } from '../../preparation.ts'
 import { agreeAt, changeVersions, editedKeys } from './patches.ts'
+
+/** A scan of a version's key map is cheaper than decoding it, but only for a few keys. */
+const SCANS_MAX = 32
 
 export interface KeyChange {
   /** A change whose job was evicted counts as a `manifest`. */
@@ -39,6 +44,7 @@ export interface ValueTrace {
 export class KeyHistories {
   readonly #reading: ValueReading
   readonly #path: string
+  readonly #lookups = new Map<VersionEntry, number>()
   #inEffect: ReadonlySet<VersionEntry> | undefined
 
   constructor(reading: ValueReading, path: string) {
@@ -82,7 +88,11 @@ export class KeyHistories {
 
   #changedAt(version: VersionEntry | undefined, key: string): number | undefined {
     if (version === undefined || version.deleted) return undefined
-    const found = valueInMap(this.#reading.blob(version.versions), key)
+    const bytes = this.#reading.blob(version.versions)
+    const lookups = (this.#lookups.get(version) ?? 0) + 1
+    this.#lookups.set(version, lookups)
+    if (lookups > SCANS_MAX) return valueIn(mapInBlob(bytes), key) as number | undefined
+    const found = valueInMap(bytes, key)
     return found && Number(decodeCanonical(found))
   }
 }
