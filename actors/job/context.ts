@@ -193,6 +193,8 @@ export interface JobContext {
   readonly skipsWait?: true
   /** A new group or layer also starts without the stopped values of other jobs. The fold never reads it. */
   readonly skipsRejected?: true
+  /** The job re-encrypts the running values, and writes none of its own. The fold never reads it. */
+  readonly reseals?: true
   /** The failed requests of this retry are intended. Since fold version 27. */
   readonly ignoresRequests?: true
   /** An immediate job waits for no other job. An undo commits at once, and an urgent change rolls out in one wave. */
@@ -352,6 +354,7 @@ export interface JobInput extends Pick<
   | 'broughtBack'
   | 'skipsWait'
   | 'skipsRejected'
+  | 'reseals'
   | 'ignoresRequests'
   | 'immediate'
   | 'passesFreeze'

@@ -353,6 +353,7 @@ function declarationOf(
       ...namedIn(pathRequests),
       ...earlier.field,
       ...submission.field,
+      ...(request.action === SEAL_ACTION && { reseals: true }),
       ...job,
     }),
     sets,

@@ -159,12 +159,13 @@ function stoppedValues(
   const what = path === undefined ? 'the layers' : `${keysText(keys)} in ${path}`
   const where = groups.length > 0 ? keysText(groups) : 'a group that you cannot view'
   const title = message ? ` (${JSON.stringify(message.split('\n', 1)[0])})` : ''
+  const details = last === undefined ? '' : ` (see konor job show ${last.id})`
   const origin = job === undefined ? 'An earlier job' : `Job ${job}${title}`
   return {
     cause,
     keys: keys.slice(0, LISTED_MAX),
     groups: groups.slice(0, LISTED_MAX),
-    text: `the change of ${what} is missing in ${where}. ${origin} made that change, which ${ENDINGS[cause]}. Revert or correct it, or deliver it with: ${command}`,
+    text: `the change of ${what} is missing in ${where}. ${origin} made that change, which ${ENDINGS[cause]}${details}. Revert or correct it, or deliver it with: ${command}`,
     ...(path && { path }),
     ...(job && { job }),
     ...(message && { message }),

@@ -42,6 +42,8 @@ export async function editWarnings(
 async function* allWarnings(leader: Reading, principal: string, merges: Merges): AsyncGenerator<string> {
   const reader = readerOf(leader.view, principal)
   const visible = [...merges.values()].filter(({ path }) => reader.may('viewer', path))
+  for (const { path, displaced } of visible.filter(one => one.displaced.length > 0))
+    yield `${path}: the manifest replaces the edit of ${keysText(displaced)}, which still runs. To keep it, copy it into the manifest`
   for (const [outcome, verb, advice] of OUTCOMES)
     for (const merge of visible.filter(one => one[outcome].length > 0)) {
       const writers = await writersOf(leader, merge, merge[outcome])

@@ -4,6 +4,9 @@ import type { ApplyOptions } from '../../../core/contract/writes.ts'
 import { SEES_ALL } from '../../../core/governance/reader.ts'
 import { ADMIN, ROOT } from '../../../core/leader/core.test.kit.ts'
 import { MINUTE, Pipeline } from '../../../core/leader/pipeline.test.kit.ts'
+import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import { documentAt } from '../../../core/leader/prepare/versions/edited-set.ts'
 import { createReads } from '../reads/create-reads.ts'
 import { readsOf } from './writes.test.kit.ts'
 
@@ -182,4 +185,34 @@ test('the revert of an undone ConfigSet can prune it', async t => {
     options,
   )
   t.is((await submission(pipeline, revert)).state, 'committed')
+})
+
+test('a group that is added beside a rejected value gets the open changes', async t => {
+  const pipeline = await Pipeline.start(t)
+  await rejected(pipeline, 'pool: 9, color: red')
+  await merge(pipeline, 'pool: 9, color: blue')
+  await merge(pipeline, 'pool: 9, color: blue', ['Group new { sets: [/base], policy: eventual }'])
+  await pipeline.finish()
+  t.deepEqual(await pipeline.committed('new'), { pool: 1, color: 'blue' })
+})
+
+test('a key rotation turns no rejected value into an edit', async t => {
+  const pipeline = await Pipeline.start(t)
+  const { core } = pipeline
+  const bad = await rejected(pipeline, 'pool: 9, color: blue')
+  const running = documentAt('/base', {}, { pool: 1, color: 'red' })
+  await core.leader.submit(preparation => prepareApply(preparation, core.request(SEAL_ACTION), [running]))
+  await pipeline.finish()
+  t.is((await submission(pipeline, bad)).state, 'stopped')
+  await merge(pipeline, 'pool: 2, color: blue')
+  t.like(await pipeline.values('dev'), { pool: 2, color: 'blue' })
+})
+
+test('the revert of a rejected merge warns that it ends a hotfix', async t => {
+  const pipeline = await Pipeline.start(t)
+  await pipeline.set('/base', { pool: 7 }, { urgent: true })
+  await pipeline.finish()
+  await rejected(pipeline, 'pool: 9, color: red')
+  const { diff } = await pipeline.writes.preview(files('pool: 1, color: red'), ADMIN, FLAGS)
+  t.regex(String(diff.warnings), /replaces the edit of pool, which still runs/)
 })

@@ -28,7 +28,7 @@ import type { Preparation } from '../../preparation.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
 import { type LayerMerge, layerMergeOf, missingLayersOf } from './missing-layers.ts'
-import { heldKeys, type MissingValue, missingValuesOf } from './missing-values.ts'
+import { heldKeys, type MissingValue, missingValuesOf, runningEdits } from './missing-values.ts'
 import { decideOnValues, type Decision, type MergedValue } from './resume-values.ts'
 import { agreeAt, patchOf } from '../versions/patches.ts'
 import { type UserRollback, userRollbacks } from './user-rollbacks.ts'
@@ -43,6 +43,8 @@ export interface Merge {
   readonly reverted: readonly string[]
   /** The edited keys for which the manifest has another new value. */
   readonly overwritten: readonly string[]
+  /** The keys whose edit a stopped merge overwrote. A group still runs that edit, until this job replaces it. */
+  readonly displaced: readonly string[]
   /** With `keepEdits`, the rollbacks that stay in effect. */
   readonly rollbacks: readonly UserRollback[]
   /** With `skipRejected`, the rejected values that the job does not offer again. */
@@ -95,7 +97,7 @@ export function mergeManifests(
         return (own ? patchOf(preparation, path, own).keys : []).filter(isNew).map(key => ({ path, key }))
       }),
   )
-  const merges = all.map(({ path, values }): Merge => {
+  const merges = all.map(({ path, values, displaced }): Merge => {
     const decided = (decision: Decision): readonly MergedValue[] =>
       values.filter(one => decisions.get(one) === decision)
     const [unchanged, resumed] = [keysOf(decided('kept')), keysOf(decided('resumed'))]
@@ -114,6 +116,7 @@ export function mergeManifests(
           ({ manifest, state }) => manifest === 'changes' && state !== 'held' && state !== 'dropped',
         ),
       ),
+      displaced,
       rollbacks,
       skipped: decided('skipped').filter(({ key, state }) => state !== 'held' || !rolledBack.has(key)),
       resumed: keepEdits ? resumed : [],
@@ -126,8 +129,7 @@ function keysOf(values: readonly MissingValue[]): readonly string[] {
   return values.map(({ key }) => key)
 }
 
-interface Comparison {
-  readonly path: string
+interface Comparison extends Pick<Merge, 'path' | 'displaced'> {
   /** The missing values of the last manifest. */
   readonly values: readonly MergedValue[]
   /** Whether the manifest differs from both the last one and the head. */
@@ -153,7 +155,9 @@ function compare(
     return state !== 'held' && agree(key, entries, head) ? 'adopts' : 'repeats'
   }
   const values = missingValuesOf(preparation, last, held).map(one => ({ ...one, manifest: actionOn(one) }))
-  return { path, values, isNew, hasNewValue: () => [...changedKeys(head, entries)].some(isNew) }
+  const corrected = values.filter(({ state, manifest }) => state === 'held' && manifest === 'changes')
+  const displaced = runningEdits(preparation, { path, entries }, keysOf(corrected))
+  return { path, values, displaced, isNew, hasNewValue: () => [...changedKeys(head, entries)].some(isNew) }
 }
 
 /** Returns the keys in which the new head does not follow the manifest. */

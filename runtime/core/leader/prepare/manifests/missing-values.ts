@@ -108,6 +108,21 @@ function failedWriters(
   return jobs
 }
 
+/** Returns the keys for which a group runs the value of an edit, and the manifest has another. */
+export function runningEdits(
+  preparation: Preparation,
+  { path, entries }: PathEntries,
+  keys: readonly string[],
+): readonly string[] {
+  const [histories, agree] = [new KeyHistories(preparation, path), agreeAt(preparation, path)]
+  return keys.filter(key =>
+    groupsLayering(preparation.view, path).some(({ committed }) => {
+      const running = entriesIn(preparation, committed, path) ?? entries
+      return !agree(key, running, entries) && histories.trace(key, running).origin?.kind === 'edit'
+    }),
+  )
+}
+
 /** Returns the job that an undo names, unless that job declared no manifest. */
 function undoneMerge(view: StateView, path: string, { version }: KeyChange): string | undefined {
   const { undoes, undoneVersions = [] } = contextAt(view, jobAddress(version.job)) ?? {}

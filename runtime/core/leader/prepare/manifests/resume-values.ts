@@ -62,9 +62,10 @@ export function decideOnValues(
     const hasUserDecided = repeated.some(
       one => (one.state !== 'held' && one.state !== 'dropped') || isStoppedByUser(one.job ?? ''),
     )
-    const decide = ({ state }: MergedValue): Decision => {
+    const decide = ({ state, job: own = '' }: MergedValue): Decision => {
       if (state === 'edited') return 'kept'
       if (isResumed) return 'resumed'
+      if (state === 'dropped' && skipRejected === true && !isStoppedByUser(own)) return 'skipped'
       if (state !== 'held' && hasUserDecided) return 'kept'
       return skipRejected === true ? 'skipped' : 'offered'
     }

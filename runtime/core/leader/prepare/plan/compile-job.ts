@@ -224,7 +224,8 @@ function observedFor(view: StateView, request: CompileRequest): Observed {
   const [named, unnamed] =
     request.only === undefined ? [paths, listed] : [new Set<string>(), new Set([...paths, ...listed])]
   const observed = observe(view, { paths: named, listed: unnamed, groups, policies }, upcoming)
-  return withLayers(observed, request)
+  // Such a job removes only the held keys from a first pin. The running version would also lack the open changes.
+  return withLayers(request.delivery?.job.skipsRejected ? { ...observed, standing: {} } : observed, request)
 }
 
 /**

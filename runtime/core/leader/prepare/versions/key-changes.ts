@@ -103,7 +103,8 @@ export function isWrite({ kind }: Pick<KeyChange, 'kind'>): boolean {
 
 function kindOf(view: StateView, path: string, { job, atMs }: VersionEntry, key: string): KeyChange['kind'] {
   const named = editedKeys(view, job, path)
-  const { undoes, undoneVersions, broughtBack, createdAtMs } = contextAt(view, jobAddress(job)) ?? {}
+  const { undoes, undoneVersions, broughtBack, createdAtMs, reseals } = contextAt(view, jobAddress(job)) ?? {}
+  if (reseals) return 'drop'
   // A queued edit declares another version when it starts, only to drop values.
   if (named !== undefined && (!named.includes(key) || atMs !== createdAtMs)) return 'drop'
   if ((undoes ?? undoneVersions ?? broughtBack) !== undefined) return 'undo'
