@@ -66,12 +66,17 @@ function possiblyFailedNodes(history: RolloutHistory, step: Step): Set<string> {
   return new Set([...harmed.map(({ node }) => node), ...unsteady])
 }
 
-/** Only a higher percentage budget covers a process that fails on most of its updated nodes. */
+/**
+ * Only a higher percentage budget covers a process that fails on most of its updated nodes. An older agent names no
+ * processes, so its node counts for none.
+ */
 function mayFailOnMostNodes(history: RolloutHistory, step: Step): boolean {
   const failed = possiblyFailedNodes(history, step)
   const { failureBudget } = step.policy.with
   const shares = typeof failureBudget === 'string' ? ['50%', failureBudget] : ['50%']
-  return [...groupBy(history.reactionsIn(step), ({ process }) => process).values()].some(reactions => {
+  const older = new Set(history.evidence.topology.nodes.filter(one => one.isOlder).map(({ name }) => name))
+  const named = history.reactionsIn(step).filter(({ node }) => !older.has(node))
+  return [...groupBy(named, ({ process }) => process).values()].some(reactions => {
     const nodes = [...new Set(reactions.map(({ node }) => node))]
     const { length } = nodes.filter(node => failed.has(node))
     return shares.every(share => length > nodesIn(share, nodes.length, Math.floor))
