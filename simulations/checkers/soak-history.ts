@@ -47,8 +47,14 @@ export class SoakHistory extends ChangeHistory {
     return this.runs.filter(({ snapshot }) => snapshot.group === group)
   }
 
-  /** Returns whether central knew of a process in the group when it accepted the job. */
-  hadProcess(group: string, { atMs }: AcceptedJob): boolean {
+  /**
+   * Returns whether central knew of a process in the group when it accepted the job. A queued job is planned later, so
+   * a node that a user removed until then does not count.
+   */
+  hadProcess(group: string, job: AcceptedJob): boolean {
+    const { atMs } = job
+    const [planned = job] = this.eventsOf(job, 'rollout.started', 'rollout.waiting')
+    const removals = this.ofType('node.removed').filter(({ seq }) => seq > job.seq && seq < planned.seq)
     const sinceMs = atMs - NOTICE_MS
     const runs = this.runsIn(group)
     const exits = runs.filter(
@@ -56,6 +62,7 @@ export class SoakHistory extends ChangeHistory {
     )
     return runs.some(
       ({ node, fromMs, toMs, lifetime }) =>
+        !removals.some(({ data }) => data['node'] === node) &&
         !exits.some(exit => exit.lifetime.name === lifetime.name && exit.toMs > toMs) &&
         fromMs <= sinceMs &&
         toMs >= (lifetime.end === 'exit' ? atMs : sinceMs) &&

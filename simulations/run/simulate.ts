@@ -115,6 +115,7 @@ class Simulation {
   readonly #seen: Violation[] = []
   readonly #plan: RunPlan
   #faultPhaseAtMs = 0
+  #skips = 0
   #evidence: Evidence | undefined
 
   constructor(options: SimulationOptions, plan: RunPlan) {
@@ -313,8 +314,25 @@ class Simulation {
   #resumeLater(): void {
     this.#world.after(STATES_MS, () => {
       void this.#resumeAll(({ cause }) => cause?.code === 'paused-by-user')
+      if (this.#plan.hasOnCall !== true) this.#skipBlockingWaits()
       this.#resumeLater()
     })
+  }
+
+  /** A soak without upstream processes pauses by design. An admin skips it when a job queues behind it. */
+  #skipBlockingWaits(): void {
+    const { control } = this.#cluster.central
+    if (control === undefined) return
+    const queued = control.jobs({ limit: 1_000 }).items.filter(({ state }) => state === 'queued')
+    for (const { name, waiting } of control.groups({ limit: 100 }).items)
+      if (waiting?.needsPerson === true && queued.some(({ blockedBy }) => blockedBy?.job === waiting.job))
+        void this.#admins.run({
+          id: `skip${++this.#skips}`,
+          atMs: 0,
+          retryMode: 'retries',
+          kind: 'skip-wait',
+          group: name,
+        })
   }
 
   /** A lost node or process pauses a rollout by design. An admin aborts it when a job waits behind it. */
