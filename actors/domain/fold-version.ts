@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 28
+export const FOLD_VERSION = 29
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -186,6 +186,8 @@ export const SINCE = {
   mitigationsArrive: 28,
   /** A revision runs only while half of the nodes work. A degraded group reports each new rejection. */
   soaksNeedHalf: 28,
+
+  // Version 29. A change request can have a review, and then outlasts other changes of its paths.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */
