@@ -101,6 +101,8 @@ export interface EnginePlan {
   readonly outputNames?: readonly string[]
   /** Values in the plan that must not leave the runner. */
   readonly secrets: readonly unknown[]
+  /** The existing outputs for which the plan already has a different value. */
+  readonly outdatedOutputs?: readonly string[]
   /** Whether the apply may create secrets that are not known yet. */
   readonly makesSecrets: boolean
 }

@@ -134,7 +134,12 @@ export class TaskExecution {
       ...(plan.notes ?? []).map(noteText),
     ])
     await workDir.saveRecord({ lease: task.lease, planned: { task: task.id, plan } })
-    return planReport(plan, engine, this.#secrets, task.stateKeys)
+    return planReport(
+      task.do === 'preview' ? withOutputDrift(plan) : plan,
+      engine,
+      this.#secrets,
+      task.stateKeys,
+    )
   }
 
   async #apply(): Promise<TaskResult> {
@@ -430,4 +435,14 @@ function redactItems<Item extends object>(
   return items
     .slice(0, PLAN_CHANGES_MAX)
     .map(item => Object.fromEntries(Object.entries(item).map(field)) as Item)
+}
+
+/**
+ * A data source can change an output without changing a resource. Only previews and drift checks count that as a
+ * change, so that a repeated deploy still delivers the output.
+ */
+function withOutputDrift(plan: EnginePlan): EnginePlan {
+  const { changes, outdatedOutputs = [] } = plan
+  if (changes.length > 0) return plan
+  return { ...plan, changes: outdatedOutputs.map(name => ({ address: `output.${name}`, action: 'change' })) }
 }

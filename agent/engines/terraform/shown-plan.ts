@@ -1,5 +1,6 @@
 // Reads a saved plan in Terraform's "JSON output format", as `show -json` prints it.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { ChangeAction, PlanNote, ResourceChange } from '../../../actors/domain/engine-plan.ts'
 import type { EnginePlan } from '../engine.ts'
 import { HOOK_ACTIONS } from './ui-lines.ts'
@@ -64,6 +65,16 @@ export function planOf(shown: ShownPlan): Omit<EnginePlan, 'isEmpty' | 'text'> {
       after !== null || unknown !== false ? name : [],
   )
   return { changes, secrets, makesSecrets, outputNames, notes: resources.flatMap(notesOf) }
+}
+
+/** A value that only the apply computes, such as `timestamp()`, differs in every plan and is left out. */
+export function outdatedOutputsOf({ output_changes: outputs = {} }: ShownPlan): readonly string[] {
+  return Object.entries(outputs).flatMap(
+    ([name, { before = null, after = null, after_unknown: unknown }]) => {
+      const isKnown = !/\btrue\b/.test(JSON.stringify(unknown ?? false))
+      return before !== null && isKnown && !isDeepStrictEqual(before, after) ? name : []
+    },
+  )
 }
 
 function notesOf({ address, previous_address: previous, change }: ShownChange): readonly PlanNote[] {

@@ -7,7 +7,7 @@ import { backendIn, pathsReadBy, terraformFilesIn } from '../../../runtime/lib/m
 import { findOnPath, readIfExists } from '../engine-process.ts'
 import { type Engine, EngineFailure, type EnginePlan, tryParseJson, type EngineContext } from '../engine.ts'
 import { LOCK_FILE } from './providers.ts'
-import { planOf, type ShownPlan } from './shown-plan.ts'
+import { outdatedOutputsOf, planOf, type ShownPlan } from './shown-plan.ts'
 import { OVERRIDE_FILE, TerraformCli } from './terraform-cli.ts'
 import { diagnosticsOf, errorsIn, readLine, changesWithUnknownOutcome } from './ui-lines.ts'
 
@@ -117,7 +117,7 @@ async function plan(
   ]
   // A plan without changes is applied too. That saves the refreshed state, and encrypts it if the module now enables
   // encryption.
-  return { ...made, notes, isEmpty: false, text: text.trim() }
+  return { ...made, notes, outdatedOutputs: outdatedOutputsOf(shown), isEmpty: false, text: text.trim() }
 }
 
 /** Terraform ignores a `-replace` address that matches nothing. */
