@@ -261,3 +261,24 @@ withCluster("crossplane: a resource's status counts only for its newest generati
   await plan()
   t.is(await summarize(apply()), 'done')
 })
+
+withCluster('crossplane: a composed Deployment must roll out, and an update warns of deletions', async t => {
+  const { world, plan, apply, having } = await start(t, 'crossplane')
+  t.notRegex(JSON.stringify(await plan()), /may replace or delete/)
+  await apply()
+  const [ref, labels] = [{ apiVersion: 'apps/v1', kind: 'Deployment' }, { app: 'web' }]
+  const template = { metadata: { labels }, spec: { containers: [{ name: 'web', image: 'web' }] } }
+  await api.call('POST', `${world.own.replace('test.example', 'apps')}/deployments`, {
+    ...ref,
+    metadata: { name: 'web' },
+    spec: { selector: { matchLabels: labels }, template },
+  })
+  await api.call('PATCH', `${world.own}/databases/${NAME}`, {
+    spec: { resourceRefs: [{ ...ref, name: 'web' }] },
+  })
+  t.regex(
+    JSON.stringify(await plan({ note: 'new' }, having([], { timeout: '1s' }))),
+    /may replace or delete/,
+  )
+  t.regex(await summarize(apply()), /^Deployment\/web: /)
+})

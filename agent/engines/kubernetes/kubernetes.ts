@@ -6,6 +6,7 @@ import { filesIn, manifestsOf } from './manifests.ts'
 import { addressOf, failure, idOf, isSecret } from './objects.ts'
 import { mergePlans, planNote, planDeletions, planSteps } from './plan-steps.ts'
 import { resolveAwaitedObjects } from './readiness.ts'
+import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 
 /** Identifies the deployment that owns an object. */
 export const PATH_ANNOTATION = 'konorkestra/path'
@@ -13,6 +14,11 @@ export const PATH_ANNOTATION = 'konorkestra/path'
 /** Applies a folder of manifests with server-side apply. */
 export function kubernetesEngine(kubectl: string): Engine {
   return clusterEngine(kubectl, '10m', planFolder)
+}
+
+const COMPOSITION_NOTE: PlanNote = {
+  kind: 'warning',
+  text: 'The plan shows only the composite resource. Its composition may replace or delete composed resources without an approval.',
 }
 
 /** Applies a folder with one composite resource. The timeout is long because clouds provision databases slowly. */
@@ -27,7 +33,8 @@ export function crossplaneEngine(kubectl: string): Engine {
       conditions: ['Synced', 'Ready', ...one.conditions],
       isComposite: true,
     }))
-    return { ...planned, awaited }
+    const isUpdate = planned.steps.some(({ action }) => action === 'change')
+    return { ...planned, awaited, notes: [...planned.notes, ...(isUpdate ? [COMPOSITION_NOTE] : [])] }
   })
 }
 

@@ -73,6 +73,7 @@ export async function pendingWaits(
     const child =
       firstBehind(parts, home) ??
       firstUnmetCondition(parts, 'Synced', home) ??
+      firstNotReady(parts, home) ??
       (own && firstUnmetCondition(parts, 'Ready', home))
     const wait = child ?? (own && { address: addressOf(object, home), ...own })
     if (wait !== undefined) waits.push(wait)
@@ -204,6 +205,16 @@ function firstBehind(parts: readonly KubeObject[], home: string): Wait | undefin
     return isBehind(one, synced?.observedGeneration ?? one.status?.['observedGeneration'])
   })
   return part && { address: addressOf(part, home), why: behindText(part) }
+}
+
+/** A composite stays Ready while the old pods of a composed Deployment are available. */
+function firstNotReady(parts: readonly KubeObject[], home: string): Wait | undefined {
+  for (const part of parts) {
+    // A failure is not final, because the composition may not have written the correction yet.
+    const why = notReadyReason(part, [])?.why
+    if (why !== undefined) return { address: addressOf(part, home), why }
+  }
+  return undefined
 }
 
 /** Skips a part that lacks the condition, such as a Secret. */
