@@ -23,6 +23,7 @@ import { rejectInvalidValues, withDefaults } from '../../platform/offers/form-va
 import { kindOf } from '../../../actors/domain/address.ts'
 import { cycleThrough } from '../../core/kinds/group/order.ts'
 import { mergeViolations, type Issue, schemaViolations } from './schema-findings.ts'
+import { formWithFixed } from '../../platform/offers/fixed-values.ts'
 
 export interface Finding extends Issue {
   readonly document: ManifestDocument
@@ -120,8 +121,11 @@ function formViolations({ spec }: PlainDocument, all: Documents): readonly Issue
   const form = offer?.spec['form'] as Entries | undefined
   if (offer === undefined || form === undefined || spec['version'] !== undefined) return []
   const values = withDefaults(form, spec['with'] ?? {}) as Entries
+  // The labels of a Namespace choose the engine entry, so any entry may apply.
+  const engines = offer.spec['engines'] as readonly { readonly values?: Entries }[]
+  const relaxed = engines.reduce((left, engine) => formWithFixed(left, engine.values), form)
   try {
-    rejectInvalidValues(evaluateInline, offer.name, form, values, { open: referencesIn(values).needs })
+    rejectInvalidValues(evaluateInline, offer.name, relaxed, values, { open: referencesIn(values).needs })
     return []
   } catch (thrown) {
     return konorError(thrown).errors.map(({ pointer = '/spec/with', message }) => ({

@@ -35,7 +35,7 @@ import { withReferencesChecked } from './references.ts'
 import type { PlacedOrder } from '../../core/leader/commands/declare-body.ts'
 import type { OrderOptions } from '../../core/contract/writes.ts'
 import { pointerOf } from '../../core/manifest/json-pointer.ts'
-import { overriddenChoice } from '../offers/fixed-values.ts'
+import { overriddenChoice, formWithFixed } from '../offers/fixed-values.ts'
 import { withOrderOptions } from './order-flags.ts'
 import { inheritedLabels } from '../rules/rules.ts'
 import type { Preparation, PreparedOrder } from '../../core/leader/preparation.ts'
@@ -138,7 +138,7 @@ function engineInputsOf(
       `the offer ${spec.uses} has a fixed value for ${fixed.join('.')} at ${path}. Leave that field out`,
       pointerOf(['spec', 'with', ...fixed]),
     )
-  const { form = {} } = offer.spec
+  const form = formWithFixed(offer.spec.form ?? {}, options?.values)
   const values = withDefaults(form, spec.with ?? {}) as Entries
   const { needs } = referencesIn(values)
   checkForm(evaluate, spec.uses, form, values, { open: needs, accepted: acceptedValues(stack, offer) })

@@ -25,6 +25,7 @@ import { acceptedValues, rejectInvalidValues } from '../offers/form-values.ts'
 import { type OfferContent, decodeOffer } from './orders.ts'
 import { noSuchOutput } from './references.ts'
 import type { Preparation } from '../../core/leader/preparation.ts'
+import { formWithFixed } from '../offers/fixed-values.ts'
 
 /** Maximum JSON length of an operation's resolved values. A `stack` actor stores several operations in the state. */
 const RESOLVED_LENGTH_MAX = 64 * 1024
@@ -67,7 +68,8 @@ export function resolveOrder(
       'KONOR_ENGINE_INVALID',
       `the values, including referenced outputs, exceed ${RESOLVED_LENGTH_MAX} characters`,
     )
-  const { form = {} } = (offer ?? decodeOffer(preparation.blob(order.offer.digest))).spec
+  const offered = (offer ?? decodeOffer(preparation.blob(order.offer.digest))).spec
+  const form = formWithFixed(offered.form ?? {}, order.options?.values)
   const stack = contextAt(preparation.view, deploymentStateAddress(path))
   const accepted = [order.values, ...acceptedValues(stack, order.offer)]
   rejectInvalidValues(preparation.evaluate, order.spec.uses, form, values, { open: sealedNeeds, accepted })

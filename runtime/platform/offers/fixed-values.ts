@@ -22,6 +22,28 @@ export function overriddenChoice(chosen: Entries, fixed: Entries): readonly stri
   return undefined
 }
 
+/** Returns a form that does not require the fixed fields. A map stays required while one of its own fields is. */
+export function formWithFixed(form: Entries, fixed: Entries | undefined): Entries {
+  if (fixed === undefined) return form
+  const { properties, required } = form
+  const fields = Object.fromEntries(
+    Object.entries(isMap(properties) ? properties : {}).map(([name, field]) => {
+      const value = Object.hasOwn(fixed, name) ? fixed[name] : undefined
+      return [name, isMap(field) && isMap(value) ? formWithFixed(field, value) : field] as const
+    }),
+  )
+  const isOpen = (name: string): boolean => {
+    const field = fields[name]
+    const inner = isMap(field) ? field['required'] : undefined
+    return !Object.hasOwn(fixed, name) || (Array.isArray(inner) && inner.length > 0)
+  }
+  return {
+    ...form,
+    ...(isMap(properties) && { properties: fields }),
+    ...(Array.isArray(required) && { required: required.filter(isOpen) }),
+  }
+}
+
 function merged(base: Entries, fixed: Entries): Entries {
   const entries = Object.entries(fixed).map(([key, value]) => {
     const below = Object.hasOwn(base, key) ? base[key] : undefined
