@@ -4,7 +4,7 @@ import { isInDesiredState } from '../core/contract/deployment-states.ts'
 import { withInterruptHint } from './cli-io.ts'
 import { type Client, retryingClient } from './client/client.ts'
 import { unlessMissing } from '../client/remote-error.ts'
-import { followOutputs } from './follow-job.ts'
+import { followOutputs, outputsHelp } from './follow-job.ts'
 import { awaitsApproval, shortDigest, problemText } from './output/deployment-text.ts'
 import { renderTable } from './output/print.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
@@ -56,7 +56,9 @@ export async function followDeployment(
   }
   if (!isInDesiredState(view.state) || view.held !== undefined) {
     const what = view.held === undefined ? `is ${view.state}` : 'does not match its desired state'
-    const help = `Run \`konor job log ${view.job}\` to see the engine output.`
+    const help = view.heldIn
+      ? outputsHelp(view.heldIn)
+      : `Run \`konor job log ${view.job}\` to see the engine output.`
     throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${path} ${what}`, { help })
   }
   if (follow && view.rollout !== undefined)

@@ -20,6 +20,7 @@ import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import { noteText } from '../../actors/domain/engine-plan.ts'
 import { jobRoute, groupRoute } from './client/routes.ts'
+import { redeliveryText } from '../core/contract/deployment-states.ts'
 
 const POLL_MS = 200
 const DEPLOYMENTS_PRINTED_MAX = 20
@@ -36,8 +37,8 @@ export async function followJob(
   acceptedOutcome: 'success' | 'any-end' = 'success',
 ): Promise<JobView> {
   const { io } = session
-  const { id, kind } = accepted
-  const stop = undoCommand({ kind, job: id }) ?? `konor job cancel ${id} --abort`
+  const { id, kind, deliversOutputs } = accepted
+  const stop = undoCommand({ kind, job: id, deliversOutputs }) ?? `konor job cancel ${id} --abort`
   const interruptHint = `the job continues; check it with: konor job show ${id}\nor stop it with: ${stop}`
   const job = await withInterruptHint(io, interruptHint, () => untilEnded(session, client, accepted))
   await session.print(printableItem(job, jobColumns, `job/${job.id}`))
@@ -88,11 +89,20 @@ export async function followOutputs(
   )
   const isOld = !isNew(found) && hasEnded(found.state)
   if (job.state !== 'succeeded' && !isOld) throw failureOf(job, `${what} did not roll out: `)
-  const groups = job.groups.map(outcomeText).join(', ') || 'no group got a new revision'
-  io.note(`${what}${isOld ? ' rolled out earlier' : ''}: job ${job.id} ${job.state}, ${groups}`)
   // The deployment no longer exists if this job destroyed it.
   const now = await client.get<DeploymentView>(`/api/v1/deployments${path}`).catch(() => undefined)
+  if (now?.heldIn !== undefined)
+    throw new KonorError('KONOR_CLI_JOB_FAILED', `${path} is held: processes lack its latest outputs`, {
+      help: outputsHelp(now.heldIn),
+    })
+  const groups = job.groups.map(outcomeText).join(', ') || 'no group got a new revision'
+  const earlier = job.state === 'succeeded' ? ' rolled out earlier' : ', at their first attempt'
+  io.note(`${what}${isOld ? earlier : ''}: job ${job.id} ${job.state}, ${groups}`)
   for (const one of now?.overridden ?? []) io.note(`warning: ${overriddenText(one)}`)
+}
+
+export function outputsHelp(groups: readonly string[]): string {
+  return `The infrastructure has already changed. Fix the processes or the deployment. ${redeliveryText(groups)}`
 }
 
 function failureOf(job: JobView, lead = ''): KonorError {
@@ -130,7 +140,7 @@ function failureOf(job: JobView, lead = ''): KonorError {
 }
 
 /** Lists the options after a job was stopped or rolled back. Other failures get general help. */
-function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy, undoes }: JobView): {
+function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy, undoes, deliversOutputs }: JobView): {
   readonly help?: string
 } {
   // The ConfigSet has the values of the later job, and not those of this one.
@@ -142,6 +152,7 @@ function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy, undoes }
     return {
       help: `Run \`konor describe group ${group}\` to see the nodes that lack the restored values. Restart a hung or stopped process, and it gets them. After a rejection, run \`konor rollout retry ${group}\`.`,
     }
+  if (deliversOutputs) return { help: outputsHelp(groups.filter(isFailedOutcome).map(one => one.group)) }
   // A retry that started no rollout has nothing to undo.
   const isEmpty = kind === 'retry' && groups.every(({ revision }) => revision === null)
   const undo = isEmpty ? undefined : undoCommand({ kind, job: id })

@@ -57,7 +57,7 @@ export async function followRollout(
   if (hintOf(group) !== '') io.note(hintOf(group))
   const remedies = [commandOf(name, statusOf(group, 'held'), 'retry'), discardCommand(group)].filter(Boolean)
   const fix = isTimeout(group.wentBack?.cause) ? '' : 'set a new value, or '
-  if (remedies.length > 0) io.note(`${fix}run one of: ${remedies.join(', ')}`)
+  if (remedies.length > 0) io.note(`${fix}run${remedies.length > 1 ? ' one of' : ''}: ${remedies.join(', ')}`)
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
   const { wentBack, failure } = group

@@ -277,8 +277,10 @@ export interface Deployment {
   /** what the deployment is waiting for, and why */
   readonly waitsFor?: string
   readonly cause?: Cause
-  /** set if the latest change was aborted and the previous configuration is still running */
+  /** set if the latest change was aborted, or if a group lacks the latest outputs */
   readonly held?: string
+  /** set if `held` is about outputs: the visible groups that lack them */
+  readonly heldIn?: ReadonlyArray<string>
   readonly overridden?: ReadonlyArray<{
     readonly group: string
     /** a later ConfigSet in the group that overrides these keys */
@@ -881,6 +883,8 @@ export interface Job {
   readonly ignoreRequests?: boolean
   /** true if the job passes order, soak, windows and waves */
   readonly urgent?: boolean
+  /** true if the job rolls out a deployment's outputs, which cannot be undone */
+  readonly deliversOutputs?: boolean
   /** the ID of the job that this one undoes */
   readonly undoes?: string
   /** the ID of the job that undoes this one */
@@ -1471,6 +1475,8 @@ export interface Request {
   }
   readonly reason?: string
   readonly job?: string
+  /** the job that undid the publication */
+  readonly undoneBy?: string
   readonly warnings?: ReadonlyArray<string>
   /** the actions that the caller may not perform, each with the reason */
   readonly unless?: { readonly [key: string]: string }

@@ -110,7 +110,7 @@ export const jobColumns: readonly Column<JobView>[] = [
 
 export const requestColumns: readonly Column<RequestView>[] = [
   { title: 'ID', cell: ({ id }) => id },
-  { title: 'STATE', cell: ({ state }) => state },
+  { title: 'STATE', cell: ({ state, undoneBy }) => (undoneBy === undefined ? state : `${state} (undone)`) },
   { title: 'APPROVALS', cell: ({ approvals, needed }) => `${approvals.length}/${needed}` },
   { title: 'CHANGES', cell: ({ base }) => Object.keys(base).join(','), minor: true },
   { title: 'AUTHOR', cell: ({ author }) => author },

@@ -20,6 +20,7 @@ export function jobTimeoutHelp({
   undoneBy,
   supersededBy,
   undoes,
+  deliversOutputs,
 }: JobView): string | undefined {
   if (kind === 'rollback' || (undoneBy ?? supersededBy ?? undoes) !== undefined) return undefined
   const failed = groups.filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')
@@ -30,7 +31,7 @@ export function jobTimeoutHelp({
   if (timedOut.length === 0 || timedOut.length + stopped.length < failed.length) return undefined
   const help = timeoutHelp(
     timedOut.map(({ group }) => group),
-    undoCommand({ kind, job: id }),
+    undoCommand({ kind, job: id, deliversOutputs }),
   )
   return stopped.length === 0
     ? help

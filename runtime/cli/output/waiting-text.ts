@@ -20,14 +20,14 @@ export function isFrozen({ cause }: { readonly cause?: Cause | undefined }): boo
  * Returns the commands that resume or stop a job's paused groups. A deployment's reason already includes its own
  * hint.
  */
-export function hintOf({ id, kind, plan: { steps } }: JobView): string {
+export function hintOf({ id, kind, deliversOutputs, plan: { steps } }: JobView): string {
   const paused = steps
     .filter(({ state, kind }) => state === 'paused' && kind !== 'deploy')
     .map(({ target }) => groupOf(target))
     .slice(0, GROUPS_HINTED_MAX)
   if (paused.length === 0) return ''
   const forEach = (verb: string): string => paused.map(name => `konor rollout ${verb} ${name}`).join('; ')
-  const stop = undoCommand({ kind, job: id }) ?? forEach('abort')
+  const stop = undoCommand({ kind, job: id, deliversOutputs }) ?? forEach('abort')
   return `continue with: ${forEach('resume')}; or roll back with: ${stop}`
 }
 

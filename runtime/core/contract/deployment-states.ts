@@ -34,3 +34,16 @@ export const DEPLOYMENT_TONES = {
 
 export const DEPLOYMENT_ACTIONS = ['promote', 'abort', 'retry', 'undo'] as const
 export type DeploymentAction = (typeof DEPLOYMENT_ACTIONS)[number]
+
+/** Names the command that delivers a deployment's outputs to the groups that lack them. */
+export function redeliveryText([first = 'GROUP', ...others]: readonly string[]): string {
+  const more = others.length === 0 ? '' : ', and the same for the other groups, upstream groups first'
+  return `To deliver the outputs, run konor rollout retry ${first}${more}`
+}
+
+/** The `held` text of a deployment whose outputs these groups lack. */
+export function heldOutputsText(groups: readonly string[]): string {
+  const [first = 'another group', ...others] = groups
+  const where = others.length === 0 ? first : `${first} and ${others.length} more`
+  return `processes in ${where} lack the latest outputs, which were rejected or rolled back. ${redeliveryText(groups)}`
+}

@@ -117,7 +117,8 @@ export const deploymentSchema = object(
     /** Omitted if the deployment is ready. */
     waitsFor: text('what the deployment is waiting for, and why'),
     cause,
-    held: text('set if the latest change was aborted and the previous configuration is still running'),
+    held: text('set if the latest change was aborted, or if a group lacks the latest outputs'),
+    heldIn: { ...texts, description: 'set if `held` is about outputs: the visible groups that lack them' },
     overridden: array(overridden),
     /** A promotion that names this digest is rejected if the plan has changed. */
     planDigest: digest,

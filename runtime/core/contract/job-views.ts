@@ -197,6 +197,7 @@ export const jobSchema = object(
     supersededBy: text('the ID of the job that replaced this one'),
     ignoreRequests: flag('true if the failed requests of this retry are intended'),
     urgent: flag('true if the job passes order, soak, windows and waves'),
+    deliversOutputs: flag("true if the job rolls out a deployment's outputs, which cannot be undone"),
     undoes: text('the ID of the job that this one undoes'),
     undoneBy: text('the ID of the job that undoes this one'),
     note: text(

@@ -71,6 +71,7 @@ export const requestSchema = object(
     },
     reason: text(),
     job: text(),
+    undoneBy: text('the job that undid the publication'),
     /** Returned only to the author. */
     warnings: writeWarnings,
     unless: {

@@ -7,6 +7,7 @@ import { waitOf } from './commands/waits.ts'
 import { keysText } from './committed-values.ts'
 import { failsRequests } from '../../../actors/group/request-flags.ts'
 import { groupNamed } from './state-queries.ts'
+import { undoAdvice } from './output-jobs.ts'
 
 /** Whether a wait lacks evidence, and only a repair upstream or `skip-wait` lets it continue. */
 export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
@@ -56,7 +57,7 @@ export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): st
     first === job
       ? `To skip the wait, run konor rollout skip-wait ${group}`
       : `You can skip the wait after job ${first} has started in ${group}`
-  return `paused because ${missingEvidence(view, record)}${repair}. ${skip}. To stop the change, run konor job undo ${job}`
+  return `paused because ${missingEvidence(view, record)}${repair}. ${skip}${undoAdvice(view, job, '. To stop the change, run')}`
 }
 
 function flaggedGroups(view: StateView, record: ActorRecord<'wait'>): readonly string[] {

@@ -10,6 +10,7 @@ import { isoTime } from '../../lib/text/iso-time.ts'
 import { undoCommand } from '../contract/stop-command.ts'
 import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { deliversOutputs } from './output-jobs.ts'
 
 /** Maximum number of a batch's jobs that an alert lists. */
 const OTHER_JOBS_MAX = 50
@@ -18,7 +19,7 @@ export interface SuspectedChange {
   readonly job: string
   readonly revision: Revision
   readonly committedAt: string
-  /** The command that undoes the job. Absent for an undo, a group's first values and a job that is not retained. */
+  /** The command that undoes the job. Absent for an undo, outputs, a group's first values and an expired job. */
   readonly undo?: string
   /** The first jobs that shared the rollout, and are as suspect. */
   readonly otherJobs?: readonly string[]
@@ -48,7 +49,7 @@ export function lastChange(
   if (last.job === '') return undefined
   const isFirst = last === committed.at(-1) && group.revisions.length < REVISIONS_KEPT_MAX
   const canUndo = !isFirst && !isUndo(view, last) && view.get(jobAddress(last.job)) !== undefined
-  const undo = canUndo ? undoCommand(last) : undefined
+  const undo = canUndo && !deliversOutputs(view, last.job) ? undoCommand(last) : undefined
   return {
     job: last.job,
     revision: last.revision,

@@ -120,6 +120,10 @@ func troubleOf(view *api.Deployment) string {
 	if view.WaitsFor != nil && view.State != api.DeploymentStateReady && view.State != api.DeploymentStateCommitted {
 		return fmt.Sprintf("it is %s and is waiting for %s", view.State, *view.WaitsFor)
 	}
+	// The engine has finished if only groups lack the outputs.
+	if view.HeldIn != nil {
+		return ""
+	}
 	return valueAt(view.Held)
 }
 

@@ -8,7 +8,7 @@ import { unclearRequestsAdvice } from '../../core/leader/waves/explain-unclear-r
 import { isWaitPaused, missingEvidence, pausedWaitText } from '../../core/leader/stalled-waits.ts'
 import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { type Anomaly, anomalyKey } from './anomalies/anomaly.ts'
+import { type Anomaly, anomalyKey, WITH_OUTPUTS } from './anomalies/anomaly.ts'
 import { isUserRollback } from '../../core/contract/cause.ts'
 import { keysText } from '../../core/leader/committed-values.ts'
 import { parseCause } from '../../core/leader/parse-cause.ts'
@@ -20,6 +20,7 @@ import {
   suspectOf,
   withSuspect,
 } from '../../core/leader/suspected-change.ts'
+import { deliversOutputs } from '../../core/leader/output-jobs.ts'
 
 /** Maximum length of a reason in an alert. Reasons contain text from processes and are sent to webhooks. */
 const ALERT_REASON_LENGTH_MAX = 500
@@ -82,7 +83,8 @@ function failedRollout(
   const reason = contextOf(rollout).reason ?? ''
   if (isUserRollback(parseCause(reason))) return []
   const alreadyFailing = alreadyFailingText(failure, revision)
-  const summary = `revision ${revision} of ${name} was rolled back: ${bounded(reason)}`
+  const content = deliversOutputs(view, job) ? ` ${WITH_OUTPUTS}` : ''
+  const summary = `revision ${revision} of ${name}${content} was rolled back: ${bounded(reason)}`
   return [
     {
       ...about,

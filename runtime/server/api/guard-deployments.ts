@@ -1,7 +1,7 @@
-import { jobAddress } from '../../../actors/domain/addresses.ts'
+import { jobAddress, groupAddress } from '../../../actors/domain/addresses.ts'
 import type { DeploymentView } from '../../core/contract/deployment-views.ts'
 import type { DeploymentReads, PlatformReads, StateReads } from '../../core/contract/reads.ts'
-import { isInDesiredState } from '../../core/contract/deployment-states.ts'
+import { isInDesiredState, heldOutputsText } from '../../core/contract/deployment-states.ts'
 import { viewDenied } from '../../core/governance/reader.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
@@ -64,7 +64,13 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
 function hideOthers(reader: Reader, { overridden, ...rest }: DeploymentView): DeploymentView {
   const shown = overridden?.filter(({ by }) => reader.may('viewer', by)) ?? []
   const usedBy = rest.usedBy.filter(path => reader.may('viewer', path))
-  return { ...rest, usedBy, ...(shown.length > 0 && { overridden: shown }) }
+  const heldIn = rest.heldIn?.filter(group => reader.mayList(groupAddress(group)))
+  return {
+    ...rest,
+    usedBy,
+    ...(heldIn && { heldIn, held: heldOutputsText(heldIn) }),
+    ...(shown.length > 0 && { overridden: shown }),
+  }
 }
 
 /** Returns only the fields needed to reference a shared deployment. It is an allowlist, so new fields stay hidden. */

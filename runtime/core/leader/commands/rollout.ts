@@ -30,6 +30,7 @@ import { ROLLED_BACK_WHILE_WAITING } from '../../../../actors/wait/statechart.ts
 import { activeStateNames } from '../awaits-user.ts'
 import { earlyDelivery } from '../job-scope.ts'
 import { blockedText, waitOf, stopWaits } from './waits.ts'
+import { undoAdvice } from '../output-jobs.ts'
 
 export interface ControlBody {
   readonly group: string
@@ -253,7 +254,7 @@ export const cancelCommand: CommandHandler<CancelBody> = (view, input, _, positi
   if (record === undefined) return notFound('job', job, audit)
   if (isInState(record, 'following')) {
     const by = contextOf(record).supersededBy
-    const message = `job ${by} has taken over the changes of job ${job}: cancel that job, or run konor job undo ${by}`
+    const message = `job ${by} has taken over the changes of job ${job}: cancel that job${undoAdvice(view, by ?? '', ', or run')}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { job, supersededBy: by }, audit)
   }
   const delivery =
@@ -261,7 +262,7 @@ export const cancelCommand: CommandHandler<CancelBody> = (view, input, _, positi
       ? earlyDelivery(view, contextOf(record))
       : undefined
   if (delivery?.isWhole === true) {
-    const message = `job ${job} was not cancelled, because an earlier job's rollout includes its changes: to remove them, run konor job undo ${job}`
+    const message = `job ${job} was not cancelled, because an earlier job's rollout includes its changes${undoAdvice(view, job, ': to remove them, run')}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { job, groups: delivery.groups }, audit)
   }
   return {

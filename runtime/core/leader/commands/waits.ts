@@ -13,6 +13,7 @@ import { send, type Instruction } from '../../../../actors/domain/instruction.ts
 import type { DeclareBody } from './declare-body.ts'
 import { checkGroup } from './group-rights.ts'
 import { userOf } from '../../governance/user.ts'
+import { undoAdvice } from '../output-jobs.ts'
 
 /** Indexes the waits at `wait/GROUP/JOB`. */
 const BY_GROUP: ActorIndex<'wait'> = {
@@ -73,7 +74,7 @@ export const skipWaitCommand: CommandHandler<{ readonly group: string }> = (view
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group }, audit)
   }
   if (wait.blocker !== undefined) {
-    const message = `job ${wait.job} is ${blockedText(group, wait.blocker)}. This wait cannot be skipped. To stop the change, run konor job undo ${wait.job}`
+    const message = `job ${wait.job} is ${blockedText(group, wait.blocker)}. This wait cannot be skipped${undoAdvice(view, wait.job, '. To stop the change, run')}`
     return refuse('KONOR_ENGINE_NOT_POSSIBLE', message, { group }, audit)
   }
   const reply = { job: wait.job }

@@ -77,6 +77,7 @@ export interface PreparedApply extends Prepared {
     /** The paths that `prune` deletes. */
     readonly removed?: readonly string[]
     readonly merges?: Merges
+    readonly keepEdits?: boolean | undefined
     /** Schema violations that do not block the job, and warnings about its pace. */
     readonly warnings?: readonly string[]
   }
@@ -123,7 +124,15 @@ export function* prepareApplySliced(
   const { declared, orders, removed, merges } = apply
   return {
     ...declarationOf(preparation, apply, plan, references),
-    from: { declared, compiled: plan.compiled.compiled, orders, removed, merges, warnings },
+    from: {
+      declared,
+      compiled: plan.compiled.compiled,
+      orders,
+      removed,
+      merges,
+      keepEdits: request.options.keepEdits,
+      warnings,
+    },
   }
 }
 

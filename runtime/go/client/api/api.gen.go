@@ -3467,8 +3467,11 @@ type Deployment struct {
 	Engine         DeploymentEngine `json:"engine"`
 	For            []string         `json:"for"`
 
-	// Held set if the latest change was aborted and the previous configuration is still running
-	Held   *string           `json:"held,omitempty"`
+	// Held set if the latest change was aborted, or if a group lacks the latest outputs
+	Held *string `json:"held,omitempty"`
+
+	// HeldIn set if `held` is about outputs: the visible groups that lack them
+	HeldIn []string          `json:"heldIn,omitempty"`
 	Job    string            `json:"job"`
 	Labels map[string]string `json:"labels"`
 
@@ -5011,6 +5014,9 @@ type Job struct {
 
 	// CreatedAt ISO 8601, UTC
 	CreatedAt time.Time `json:"createdAt"`
+
+	// DeliversOutputs true if the job rolls out a deployment's outputs, which cannot be undone
+	DeliversOutputs *bool `json:"deliversOutputs,omitempty"`
 
 	// Denied the actions that the caller's roles do not allow. Only `GET /jobs/{id}` returns it
 	Denied      []string `json:"denied,omitempty"`
@@ -7040,6 +7046,9 @@ type Request struct {
 	SkipRejected *bool        `json:"skipRejected,omitempty"`
 	State        RequestState `json:"state"`
 	Title        string       `json:"title"`
+
+	// UndoneBy the job that undid the publication
+	UndoneBy *string `json:"undoneBy,omitempty"`
 
 	// Unless the actions that the caller may not perform, each with the reason
 	Unless   map[string]string `json:"unless,omitempty"`

@@ -66,7 +66,7 @@ export function orderOf(uses: string, fields: readonly Field[], draft: Draft, be
   const isRunning =
     before !== undefined &&
     isInDesiredState(before.state) &&
-    before.held === undefined &&
+    (before.held === undefined || before.heldIn !== undefined) &&
     version === before.version
   const order = {
     apiVersion: 'konorkestra/v1',

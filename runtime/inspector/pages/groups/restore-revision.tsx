@@ -9,6 +9,7 @@ import { Loaded, Warnings } from '../../parts/panel.tsx'
 import { Reason } from '../../parts/status.tsx'
 import { plural, groupHref } from '../../parts/format-text.ts'
 import type { RollbackPreview } from '../../../core/contract/diff-views.ts'
+import { commandOf, statusOf } from '../../../core/contract/group-status.ts'
 
 interface RestoreProps {
   readonly group: GroupView
@@ -36,7 +37,9 @@ export function RestoreRevision({ group, to }: RestoreProps) {
 }
 
 /** Shows the changes on the nodes. */
-function RestorePreview({ group: { name, counts, committed, wentBack }, to }: RestoreProps) {
+function RestorePreview({ group, to }: RestoreProps) {
+  const { name, counts, committed, wentBack } = group
+  const discard = commandOf(name, statusOf(group, 'held'), 'undo')
   const diff = useResource<DiffView>(`${groupHref(name)}/diff?from=${committed?.revision}&to=${to}`)
   const preview = useResource<RollbackPreview>(`${groupHref(name)}/undo?to=${to}`)
   return (
@@ -44,7 +47,7 @@ function RestorePreview({ group: { name, counts, committed, wentBack }, to }: Re
       {wentBack !== undefined && (
         <p class="note bad" role="alert">
           <Reason
-            text={`The nodes do not run the latest change, job ${wentBack.job}. This rollback reverts an earlier change, which may be good. To discard the latest change instead, run konor job undo ${wentBack.job}.`}
+            text={`The nodes do not run the latest change, job ${wentBack.job}. This rollback reverts an earlier change, which may be good.${discard === undefined ? '' : ` To discard the latest change instead, run ${discard}.`}`}
           />
         </p>
       )}

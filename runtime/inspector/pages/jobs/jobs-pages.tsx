@@ -289,7 +289,9 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
     : []
   const isReadOnly = useBlocker(undefined) !== undefined
   const canUndo =
-    undoCommand({ kind, job: id }) !== undefined && job.undoneBy === undefined && !denied.includes('undo')
+    undoCommand({ kind, job: id, deliversOutputs: job.deliversOutputs }) !== undefined &&
+    job.undoneBy === undefined &&
+    !denied.includes('undo')
   const timedOut = stopped.filter(({ cause }) => isTimeout(cause)).slice(0, ROLLOUTS_MAX)
   const otherReversals = (
     <>

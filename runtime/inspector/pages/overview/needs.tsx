@@ -97,8 +97,8 @@ const NEED_TEXTS: Readonly<Record<NeedKind, NeedTexts>> = {
     list: '/groups?state=held',
   },
   'deployment-held': {
-    one: 'does not match its manifest',
-    many: 'deployments do not match their manifests',
+    one: 'is not fully in effect',
+    many: 'deployments are not fully in effect',
     list: '/deployments?find=held',
   },
 }

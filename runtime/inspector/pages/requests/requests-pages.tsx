@@ -33,7 +33,7 @@ export function RequestsPage() {
                 caption="Requests, newest first"
                 empty="No change requests yet. A Namespace that requires approvals accepts changes only through a request."
                 requests={items}
-                statesOf={({ state }) => [state]}
+                statesOf={one => [shownState(one)]}
                 isAll={next === null}
               />
             </Panel>
@@ -80,17 +80,23 @@ function RequestTable({ requests, ...table }: RequestTableProps) {
     <LongTable
       {...table}
       keyOf={({ id }) => id}
-      searchTextOf={one => [one.id, titleOf(one), ...Object.keys(one.base), one.state, one.author].join(' ')}
+      searchTextOf={one =>
+        [one.id, titleOf(one), ...Object.keys(one.base), shownState(one), one.author].join(' ')
+      }
       rows={requests}
       columns={[
         { title: 'Request', cell: one => <a href={`/requests/${one.id}`}>{titleOf(one)}</a> },
-        { title: 'State', cell: ({ state }) => <Status is={state} /> },
+        { title: 'State', cell: one => <Status is={shownState(one)} /> },
         { title: 'Approvals', cell: ({ approvals, needed }) => `${approvals.length} of ${needed}` },
         { title: 'By', cell: ({ author }) => author },
         { title: 'Updated', cell: ({ changedAt }) => <Age at={changedAt} /> },
       ]}
     />
   )
+}
+
+function shownState({ state, undoneBy }: RequestView): string {
+  return undoneBy === undefined ? state : 'undone'
 }
 
 function titleOf({ title, base }: RequestView): string {
@@ -104,12 +110,17 @@ export function RequestPage({ id }: { readonly id: string }) {
       {found => (
         <>
           <Heading title={titleOf(found)} kind="request">
-            <Status is={found.state} />
+            <Status is={shownState(found)} />
           </Heading>
           <p>
             By {found.authors.join(', ')}, <Time at={found.createdAt} />.{' '}
             {found.job !== undefined && <a href={`/jobs/${found.job}`}>View job</a>}
           </p>
+          {found.undoneBy !== undefined && (
+            <p class="note warn">
+              This request was published, and <a href={`/jobs/${found.undoneBy}`}>a later job</a> undid it.
+            </p>
+          )}
           {found.reason !== undefined && <p class="note warn">{found.reason}</p>}
           {found.problems.map(({ pointer = '', message }) => (
             <p class="note bad" key={`${pointer}${message}`}>
@@ -174,10 +185,10 @@ function Effect({ request }: { readonly request: RequestView }) {
 
 function Manifests({ text }: { readonly text: string }) {
   const redacted = useMemo(() => redactText(text), [text])
-  const whole = <pre>{text}</pre>
+  const whole = <pre class="manifests">{text}</pre>
   if (redacted === text) return whole
   return (
-    <Redacted name="secrets in the manifests" placeholder={<pre>{redacted}</pre>}>
+    <Redacted name="secrets in the manifests" placeholder={<pre class="manifests">{redacted}</pre>}>
       {whole}
     </Redacted>
   )

@@ -37,3 +37,6 @@ export const ANOMALIES: AnomalyConfig = { flapping: FLAPPING, rising: RISING, si
 export function anomalyKey({ kind, subject }: Pick<AlertContent, 'kind' | 'subject'>): string {
   return `${kind}/${subject}`
 }
+
+/** Marks the summary of a `failed-rollout` whose job has no undo. A notification does not store the evidence. */
+export const WITH_OUTPUTS = "with a deployment's outputs"

@@ -30,3 +30,8 @@ test('the advice for a bad change names the undo of its job, and does not choose
     'j1 may be an undo, so the summary decides',
   )
 })
+
+test('the advice for rejected outputs is a retry, and no undo', t => {
+  const summary = "revision 2 of web with a deployment's outputs was rolled back: rejected"
+  t.regex(adviceFor('failed-rollout', ['j1'], [summary]) ?? '', /^(?!.*undo).*konor rollout retry web/)
+})

@@ -4,6 +4,7 @@ import { isTimeout } from '../../../core/contract/cause.ts'
 import { parseCause } from '../../../core/leader/parse-cause.ts'
 import { truncateText, oneLine } from '../chat-body.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
+import { WITH_OUTPUTS } from '../../health/anomalies/anomaly.ts'
 
 /** With these limits, the longest notification fits in one Slack block without losing its advice. */
 const TITLE_LENGTH_MAX = 200
@@ -63,6 +64,7 @@ const KINDS: Readonly<Record<string, KindText>> = {
   },
   'expiring-certificate': { title: "central's TLS certificate expires soon" },
   'expiring-token': { title: 'join token is expiring' },
+  'failed-deployment': { title: 'deployment failed' },
   'failed-rollout': {
     title: 'change was rolled back',
     advice:
@@ -142,11 +144,15 @@ const KINDS: Readonly<Record<string, KindText>> = {
     title: 'agent cannot write to its disk',
     advice: 'Free some space on the node, or repair its disk. The agent then catches up automatically.',
   },
+  'waiting-deployment': { title: 'deployment needs manual action' },
   'waiting-rollout': { title: 'rollout needs manual action' },
 }
 
 const TIMEOUT_ADVICE =
   'When the nodes and processes are ready, run konor rollout retry NAME. To discard the change, run konor job undo JOB.'
+
+const OUTPUTS_ADVICE =
+  'The earlier outputs may no longer work. Fix the processes or the deployment, and run konor rollout retry NAME.'
 
 const STATUS_LABELS = {
   over: 'Resolved',
@@ -198,11 +204,16 @@ function closingLines(
   if (event !== 'raised') return [`${since} Resolved${reason === null ? '' : `: ${reason}`}.`]
   const only = names.length === 1 ? names[0] : undefined
   const job = changes.length === 1 ? changes[0]?.job : undefined
-  const isTimedOut = kind === 'failed-rollout' && summaries.length > 0 && summaries.every(describesTimeout)
-  const advice = (isTimedOut ? TIMEOUT_ADVICE : KINDS[kind]?.advice)
+  const advice = adviceFor(kind, summaries)
     ?.replace('JOB', job ?? 'ID')
     .replaceAll('NAME', () => only ?? 'NAME')
   return [...(advice === undefined ? [] : [`What to do: ${advice}`]), since]
+}
+
+function adviceFor(kind: string, summaries: readonly string[]): string | undefined {
+  if (kind !== 'failed-rollout' || summaries.length === 0) return KINDS[kind]?.advice
+  if (summaries.some(one => one.split(': ', 1)[0]?.includes(WITH_OUTPUTS))) return OUTPUTS_ADVICE
+  return summaries.every(describesTimeout) ? TIMEOUT_ADVICE : KINDS[kind]?.advice
 }
 
 /** The summary of a failed rollout has its reason after the first colon. */

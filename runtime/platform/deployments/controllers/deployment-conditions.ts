@@ -3,12 +3,40 @@ import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import { driftCheckFailure } from '../drift-schedule.ts'
 import { upgradeStatusesOf } from '../upgrades/upgrade-status.ts'
 import { hasFailed } from '../upgrades/upgrade-waves.ts'
-import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isInState, type ActorRecord } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { currentUpgrade } from '../reads/upgrade-text.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { hasUnknownApplyResult } from '../commands.ts'
+import { runnerAccess } from '../runner-access.ts'
 
 /** A short cloud outage should not page anyone. */
 export const DRIFT_CHECK_FAILURE_GRACE_MS = 60 * 60_000
+
+// An alert keeps its first summary. With one kind, a failure just after an approval would send no notification.
+const waiting: Condition = {
+  kind: 'waiting-deployment',
+  clearReason: 'the operation continued, or was aborted or replaced',
+  evaluate: evaluateNeed((record, view) => {
+    if (isInState(record, 'paused')) return 'has a plan that waits for approval'
+    const { path, order, task } = contextOf(record)
+    if (order === null || order.isForgetting || task?.isAssigned !== false) return undefined
+    return runnerAccess(view, path, order).to === 'none' ? 'has no runner group that may run it' : undefined
+  }),
+}
+
+const failed: Condition = {
+  kind: 'failed-deployment',
+  clearReason: 'an operation started or continued, or the deployment was deleted',
+  evaluate: evaluateNeed(record => {
+    if (hasUnknownApplyResult(record)) return 'has an apply whose result is unknown'
+    const { trouble, touched } = contextOf(record)
+    if (!isInState(record, 'idle') || trouble === null) return undefined
+    if (trouble.is === 'stopped') return 'was stopped during an apply'
+    const isAbortedCreation = touched === null && trouble.diagnostics.length === 0
+    return trouble.is === 'failed' && !isAbortedCreation ? 'has failed' : undefined
+  }),
+}
 
 const drifted: Condition = {
   kind: 'drifted-deployment',
@@ -60,7 +88,7 @@ export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Con
       }))
     },
   }
-  return [drifted, conflicting, rolledBack, checksFailing]
+  return [waiting, failed, drifted, conflicting, rolledBack, checksFailing]
 }
 
 function evaluateProblemState(is: 'drifted' | 'conflict', description: string): Condition['evaluate'] {
@@ -69,6 +97,19 @@ function evaluateProblemState(is: 'drifted' | 'conflict', description: string): 
       const { path, trouble } = contextOf(record)
       if (trouble?.is !== is) return []
       const summary = `${path} ${description}: run \`konor describe deployment ${path}\` to see the differences`
+      return [{ subject: addressNamed('deployment', path), summary }]
+    })
+}
+
+function evaluateNeed(
+  describe: (record: ActorRecord<'stack'>, view: StateView) => string | undefined,
+): Condition['evaluate'] {
+  return view =>
+    view.list('stack').flatMap(record => {
+      const need = describe(record, view)
+      if (need === undefined) return []
+      const { path } = contextOf(record)
+      const summary = `${path} ${need}: run \`konor describe deployment ${path}\` to see the next step`
       return [{ subject: addressNamed('deployment', path), summary }]
     })
 }

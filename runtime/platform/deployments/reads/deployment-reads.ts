@@ -16,11 +16,7 @@ import {
 } from '../../../core/contract/deployment-views.ts'
 import type { DeploymentReads } from '../../../core/contract/reads.ts'
 import type { StepView } from '../../../core/contract/views.ts'
-import {
-  type DeploymentAction,
-  type DeploymentState,
-  isInDesiredState,
-} from '../../../core/contract/deployment-states.ts'
+import type { DeploymentAction, DeploymentState } from '../../../core/contract/deployment-states.ts'
 import {
   type DependencyWait,
   dependencyWaitOf,
@@ -59,6 +55,7 @@ import { outdatedReason } from './upgrade-text.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { engineCause, parseCause } from '../../../core/leader/parse-cause.ts'
 import { isOnlyCommitted } from '../../../../actors/domain/delivery.ts'
+import { holdOf } from './deployment-hold.ts'
 
 const CONFLICT_HINT = 'To continue, revert the change in Git or approve overwriting it after you run'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
@@ -99,7 +96,11 @@ export function createDeploymentReads(positioned: PositionedState, blobs: Decode
       const shown = view.list('stack').filter(record => keep(contextOf(record).path))
       const all = shown.map(record => {
         const { state } = conditionOf(view, record)
-        return { record, state, isHeld: filter.shared !== true && isHeldIn(view, state, contextOf(record)) }
+        return {
+          record,
+          state,
+          isHeld: filter.shared !== true && holdOf(view, state, contextOf(record)) !== undefined,
+        }
       })
       const { items, ...rest } = listDeployments(view, all, filter, page)
       return { items: await Promise.all(items.map(viewOf)), ...rest }
@@ -275,7 +276,6 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   const { path, declared, plan, trouble, doubts, outputs, seenAtMs } = stack
   const { spec, labels, offer, engine } = declared
   const { state, waitsFor, cause } = conditionOf(view, record)
-  const isHeld = isHeldIn(view, state, stack)
   const behind = outdatedReason(view, record)
   const head = contextAt(view, addressNamed('deployment', path))?.head
   return {
@@ -294,7 +294,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     ...(spec.prefix !== undefined && { prefix: spec.prefix }),
     state,
     ...(waitsFor !== undefined && { waitsFor, ...causeField(cause) }),
-    ...(isHeld && { held: heldText(stack) }),
+    ...holdOf(view, state, stack),
     actions: actionsOf(record),
     engine,
     on: stack.runner?.node ?? null,
@@ -332,18 +332,6 @@ function driftCheckFields(
       unlooked: `drift checks have been failing since ${isoTime(failed.sinceMs)}: ${failed.why}`,
     }),
   }
-}
-
-export function isHeldIn(view: StateView, state: DeploymentState, stack: DeploymentContext): boolean {
-  return (
-    isInDesiredState(state) && (stack.applied?.digest !== stack.declared.digest || isOutdated(view, stack))
-  )
-}
-
-export function heldText({ path, declared, applied }: DeploymentContext): string {
-  return applied?.digest === declared.digest
-    ? `a referenced output changed, but the resulting plan was aborted. To try again, run konor rollout retry ${path}`
-    : `the latest change was aborted, so the previous configuration is still running. To try again, run konor rollout retry ${path}. To discard the change, run konor rollout undo ${path}`
 }
 
 function actionsOf(record: ActorRecord<'stack'>): readonly DeploymentAction[] {

@@ -17,9 +17,10 @@ import { EVERYONE, memberOf } from '../../../core/governance/user.ts'
 import { rolesOf } from '../../../core/governance/reader.ts'
 import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { conditionOf, heldText, isHeldIn } from './deployment-reads.ts'
+import { conditionOf } from './deployment-reads.ts'
 import { notFound } from '../../../server/central/reads/lookup.ts'
 import { pageOf } from '../../../server/central/reads/page-of.ts'
+import { holdOf } from './deployment-hold.ts'
 
 type Visibility = NonNullable<Parameters<PlatformReads['dependencies']>[1]>
 
@@ -119,13 +120,18 @@ function graphOf(view: StateView, paths: readonly string[], visibility: Visibili
     for (const to of needed(path)) edges.push({ from: path, to, outputs: outputsOf(stack, to) })
     const { state } = conditionOf(view, record)
     const isOpen = visibility.isOpen(path)
+    const hold = holdOf(view, state, stack)
+    // The groups may be hidden from the reader.
+    const held = hold?.heldIn
+      ? `processes lack the latest outputs: see konor describe deployment ${path}`
+      : hold?.held
     const node: DependencyNode = {
       path,
       uses,
       state,
       step,
       for: isOpen ? groups : [],
-      ...(isHeldIn(view, state, stack) && { held: heldText(stack) }),
+      ...(held !== undefined && { held }),
       ...(isOpen && neededPaths(stack).some(one => !visibility.isShown(one)) && { needsOthers: true }),
     }
     return [node]

@@ -142,9 +142,13 @@ async function deploymentCases(reads: StateReads): Promise<{ cases: Case[]; unco
   return { cases, uncompared }
 }
 
-function deploymentCase(kind: NeedKind, { path, waitsFor, held, actions, job }: DeploymentView): Case {
+function deploymentCase(
+  kind: NeedKind,
+  { path, waitsFor, held, heldIn, actions, job }: DeploymentView,
+): Case {
   const reason = waitsFor === undefined ? (held ?? '') : `waiting for ${waitsFor}`
-  const verbs = (['abort', 'retry', 'promote'] as const).filter(verb => actions.includes(verb))
+  // Held outputs need a retry of their groups, and not of the deployment.
+  const verbs = (['abort', 'retry', 'promote'] as const).filter(verb => !heldIn && actions.includes(verb))
   return { kind, cause: job === '' ? path : job, view: { name: path, reason, verbs, job } }
 }
 
@@ -202,6 +206,8 @@ function alertCases(
       kind === 'waiting-rollout' ||
       kind === 'degraded-group' ||
       kind === 'failing-group' ||
+      kind === 'waiting-deployment' ||
+      kind === 'failed-deployment' ||
       kind === 'drifted-deployment' ||
       kind === 'conflicting-deployment' ||
       (kind === 'source-behind' && reported.has(subject))

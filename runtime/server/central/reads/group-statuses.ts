@@ -21,6 +21,7 @@ import { frozenJob } from './explain-rollout-wait.ts'
 import type { TimeReference } from './rollout-view.ts'
 import { carrierText, holderBefore, waitRecordOf, waitView } from './wait-view.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
+import { deliversOutputs, lacksOutputs } from '../../../core/leader/output-jobs.ts'
 
 /** Maximum changes per group that are listed before their rollout starts. */
 const PENDING_MAX = 5
@@ -56,7 +57,7 @@ export function canUndo({ view, record }: Pick<GroupFacts, 'view' | 'record'>, i
   const job = contextAt(view, jobAddress(id))
   return (
     job !== undefined &&
-    undoCommand({ kind: job.kind, job: id }) !== undefined &&
+    undoCommand({ kind: job.kind, job: id, deliversOutputs: deliversOutputs(view, id) }) !== undefined &&
     job.immediate !== 'undo' &&
     job.createdSeq !== contextOf(record).createdSeq &&
     undoOf(view, id) === undefined
@@ -184,6 +185,8 @@ function heldStatus(facts: GroupFacts): GroupStatus | undefined {
     held.find(({ missingJob }) => missingJob !== undefined)?.missingJob ??
     (running && contextAt(facts.view, configSetAddress(running.path))?.head.job)
   const isIdle = candidate === undefined
+  const pins = contextOf(facts.record).committed?.pins
+  const holdsOutputs = held.some(({ path }) => lacksOutputs(facts.view, path, pins?.[path]))
   return {
     subject: 'held',
     phase: 'held',
@@ -191,7 +194,7 @@ function heldStatus(facts: GroupFacts): GroupStatus | undefined {
     actions: actionsOf({
       retry: isIdle,
       undo: canUndo(facts, job),
-      keep: isIdle && running !== undefined && held.length === all.length,
+      keep: isIdle && !holdsOutputs && running !== undefined && held.length === all.length,
     }),
   }
 }

@@ -45,6 +45,7 @@ import { revisionCause } from './rollout-view.ts'
 import { requestField } from './published-request.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
+import { deliversOutputs, undoAdvice } from '../../../core/leader/output-jobs.ts'
 
 const STATES: Readonly<Record<string, JobState>> = {
   accepted: 'accepted',
@@ -128,6 +129,7 @@ function ownFields({ view, position: { timeline } }: PositionedState, job: JobCo
     ...supersededBy(job),
     ...(job.immediate === 'urgent' && { urgent: true as const }),
     ...(job.ignoresRequests && { ignoreRequests: true as const }),
+    ...(deliversOutputs(view, job.id) && { deliversOutputs: true as const }),
     ...(job.undoes !== undefined && { undoes: job.undoes }),
     ...(undoneBy !== undefined && { undoneBy }),
     ...(note !== undefined && { note }),
@@ -502,7 +504,7 @@ function candidateNote(view: StateView, job: JobContext): string | undefined {
   const origin = originOf(revisions, running)
   const remedy =
     origin.kind === 'apply' || origin.kind === 'retry'
-      ? `: to undo that too, run konor job undo ${origin.job}`
+      ? undoAdvice(view, origin.job, ': to undo that too, run')
       : ''
   return `this only stopped revision ${stopped.revision} of job ${stopped.job}. ${end.group} still runs the values of revision ${origin.revision}${remedy}`
 }

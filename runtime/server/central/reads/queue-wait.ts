@@ -14,6 +14,7 @@ import { frozenJob } from './explain-rollout-wait.ts'
 import { canUndo } from './group-statuses.ts'
 import { carrierText, waitReason } from './wait-view.ts'
 import type { Cause } from '../../../core/contract/cause.ts'
+import { passingAdvice } from './stalled-rollout.ts'
 
 /** Maximum queued jobs followed to find the job at the front. */
 const CHAIN_MAX = 16
@@ -58,7 +59,8 @@ export function queueWait(view: StateView, record: ActorRecord<'job'>): QueueWai
       const shared = carrierText(view, contextOf(record).id, group)
       if (shared !== undefined)
         return { reason: `${shared}. That job ${activity}`, blockedBy: { job: job.id, group } }
-      return { reason: `${reason}, which ${activity} (${adviceFor(command)})`, blockedBy }
+      const passing = passingAdvice(view, contextOf(record).id, group)
+      return { reason: `${reason}, which ${activity} (${adviceFor(command)})${passing}`, blockedBy }
     }
     reason += `, which is waiting for the lock ${next.resource}`
     wait = next
@@ -73,12 +75,12 @@ function adviceFor(command: string | undefined): string {
   return `the wait ends with that job; if its change is unwanted, run ${command}`
 }
 
-function waitForJobAhead(view: StateView, { behind: [job = ''] = [] }: JobContext): QueueWait {
+function waitForJobAhead(view: StateView, { id, behind: [job = ''] = [] }: JobContext): QueueWait {
   const { outcomes = [], groups = [] } = contextAt(view, jobAddress(job)) ?? {}
   const group = outcomes.find(({ outcome }) => outcome === 'pending')?.group ?? groups[0] ?? ''
   const command = `konor job cancel ${job} --abort`
   return {
-    reason: `waiting for job ${job}, which delivers an earlier value of the same key (${adviceFor(command)})`,
+    reason: `waiting for job ${job}, which delivers an earlier value of the same key (${adviceFor(command)})${passingAdvice(view, id, group)}`,
     blockedBy: { job, group, command },
   }
 }

@@ -9,6 +9,7 @@ import type { DecodedBlobs } from './decoded-blobs.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { notFound, stateText } from './lookup.ts'
 import { pageOf } from './page-of.ts'
+import { undoOf } from '../../../core/leader/prepare/undo/prepare-undo.ts'
 
 /** Lists omit longer manifests to bound the page size. Reading a single request returns them. */
 const LISTED_LENGTH_MAX = 1024 * 1024
@@ -22,7 +23,7 @@ export function createRequestReads(
     async request(id) {
       const record = view.get(requestAddress(id))
       if (record === undefined) throw notFound('request', id)
-      return requestView(record, blobs)
+      return requestView(view, record, blobs)
     },
     async requests(page, { state, keep = () => true }) {
       const items = view
@@ -34,7 +35,7 @@ export function createRequestReads(
       const found = pageOf({ items, newestFirst: true, keyOf, view: record => record }, page)
       const views: RequestView[] = []
       // Load sequentially, because the manifests of a whole page may not fit in memory.
-      for (const record of found.items) views.push(listed(await requestView(record, blobs)))
+      for (const record of found.items) views.push(listed(await requestView(view, record, blobs)))
       return { ...found, items: views }
     },
   }
@@ -44,7 +45,11 @@ function listed({ documents, ...view }: RequestView): RequestView {
   return documents === undefined || documents.length > LISTED_LENGTH_MAX ? view : { ...view, documents }
 }
 
-async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs): Promise<RequestView> {
+async function requestView(
+  view: PositionedState['view'],
+  record: ActorRecord<'proposal'>,
+  blobs: DecodedBlobs,
+): Promise<RequestView> {
   const context = contextOf(record)
   const { id, title, authors, content, base, plan, needed, approvals, problems, reason, job } = context
   const { changes, sources, evidence, keepEdits, skipRejected, redeliver } = (await blobs.get(
@@ -69,10 +74,16 @@ async function requestView(record: ActorRecord<'proposal'>, blobs: DecodedBlobs)
     base: Object.fromEntries(Object.entries(base).map(([address, version]) => [nameIn(address), version])),
     problems,
     ...(reason === null ? {} : { reason }),
-    ...(job === null ? {} : { job }),
+    ...(job === null ? {} : { job, ...undoneField(view, job) }),
     createdAt: isoTime(context.createdAtMs),
     changedAt: isoTime(context.changedAtMs),
   }
+}
+
+/** An undo of the undo brings the change back. */
+function undoneField(view: PositionedState['view'], job: string): Pick<RequestView, 'undoneBy'> {
+  const undoneBy = undoOf(view, job)?.id
+  return undoneBy === undefined || 'undoneBy' in undoneField(view, undoneBy) ? {} : { undoneBy }
 }
 
 /** Names a ConfigSet by its path and any other resource by its address. */

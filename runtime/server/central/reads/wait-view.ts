@@ -10,6 +10,7 @@ import { contextAt, contextOf, type ActorRecord, isInState } from '../../../core
 import { isWaitPaused, missingEvidence, pausedWaitText } from '../../../core/leader/stalled-waits.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
+import { passingAdvice } from './stalled-rollout.ts'
 
 /** Returns a job's wait for a group's upstream groups, if it has one. The default is the oldest waiting job. */
 export function waitView(
@@ -78,7 +79,8 @@ function waitText(view: StateView, record: ActorRecord<'wait'>): string {
   const carrier = carrierText(view, contextOf(record).job, group)
   if (carrier !== undefined) return carrier
   const holder = holderBefore(view, record)
-  if (holder !== undefined) return `waiting for job ${holder.job} to finish in ${holder.group}`
+  if (holder !== undefined)
+    return `waiting for job ${holder.job} to finish in ${holder.group}${passingAdvice(view, contextOf(record).job, holder.group)}`
   if (isInState(record, 'due')) return 'waiting for the freeze to end'
   if (isInState(record, 'planning')) return 'starting'
   const all = upstream.map(one => one.group)

@@ -36,6 +36,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isSameLayering } from '../../../../actors/domain/layering.ts'
 import type { DeferredWarnings } from './returning-values.ts'
 import { rollbackWarnings } from './undo-warnings.ts'
+import { undoAdvice } from '../../../core/leader/output-jobs.ts'
 
 /** Controls rollouts and jobs. These writes never queue behind the rollout that they control. */
 export function rolloutWrites(context: WritesContext): RolloutWrites {
@@ -165,7 +166,7 @@ async function cancelJob(
   const stored = contextAt(view, jobAddress(id))
   const { groups = [] } = stored === undefined ? {} : earlyDelivery(view, stored)
   if (groups.length > 0) {
-    const warning = `job ${id} was cancelled, but an earlier job's rollout includes its changes for ${formatNames(groups, 20)}. To remove them, run konor job undo ${id}`
+    const warning = `job ${id} was cancelled, but an earlier job's rollout includes its changes for ${formatNames(groups, 20)}${undoAdvice(view, id, '. To remove them, run')}`
     return { ...job, warnings: [warning] }
   }
   if (mode === 'abort-and-observe' || job.finishedAt !== undefined) return job

@@ -9,6 +9,9 @@ import { restartWarnings, rollbackRestartWarnings } from './restart-warnings.ts'
 import { type DeferredWarnings, returningValueWarnings, type WrittenSet } from './returning-values.ts'
 import { entriesDigest } from './reversals.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
+import { outputsOnlyIn } from '../../../core/leader/output-jobs.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
+import { deploymentEditWarnings } from './deployment-edits.ts'
 
 /** Returns the warnings about undos and edits for a job. `view` is the state before the job. */
 export function undoWarnings(
@@ -20,6 +23,7 @@ export function undoWarnings(
   const { job, action } = declarationOf(input)
   const restarts =
     from && job.immediate === 'undo' ? restartWarnings(view, principal, from.compiled.groupPlans) : []
+  const inputs = from?.keepEdits === true ? deploymentEditWarnings(view, from.orders ?? []) : []
   // A key rotation changes no value. The retry of one job repeats only the values that its caller chose.
   const returning = returningValueWarnings(
     view,
@@ -30,6 +34,7 @@ export function undoWarnings(
   )
   return async leader => [
     ...restarts,
+    ...inputs,
     ...(await editWarnings(leader, principal, from?.merges)),
     ...(await returning(leader)),
   ]
@@ -50,7 +55,12 @@ export function rollbackWarnings(
     .map(([path, { digest }]) => ({ path, entries: digest, running: committed?.pins[path]?.digest }))
     .filter(({ entries, running }) => entries !== running)
   const returning = returningValueWarnings(view, principal, sets)
-  return async leader => [...restarts, ...(await returning(leader))]
+  const reader = readerOf(view, principal)
+  const outputs = (target ? outputsOnlyIn(view, (candidate ?? committed)?.pins, target.pins) : []).map(
+    path =>
+      `this rollback takes the latest outputs of ${reader.may('viewer', path) ? path : 'a deployment'} from ${group}, but does not change the infrastructure. An earlier password or address may no longer work. To deliver the outputs again, run konor rollout retry ${group}`,
+  )
+  return async leader => [...new Set(outputs), ...restarts, ...(await returning(leader))]
 }
 
 function writtenSets(view: StateView, job: JobInput, from: PreparedApply['from']): readonly WrittenSet[] {

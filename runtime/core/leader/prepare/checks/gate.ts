@@ -43,6 +43,7 @@ import { declaredSet } from '../versions/documents-to-changes.ts'
 import type { GateCondition, GatedJob, GroupCheck, GroupValues, LayerValues } from './gate-condition.ts'
 import { schemaCondition } from './schema-condition.ts'
 import { wholeJobsCondition } from './whole-jobs.ts'
+import { undoAdvice } from '../../output-jobs.ts'
 
 const CONDITIONS: readonly GateCondition[] = [wholeJobsCondition, schemaCondition]
 
@@ -89,7 +90,7 @@ export function refusalEvent(preparation: Preparation, refusal: GateRefusal): Ac
   if (resolver === undefined) {
     const retry = `Write the values that it depends on and run konor rollout retry ${values.group}`
     const isRetry = contextAt(preparation.view, jobAddress(job.delivery.job.id))?.kind === 'retry'
-    const undo = isRetry ? '' : `, or run konor job undo ${job.delivery.job.id}`
+    const undo = isRetry ? '' : undoAdvice(preparation.view, job.delivery.job.id, ', or run')
     return { type: 'PLAN_FAILED', reason: `the change was stopped because ${cause}. ${retry}${undo}` }
   }
   const pins = pinsDigest(groupNamed(preparation.view, values.group)?.committed?.pins ?? {})

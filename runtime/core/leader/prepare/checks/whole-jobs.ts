@@ -17,6 +17,7 @@ import type { GateCondition } from './gate-condition.ts'
 import type { Preparation } from '../../preparation.ts'
 import { agreeAt, changeVersions, editedKeys, type Patch, patchOf } from '../versions/patches.ts'
 import { committedRevisions, entriesIn, ranBefore } from '../versions/ran-before.ts'
+import { deliversOutputs } from '../../output-jobs.ts'
 
 /** A job of which a group would have only a part. */
 export interface Split {
@@ -70,7 +71,9 @@ export const wholeJobsCondition: GateCondition = (preparation, { delivery: { job
     changeOf(path)?.keys?.has(key) ?? declared?.has(path) === true
   const documentAt = (path: string) => declared?.get(path)?.whole?.entries
   const advice = (id: string): string =>
-    liveContextAt(view, jobAddress(id)) === undefined ? ` (to discard them, run konor job undo ${id})` : ''
+    liveContextAt(view, jobAddress(id)) === undefined && !deliversOutputs(view, id)
+      ? ` (to discard them, run konor job undo ${id})`
+      : ''
   return ({ group: name, committed, planned }) => {
     const group = committed && groupNamed(view, name)
     if (group === undefined) return undefined

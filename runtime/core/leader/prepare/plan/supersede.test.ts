@@ -130,7 +130,7 @@ test('a queued job names the job that blocks it and the command that ends the wa
   await writes.rollout('web', 'pause', ADMIN)
   t.is(
     reads.job(queued).reason,
-    `${lock}, which is paused (the wait ends with that job; if its change is unwanted, run konor job undo ${rolling})`,
+    `${lock}, which is paused (the wait ends with that job; if its change is unwanted, run konor job undo ${rolling}). If this change cannot wait, repeat it with --urgent --message TEXT`,
   )
   await writes.rollout('web', 'abort', ADMIN)
   t.is(reads.job(queued).reason, `${lock}, which is rolling back (the wait ends automatically)`)

@@ -21,6 +21,7 @@ import { type Patch, withTakenOver } from '../versions/patches.ts'
 import { layersBefore } from '../versions/ran-before.ts'
 import { deliveredPatch, notRetained } from '../versions/restoration.ts'
 import { conflict, prepareRestorations, refuseLaterChange, wholeUndo } from './undo-patches.ts'
+import { deliversOutputs } from '../../output-jobs.ts'
 
 export interface PreparedUndo extends PreparedApply {
   /** The parts of the job that stay. */
@@ -158,6 +159,13 @@ function restoredGroups(
         one =>
           one.createdSeq > job.createdSeq && one.relayered.includes(name) && !isCancelledOut(view, job, one),
       )
+    if (later !== undefined && deliversOutputs(view, later.id)) {
+      const message = `cannot undo job ${job.id}: a deployment has changed the layers of group ${name} since then`
+      throw new KonorError('KONOR_ENGINE_UNDO_CONFLICT', message, {
+        details: { job: later.id, group: name },
+        help: "Apply the group's earlier manifest. The group keeps the deployment's outputs.",
+      })
+    }
     if (later !== undefined) throw conflict(job.id, later.id, `the layers of group ${name}`, { group: name })
     return [groupDocument(group, before)]
   })

@@ -33,6 +33,7 @@ import {
   withValuesOf,
 } from '../../job-scope.ts'
 import { versionText } from '../../../../lib/text/version-text.ts'
+import { deliversOutputs } from '../../output-jobs.ts'
 
 /*
  * The baseline of a ConfigSet is the set of entries that a per-key edit starts from. It can differ from the head,
@@ -305,12 +306,14 @@ function versionsDiffer(
     timedOut === undefined
       ? 'was stopped in some of them'
       : `timed out in ${timedOut}. To deliver it there, run konor rollout retry ${timedOut}`
+  const isOutputs = deliversOutputs(view, job)
   const message =
-    job === undefined
+    job === undefined || isOutputs
       ? `${subject}: choose the base version with --from`
       : `${subject}, because job ${job} ${stopped}. To remove its change from all groups, run konor job undo ${job}. Or choose the base version with --from`
   return new KonorError('KONOR_ENGINE_VERSIONS_DIFFER', message, {
     details: { path, running: versions, ...(job !== undefined && { job }) },
+    ...(isOutputs && { help: "Some groups lack the deployment's outputs. Run `konor rollout retry GROUP`." }),
   })
 }
 
