@@ -11,7 +11,7 @@ export interface RequestNotification {
   readonly namespace: string
   /** Opaque ID of the webhook. Its URL may contain a secret, so it is not copied here. */
   readonly target: string
-  readonly event: 'submitted' | 'approved' | 'rejected' | 'published'
+  readonly event: 'submitted' | 'approved' | 'rejected' | 'published' | 'stale'
   readonly request: string
   readonly title: string
   readonly author: string

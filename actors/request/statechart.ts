@@ -29,6 +29,8 @@ export interface RequestDraft {
   readonly base: Readonly<Record<Address, number>>
   /** Digest of the compiled plan, or null if it does not compile. */
   readonly plan: Digest | null
+  /** The blob that describes what reviewers see. Omitted without a plan, and before fold version 29. */
+  readonly review?: Digest | undefined
   /** Namespaces that must approve because the request changes their resources or their groups' configuration. */
   readonly affects?: readonly string[] | undefined
   /** Minimum number of approvals. */
@@ -140,8 +142,8 @@ declare module '../domain/instruction.ts' {
 }
 
 /**
- * A change request, which needs approvals before it is published. Each approval applies to one plan, and any change to
- * the plan revokes all approvals.
+ * A change request, which needs approvals before it is published. An approval covers what its reviewer saw, and any
+ * change to that revokes all approvals.
  */
 export const requestStatechart = defineStatechart<RequestContext>()({
   kind: 'proposal',
@@ -208,6 +210,7 @@ export const requestStatechart = defineStatechart<RequestContext>()({
         base,
         affects,
         plan,
+        review,
         needed,
         problems,
         title,
@@ -222,6 +225,7 @@ export const requestStatechart = defineStatechart<RequestContext>()({
         base,
         affects,
         plan,
+        review,
         needed,
         problems,
         title: title ?? before.title,

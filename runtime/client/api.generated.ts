@@ -1005,7 +1005,8 @@ export interface Namespace {
     /** an https URL, or an http URL on central's own host */
     readonly url: string
     readonly as?: "json" | "slack" | "teams"
-    readonly events?: ReadonlyArray<"submitted" | "approved" | "rejected" | "published">
+    /** the default is every event except `stale` */
+    readonly events?: ReadonlyArray<"submitted" | "approved" | "rejected" | "published" | "stale">
   }>
   readonly source?: {
     readonly name: string

@@ -20,6 +20,6 @@ export const requestErrors = errorTable({
     exit: 4,
     retryable: false,
     title: 'The change request is out of date',
-    help: 'Its base has changed. Review it with `konor request show ID`, then run `konor request submit ID`. Central compiles a new plan, which needs new approvals.',
+    help: 'What its reviewers saw has changed. Review it with `konor request show ID`, then run `konor request submit ID`. Central compiles a new plan, which needs new approvals.',
   },
 })

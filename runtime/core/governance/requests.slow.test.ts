@@ -108,7 +108,7 @@ test('a change request lists the actions that the caller may not perform, and wh
   t.is((await ana('POST', 'gossip/rotation')).status, 403, 'it is cluster-wide')
 })
 
-test('an edit clears approvals, and a change to one of its paths makes a request stale', async t => {
+test('an edit clears approvals, and a change to one of its keys makes a request stale', async t => {
   const { root, ana, bo, cy, di, ask } = await app(t)
   const id = await ask(ana, { limit: 2 })
   const seen = (await bo('GET', `requests/${id}`)).body['plan'].digest
@@ -120,7 +120,7 @@ test('an edit clears approvals, and a change to one of its paths makes a request
     status: 409,
     body: { code: 'KONOR_ENGINE_PLAN_MOVED' },
   })
-  const other = await ask(di, { old: false })
+  const other = await ask(di, { limit: 4 })
   const forced = await root('POST', `requests/${other}/publish`, { breakGlass: 'the shop is down' })
   t.like(forced.body, { state: 'published', reason: 'the shop is down' })
   t.like((await ana('GET', `requests/${id}`)).body, { state: 'stale', approvals: [] })
@@ -265,11 +265,9 @@ test('a change request must name its base version when groups run different ones
   t.is((await root('POST', 'groups/twin/rollback', undefined, { prefer: 'wait=5' })).status, 200)
   t.like(await bo('POST', `requests/${before}/approve`), {
     status: 409,
-    body: { code: 'KONOR_REQUEST_STALE' },
+    body: { code: 'KONOR_ENGINE_VERSIONS_DIFFER' },
   })
-  const stale = (await ana('GET', `requests/${before}`)).body
-  t.is(stale.state, 'stale')
-  t.regex(stale.reason, /version 2 in web and version 1 in twin\).*choose the base version/)
+  t.is((await ana('GET', `requests/${before}`)).body.state, 'pending-review')
   t.regex(
     (await ask({ set })).body['detail'],
     /version 2 in web and version 1 in twin\).*choose the base version/,
@@ -280,26 +278,32 @@ test('a change request must name its base version when groups run different ones
   t.is((await ana('GET', 'config/app/limit')).body['value'], 1)
 })
 
-test('approving a request that can no longer be published fails and explains what to do', async t => {
+test("a request outlasts another layer's values, but not a change of its group or a stricter schema", async t => {
   const { root, ana, bo, cy, ask } = await app(t)
-  const more = manifests(
-    'ConfigSet /free { entries: { a: 1 } }',
-    'Group web { sets: [/app, /free], policy: eventual }',
-  )
-  t.is((await root('POST', 'apply', more, { prefer: 'wait=5' })).status, 200)
   const id = await ask(ana, { limit: 2 })
   t.is((await bo('POST', `requests/${id}/approve`)).status, 200)
-  t.is((await root('PATCH', 'config/free/', { set: { a: 2 } }, { prefer: 'wait=5' })).status, 200)
-  t.like(await cy('POST', `requests/${id}/approve`), { status: 409, body: { code: 'KONOR_REQUEST_STALE' } })
+  await root(
+    'POST',
+    'apply',
+    manifests('ConfigSet /free { entries: { a: 1 } }', 'Group web { sets: [/app, /free], policy: eventual }'),
+  )
   t.like((await ana('GET', `requests/${id}`)).body, { state: 'stale', approvals: [] })
-  const approved = async () => {
-    t.is((await cy('POST', `requests/${id}/submit`)).status, 200)
-    for (const by of [bo, cy]) t.is((await by('POST', `requests/${id}/approve`)).status, 200)
-  }
-  await approved()
+  t.is((await cy('POST', `requests/${id}/submit`)).status, 200)
+  for (const by of [bo, cy]) t.is((await by('POST', `requests/${id}/approve`)).status, 200)
   t.is((await root('PATCH', 'config/free/', { set: { a: 3 } }, { prefer: 'wait=5' })).status, 200)
-  const late = await ana('POST', `requests/${id}/publish`)
-  t.like(late, { status: 409, body: { code: 'KONOR_REQUEST_STALE' } })
-  await approved()
   t.like((await ana('POST', `requests/${id}/publish`)).body, { state: 'published' })
+  const large = await ask(ana, { limit: 9 })
+  await root(
+    'POST',
+    'apply',
+    manifests(
+      'Schema /small { schema: { properties: { limit: { maximum: 5 } } } }',
+      NAMESPACE.replace('{', '{ schema: /small,'),
+    ),
+  )
+  t.like(await bo('POST', `requests/${large}/approve`), {
+    status: 409,
+    body: { code: 'KONOR_REQUEST_STALE' },
+  })
+  t.is((await ana('GET', `requests/${large}`)).body.state, 'stale')
 })

@@ -30,7 +30,7 @@ export interface NotifySpec {
   /** The payload format. Defaults to `json`. */
   readonly as?: 'json' | 'slack' | 'teams'
   /** Defaults to all events. */
-  readonly events?: readonly ('submitted' | 'approved' | 'rejected' | 'published')[]
+  readonly events?: readonly ('submitted' | 'approved' | 'rejected' | 'published' | 'stale')[]
 }
 
 export interface TeamSpec {

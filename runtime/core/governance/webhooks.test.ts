@@ -81,6 +81,25 @@ test('webhooks of the nearest Namespace receive signed notifications, with a ret
   })
 })
 
+test('a webhook that lists the event learns that a request is stale', async t => {
+  const { got, url } = await receiver(t)
+  const { root } = await startTestCentral(t)
+  await root(
+    'POST',
+    'apply',
+    manifests(`Namespace /app { approvals: 0, notify: [{ url: ${url}, events: [stale] }] }`),
+  )
+  const { id } = (
+    await root('POST', 'requests', { changes: [{ path: '/app', set: { limit: 2 } }], submit: true })
+  ).body
+  await root('PUT', 'config/app/limit', { value: 3 })
+  await pollUntil('the receiver was notified', () => got.length > 0)
+  t.like(JSON.parse(got[0]?.body ?? ''), {
+    event: 'request.stale',
+    request: { id, reason: 'another job changed one of its values' },
+  })
+})
+
 test('only admins of a Namespace can see its webhook URLs', async t => {
   const { root, person } = await startTestCentral(t)
   const [ana, vic] = [await person('ana', 'leads'), await person('vic')]

@@ -12,7 +12,12 @@ export interface WebhookTarget extends Pick<RequestNotification, 'namespace' | '
   readonly events: readonly RequestNotification['event'][]
 }
 
-const ALL: readonly RequestNotification['event'][] = ['submitted', 'approved', 'rejected', 'published']
+const DEFAULT_EVENTS: readonly RequestNotification['event'][] = [
+  'submitted',
+  'approved',
+  'rejected',
+  'published',
+]
 
 /** Returns an ID for a webhook, for use where its URL must not appear. */
 export function webhookId({ url, as = 'json' }: NotifySpec): string {
@@ -30,7 +35,7 @@ export function requestWebhookTargets(view: StateView, paths: readonly string[])
     for (const notify of nearest?.spec.notify ?? []) {
       const target = webhookId(notify)
       const known = targets.get(target)
-      const events = new Set([...(known?.events ?? []), ...(notify.events ?? ALL)])
+      const events = new Set([...(known?.events ?? []), ...(notify.events ?? DEFAULT_EVENTS)])
       targets.set(target, { namespace: known?.namespace ?? nearest?.path ?? '', target, events: [...events] })
     }
   }

@@ -25,7 +25,7 @@ export async function recordUsers(core: TestCore): Promise<void> {
   await core.submit(cy, 'thaw', {})
 }
 
-/** Records a Namespace that requires approvals, an approved request, and a second request that becomes stale. */
+/** Records a Namespace that requires approvals, and a publication that outdates only the request without a review. */
 export async function recordRequests(core: TestCore): Promise<void> {
   const bo: Caller = { principal: 'key/bo', scopes: ['admin'] }
   const keyFields = { name: 'bo', serial: '2', digest: digestOfBytes(Buffer.from('bo')), teams: ['leads'] }
@@ -35,7 +35,7 @@ export async function recordRequests(core: TestCore): Promise<void> {
     expiresAtMs: null,
     idempotency: null,
   })
-  const notify = [{ url: 'https://hooks.example/x', events: ['submitted', 'published'] }]
+  const notify = [{ url: 'https://hooks.example/x', events: ['submitted', 'published', 'stale'] }]
   const spec = { approvals: 1, roles: { editor: ['everyone'], publisher: ['leads', 'everyone'] }, notify }
   const namespace = { apiVersion: 'konorkestra/v1', kind: 'Namespace', metadata: { path: '/shared' }, spec }
   const closed = { ...namespace, metadata: { path: '/closed' }, spec: { roles: { publisher: ['leads'] } } }
@@ -46,6 +46,12 @@ export async function recordRequests(core: TestCore): Promise<void> {
     await core.submit(ADMIN, 'propose', { step: 'create', id, title: id, wording })
     await core.submit(ADMIN, 'propose', { step: 'submit', id, wording })
   }
+  await core.submit(ADMIN, 'propose', { step: 'create', id: 'reviewed', wording })
+  await core.submit(ADMIN, 'propose', {
+    step: 'submit',
+    id: 'reviewed',
+    wording: { ...wording, review: content },
+  })
   await core.submit(bo, 'propose', { step: 'approve', id: 'r1' })
   const request = core.request('request.publish')
   const change = { path: '/shared', set: { agreed: true }, remove: [] }

@@ -13,6 +13,7 @@ import type { JobInput, KeyEdit } from '../../../actors/job/context.ts'
 import type { PlacedOrder } from './commands/declare-body.ts'
 import type { Origin } from '../../../actors/configset/statechart.ts'
 import type { Sliced } from '../kernel/slices.ts'
+import type { Review } from './prepare/review/review.ts'
 
 /** An input and the blobs that it references. They become durable together with its record. */
 export interface Prepared {
@@ -70,6 +71,8 @@ export interface JobRequest {
   readonly retries?: { readonly groups: readonly string[]; readonly layers: readonly string[] }
   /** The origin of the ConfigSet version that a promotion declares. */
   readonly promotedFrom?: Origin
+  /** Limits the publication of a change request to the reviewed keys. */
+  readonly review?: Review | undefined
 }
 
 /** Hooks that run on the leader before an apply is folded, in this order. They throw to reject the apply. */

@@ -110,7 +110,7 @@ export class ReferenceFinder {
       )
     }
     if (isKind(actor, 'wait')) return this.#ofRevisions([contextOf(actor).plan])
-    if (isKind(actor, 'proposal')) return [contextOf(actor).content]
+    if (isKind(actor, 'proposal')) return [contextOf(actor).content, contextOf(actor).review]
     if (isKind(actor, 'offer'))
       return contextOf(actor).versions.flatMap(one => (one.deleted ? [] : one.digest))
     if (isKind(actor, 'upgrade')) return [contextOf(actor).to.digest]

@@ -59,6 +59,7 @@ const DONE: Readonly<
   approved: by => `${by} approved it. It is ready to publish`,
   rejected: by => `${by} rejected it`,
   published: by => `${by} published it`,
+  stale: () => 'It is stale, and must be submitted again',
 }
 
 function linesOf(notice: RequestNotification, link: string | undefined): readonly string[] {

@@ -24,6 +24,7 @@ import type { SourceControl } from '../../core/contract/source-views.ts'
 import { mergeControlParts } from './merge-control-parts.ts'
 import { linkFaults } from '../../monitoring/health/link-faults.ts'
 import { driftedFiles, unwritableDisks } from '../../monitoring/health/watch-node-reports.ts'
+import { ReviewWatch } from './writes/review-watch.ts'
 
 export interface ComposedCentral {
   readonly registry: ServerRegistry
@@ -94,7 +95,9 @@ export async function composeLeader(
     modules: leading,
     ...(options.readManifests === undefined ? {} : { readManifests: options.readManifests }),
   }
-  const writes = createWrites(context)
+  const reviews = term.isRecoveryMode ? undefined : new ReviewWatch({ ...context, leader }, logger)
+  closers.push(() => reviews?.stop())
+  const writes = createWrites({ ...context, reviewsSettled: reviews?.settled })
   const parts = { registry, leader, links, linkAddress, gossip }
   if (history.recoveryControl) return { ...parts, control: history.recoveryControl(writes, opened.kernel) }
   const controllers = leading.flatMap(module => module.startControllers?.(context) ?? [])

@@ -26,7 +26,8 @@ const notify = closed(
   {
     as: oneOf('json', 'slack', 'teams'),
     events: {
-      ...array(oneOf('submitted', 'approved', 'rejected', 'published')),
+      ...array(oneOf('submitted', 'approved', 'rejected', 'published', 'stale')),
+      description: 'the default is every event except `stale`',
       minItems: 1,
       uniqueItems: true,
     },

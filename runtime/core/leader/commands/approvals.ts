@@ -72,7 +72,7 @@ function pathsOfGroup(view: StateView, name: string): readonly (string | undefin
   return group === undefined ? [] : [group.namespace, ...pathsOf(group)]
 }
 
-function policiesUsingChecks(view: StateView, checks: readonly string[]): readonly string[] {
+export function policiesUsingChecks(view: StateView, checks: readonly string[]): readonly string[] {
   if (checks.length === 0) return []
   return liveContexts(view.list('policy'))
     .filter(one => checksNamedBy(one.with).some(name => checks.includes(name)))

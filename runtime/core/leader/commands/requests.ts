@@ -45,7 +45,7 @@ import { storedText } from '../../../../actors/domain/stored-text.ts'
 /** Maximum number of queued webhook notifications (`notice` actors). */
 export const NOTIFICATIONS_WAITING_MAX = 1_000
 
-/** Publishing uses the `declare` command instead. `moved` marks a request stale because its plan changed. */
+/** Publishing uses the `declare` command instead. `moved` marks a request stale. */
 export type RecordedRequestStep = 'create' | 'edit' | 'submit' | 'approve' | 'reject' | 'withdraw' | 'moved'
 
 export interface RequestStepBody {
@@ -289,7 +289,10 @@ export function whyPublisherRefused(
   return checkPaths(view, person, paths, needed)
 }
 
-/** Closes the change request that a job publishes, and marks open requests for the same resources as stale. */
+/**
+ * Closes the change request that a job publishes. Open requests for the same resources become stale, unless they have
+ * a review. The leader judges those, because the fold cannot read values.
+ */
 export function updateOpenRequests(view: StateView, body: DeclareBody, by: string): readonly Instruction[] {
   const { request, job, sets, groups, policies, documents = [] } = body
   const published =
@@ -314,6 +317,7 @@ export function updateOpenRequests(view: StateView, body: DeclareBody, by: strin
   const stale = view
     .list('proposal')
     .filter(record => !isDone(record) && contextOf(record).id !== request?.id)
+    .filter(record => contextOf(record).review === undefined)
     .flatMap(record => {
       const moved = Object.keys(contextOf(record).base).find(one => changed.has(one))
       const reason = `${moved} was changed by job ${job.id}`

@@ -67,6 +67,7 @@ import {
 } from './manifests/merge-edits.ts'
 import { type LayerMerge, withKeptLayers } from './manifests/missing-layers.ts'
 import { recordSubmission } from './manifests/submitted-values.ts'
+import { limitedIntent, limitedMerges } from './review/limit-to-review.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
@@ -180,9 +181,9 @@ function validatedApply(
   refuseBadOrder(view, given)
   const pruned = prunedSets(view, request, given)
   const removed = pruned.map(({ path }) => path)
-  const { merges, layers } = mergesOf(preparation, request, given, pathRequests, removed)
-  const merged = withKeptEdits(preparation, withKeptLayers(view, given, layers), merges)
-  const declared = documentsToDeclare(preparation, request, merged, pathRequests)
+  const { merges, layers, declared } = documentsToDeclare(preparation, request, given, pathRequests, removed)
+  // Resealing does not change a value's validity.
+  if (request.action !== SEAL_ACTION) refuseInvalidFlags(preparation, declared, pathRequests)
   const ownEntries = ownEntriesOf(preparation, declared, merges)
   const edits = pathRequests.flatMap(({ edit }) => edit ?? [])
   const orders = registry.applyHooks.flatMap(
@@ -230,13 +231,15 @@ function mergesOf(
     refuseEditedPrune(preparation, removed)
   }
   const all = [...manifests, ...prunedManifests(preparation.view, request, given, removed)]
-  return mergeManifests(
+  const merged = mergeManifests(
     preparation,
     request.caller.principal,
     all,
     request.options,
     given.filter(one => one.kind === 'Group'),
   )
+  if (request.review === undefined) return merged
+  return { ...merged, merges: limitedMerges(preparation, request.review, all, merged.merges) }
 }
 
 function recordsOf(preparation: Preparation, { request, declared, merges }: Apply): readonly PathEntries[] {
@@ -266,13 +269,16 @@ function* planWholeJobs(preparation: Preparation, apply: Apply): Sliced<ApplyPla
 function* planApply(preparation: Preparation, apply: Apply, repeated: readonly string[]): Sliced<ApplyPlan> {
   const { request, pathRequests, declared, adopted, retry, removed, planned, ownEntries, merges } = apply
   const relayered = request.options.urgent === true ? [] : apply.layers.resumed
-  const intent = intentOf(preparation, request, declared, {
+  const whole = intentOf(preparation, request, declared, {
     pathRequests,
     removed,
     ownEntries,
     merges,
     relayered,
   })
+  const intent = request.review
+    ? limitedIntent(preparation, request.review, whole, { merges, repeated })
+    : whole
   const redeclared = [...pathsToRedeclare(preparation.view, intent, request), ...repeated]
   const versions = newVersions(preparation, declared, redeclared)
   const documents = retry.length > 0 ? declared : declared.filter(one => !versions.unchanged.has(one))
@@ -451,19 +457,18 @@ export function* prepareEntriesSliced(
   )
 }
 
-/** Mutates and seals the documents. Throws if they add an invalid flag. */
-function documentsToDeclare(
+/** Merges, mutates and seals the documents. It does not validate them. */
+export function documentsToDeclare(
   preparation: Preparation,
   request: JobRequest,
   given: readonly ManifestDocument[],
   pathRequests: readonly PathRequest[],
-): readonly ManifestDocument[] {
+  removed: readonly string[] = [],
+): Merged & { readonly declared: readonly ManifestDocument[] } {
+  const { merges, layers } = mergesOf(preparation, request, given, pathRequests, removed)
   const mutated = preparation.registry.applyHooks.reduce(
     (all, hook) => hook.mutate?.(preparation, request, all, pathRequests) ?? all,
-    given,
+    withKeptEdits(preparation, withKeptLayers(preparation.view, given, layers), merges),
   )
-  const declared = sealedDocuments(preparation, mutated, MODES[request.action])
-  // Resealing does not change a value's validity.
-  if (request.action !== SEAL_ACTION) refuseInvalidFlags(preparation, declared, pathRequests)
-  return declared
+  return { merges, layers, declared: sealedDocuments(preparation, mutated, MODES[request.action]) }
 }

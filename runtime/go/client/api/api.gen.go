@@ -1590,6 +1590,7 @@ const (
 	NamespaceNotifyEventsApproved  NamespaceNotifyEvents = "approved"
 	NamespaceNotifyEventsPublished NamespaceNotifyEvents = "published"
 	NamespaceNotifyEventsRejected  NamespaceNotifyEvents = "rejected"
+	NamespaceNotifyEventsStale     NamespaceNotifyEvents = "stale"
 	NamespaceNotifyEventsSubmitted NamespaceNotifyEvents = "submitted"
 )
 
@@ -1601,6 +1602,8 @@ func (e NamespaceNotifyEvents) Valid() bool {
 	case NamespaceNotifyEventsPublished:
 		return true
 	case NamespaceNotifyEventsRejected:
+		return true
+	case NamespaceNotifyEventsStale:
 		return true
 	case NamespaceNotifyEventsSubmitted:
 		return true
@@ -5309,7 +5312,9 @@ type Namespace struct {
 	Kind      string            `json:"kind"`
 	Labels    map[string]string `json:"labels"`
 	Notify    []struct {
-		As     *NamespaceNotifyAs      `json:"as,omitempty"`
+		As *NamespaceNotifyAs `json:"as,omitempty"`
+
+		// Events the default is every event except `stale`
 		Events []NamespaceNotifyEvents `json:"events,omitempty"`
 
 		// URL an https URL, or an http URL on central's own host

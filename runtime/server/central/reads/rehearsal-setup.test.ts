@@ -1,7 +1,7 @@
 import test from 'ava'
-import { SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
+import { SYSTEM, ADMIN, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { parseManifests } from '../../../core/manifest/parse-manifests.ts'
-import { previewDiff } from '../writes/preview.ts'
+import { writesOf } from '../writes/writes.test.kit.ts'
 import { rehearsalSetup } from './rehearsal-setup.ts'
 import { KINDS } from '../../../kinds.ts'
 
@@ -26,7 +26,8 @@ spec: { uses: strong, with: { stageTimeout: 3m } }
 
 async function sceneOf(core: TestCore, text: string) {
   const documents = parseManifests([{ file: 'change.yaml', text }], KINDS)
-  return rehearsalSetup(core.leader.view, documents, await previewDiff(core.leader, documents))
+  const { diff } = await writesOf(core).preview([{ file: 'change.yaml', text }], ADMIN)
+  return rehearsalSetup(core.leader.view, documents, diff)
 }
 
 async function startCluster(): Promise<TestCore> {

@@ -52,7 +52,7 @@ test('the record is sealed, compares by plaintext, and follows a key rotation', 
   t.is(await editsOf(root), undefined)
 })
 
-test('a request keeps edits, is stale after another one, and records its manifest when it is published', async t => {
+test('a request keeps edits, outlasts another one, and records its manifest when it is published', async t => {
   const { root, person } = await startTestCentral(t)
   const [ci, ana, viewer] = [
     await person('ci', 'devs'),
@@ -74,8 +74,7 @@ test('a request keeps edits, is stale after another one, and records its manifes
   t.regex(request.warnings[0], /keeping the edit of checkout \(job \w+ by \S*ana/)
   t.deepEqual(await editsOf(root), [{ key: 'checkout', op: 'changed' }])
   t.is(await publish(await create({ changes: [{ path: '/shop/app', remove: ['log'] }] })), 'published')
-  t.like((await ci('GET', `requests/${request.id}`)).body, { state: 'stale', keepEdits: true })
-  await ci('POST', `requests/${request.id}/submit`, {})
+  t.like((await ci('GET', `requests/${request.id}`)).body, { state: 'pending-review', keepEdits: true })
   t.like((await ana('GET', `requests/${request.id}/diff`)).body.sets, [
     { kept: ['checkout', 'log'], changes: [{ key: 'limit' }] },
   ])

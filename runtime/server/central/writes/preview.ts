@@ -1,19 +1,15 @@
 import { addressNamed } from '../../../../actors/domain/address.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
-import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
+import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import { computeWithBlobs } from '../../../core/leader/blobs.ts'
-import { compileJob } from '../../../core/leader/prepare/plan/compile-job.ts'
 import {
-  prepareSetChange,
   declaredGroups,
   declaredSet,
   documentChanges,
-  plannedDocuments,
-  sealedDocuments,
 } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
-import { type SealingLeader } from '../../../core/leader/leader.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { groupNamed, declaredDocument } from '../../../core/leader/state-queries.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { unmatchedSelectorWarnings, movesOf } from '../../../core/leader/selection.ts'
@@ -42,53 +38,10 @@ import {
   policySpec,
   sorted,
 } from '../../../core/leader/prepare/versions/declared-spec.ts'
-import { weakerPolicyWarnings } from '../../../core/leader/prepare/checks/weaker-policies.ts'
-import { layerWarnings } from './layer-warnings.ts'
 import { overridingPaths } from '../../../core/planner/overriding-paths.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'
-import { returningValueWarnings } from './returning-values.ts'
-import { canonicalForm } from '../../../core/manifest/canonical-entries.ts'
 import { undeliveredKeys } from '../../../core/leader/job-scope.ts'
-import {
-  type Merge,
-  type Merges,
-  withheldKeys,
-  withKeptEdits,
-} from '../../../core/leader/prepare/manifests/merge-edits.ts'
-import { editWarnings } from './edit-warnings.ts'
-
-/**
- * Returns what applying these documents would change, even if the apply would be rejected. Users also review invalid
- * drafts.
- */
-export async function previewDiff(
-  leader: SealingLeader,
-  given: readonly ManifestDocument[],
-  principal = 'system',
-  {
-    merges = new Map(),
-    compiled,
-  }: { readonly merges?: Merges; readonly compiled?: Compiled | undefined } = {},
-): Promise<DiffView> {
-  const made = await withBlobs(leader, preparation => {
-    const declared = sealedDocuments(preparation, withKeptEdits(preparation, given, merges))
-    const from = { declared, merges, compiled: compiled ?? compileDocuments(preparation, declared) }
-    const diff = diffOf(preparation, given, from)
-    const warnings = [
-      ...(diff.warnings ?? []),
-      ...weakerPolicyWarnings(preparation, principal, declared, from.compiled),
-      ...layerWarnings(from, preparation, principal),
-    ]
-    const sets = declared.filter(document => document.kind === 'ConfigSet')
-    return { diff, warnings, sets: sets.map(one => ({ ...one, merge: merges.get(one.path) })) }
-  })
-  const warnings = [
-    ...(await editWarnings(leader, principal, merges)),
-    ...(await returningValueWarnings(leader.view, principal, made.sets)(leader)),
-    ...made.warnings,
-  ]
-  return warnings.length === 0 ? made.diff : { ...made.diff, warnings }
-}
+import { type Merge, withheldKeys } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 
 /** Returns a prepared apply's plan and its changes to declared entries and to each group's effective configuration. */
 export function previewOf(
@@ -133,10 +86,13 @@ export function jobDiffOf(preparation: Preparation, from: NonNullable<PreparedAp
   return diffOf(preparation, [], { ...from, compiled: { ...from.compiled, explanations } })
 }
 
-function diffOf(
+/** What an apply declares. An invalid draft has no plan. */
+export type Diffed = Omit<NonNullable<PreparedApply['from']>, 'compiled'> & { readonly compiled?: Compiled }
+
+export function diffOf(
   preparation: Preparation,
   given: readonly ManifestDocument[],
-  { declared, compiled, removed = [], merges }: NonNullable<PreparedApply['from']>,
+  { declared, compiled, removed = [], merges }: Diffed,
 ): DiffView {
   const sets = [...declared, ...removed.map(path => documentAt(path, {}, {}))].flatMap(document => {
     if (document.kind !== 'ConfigSet') return []
@@ -157,10 +113,10 @@ function diffOf(
     }
   })
   const documents = [...plain, ...declared.flatMap(document => specChanges(preparation, document))]
-  const groups = compiled.explanations.flatMap(groupEffects)
+  const groups = compiled?.explanations.flatMap(groupEffects) ?? []
   const changed =
     [...sets, ...groups].some(({ changes }) => changes.length > 0) ||
-    compiled.plan.groups.length + compiled.plan.heads.length + documents.length > 0
+    [compiled?.plan.groups, compiled?.plan.heads, documents].some((list = []) => list.length > 0)
   const nodes = movesOf(preparation.view, declaredGroups(declared))
   const warnings = [
     ...likelyMistakes(preparation.view, given),
@@ -239,21 +195,6 @@ function specChanges({ view }: Preparation, document: ManifestDocument): NonNull
   const after = document.kind === 'Group' ? groupSpec(document) : policySpec(document)
   const changes = changesIn(address, declaredSpec(view, document.kind, document.name), after)
   return changes.length === 0 ? [] : [{ address, changes }]
-}
-
-function compileDocuments(preparation: Preparation, documents: readonly ManifestDocument[]): Compiled {
-  const moving = documents.filter(document => {
-    if (document.kind !== 'ConfigSet') return true
-    const head = declaredSet(preparation, document.path)
-    return prepareSetChange(document.path, head, document.entries, document.labels) !== undefined
-  })
-  const planned = plannedDocuments(preparation.view, documentChanges(preparation.view, documents), documents)
-  const request = { documents: moving, touched: [], removed: [], relayered: [], planned }
-  // The check for paused values reads the new entries, which no journal has yet.
-  const forms = moving.flatMap(one => (one.kind === 'ConfigSet' ? canonicalForm(one.entries) : []))
-  const unstored = new Map(forms.map(({ digest, bytes }) => [digest, bytes]))
-  const blob = (digest: Digest): Uint8Array => unstored.get(digest) ?? preparation.blob(digest)
-  return compileJob({ ...preparation, blob }, request).compiled
 }
 
 /** Documents stored before webhook URLs were sealed contain them in plaintext. */

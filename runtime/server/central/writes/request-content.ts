@@ -17,9 +17,11 @@ import { type ActorRecord, contextOf } from '../../../core/kernel/actor-record.t
 import { encodeInputs } from '../../../core/kernel/record-codec.ts'
 import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import type { ManifestDocument, Entries, ManifestSource } from '../../../core/manifest/manifest-document.ts'
-import type { ReadSources } from './parse-ahead.ts'
+import { parseAhead, type ReadSources } from './parse-ahead.ts'
+import { withBlobs } from './preview.ts'
+import type { WritesContext } from './writes-context.ts'
 import { refuseInvalidEntries } from './refusals.ts'
-import type { Preparation, Prepared } from '../../../core/leader/preparation.ts'
+import type { JobRequest, Preparation, Prepared } from '../../../core/leader/preparation.ts'
 import { declaredSet } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
 import { liveVersions } from '../../../core/leader/prepare/versions/baseline.ts'
 import { type SealEntriesOptions, sealEntries } from '../../../core/governance/seal-entries.ts'
@@ -30,12 +32,9 @@ import { sealsAnything } from '../../../core/manifest/schema-annotations.ts'
 import { yamlText } from '../../../lib/text/yaml-text.ts'
 import { holdsSealed } from '../../../lib/sealing/sealed-value.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
-import { baseWarnings } from './base-warnings.ts'
-import {
-  manifestsAmong,
-  mergeManifests,
-  type Merges,
-} from '../../../core/leader/prepare/manifests/merge-edits.ts'
+import { rebasedDocuments } from '../../../core/leader/prepare/review/limit-to-review.ts'
+import { reviewOf } from '../../../core/leader/prepare/review/record-review.ts'
+import type { Review } from '../../../core/leader/prepare/review/review.ts'
 
 /** Maximum problems stored per draft. */
 const PROBLEMS_MAX = 20
@@ -55,6 +54,7 @@ export function documentsOf(
   preparation: Preparation,
   read: ReadSources,
   { changes, sources }: RequestContent,
+  review?: Review,
 ): readonly ManifestDocument[] {
   for (const [index, { set }] of changes.entries()) refuseInvalidEntries(set, ['changes', index, 'set'])
   const documents = sources.length === 0 ? [] : read(sources)
@@ -64,7 +64,8 @@ export function documentsOf(
       'a change request can contain only ConfigSets, Groups, Policies, Checks and Offers: apply other kinds directly',
     )
   refuseUndeclaredChecks(preparation.view, documents)
-  return [...changes.map(change => editedSet(preparation, change)), ...documents]
+  const all = [...changes.map(change => editedSet(preparation, change)), ...documents]
+  return review ? rebasedDocuments(preparation, review, all, changes.map(pathRequestOf)) : all
 }
 
 export function contentOf(preparation: Preparation, request: ActorRecord<'proposal'>): RequestContent {
@@ -89,7 +90,14 @@ export function compileDraft(
   const { digest, bytes } = canonicalDraft(content)
   const blobs = [{ digest, bytes }]
   try {
-    const { job, ...declared } = compiled(preparation, read, caller, content)
+    const {
+      input,
+      from,
+      blobs: needed = [],
+    } = prepareContent(preparation, read, content, draftRequest(caller))
+    refuseTooLarge({ payload: encodeInputs([input]), outputs: new Uint8Array(0) }, needed)
+    const { job, ...declared } = declarationOf(input)
+    const review = from && canonicalForm(reviewOf(preparation, { ...from, job }))
     // A manifest that only ends an edit changes what later merges keep, so its publishers review it too.
     const recorded = content.keepEdits === true ? (declared.manifests ?? []) : []
     const base = basesOf(preparation, {
@@ -99,8 +107,15 @@ export function compileDraft(
     const affects = [...affectedBy(preparation.view, declared).keys()].sort()
     const plan = job.plan?.digest ?? null
     return {
-      wording: { content: digest, base, ...(affects.length > 0 && { affects }), plan, problems: [] },
-      blobs,
+      wording: {
+        content: digest,
+        base,
+        ...(affects.length > 0 && { affects }),
+        plan,
+        ...(review && { review: review.digest }),
+        problems: [],
+      },
+      blobs: review ? [...blobs, { digest: review.digest, bytes: review.bytes }] : blobs,
     }
   } catch (thrown) {
     if (!(thrown instanceof KonorError)) throw thrown
@@ -123,44 +138,65 @@ function canonicalDraft(content: RequestContent): ReturnType<typeof canonicalFor
   }
 }
 
-/** Throws `KONOR_ENGINE_PLAN_MOVED` if the request's plan has changed since it was submitted. */
-export function refuseChangedRequestPlan(
+/** A reviewer's plan must not depend on which paths that reviewer may see. */
+export const UNRESTRICTED: Caller = { principal: 'system', scopes: [] }
+
+/** Describes a job that is only compiled. */
+export function draftRequest(caller: Caller, review?: Review): JobRequest {
+  return { id: '', caller, action: DRAFT_ACTION, options: {}, review }
+}
+
+/** Prepares the apply of a request's content. Its draft, its diff and its publication all come from here. */
+export function prepareContent(
   preparation: Preparation,
   read: ReadSources,
-  request: ActorRecord<'proposal'>,
-): void {
-  const { plan } = contextOf(request)
-  if (plan === null) return
-  const content = contentOf(preparation, request)
-  // The plan must not depend on which paths the approver may see.
-  const caller = { principal: 'system', scopes: [] }
-  const submission = {
-    id: '',
-    caller,
-    action: 'request.publish',
-    options: { ...optionsOf(content), planDigest: plan },
-  }
-  prepareApply(
+  content: RequestContent,
+  request: JobRequest,
+): PreparedApply {
+  const documents = documentsOf(preparation, read, content, request.review)
+  refuseRepeatedPaths(documents)
+  return prepareApply(
     preparation,
-    submission,
-    documentsOf(preparation, read, content),
+    {
+      ...request,
+      options: { ...request.options, ...optionsOf(content) },
+      ...(content.evidence && { promotedFrom: content.evidence.from }),
+    },
+    documents,
     content.changes.map(pathRequestOf),
   )
 }
 
-/** Returns the warnings of the job that would publish the content. An invalid draft has problems instead. */
-export function draftWarnings(
-  preparation: Preparation,
-  principal: string,
-  documents: readonly ManifestDocument[],
-  content: RequestContent,
-): readonly string[] {
-  const from = draftJob(preparation, principal, documents, content)
-  if (from === undefined) return []
-  return [
-    ...(from.warnings ?? []),
-    ...content.changes.flatMap(change => baseWarnings(change, from, preparation, principal)),
-  ]
+/** The second change of a path would discard the first, although the diff shows both. */
+function refuseRepeatedPaths(documents: readonly ManifestDocument[]): void {
+  const seen = new Set<string>()
+  for (const { path } of documents.filter(one => one.kind === 'ConfigSet')) {
+    if (seen.has(path))
+      throw new KonorError('KONOR_ENGINE_INVALID', `the request changes ${path} twice: combine these changes`)
+    seen.add(path)
+  }
+}
+
+/** Parses the manifests of a stored request. Errors are reported later, during preparation. */
+export async function readStored(context: WritesContext, id: string): Promise<ReadSources> {
+  const found = context.leader.view.get(requestAddress(id))
+  if (found === undefined) return parseAhead(context, [])
+  const { sources } = await withBlobs(context.leader, preparation => contentOf(preparation, found))
+  const wasAccepted = contextOf(found).plan !== null
+  return parseAhead(
+    context,
+    sources.map(source => ({ ...source, wasAccepted })),
+  )
+}
+
+/** Returns the error with which central refuses a computation, instead of throwing it. */
+export function orRefusal<Result>(compute: () => Result): Result | KonorError {
+  try {
+    return compute()
+  } catch (thrown) {
+    if (thrown instanceof KonorError) return thrown
+    throw thrown
+  }
 }
 
 export function optionsOf({ keepEdits, skipRejected, redeliver }: MergeOptions): MergeOptions {
@@ -169,55 +205,6 @@ export function optionsOf({ keepEdits, skipRejected, redeliver }: MergeOptions):
     ...(skipRejected && { skipRejected }),
     ...(redeliver && { redeliver }),
   }
-}
-
-/** Returns what the content's manifests do to edits. Unlike the job, this also exists for an invalid draft. */
-export function draftMerges(
-  preparation: Preparation,
-  principal: string,
-  documents: readonly ManifestDocument[],
-  content: RequestContent,
-): Merges {
-  return mergeManifests(preparation, principal, manifestsAmong(documents, content.changes), content).merges
-}
-
-/** Returns the job that would publish the content, or undefined for an invalid draft. */
-export function draftJob(
-  preparation: Preparation,
-  principal: string,
-  documents: readonly ManifestDocument[],
-  content: RequestContent,
-): PreparedApply['from'] {
-  const submission = {
-    id: '',
-    caller: { principal, scopes: [] },
-    action: DRAFT_ACTION,
-    options: optionsOf(content),
-  }
-  try {
-    return prepareApply(preparation, submission, documents, content.changes.map(pathRequestOf)).from
-  } catch (thrown) {
-    if (thrown instanceof KonorError) return undefined
-    throw thrown
-  }
-}
-
-function compiled(
-  preparation: Preparation,
-  read: ReadSources,
-  caller: Caller,
-  content: RequestContent,
-): DeclareBody {
-  const documents = documentsOf(preparation, read, content)
-  const submission = { id: '', caller, action: DRAFT_ACTION, options: optionsOf(content) }
-  const { input, blobs = [] } = prepareApply(
-    preparation,
-    submission,
-    documents,
-    content.changes.map(pathRequestOf),
-  )
-  refuseTooLarge({ payload: encodeInputs([input]), outputs: new Uint8Array(0) }, blobs)
-  return declarationOf(input)
 }
 
 interface Named {

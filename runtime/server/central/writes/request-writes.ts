@@ -1,13 +1,11 @@
 import type { DraftProblem } from '../../../../actors/request/statechart.ts'
-import { requestAddress } from '../../../../actors/domain/addresses.ts'
-import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { stepBlockers } from '../../../core/leader/prepare/checks/blockers.ts'
 import { refuseUnexplainedUrgency } from '../../../core/leader/prepare/plan/immediate-jobs.ts'
 import { refuseChangedSpec } from '../../../core/leader/prepare/versions/declared-spec.ts'
 import { inputOf, uncheckedInput, declarationOf } from '../../../core/leader/input-of.ts'
-import { pathRequestOf } from '../../../core/leader/prepare/versions/edited-set.ts'
-import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import { type PreparedApply, documentsToDeclare } from '../../../core/leader/prepare/prepare-apply.ts'
 import type { DeclareBody } from '../../../core/leader/commands/declare-body.ts'
 import { type RequestStepBody, whyPublisherRefused } from '../../../core/leader/commands/requests.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
@@ -21,29 +19,30 @@ import {
   newId,
   storedIdempotencyOf,
   submitJob,
-  submitPlain,
   type WritesContext,
 } from './writes-context.ts'
 import { userOf } from '../../../core/governance/user.ts'
-import { plainSecrets, withPlainSecrets, withWarnings } from './warnings.ts'
-import { previewDiff, withBlobs } from './preview.ts'
+import { plainSecrets, withWarnings } from './warnings.ts'
+import { withBlobs } from './preview.ts'
 import {
   contentOf,
-  documentsOf,
-  draftJob,
-  draftMerges,
-  draftWarnings,
   optionsOf,
-  refuseChangedRequestPlan,
   requestNamed,
   compileDraft,
+  draftRequest,
+  orRefusal,
+  prepareContent,
+  readStored,
+  UNRESTRICTED,
 } from './request-content.ts'
 import { parseAhead, type ReadSources } from './parse-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import { outdatedEvidenceWarnings } from './promotion-evidence.ts'
-import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { editWarnings } from './edit-warnings.ts'
+import { isSubmitted, submittedReview } from '../../../core/leader/prepare/review/reviewed-state.ts'
+import { contentDiff } from './request-diff.ts'
+import { markStale, prepareReviewed } from './stale-requests.ts'
 
 type RequestWrites = Pick<
   ControlWrites,
@@ -125,49 +124,17 @@ export function requestWrites(context: WritesContext): RequestWrites {
 async function requestDiff(context: WritesContext, id: string, principal: string): Promise<DiffView> {
   const { leader } = context
   const read = await readStored(context, id)
-  const { content, outdated, isOpen } = await withBlobs(leader, preparation => {
+  const { outdated, ...request } = await withBlobs(leader, preparation => {
     const found = requestNamed(preparation, id)
     const stored = contentOf(preparation, found)
     return {
       content: stored,
+      review: submittedReview(preparation, found),
       outdated: outdatedEvidenceWarnings(preparation, stored),
       isOpen: !isDone(found),
     }
   })
-  return withWarnings(await contentDiff(context, read, content, principal, isOpen), outdated)
-}
-
-async function contentDiff(
-  { leader }: WritesContext,
-  read: ReadSources,
-  content: RequestContent,
-  principal: string,
-  isOpen: boolean,
-): Promise<DiffView> {
-  const documents = await withBlobs(leader, preparation => documentsOf(preparation, read, content))
-  const merged = await withBlobs(
-    leader,
-    preparation => ({
-      merges: draftMerges(preparation, principal, documents, content),
-      // Only the job's own plan leaves out a kept edit that was rolled back.
-      compiled:
-        content.keepEdits === true
-          ? draftJob(preparation, principal, documents, content)?.compiled
-          : undefined,
-    }),
-    principal,
-  )
-  const diff = await withPlainSecrets(await previewDiff(leader, documents, principal, merged))
-  if (!isOpen) return diff
-  const warnings = await withBlobs(
-    leader,
-    preparation => draftWarnings(preparation, principal, documents, content),
-    principal,
-  )
-  return withWarnings(
-    diff,
-    warnings.filter(one => diff.warnings?.includes(one) !== true),
-  )
+  return withWarnings(await contentDiff(context, read, request, principal), outdated)
 }
 
 /** The fold authorizes the draft first, because a diff would confirm a guess about a sealed value. */
@@ -186,7 +153,7 @@ async function previewRequest(
     const { wording, blobs = [] } = compileDraft(preparation, read, caller, content)
     return { input: inputOf(caller, 'propose', { ...create, wording }), blobs, problems: wording.problems }
   })
-  const diff = await contentDiff(context, read, content, principal, problems.length === 0)
+  const diff = await contentDiff(context, read, { content, isOpen: problems.length === 0 }, principal)
   return withWarnings(
     diff,
     problems.map(({ pointer = '', message }) => `${pointer} ${message}`.trim()),
@@ -202,8 +169,15 @@ async function withDraftWarnings(
 ): Promise<RequestView> {
   const warned = await withSecretWarnings(draft)
   if (content.sources.length === 0 || draft.problems.length > 0) return warned
-  const merges = await withBlobs(leader, one => draftMerges(one, principal, read(content.sources), content))
-  return withWarnings(warned, await editWarnings(leader, principal, merges))
+  const request = { ...draftRequest({ principal, scopes: [] }), options: optionsOf(content) }
+  const merged = await withBlobs(
+    leader,
+    one => orRefusal(() => documentsToDeclare(one, request, read(content.sources), [])),
+    principal,
+  )
+  return merged instanceof KonorError
+    ? warned
+    : withWarnings(warned, await editWarnings(leader, principal, merged.merges))
 }
 
 const IN_MANIFESTS =
@@ -216,7 +190,7 @@ async function withSecretWarnings(draft: RequestView): Promise<RequestView> {
   return keys.length + held.length === 0 ? draft : { ...draft, warnings: [...keys, ...held] }
 }
 
-/** Rejects the approval of a request that can no longer be published because one of its groups changed. */
+/** Rejects the approval of a request that can no longer be published as it was submitted. */
 function refuseOutdatedApproval(
   preparation: Preparation,
   read: ReadSources,
@@ -224,55 +198,9 @@ function refuseOutdatedApproval(
   { principal }: Caller,
 ): void {
   const { id } = contextOf(found)
-  const isReviewed = isInState(found, 'pending-review') || isInState(found, 'approved')
   // The fold reports any other blocker.
-  if (!isReviewed || stepBlockers(preparation.view, principal, id).approve !== undefined) return
-  compileOrStale(found, SINCE_SUBMITTED, () => refuseChangedRequestPlan(preparation, read, found))
-}
-
-const SINCE_SUBMITTED = 'its plan has changed since it was submitted'
-const SINCE_APPROVED = 'its plan has changed since it was approved'
-
-/** Compiles a submitted or approved request. The request is stale if its plan has changed or no longer compiles. */
-function compileOrStale<Result>(
-  request: ActorRecord<'proposal'>,
-  moved: string,
-  compile: () => Result,
-): Result {
-  try {
-    return compile()
-  } catch (thrown) {
-    if (!(thrown instanceof KonorError)) throw thrown
-    const { id, plan } = contextOf(request)
-    const reason = thrown.code === 'KONOR_ENGINE_PLAN_MOVED' ? moved : thrown.message
-    const details = { request: id, plan, reason }
-    const message = `request ${id} is stale: ${reason}`
-    throw new KonorError('KONOR_REQUEST_STALE', message, { details, cause: thrown })
-  }
-}
-
-/** Records that a request is stale, so that it can be submitted again. */
-async function markStale(context: WritesContext, caller: Caller, thrown: unknown): Promise<void> {
-  if (!isKonorError(thrown, 'KONOR_REQUEST_STALE')) return
-  const {
-    request: id,
-    plan: digest,
-    reason,
-  } = thrown.details as { request: string; plan: Digest; reason: string }
-  // Omits the caller's idempotency key, which belongs to the step that the caller requested.
-  await submitPlain(context, caller, 'propose', { step: 'moved', id, digest, reason, idempotency: null })
-}
-
-/** Parses the manifests of a stored request. Errors are reported later, during preparation. */
-async function readStored(context: WritesContext, id: string): Promise<ReadSources> {
-  const found = context.leader.view.get(requestAddress(id))
-  if (found === undefined) return parseAhead(context, [])
-  const { sources } = await withBlobs(context.leader, preparation => contentOf(preparation, found))
-  const wasAccepted = contextOf(found).plan !== null
-  return parseAhead(
-    context,
-    sources.map(source => ({ ...source, wasAccepted })),
-  )
+  if (!isSubmitted(found) || stepBlockers(preparation.view, principal, id).approve !== undefined) return
+  prepareReviewed(preparation, read, found, draftRequest(UNRESTRICTED))
 }
 
 async function propose(
@@ -316,25 +244,14 @@ function preparePublish(
       }),
     }
   refuseUnexplainedUrgency(submission)
-  const { plan } = context
-  const options = { ...submission.options, ...(!isForced && plan !== null && { planDigest: plan }) }
-  const compile = (): PreparedApply => {
-    const content = contentOf(preparation, found)
-    const documents = documentsOf(preparation, read, content)
-    return prepareApply(
-      preparation,
-      {
+  const prepared = isForced
+    ? prepareContent(preparation, read, contentOf(preparation, found), {
         ...submission,
-        options: { ...options, ...optionsOf(content) },
-        ...(content.evidence && { promotedFrom: content.evidence.from }),
-      },
-      documents,
-      content.changes.map(pathRequestOf),
-    )
-  }
-  const prepared = isForced ? compile() : compileOrStale(found, SINCE_APPROVED, compile)
+        review: submittedReview(preparation, found),
+      })
+    : prepareReviewed(preparation, read, found, submission)
   const body = declarationOf(prepared.input)
-  // In this record the plan matches the approved one. If the job waits for a lock, it is recompiled like any other.
+  // In this record the approvals cover the plan. If the job waits for a lock, it is recompiled like any other.
   const job = { ...body.job, planDigest: null }
   return { ...prepared, input: inputOf(submission.caller, 'declare', { ...body, job, request }) }
 }

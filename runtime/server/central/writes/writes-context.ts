@@ -59,6 +59,8 @@ export interface WritesContext {
   readonly isLinked?: (node: string) => boolean
   /** Parses large manifests. Defaults to parsing inline. */
   readonly readManifests?: ReadManifests
+  /** Resolves when the change requests that earlier writes outdated are stale. */
+  readonly reviewsSettled?: (() => Promise<void>) | undefined
   readonly modules: readonly WriteHooks[]
   /** Provides views of the resources that were just written. */
   readonly reads: Pick<Control, 'job' | 'node' | 'request'>
@@ -79,7 +81,7 @@ export function jobRequest(
 
 /** Submits an input that accepts a job, and returns the job's current view. */
 export async function submitJob(
-  { leader, reads }: WritesContext,
+  { leader, reads, reviewsSettled }: WritesContext,
   submission: JobRequest,
   prepare: Prepare,
 ): Promise<JobView> {
@@ -100,6 +102,7 @@ export async function submitJob(
     ...untestedWarnings(leader.view, view, submission.caller),
     ...((await deferred?.(leader)) ?? []),
   ]
+  await reviewsSettled?.()
   return warnings.length === 0 ? view : { ...view, warnings }
 }
 

@@ -333,6 +333,7 @@ function scopeField({ changes, layers }: Replacement): Partial<JobInput> {
 /** Returns whether an ordinary job must store its keys, because its versions may not show them. */
 function needsScope({ request, intent, own, replacement }: Draft): boolean {
   if (request.options.skipRejected === true) return true
+  if (request.review !== undefined && intent.edits.length < intent.changes.size) return true
   const { ended, replans, changes, repeatsWaiting } = replacement
   // A version with a kept edit does not show what its job delivers.
   const hasVersions = [...own.changes].every(

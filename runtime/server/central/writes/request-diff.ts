@@ -1,0 +1,101 @@
+// The diff of a change request is that of the apply that would publish it.
+
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
+import type { RequestContent } from '../../../core/contract/writes.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
+import { weakerPolicyWarnings } from '../../../core/leader/prepare/checks/weaker-policies.ts'
+import { documentsToDeclare, type PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import type { Review } from '../../../core/leader/prepare/review/review.ts'
+import { sealedDocuments } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
+import { pathRequestOf } from '../../../core/leader/prepare/versions/edited-set.ts'
+import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { baseWarnings } from './base-warnings.ts'
+import { editWarnings } from './edit-warnings.ts'
+import { layerWarnings } from './layer-warnings.ts'
+import type { ReadSources } from './parse-ahead.ts'
+import { type Diffed, diffOf, withBlobs } from './preview.ts'
+import {
+  documentsOf,
+  draftRequest,
+  optionsOf,
+  orRefusal,
+  prepareContent,
+  UNRESTRICTED,
+} from './request-content.ts'
+import { returningValueWarnings } from './returning-values.ts'
+import { withPlainSecrets, withWarnings } from './warnings.ts'
+import type { WritesContext } from './writes-context.ts'
+
+interface DiffedRequest {
+  readonly content: RequestContent
+  readonly review?: Review | undefined
+  /** Whether to add the warnings of its job. */
+  readonly isOpen: boolean
+}
+
+/** The caller must remove what `principal` may not read from the changes. The warnings are already filtered. */
+export async function contentDiff(
+  { leader }: WritesContext,
+  read: ReadSources,
+  request: DiffedRequest,
+  principal: string,
+): Promise<DiffView> {
+  const { content, review, isOpen } = request
+  const compute = (preparation: Preparation) => {
+    const documents = documentsOf(preparation, read, content, review)
+    const planned = plannedFor(preparation, read, request, UNRESTRICTED)
+    const from = planned ?? invalidDraft(preparation, documents, request)
+    const own =
+      planned && isOpen ? plannedFor(preparation, read, request, { principal, scopes: [] }) : undefined
+    const { warnings: general = [], ...diff } = diffOf(preparation, documents, from)
+    const warnings = [
+      ...general,
+      ...(planned ? weakerPolicyWarnings(preparation, principal, planned.declared, planned.compiled) : []),
+      ...layerWarnings(planned, preparation, principal),
+      ...(own?.warnings ?? []),
+      ...(own ? content.changes.flatMap(change => baseWarnings(change, own, preparation, principal)) : []),
+      ...(isOpen && planned === undefined ? [NO_PLAN] : []),
+    ]
+    return { from, diff, warnings }
+  }
+  const { from, diff, warnings } = await withBlobs(leader, compute, principal)
+  const sets = from.declared
+    .filter(one => one.kind === 'ConfigSet')
+    .map(one => ({ ...one, merge: from.merges?.get(one.path) }))
+  const all = new Set([
+    ...(await editWarnings(leader, principal, from.merges)),
+    ...(await returningValueWarnings(leader.view, principal, sets)(leader)),
+    ...warnings,
+  ])
+  return withPlainSecrets(withWarnings<DiffView>(diff, [...all]))
+}
+
+const NO_PLAN = 'this request cannot be published now, so its diff shows no effects on groups'
+
+function plannedFor(
+  preparation: Preparation,
+  read: ReadSources,
+  { content, review }: DiffedRequest,
+  caller: Caller,
+): PreparedApply['from'] {
+  const prepared = orRefusal(() => prepareContent(preparation, read, content, draftRequest(caller, review)))
+  return prepared instanceof KonorError ? undefined : prepared.from
+}
+
+/** Users also review invalid drafts. Manifests that cannot be merged appear as they were written. */
+function invalidDraft(
+  preparation: Preparation,
+  documents: readonly ManifestDocument[],
+  { content, review }: DiffedRequest,
+): Diffed {
+  for (const options of [optionsOf(content), {}]) {
+    const request = { ...draftRequest(UNRESTRICTED, review), options }
+    const found = orRefusal(() =>
+      documentsToDeclare(preparation, request, documents, content.changes.map(pathRequestOf)),
+    )
+    if (!(found instanceof KonorError)) return found
+  }
+  return { declared: sealedDocuments(preparation, documents) }
+}
