@@ -88,6 +88,12 @@ export interface DeploymentOperation {
   readonly isUpgrade?: true
   /** For an upgrade operation, the caller that started the upgrade. `by` remains the document's author. */
   readonly askedBy?: string
+  /** The callers behind a retry or an automatic operation. Defaults to `askedBy` or `by`. */
+  readonly orderedBy?: readonly string[]
+  /** From the offer version, without the prefix. */
+  readonly urgentOutputs?: readonly string[]
+  /** The reason for `--urgent`, which makes every output urgent. */
+  readonly urgentMessage?: string
 }
 
 /** The runner that a task was assigned to. */
@@ -109,6 +115,19 @@ export interface DeploymentTask {
   readonly isLost: boolean
 }
 
+/** What a plan may do to the published outputs, and on whose authority. */
+export interface PlannedOutputs {
+  /** The published keys that the apply may change or remove. */
+  readonly changing: readonly string[]
+  /** The callers that ordered the plan, and those that it inherits. */
+  readonly sponsors: readonly string[]
+  /** The outputs may be an urgent change. */
+  readonly isUrgent?: true
+  readonly urgentMessage?: string
+  /** A digest of the referenced outputs, by the path of their deployment. */
+  readonly inputs?: Readonly<Record<string, Digest>>
+}
+
 export interface StoredEnginePlan {
   readonly task: string
   /** The blob with all changes and the engine's raw output. */
@@ -122,6 +141,8 @@ export interface StoredEnginePlan {
   readonly keyId?: string
   /** Outputs in use that the apply may remove. */
   readonly withdraws?: readonly string[]
+  /** Absent for a drift check, and before fold version 29. */
+  readonly outputs?: PlannedOutputs
   /** The number of approvals that the Namespace required at plan time, and the approvers so far. */
   readonly needed: number
   readonly approvals: readonly string[]
@@ -179,6 +200,8 @@ export interface DeploymentContext {
   readonly kept?: SealedCopy | null
   /** Outputs in use that the last apply did not return, although its plan did not announce their removal. */
   readonly missingOutputs?: readonly string[]
+  /** Set from the start of an apply until one succeeds. Its sponsors include the approvers. */
+  readonly unfinished?: PlannedOutputs | null
   /** The current problem, or null if the deployment is healthy. */
   readonly trouble: DeploymentProblem | null
   /** Changes that may or may not have been applied. */
@@ -211,6 +234,10 @@ export interface PublishedOutputs {
   readonly layered: readonly string[]
   /** The job that rolls out the outputs. */
   readonly job: string | null
+  /** The sponsors of the last apply that changed an output. */
+  readonly sponsors?: readonly string[]
+  /** As in the applied plan. */
+  readonly inputs?: PlannedOutputs['inputs']
 }
 
 export type DeploymentEvent =
@@ -246,6 +273,11 @@ declare module '../domain/instruction.ts' {
   interface Inputs {
     readonly stack: { readonly path: string; readonly order: DeploymentOperation }
   }
+}
+
+/** Returns the callers that ordered or approved a plan, including those that it inherits. */
+export function sponsorsOf({ outputs, approvals }: StoredEnginePlan): readonly string[] {
+  return [...new Set([...(outputs?.sponsors ?? []), ...approvals])]
 }
 
 export function totalChanges({ add, change, replace, destroy }: ChangeCounts): number {

@@ -17,6 +17,8 @@ export interface OfferSpec {
   readonly for?: readonly string[]
   readonly form?: Readonly<Record<string, CborValue>>
   readonly engines: readonly EngineChoice[]
+  /** The outputs whose old value stops working at the apply. */
+  readonly urgentOutputs?: readonly string[]
   /** A duration, or `never`. */
   readonly lookEvery?: string
   readonly upgrade?: { readonly policy: string }

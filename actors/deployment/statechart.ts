@@ -6,6 +6,7 @@ import {
   type DeploymentEvent,
   type StoredEnginePlan,
   type DeploymentTask,
+  sponsorsOf,
   totalChanges,
   type DeploymentProblem,
 } from './context.ts'
@@ -264,11 +265,16 @@ export const deploymentStatechart = defineStatechart<Context>()({
     }),
     createPlanTask: context => ({ ...newTask(context, 'plan'), plan: null }),
     createApplyTask: context => newTask(context, 'apply'),
-    assignRunner: ({ runner, lease, task, order, touched }, { node, groups, offer }: Event<'ASSIGN'>) => ({
+    assignRunner: (
+      { runner, lease, task, order, touched, plan },
+      { node, groups, offer }: Event<'ASSIGN'>,
+    ) => ({
       runner: { node, groups, ...(offer && { offer }) },
       lease: runner?.node === node ? lease : lease + 1,
       task: task && { ...task, isAssigned: true },
       touched: task?.do === 'apply' ? order : touched,
+      ...(task?.do === 'apply' &&
+        plan?.outputs && { unfinished: { ...plan.outputs, sponsors: sponsorsOf(plan) } }),
     }),
     setResolvedInputs: (
       { order, declared, sealed: before = [] },
@@ -294,6 +300,7 @@ export const deploymentStatechart = defineStatechart<Context>()({
     recordSuccess: ({ order, applied, previous, ...rest }, { outputs, at }: Event<'DONE'>) => ({
       ...clearDriftCheckFailure(rest),
       ...(rest.missingOutputs && { missingOutputs: [] }),
+      ...(rest.unfinished && { unfinished: null }),
       ...(rest.newerState && { newerState: null }),
       ...(rest.kept && order?.to === 'destroy' && { kept: null }),
       ...(order?.to === 'destroy'
@@ -347,6 +354,8 @@ export function planText({ changes, counts }: Pick<StoredEnginePlan, 'changes' |
 function isSame(one: DeploymentOperation | null, other: DeploymentOperation): boolean {
   const optionsOf = ({ flags, state }: DeploymentOperation): string =>
     digestOf([flags ?? null, state?.digest ?? null] as CborValue)
+  // A repeated request joins an urgent operation, but an urgent request must not join an ordinary one.
+  if (other.urgentMessage !== undefined && one?.urgentMessage === undefined) return false
   return one?.digest === other.digest && one.to === other.to && optionsOf(one) === optionsOf(other)
 }
 

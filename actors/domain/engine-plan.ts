@@ -46,11 +46,14 @@ export interface ResourceChange {
   readonly why?: string
 }
 
-export const NOTE_KINDS = ['warning', 'import', 'move', 'forget', 'hook'] as const
+export const NOTE_KINDS = ['warning', 'import', 'move', 'forget', 'hook', 'outputs'] as const
 
 /** A fact about a plan that a reviewer needs and that the counts do not show. */
 export interface PlanNote {
-  /** `forget` removes the resource from the state without destroying it. `hook` runs during the apply. */
+  /**
+   * `forget` removes the resource from the state without destroying it. `hook` runs during the apply. `outputs` names
+   * the groups and the pace of the outputs.
+   */
   readonly kind: (typeof NOTE_KINDS)[number]
   /** One self-contained sentence. */
   readonly text: string
@@ -111,4 +114,9 @@ export function noteText({ kind, text, needsApproval }: PlanNote): string {
 export function diagnosticText({ file, line, address, summary, detail }: Diagnostic): string {
   const place = file === undefined || line === undefined ? file : `${file}:${line}`
   return [place, address, summary, detail].filter(Boolean).join(': ').replaceAll(/\s+/g, ' ').trim()
+}
+
+/** Returns true if a note describes a change, instead of only commenting on the plan. */
+export function isChangeNote({ kind }: Pick<PlanNote, 'kind'>): boolean {
+  return kind !== 'warning' && kind !== 'hook' && kind !== 'outputs'
 }

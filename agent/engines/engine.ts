@@ -99,6 +99,8 @@ export interface EnginePlan {
   readonly notes?: readonly PlanNote[]
   /** The outputs that will exist after the apply. Omitted if the engine cannot know them in advance. */
   readonly outputNames?: readonly string[]
+  /** Those of `outputNames` that keep their value. Omitted if the engine cannot know that in advance. */
+  readonly stableOutputs?: readonly string[]
   /** Values in the plan that must not leave the runner. */
   readonly secrets: readonly unknown[]
   /** The existing outputs for which the plan already has a different value. */

@@ -397,7 +397,7 @@ function planReport(
     notes: redactItems(real.notes, engine, secrets),
   }
   const json = JSON.stringify(real)
-  const { outputNames } = plan
+  const { stableOutputs, outputNames } = plan
   const hasNames =
     outputNames !== undefined &&
     outputNames.length <= OUTPUT_NAMES_MAX &&
@@ -409,6 +409,7 @@ function planReport(
     text: clipText(secrets.redact(plan.text), PLAN_TEXT_LENGTH_MAX),
     ...(shown.notes.length > 0 && { notes: shown.notes }),
     ...(hasNames && { outputNames }),
+    ...(hasNames && stableOutputs && { stableOutputs }),
     ...(json !== JSON.stringify(shown) && { unmasked: sealPart(keys, 'plan', Buffer.from(json)) }),
   }
 }

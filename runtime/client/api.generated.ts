@@ -290,7 +290,7 @@ export interface Deployment {
   /** SHA-256 */
   readonly planDigest?: string
   readonly notes?: ReadonlyArray<{
-    readonly kind: "warning" | "import" | "move" | "forget" | "hook"
+    readonly kind: "warning" | "import" | "move" | "forget" | "hook" | "outputs"
     readonly text: string
     readonly address?: string
     readonly needsApproval?: boolean
@@ -408,7 +408,7 @@ export interface Diff {
     /** SHA-256 */
     readonly digest?: string
     readonly notes?: ReadonlyArray<{
-      readonly kind: "warning" | "import" | "move" | "forget" | "hook"
+      readonly kind: "warning" | "import" | "move" | "forget" | "hook" | "outputs"
       readonly text: string
       readonly address?: string
       readonly needsApproval?: boolean
@@ -463,7 +463,7 @@ export interface EnginePlan {
   /** SHA-256 */
   readonly digest?: string
   readonly notes?: ReadonlyArray<{
-    readonly kind: "warning" | "import" | "move" | "forget" | "hook"
+    readonly kind: "warning" | "import" | "move" | "forget" | "hook" | "outputs"
     readonly text: string
     readonly address?: string
     readonly needsApproval?: boolean
@@ -1142,6 +1142,8 @@ export interface Offer {
   readonly for?: ReadonlyArray<string>
   /** a JSON Schema 2020-12 for the input values of a deployment */
   readonly form?: { readonly [key: string]: unknown }
+  /** the outputs whose old value stops working at the apply. If one changes, the outputs of that apply are an urgent change */
+  readonly urgentOutputs?: ReadonlyArray<string>
   /** the interval between drift checks, such as 6h, or never (default: 1d) */
   readonly driftCheckInterval?: string
   /** Use `driftCheckInterval`. */
@@ -1597,7 +1599,7 @@ export interface Rule {
         readonly why?: string
       }>
       readonly notes?: ReadonlyArray<{
-        readonly kind: "warning" | "import" | "move" | "forget" | "hook"
+        readonly kind: "warning" | "import" | "move" | "forget" | "hook" | "outputs"
         readonly text?: string
         readonly address?: string
       }>
@@ -3132,6 +3134,8 @@ export interface PostDeployBody {
   readonly adopt?: string
   /** the base64-encoded state file, at most 24 MiB */
   readonly state?: string
+  /** deliver the outputs as an urgent change. Requires a change message */
+  readonly urgent?: boolean
 }
 
 export interface PostDeployPreviewBody {
@@ -3156,6 +3160,8 @@ export interface PostDeployPreviewBody {
   readonly adopt?: string
   /** the base64-encoded state file, at most 24 MiB */
   readonly state?: string
+  /** deliver the outputs as an urgent change. Requires a change message */
+  readonly urgent?: boolean
 }
 
 export interface PostDeployPreviewAnswer {

@@ -30,7 +30,13 @@ export const applyHooks: ApplyHooks = {
   mutate: (preparation, { action }, documents, edited) =>
     OUTPUT_ACTIONS.has(action) ? documents : withOutputsKept(preparation, documents, edited),
   validate(preparation, { id, caller, action, options }, documents, edits) {
-    const orders = ordersOf(preparation, { job: id, by: caller.principal }, documents, options.order)
+    const orders = ordersOf(
+      preparation,
+      { job: id, by: caller.principal },
+      documents,
+      options.order,
+      caller.message,
+    )
     refuseDenied(preparation, orders, documents)
     refuseUnsuitablePolicies(preparation.view, documents)
     if (!OUTPUT_ACTIONS.has(action) && action !== SEAL_ACTION)

@@ -64,7 +64,8 @@ export function planOf(shown: ShownPlan): Omit<EnginePlan, 'isEmpty' | 'text'> {
     ([name, { after = null, after_unknown: unknown = false }]) =>
       after !== null || unknown !== false ? name : [],
   )
-  return { changes, secrets, makesSecrets, outputNames, notes: resources.flatMap(notesOf) }
+  const stableOutputs = outputNames.filter(name => outputs[name]?.actions.join() === 'no-op')
+  return { changes, secrets, makesSecrets, outputNames, stableOutputs, notes: resources.flatMap(notesOf) }
 }
 
 /** A value that only the apply computes, such as `timestamp()`, differs in every plan and is left out. */

@@ -3,6 +3,7 @@ kind: Offer
 metadata: { name: cache }
 spec:
   about: A Valkey cache with a generated password and no persistence.
+  urgentOutputs: [host, password]
   form:
     properties:
       megabytes: { type: integer, minimum: 16, maximum: 4096, default: 64 }

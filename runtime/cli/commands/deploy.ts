@@ -6,6 +6,7 @@ import { jsonBody } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
 import { finishWrite } from '../follow-job.ts'
 import { parseFormValues, droppedEntries } from '../offer-form.ts'
+import { urgentQuery } from '../queue-options.ts'
 import { catalog, deployments } from '../resources/deployments.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
 import { dryRun } from './apply.ts'
@@ -26,6 +27,7 @@ interface DeployOptions {
   readonly adopt?: string
   readonly replace?: readonly string[]
   readonly forceConflicts?: boolean
+  readonly urgent?: boolean
   readonly dryRun?: boolean
   readonly wait?: boolean
 }
@@ -65,6 +67,10 @@ export function declareDeploy(program: CliCommand): void {
       repeated,
     )
     .option('--force-conflicts', 'take over Kubernetes fields that another manager owns, after approval')
+    .option(
+      '--urgent',
+      'deliver changed outputs without group order, soak times, windows and waves. Requires --message',
+    )
     .option('--dry-run', 'validate and print the engine plan without deploying')
     .option(
       '--wait',
@@ -94,6 +100,7 @@ async function deploy(
 ): Promise<void> {
   const { io } = session
   checkedPath(path)
+  const urgent = urgentQuery(session, options)
   const client = session.client()
   const offer = await client.get<OfferView>(catalog.route(uses))
   const before = await unlessMissing(client.get<DeploymentView>(deployments.route(path)))
@@ -114,12 +121,14 @@ async function deploy(
     upgrade: options.upgrade ?? before?.upgrade,
   }
   const document = deploymentDocument(order)
-  const once = await oneTimeOptions(options)
+  const once = await oneTimeOptions(options, urgent)
   for (const entry of droppedEntries(before?.with ?? {}, chosen))
     io.note(`warning: ${entry} was set before and is omitted now`)
   if (session.format === 'yaml') {
     if (once !== undefined)
-      throw usageError('-o yaml cannot be combined with --state, --adopt, --replace or --force-conflicts')
+      throw usageError(
+        '-o yaml cannot be combined with --state, --adopt, --replace, --force-conflicts or --urgent',
+      )
     await session.print({ data: document, names: [], text: () => '' })
     return io.note('nothing was deployed; apply this manifest with: konor apply -f FILE')
   }
@@ -140,8 +149,12 @@ async function deploy(
   await finishWrite(session, client, job, options)
 }
 
-async function oneTimeOptions({ state, adopt, replace, forceConflicts }: DeployOptions) {
+async function oneTimeOptions(
+  { state, adopt, replace, forceConflicts }: DeployOptions,
+  urgent: Pick<DeployOptions, 'urgent'>,
+) {
   const given = {
+    ...urgent,
     adopt,
     replace,
     forceConflicts,

@@ -26,6 +26,7 @@ export function demoOffer(runners: string): object {
     metadata: { name: DEMO_OFFER },
     spec: {
       about: 'A mock database: four shell scripts that output an address.',
+      urgentOutputs: [DEMO_ADDRESS],
       form: { properties: { size } },
       engines: [{ script: 'database', runners }],
       files: Object.fromEntries(files),

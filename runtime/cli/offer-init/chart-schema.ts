@@ -2,7 +2,7 @@ import { unescape } from 'node:querystring'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { isSchema } from '../../core/manifest/schema-parts.ts'
 import { checkValueSchema } from '../../core/manifest/value-schema.ts'
-import { descriptionField, matchesSchema, isPortable, withDefault } from './derived-form.ts'
+import { descriptionField, matchesSchema, isPortable, isSecretName, withDefault } from './derived-form.ts'
 
 /** Maximum number of schemas that one conversion visits. Expanding references can multiply them. */
 const SCHEMAS_MAX = 20_000
@@ -10,10 +10,6 @@ const SCHEMAS_MAX = 20_000
 const PLAIN_KEYWORDS =
   `title type enum const format pattern minLength maxLength minimum maximum exclusiveMinimum
   exclusiveMaximum multipleOf minItems maxItems uniqueItems maxProperties deprecated`.split(/\s+/)
-const SECRET_NAME =
-  /(password|passwd|passphrase|token|(api|private|secret|secret_?access)_?key|client_?secret)$|^pass$/i
-/** `existingSecretKey` names a key in a Secret, and holds no secret itself. */
-const SECRET_REFERENCE = /^existing/i
 
 /** A location in the chart's values. */
 interface ValueLocation {
@@ -239,7 +235,7 @@ export class ChartSchema {
     const isText = types.includes('string')
       ? !types.includes('object')
       : types.length === 0 && !('properties' in schema)
-    const isNamed = SECRET_NAME.test(name) && !SECRET_REFERENCE.test(name) && typeof place.value !== 'boolean'
+    const isNamed = isSecretName(name) && typeof place.value !== 'boolean'
     if (!isMarked && !(isNamed && isText)) return false
     this.secrets.add(place.path)
     this.#relaxed++

@@ -12,12 +12,22 @@ import { readText } from '../text-file.ts'
  */
 const DEFAULT_LENGTH_MAX = 1_024
 
+const SECRET_NAME =
+  /(password|passwd|passphrase|token|(api|private|secret|secret_?access)_?key|client_?secret)$|^pass$/i
+/** `existingSecretKey` names a key in a Secret, and holds no secret itself. */
+const SECRET_REFERENCE = /^existing/i
+
 /** The result of scanning a folder with `konor offer init`. */
 export interface DerivedForm {
   readonly form: Schema
   readonly about?: string
+  readonly sensitiveOutputs?: readonly string[]
   /** Comment lines for the offer's author. */
   readonly notes: readonly string[]
+}
+
+export function isSecretName(name: string): boolean {
+  return SECRET_NAME.test(name) && !SECRET_REFERENCE.test(name)
 }
 
 export function readModuleFile(file: string): string {

@@ -2,7 +2,7 @@ import { readdirSync, realpathSync } from 'node:fs'
 import { basename, isAbsolute, posix, relative, resolve, sep } from 'node:path'
 import { unreadableFile } from '../../../actors/domain/errors/unreadable-file.ts'
 import { isName, NAME_LENGTH_MAX } from '../../../actors/domain/names.ts'
-import { OFFER_FILES_MAX } from '../../platform/offers/kind.ts'
+import { OFFER_FILES_MAX, OUTPUTS_MAX } from '../../platform/offers/kind.ts'
 import { parseManifests } from '../../core/manifest/parse-manifests.ts'
 import { yamlText } from '../../lib/text/yaml-text.ts'
 import { oneLine } from '../../monitoring/notifications/chat-body.ts'
@@ -27,7 +27,8 @@ export async function initOffer(folder: string, givenName: string | undefined): 
     throw usageError(
       `--name: expected up to ${NAME_LENGTH_MAX} lower-case letters, digits, "-", "." and "_", such as postgres`,
     )
-  const [engine, { form: whole, about, notes }] = await derive(folder)
+  const [engine, { form: whole, about, notes, sensitiveOutputs = [] }] = await derive(folder)
+  const urgentOutputs = sensitiveOutputs.slice(0, OUTPUTS_MAX)
   const form = shrinkToFit(whole)
   // An absolute path in an offer would name a folder on the runner.
   const local = isAbsolute(folder) ? relative(resolve(), realpathSync(folder)) : folder
@@ -39,6 +40,7 @@ export async function initOffer(folder: string, givenName: string | undefined): 
     spec: {
       ...(about !== undefined && { about: about.slice(0, ABOUT_LENGTH_MAX).toWellFormed() }),
       engines: [{ [engine]: path }],
+      ...(urgentOutputs.length > 0 && { urgentOutputs }),
       form,
     },
   }
@@ -46,6 +48,10 @@ export async function initOffer(folder: string, givenName: string | undefined): 
     `The folder ${path} is relative to this file. Add "runners: GROUP" to the engine entry to choose its runners.`,
     'Remove the fields that teams must not set. Their defaults then apply.',
     ...notes,
+    'List in urgentOutputs the outputs whose old value stops working at the apply. They skip waves and soaks.',
+    ...(sensitiveOutputs.length > OUTPUTS_MAX
+      ? [`Only the first ${OUTPUTS_MAX} sensitive outputs are listed.`]
+      : []),
     ...(form === whole ? [] : ['The descriptions are left out, because the form is too large with them.']),
   ]
   const text = comments.map(line => `# ${oneLine(line)}\n`).join('') + yamlText(document)

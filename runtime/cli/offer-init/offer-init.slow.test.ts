@@ -68,6 +68,17 @@ variable "password" {
 variable "session" { ephemeral = true }
 `
 
+test('sensitive outputs are urgent, and a variable that is named like a password stays out', async t => {
+  const { form, text } = await derived(t, {
+    'main.tf': 'variable "password" { default = "hunter2" }\nvariable "create_password" { type = bool }\n',
+    'outputs.tf': 'output "host" { value = "a" }\noutput "url" {\n  value = "b"\n  sensitive = true\n}\n',
+    'newer.tf': 'output "other" { value = @ }\n',
+  })
+  t.deepEqual(form['properties'], { create_password: { type: 'boolean' } })
+  t.deepEqual((parse(text) as { spec: Schema }).spec['urgentOutputs'], ['url'])
+  t.regex(text, /outputs in newer\.tf could not be read[^]*TF_VAR_password/)
+})
+
 test('a form has the types, defaults and descriptions of the variables, and no secrets', async t => {
   const { form, text } = await derived(t, { 'variables.tf': `\uFEFF${VARIABLES.replaceAll('\n', '\r\n')}` })
   t.deepEqual(form, {

@@ -6,6 +6,7 @@ import {
   descriptionField,
   matchesSchema,
   invalidFile,
+  isSecretName,
   readJsonFile,
   readModuleFile,
   withDefault,
@@ -43,11 +44,11 @@ export async function terraformForm(folder: string, names: readonly string[]): P
   const properties = new Map<string, Schema>()
   const required: string[] = []
   const secrets: string[] = []
-  const variables = await variablesOf(folder, names)
+  const { variables, sensitiveOutputs, unread } = await readModule(folder, names)
   for (const [name, variable] of variables) {
     const isRequired = !('default' in variable)
     if (name === PATH_VARIABLE) continue
-    if ([variable.sensitive, variable.ephemeral].some(flag => flag === true || flag === 'true')) {
+    if (isSecret(name, variable)) {
       secrets.push(`  TF_VAR_${name}${isRequired ? ' (required)' : ''}`)
       continue
     }
@@ -55,43 +56,73 @@ export async function terraformForm(folder: string, names: readonly string[]): P
     if (isRequired) required.push(name)
   }
   const advice = [
-    'Sensitive and ephemeral variables are not in the form, because inputs are stored in plain text.',
+    'Passwords, and sensitive and ephemeral variables, are not in the form, because inputs are stored in plain text.',
     "Set them in the runner's environment:",
   ]
   return {
     form: { properties: Object.fromEntries(properties), ...(required.length > 0 && { required }) },
+    sensitiveOutputs,
     notes: [
+      ...unread.map(file => `The outputs in ${file} could not be read.`),
       ...(secrets.length > 0 ? [...advice, ...secrets] : []),
       ...(variables.has(PATH_VARIABLE) ? [`The runner sets ${PATH_VARIABLE} to the deployment's path.`] : []),
     ],
   }
 }
 
+function isSecret(name: string, { sensitive, ephemeral, type = 'any', default: value }: Variable): boolean {
+  const isText = ['string', 'any'].includes(expressionIn(type)) && typeof value !== 'boolean'
+  return isTrue(sensitive) || isTrue(ephemeral) || (isText && isSecretName(name))
+}
+
+function isTrue(flag: unknown): boolean {
+  return flag === true || flag === 'true'
+}
+
+interface Module {
+  readonly variables: ReadonlyMap<string, Variable>
+  readonly sensitiveOutputs: readonly string[]
+  /** The files with outputs that the parser rejected. */
+  readonly unread: readonly string[]
+}
+
 /** Override files are merged last. A `.tofu` file replaces the `.tf` file of the same name. */
-async function variablesOf(folder: string, names: readonly string[]): Promise<ReadonlyMap<string, Variable>> {
+async function readModule(folder: string, names: readonly string[]): Promise<Module> {
   const files = names
     .filter(
       name => !/\.tf(\.json)?$/.test(name) || !names.includes(name.replace(/\.tf(\.json)?$/, '.tofu$1')),
     )
     .toSorted((a, b) => Number(OVERRIDE.test(a)) - Number(OVERRIDE.test(b)))
   const variables = new Map<string, Variable>()
-  for (const file of files)
-    for (const [name, variable] of await variablesIn(join(folder, file))) {
+  const outputs = new Map<string, Schema>()
+  const unread: string[] = []
+  for (const file of files) {
+    const path = join(folder, file)
+    const content = file.endsWith('.json') ? readJsonFile(path) : await readHcl(path)
+    if (content === undefined) unread.push(file)
+    for (const { name, body } of blocksIn(content, 'output'))
+      outputs.set(name, { ...outputs.get(name), ...body })
+    for (const [name, variable] of variablesIn(path, content)) {
       const earlier = variables.get(name)
       if (earlier !== undefined && !OVERRIDE.test(file))
         throw invalidFile(variable.file, `variable ${name} is already declared in ${earlier.file}`)
       variables.set(name, { ...earlier, ...variable })
     }
-  return variables
+  }
+  const sensitiveOutputs = [...outputs].flatMap(([name, { sensitive }]) => (isTrue(sensitive) ? name : []))
+  return { variables, sensitiveOutputs, unread }
 }
 
-async function variablesIn(file: string): Promise<readonly (readonly [string, Variable])[]> {
-  const isJson = file.endsWith('.json')
-  const blocks = objectsIn(isJson ? readJsonFile(file) : await readHcl(file))
-    .flatMap(body => objectsIn(body['variable']))
+function blocksIn(content: unknown, type: 'variable' | 'output'): readonly { name: string; body: Schema }[] {
+  return objectsIn(content)
+    .flatMap(body => objectsIn(body[type]))
     .flatMap(byName => Object.entries(byName))
     .flatMap(([name, bodies]) => (name === '//' ? [] : objectsIn(bodies).map(body => ({ name, body }))))
-  return blocks.map(({ name, body }) => {
+}
+
+function variablesIn(file: string, content: unknown): readonly (readonly [string, Variable])[] {
+  const isJson = file.endsWith('.json')
+  return blocksIn(content, 'variable').map(({ name, body }) => {
     // In JSON files these two arguments are literal values, not templates.
     const literals = ['default', 'description']
       .filter(argument => !isJson && argument in body)
@@ -102,11 +133,13 @@ async function variablesIn(file: string): Promise<readonly (readonly [string, Va
 
 async function readHcl(file: string): Promise<unknown> {
   const text = readModuleFile(file)
-  // A file without variables may use syntax that is newer than the parser.
-  if (!/(^|\*\/)[ \t]*variable[ \t"]/m.test(text)) return {}
+  const hasVariables = /(^|\*\/)[ \t]*variable[ \t"]/m.test(text)
+  if (!hasVariables && !/(^|\*\/)[ \t]*output[ \t"]/m.test(text)) return {}
   try {
     return await parse('', text)
   } catch (thrown) {
+    // A file without variables may use syntax that is newer than the parser.
+    if (!hasVariables) return undefined
     const { message } = thrown as Error
     const [, line, why] = /:(\d+),[\d,-]+: ([^;]+);/.exec(message) ?? []
     throw invalidFile(line === undefined ? file : `${file}:${line}`, `invalid HCL: ${why ?? message}`)

@@ -1,4 +1,4 @@
-import { CHANGE_ACTIONS, ENGINES, NOTE_KINDS } from '../../../actors/domain/engine-plan.ts'
+import { CHANGE_ACTIONS, ENGINES, isChangeNote, NOTE_KINDS } from '../../../actors/domain/engine-plan.ts'
 import {
   anyOf,
   anyValue,
@@ -214,7 +214,7 @@ export type EnginePreview = Infer<typeof enginePreviewSchema>
 /** Imports and moves change the state, although they change no resource. */
 export function mayChange(preview: EnginePreview): boolean {
   if ('unplanned' in preview || preview.changes.length > 0) return true
-  return preview.notes?.some(({ kind }) => kind !== 'warning' && kind !== 'hook') === true
+  return preview.notes?.some(isChangeNote) === true
 }
 
 export const deploymentOutcomeSchema = object(

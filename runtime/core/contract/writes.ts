@@ -262,6 +262,8 @@ export interface ControlWrites
 export interface OrderOptions extends OperationFlags {
   /** The engine state that a new deployment starts from. */
   readonly state?: Uint8Array
+  /** Makes the outputs an urgent change. Requires the caller's message. */
+  readonly urgent?: true
 }
 
 export interface ApplyOptions extends MergeOptions {

@@ -63,6 +63,8 @@ export interface JobRequest {
   /** As in `CompileRequest`. */
   readonly skipsPolicyIfSame?: true
   readonly skipsWait?: true
+  /** The callers for whom central makes an urgent change. Their rights decide whether it passes a freeze. */
+  readonly urgentFor?: readonly string[]
   /** The job that this one undoes. */
   readonly undoes?: string
   /** Set if the job removes patches. */

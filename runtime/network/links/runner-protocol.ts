@@ -122,6 +122,8 @@ export interface PlanResult {
   readonly notes?: readonly PlanNote[]
   /** Without the prefix. Omitted if the engine cannot determine them before the apply. */
   readonly outputNames?: readonly string[]
+  /** Those of `outputNames` that keep their value. Omitted if the engine cannot determine that. */
+  readonly stableOutputs?: readonly string[]
   /** `changes` and `notes` before redaction, as encrypted JSON, for rules. Omitted if nothing was redacted. */
   readonly unmasked?: string
 }
@@ -219,6 +221,9 @@ function decodeResult(fields: MessageFields): TaskResult {
         ...(fields.has('notes') && { notes: fields.maps('notes', PLAN_NOTES_MAX, decodeNote) }),
         ...(fields.has('outputNames') && {
           outputNames: fields.textList('outputNames', OUTPUT_NAMES_MAX, 'name', TEXT_LENGTH_MAX),
+        }),
+        ...(fields.has('stableOutputs') && {
+          stableOutputs: fields.textList('stableOutputs', OUTPUT_NAMES_MAX, 'name', TEXT_LENGTH_MAX),
         }),
         ...(fields.has('unmasked') && { unmasked: fields.text('unmasked', STATE_LENGTH_MAX) }),
       }

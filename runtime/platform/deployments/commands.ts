@@ -13,6 +13,7 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { storeReceipt, idempotent } from '../../core/leader/commands/idempotency.ts'
 import { notFound, refuse } from '../../core/leader/commands/refusals.ts'
 import type { PlacedOrder, DeclareBody } from '../../core/leader/commands/declare-body.ts'
+import { lacksUrgentSponsor } from './urgent-outputs.ts'
 
 /** Events that the leader received or decided for a deployment's task. */
 export interface StackFacts {
@@ -157,7 +158,10 @@ function promotionOf(
       { path },
       audit,
     )
-  return approvalsGiven(view, stack, [...plan.approvals, by]) >= needed ? 'PROMOTE' : 'APPROVE'
+  if (approvalsGiven(view, stack, [...plan.approvals, by]) < needed) return 'APPROVE'
+  if (!lacksUrgentSponsor(view, stack, [by])) return 'PROMOTE'
+  const message = `the outputs of ${path} may be an urgent change, which ${by} may not make in all of their groups: ask a publisher of those groups, or an operator`
+  return refuse('KONOR_ENGINE_DENIED', message, { path, needed: 'publisher' }, audit)
 }
 
 export function placeOrder(view: StateView, { path, order }: PlacedOrder): Instruction {

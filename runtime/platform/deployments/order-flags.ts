@@ -1,4 +1,4 @@
-// `--state`, `--adopt`, `--replace`, `--force-conflicts` and `konor state push`.
+// `--state`, `--adopt`, `--replace`, `--force-conflicts`, `--urgent` and `konor state push`.
 
 import type {
   DeploymentOperation,
@@ -30,7 +30,8 @@ const FLAG_ENGINES: Readonly<Record<keyof OperationFlags, { flag: string; engine
 export function withOrderOptions(
   preparation: Preparation,
   { path, order }: PlacedOrder,
-  { state: bytes, ...given }: OrderOptions = {},
+  { state: bytes, urgent, ...given }: OrderOptions = {},
+  message = '',
 ): PreparedOrder {
   const stack = contextAt(preparation.view, deploymentStateAddress(path))
   // An adoption persists until it succeeds. Otherwise a corrected operation would install a second release.
@@ -41,7 +42,11 @@ export function withOrderOptions(
     throw notPossible(
       `${path} has a Helm release already. Adopt at another path, or first run: konor delete deployment ${path}`,
     )
-  const flagged = Object.keys(flags).length === 0 ? order : { ...order, flags }
+  const flagged = {
+    ...order,
+    ...(Object.keys(flags).length > 0 && { flags }),
+    ...(urgent && { urgentMessage: message }),
+  }
   if (bytes === undefined) return { path, order: flagged }
   if (stack?.touched)
     throw notPossible(
@@ -55,6 +60,8 @@ export function withOrderOptions(
 export function withoutOrderOptions({
   flags: _flags,
   state: _state,
+  urgentMessage: _message,
+  orderedBy: _orderedBy,
   ...order
 }: DeploymentOperation): DeploymentOperation {
   return order

@@ -60,12 +60,13 @@ export function ordersOf(
   { job, by }: { readonly job: string; readonly by: string },
   documents: readonly ManifestDocument[],
   options?: OrderOptions,
+  message?: string,
 ): readonly PreparedOrder[] {
   const orders = plainDocumentsOfKind(documents, 'deployment').map(one =>
     orderOf(preparation, { job, by }, one, documents),
   )
   return withReferencesChecked(preparation.view, by, orders).map(one =>
-    withOrderOptions(preparation, one, options),
+    withOrderOptions(preparation, one, options, message),
   )
 }
 
@@ -139,6 +140,7 @@ function engineInputsOf(
       pointerOf(['spec', 'with', ...fixed]),
     )
   const form = formWithFixed(offer.spec.form ?? {}, options?.values)
+  const { urgentOutputs } = offer.spec
   const values = withDefaults(form, spec.with ?? {}) as Entries
   const { needs } = referencesIn(values)
   checkForm(evaluate, spec.uses, form, values, { open: needs, accepted: acceptedValues(stack, offer) })
@@ -149,6 +151,7 @@ function engineInputsOf(
     engine,
     module,
     ...(options && { options }),
+    ...(urgentOutputs && { urgentOutputs }),
     runners,
     values,
     inputs,

@@ -13,7 +13,8 @@ import { fileModeSchema } from '../../core/manifest/schema-parts.ts'
 
 const ENGINES_MAX = 16
 const TEAMS_MAX = 100
-const OUTPUTS_MAX = 64
+export const OUTPUTS_MAX = 64
+const OUTPUT_NAME_LENGTH_MAX = 256
 const READY_MAX = 32
 const INCLUDED_MAX = 64
 /** The `stack` actor stores up to six operations in the state, each with these values. */
@@ -115,6 +116,16 @@ export const offer = plainKind<OfferSpec & Intervals>({
         description: 'the teams that see the offer in their catalog (default: everyone)',
       },
       form: { type: 'object', description: 'a JSON Schema 2020-12 for the input values of a deployment' },
+      urgentOutputs: {
+        ...array({
+          ...text('an output name, without a prefix'),
+          minLength: 1,
+          maxLength: OUTPUT_NAME_LENGTH_MAX,
+        }),
+        maxItems: OUTPUTS_MAX,
+        description:
+          'the outputs whose old value stops working at the apply. If one changes, the outputs of that apply are an urgent change',
+      },
       ...renamed(
         'lookEvery',
         'driftCheckInterval',

@@ -75,7 +75,13 @@ export function denialsOf(
     facts: factsOf(view, placed, together),
     references,
     isDeletion: placed.order.to === 'destroy',
-    ...(plan && { plan: { counts: plan.counts, changes: plan.changes, notes: plan.notes ?? [] } }),
+    ...(plan && {
+      plan: {
+        counts: plan.counts,
+        changes: plan.changes,
+        notes: (plan.notes ?? []).filter(({ kind }) => kind !== 'outputs'),
+      },
+    }),
   })
   const denials = rules.flatMap(({ rule, message }, index): Denial[] => {
     const result = results[index] ?? false

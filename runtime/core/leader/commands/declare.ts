@@ -125,10 +125,11 @@ function auditOf(view: StateView, body: DeclareBody): Audit {
       policies: body.policies.map(({ name }) => name),
       ...(documents.length === 0 ? {} : { documents: documents.map(auditedDocument) }),
       ...(body.orders && {
-        orders: body.orders.map(({ path, order: { to, flags, state } }) => ({
+        orders: body.orders.map(({ path, order: { to, flags, state, urgentMessage } }) => ({
           path,
           to,
           ...flags,
+          ...(urgentMessage !== undefined && { urgent: true }),
           ...(state && { state: state.digest }),
         })),
       }),

@@ -346,6 +346,7 @@ const (
 	DeploymentNotesKindHook    DeploymentNotesKind = "hook"
 	DeploymentNotesKindImport  DeploymentNotesKind = "import"
 	DeploymentNotesKindMove    DeploymentNotesKind = "move"
+	DeploymentNotesKindOutputs DeploymentNotesKind = "outputs"
 	DeploymentNotesKindWarning DeploymentNotesKind = "warning"
 )
 
@@ -359,6 +360,8 @@ func (e DeploymentNotesKind) Valid() bool {
 	case DeploymentNotesKindImport:
 		return true
 	case DeploymentNotesKindMove:
+		return true
+	case DeploymentNotesKindOutputs:
 		return true
 	case DeploymentNotesKindWarning:
 		return true
@@ -478,6 +481,7 @@ const (
 	DiffDeployments0NotesKindHook    DiffDeployments0NotesKind = "hook"
 	DiffDeployments0NotesKindImport  DiffDeployments0NotesKind = "import"
 	DiffDeployments0NotesKindMove    DiffDeployments0NotesKind = "move"
+	DiffDeployments0NotesKindOutputs DiffDeployments0NotesKind = "outputs"
 	DiffDeployments0NotesKindWarning DiffDeployments0NotesKind = "warning"
 )
 
@@ -491,6 +495,8 @@ func (e DiffDeployments0NotesKind) Valid() bool {
 	case DiffDeployments0NotesKindImport:
 		return true
 	case DiffDeployments0NotesKindMove:
+		return true
+	case DiffDeployments0NotesKindOutputs:
 		return true
 	case DiffDeployments0NotesKindWarning:
 		return true
@@ -529,6 +535,7 @@ const (
 	EnginePlanNotesKindHook    EnginePlanNotesKind = "hook"
 	EnginePlanNotesKindImport  EnginePlanNotesKind = "import"
 	EnginePlanNotesKindMove    EnginePlanNotesKind = "move"
+	EnginePlanNotesKindOutputs EnginePlanNotesKind = "outputs"
 	EnginePlanNotesKindWarning EnginePlanNotesKind = "warning"
 )
 
@@ -542,6 +549,8 @@ func (e EnginePlanNotesKind) Valid() bool {
 	case EnginePlanNotesKindImport:
 		return true
 	case EnginePlanNotesKindMove:
+		return true
+	case EnginePlanNotesKindOutputs:
 		return true
 	case EnginePlanNotesKindWarning:
 		return true
@@ -2449,6 +2458,7 @@ const (
 	RuleExamplesPlanNotesKindHook    RuleExamplesPlanNotesKind = "hook"
 	RuleExamplesPlanNotesKindImport  RuleExamplesPlanNotesKind = "import"
 	RuleExamplesPlanNotesKindMove    RuleExamplesPlanNotesKind = "move"
+	RuleExamplesPlanNotesKindOutputs RuleExamplesPlanNotesKind = "outputs"
 	RuleExamplesPlanNotesKindWarning RuleExamplesPlanNotesKind = "warning"
 )
 
@@ -2462,6 +2472,8 @@ func (e RuleExamplesPlanNotesKind) Valid() bool {
 	case RuleExamplesPlanNotesKindImport:
 		return true
 	case RuleExamplesPlanNotesKindMove:
+		return true
+	case RuleExamplesPlanNotesKindOutputs:
 		return true
 	case RuleExamplesPlanNotesKindWarning:
 		return true
@@ -5697,7 +5709,10 @@ type Offer struct {
 		// Policy the gradual Policy that rolls out each new version to the deployments
 		Policy string `json:"policy"`
 	} `json:"upgrade,omitempty"`
-	Version int64 `json:"version"`
+
+	// UrgentOutputs the outputs whose old value stops working at the apply. If one changes, the outputs of that apply are an urgent change
+	UrgentOutputs []string `json:"urgentOutputs,omitempty"`
+	Version       int64    `json:"version"`
 }
 
 // OfferEnginesBinary the binary to run (default: tofu if it is installed)
@@ -6171,6 +6186,9 @@ type PostDeployBody struct {
 	State   *string                `json:"state,omitempty"`
 	Upgrade *PostDeployBodyUpgrade `json:"upgrade,omitempty"`
 
+	// Urgent deliver the outputs as an urgent change. Requires a change message
+	Urgent *bool `json:"urgent,omitempty"`
+
 	// Uses the name of an offer in the catalog
 	Uses string `json:"uses"`
 
@@ -6212,6 +6230,9 @@ type PostDeployPreviewBody struct {
 	// State the base64-encoded state file, at most 24 MiB
 	State   *string                       `json:"state,omitempty"`
 	Upgrade *PostDeployPreviewBodyUpgrade `json:"upgrade,omitempty"`
+
+	// Urgent deliver the outputs as an urgent change. Requires a change message
+	Urgent *bool `json:"urgent,omitempty"`
 
 	// Uses the name of an offer in the catalog
 	Uses string `json:"uses"`

@@ -168,7 +168,7 @@ export async function startFakePlatform(
       job((...args) => preparePush(...args, Buffer.from(state)), path, by),
     remove: (path: string, by = ROOT) => job(prepareDestroy, path, by),
     forget: (path: string, by = ROOT) => job((...args) => prepareDestroy(...args, undefined, true), path, by),
-    retry: (path: string) => job(prepareRepair, path, ROOT),
+    retry: (path: string, by = ROOT) => job(prepareRepair, path, by),
     control: (action: 'promote' | 'abort', path: string, by = ROOT) =>
       settled(core.submit(by, 'steer-stack', { path, action })),
     /** Simulates a failover. The new dispatcher has only the journal state. */
@@ -208,7 +208,7 @@ export async function runDriftCheckScenario(core: TestCore): Promise<void> {
   for (const end of ends) await end()
 }
 
-/** Runs a state adoption, a replacement, a push, retained files and a removed output, for the golden journal. */
+/** Runs a state adoption, urgent outputs, a push, retained files and a removed output, for the golden journal. */
 export async function runAdoptionScenario(core: TestCore): Promise<void> {
   const ends: (() => unknown)[] = []
   const { apply, order, push, control, runner } = await startFakePlatform(
@@ -218,6 +218,7 @@ export async function runAdoptionScenario(core: TestCore): Promise<void> {
   const [path, more] = ['/few/adopted', { for: ['runners'] }]
   await order(deploymentAt(path, { host: 'a' }, more), { state: Buffer.from('old') })
   await control('promote', path)
+  await order(deploymentAt(path, { host: 'b' }, more), { urgent: true }, { ...ROOT, message: 'failover' })
   await push(path, 'new')
   runner.amend = task =>
     task.do === 'apply'

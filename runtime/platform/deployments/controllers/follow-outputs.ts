@@ -118,7 +118,12 @@ export class OutputFollower {
           if (contextAt(view, deploymentStateAddress(path))?.job !== stack.job)
             throw new KonorError('KONOR_ENGINE_VERSION_MOVED', `${path} was changed concurrently`)
           const follows = currentOutputsDigest(view, stack.declared)
-          return prepareOrder(request, path, { ...redeclaredOrder(stack), to: 'change', follows })
+          return prepareOrder(request, path, {
+            ...redeclaredOrder(stack),
+            to: 'change',
+            follows,
+            orderedBy: [],
+          })
         })
       }
     }

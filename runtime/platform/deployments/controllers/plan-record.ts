@@ -3,13 +3,19 @@
 import {
   type DeploymentOperation,
   type DeploymentContext,
+  type PlannedOutputs,
   type StoredEnginePlan,
   totalChanges,
 } from '../../../../actors/deployment/context.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
-import { changesText, countChanges, type PlanNote } from '../../../../actors/domain/engine-plan.ts'
+import {
+  changesText,
+  countChanges,
+  isChangeNote,
+  type PlanNote,
+} from '../../../../actors/domain/engine-plan.ts'
 import { groupsLayering } from '../../../core/leader/state-queries.ts'
 import { sealedCopy, pushRiskOf } from '../order-flags.ts'
 import { checkOutputs } from '../../../core/leader/commands/approvals.ts'
@@ -19,18 +25,23 @@ import type { Blob } from '../../../journal/journal.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { PlanResult } from '../../../network/links/runner-protocol.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
+import { plannedOutputs, type PlanSubject } from '../urgent-outputs.ts'
+import { outputNotes } from './output-notes.ts'
 
 /** The `stack` actor stores the first changes and notes of a plan. The plan's blob has all of them. */
 export const CHANGES_KEPT_MAX = 50
 const NOTES_KEPT_MAX = 10
 const NAMES_SHOWN_MAX = 10
 
+interface Review {
+  readonly withdraws: readonly string[]
+  readonly outputs: PlannedOutputs
+}
+
 /** Returns an operation's plan with the notes that only central can add. */
-export function reviewedPlan(
-  view: StateView,
-  { path, order, stack }: { path: string; order: DeploymentOperation; stack: DeploymentContext | undefined },
-  result: PlanResult,
-): PlanResult & { readonly withdraws: readonly string[] } {
+export function reviewedPlan(view: StateView, subject: PlanSubject, result: PlanResult): PlanResult & Review {
+  const { path, order, stack } = subject
+  const outputs = plannedOutputs(view, subject, result)
   const withdraws = stack === undefined ? [] : removedOutputs(view, stack, order, result)
   const names = withdraws.slice(0, NAMES_SHOWN_MAX).join(', ')
   const isAutomatic = order.isUpgrade === true || order.follows !== undefined
@@ -58,8 +69,8 @@ export function reviewedPlan(
       ),
     !changesNothing(order, stack, result) && holdForOutputChanges(view, path, order),
   ].filter(note => typeof note === 'object' && note !== null)
-  const all = [...notes, ...(result.notes ?? [])]
-  return { ...result, ...(all.length > 0 && { notes: all }), withdraws }
+  const all = [...notes, ...outputNotes(view, subject, outputs, result.counts), ...(result.notes ?? [])]
+  return { ...result, ...(all.length > 0 && { notes: all }), withdraws, outputs }
 }
 
 /** A push changes no resource. The runner's plan only proves that the engine can read the new state. */
@@ -84,9 +95,9 @@ export function planRecord(
   view: StateView,
   stack: DeploymentContext,
   task: string,
-  result: PlanResult & { readonly withdraws?: readonly string[] },
+  result: PlanResult & Partial<Review>,
 ): { readonly plan: StoredEnginePlan; readonly blob: Blob } {
-  const { counts, changes, text, notes = [], unmasked, withdraws = [] } = result
+  const { counts, changes, text, notes = [], unmasked, withdraws = [], outputs } = result
   const content = { task, counts, changes, text, ...(notes.length > 0 && { notes }) }
   const bytes = encodeCanonical({ ...content, ...(unmasked && { unmasked }) } as unknown as CborValue)
   const blob = { digest: digestOfBytes(bytes), bytes }
@@ -98,6 +109,7 @@ export function planRecord(
     changes: changes.slice(0, CHANGES_KEPT_MAX),
     ...(notes.length > 0 && { notes: holdsFirst.slice(0, NOTES_KEPT_MAX) }),
     ...(withdraws.length > 0 && { withdraws }),
+    ...(outputs && { outputs }),
     ...(unmasked && { keyId: sealedCopy(unmasked).copy.keyId }),
     needed: changesNothing(stack.order, stack, result) ? 0 : requiredApprovalsAt(view, stack.path),
     approvals: [],
@@ -145,7 +157,7 @@ function changesNothing(
 ): boolean {
   return (
     totalChanges(result.counts) === 0 &&
-    !result.notes?.some(({ kind, needsApproval }) => needsApproval || !['warning', 'hook'].includes(kind)) &&
+    !result.notes?.some(note => note.needsApproval || isChangeNote(note)) &&
     order?.to !== 'destroy' &&
     order?.digest === stack?.applied?.digest &&
     order?.given === stack?.applied?.given

@@ -5,6 +5,7 @@ import {
   type DeploymentOperation,
   type DeploymentContext,
   type DeploymentEvent,
+  sponsorsOf,
   totalChanges,
 } from '../../../../actors/deployment/context.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
@@ -44,6 +45,8 @@ import type { Random } from '../../../lib/ports/random.ts'
 import { newId } from '../../../server/central/writes/writes-context.ts'
 import { ownerField } from '../../../core/governance/access.ts'
 import { CHANGES_KEPT_MAX, missingOutputs, planRecord, pushPlan, reviewedPlan } from './plan-record.ts'
+import { withUndeliveredOutputs } from './output-notes.ts'
+import { lacksUrgentSponsor, withOutputPace } from '../urgent-outputs.ts'
 import { sealedCopy } from '../order-flags.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import { pathsFor } from '../../../../actors/domain/layering.ts'
@@ -92,8 +95,10 @@ export async function recordProgress(
     ]
     const declare = facts.at(-1)?.declare
     const events = facts.map(({ event }) => event)
+    const input = factsInput({ path, task, events, log: lines.digest, ...(declare && { declare }) })
+    const message = declare?.job.message
     return {
-      input: factsInput({ path, task, events, log: lines.digest, ...(declare !== undefined && { declare }) }),
+      input: { ...input, ...(message !== undefined && { message }) },
       blobs: [lines, ...facts.flatMap(({ blobs = [] }) => blobs)],
     }
   })
@@ -157,13 +162,18 @@ export async function recordPreview(
 }
 
 /**
- * Returns a failure event if a rule denies an apply just before it is sent to its runner. Rules may have changed while
- * the plan waited for a promotion, a thaw or a runner.
+ * Returns a failure event if an apply is denied just before it is sent to its runner. Rules and roles may have changed
+ * while the plan waited for a promotion, a thaw or a runner.
  */
 export function deniedApply(preparation: Preparation, path: string): DeploymentEvent | undefined {
   const { view, blob } = preparation
   const stack = contextAt(view, deploymentStateAddress(path))
   if (stack?.task?.do !== 'apply' || stack.task.isAssigned || stack.plan === null) return undefined
+  if (lacksUrgentSponsor(view, stack)) {
+    const summary =
+      'no user who ordered or approved this plan may still make urgent changes in all groups of its outputs'
+    return { type: 'FAILED', diagnostics: [{ summary }] }
+  }
   const { digest } = stack.plan
   return deniedPlan(preparation, stack, () => decodeCanonical(blob(digest)) as unknown as RulePlanInput)
 }
@@ -202,7 +212,10 @@ function factOf(
 ): Fact {
   const isPlan = stack.task?.do === 'plan'
   if (result.is === 'done' && !isPlan) return completionFact(preparation, request, stack, result.outputs)
-  if (result.is === 'failed') return { event: { type: 'FAILED', diagnostics: result.diagnostics } }
+  if (result.is === 'failed') {
+    const diagnostics = withUndeliveredOutputs(preparation.view, stack, result.diagnostics)
+    return { event: { type: 'FAILED', diagnostics } }
+  }
   if (result.is === 'cut-off' && !isPlan)
     return { event: { type: 'CUT_OFF', unknown: result.unknown.slice(0, CHANGES_KEPT_MAX) } }
   if (result.is === 'planned' && isPlan && stack.order !== null) {
@@ -229,7 +242,7 @@ function completionFact(
   stack: DeploymentContext,
   bytes: Uint8Array,
 ): Fact {
-  const { path, order, outputs: before } = stack
+  const { path, order, plan, outputs: before } = stack
   try {
     const outputs = entriesIn(bytes)
     const missing = order === null ? [] : missingOutputs(preparation.view, stack, order, Object.keys(outputs))
@@ -254,9 +267,12 @@ function completionFact(
       isDestroy ? [] : (order?.spec.for ?? []),
     )
     const set: ManifestDocument = { kind: 'ConfigSet', path, labels: head.labels, entries, origin: ORIGIN }
+    const changed = before.keys.filter(key => !isSame(key, head.entries[key] ?? null, outputs[key] ?? null))
+    const paced = withOutputPace(preparation.view, request, stack, changed)
+    const sponsors = changed.length > 0 && plan !== null ? sponsorsOf(plan) : before.sponsors
     const { input, blobs = [] } = prepareApply(
       preparation,
-      isDestroy ? { ...request, action: WITHDRAW_ACTION } : request,
+      isDestroy ? { ...paced, action: WITHDRAW_ACTION } : paced,
       [...(isDestroy && head.deleted ? [] : [set]), ...groups],
     )
     const isNew = declarationOf(input).sets.length + groups.length > 0
@@ -267,6 +283,8 @@ function completionFact(
       ),
       layered,
       job: isNew ? request.id : before.job,
+      ...(sponsors && { sponsors }),
+      ...(plan?.outputs?.inputs && { inputs: plan.outputs.inputs }),
     }
     return {
       event: { type: 'DONE', outputs: given, refused: null },

@@ -337,7 +337,7 @@ function rollbackStep(
   const order = rollbackBlocker(stack, turn) ?? orderOrRefusal(preparation, stack, from)
   if (typeof order === 'string') return { path, stranded: order }
   const message = `rollback of ${offer} from version ${to.version} to version ${from.version}`
-  const attributed = { ...order, askedBy: back?.by ?? by }
+  const attributed = { ...order, askedBy: back?.by ?? by, orderedBy: [by, back?.by ?? by] }
   return { path, job, declare: declared(job, 'deployment.downgrade', message, path, attributed) }
 }
 

@@ -23,6 +23,7 @@ import {
   submitPlain,
   type WritesContext,
 } from '../../../server/central/writes/writes-context.ts'
+import { distinctSponsors, orderersOf } from '../urgent-outputs.ts'
 import { withoutOrderOptions } from '../order-flags.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
 import { declaredDocument } from '../../../core/leader/state-queries.ts'
@@ -107,14 +108,21 @@ export function prepareDestroy(
 /** Retains the original author, so that another user's retry does not let the author approve their own change. */
 export function prepareRepair(preparation: Preparation, request: JobRequest, path: string): Prepared {
   const stack = stackNamed(preparation.view, request, path)
-  const { declared, isDeleting, order } = stack
+  const { declared, applied, isDeleting, order } = stack
   if (order !== null) {
     const message = `nothing to retry: job ${order.jobs[0]} is in progress at ${path}`
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
   }
   if (isDeleting) return prepareDestroy(preparation, request, path)
   refuseDenied(preparation, [{ path, order: declared }])
-  return prepareOrder(request, path, { ...redeclaredOrder(stack), to: 'repair' })
+  // A repair after a successful operation is a new request, and inherits nothing from it.
+  const retried = declared.jobs[0] === applied?.jobs[0] ? undefined : declared
+  return prepareOrder(request, path, {
+    ...redeclaredOrder(stack),
+    to: 'repair',
+    orderedBy: distinctSponsors([...(retried ? orderersOf(retried) : []), request.caller.principal]),
+    ...(retried?.urgentMessage !== undefined && { urgentMessage: retried.urgentMessage }),
+  })
 }
 
 /** Returns the declared `order` for reuse. After an upgrade is applied, the `order` is attributed to its team again. */

@@ -56,6 +56,7 @@ const orderWithOptions = closed(required, {
     pattern: '^[a-z0-9]([a-z0-9.-]{0,51}[a-z0-9])?$',
   },
   state: stateField,
+  urgent: { ...boolean, description: 'deliver the outputs as an urgent change. Requires a change message' },
 })
 
 function deployRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -87,12 +88,13 @@ function deployRoutes(app: FastifyInstance, context: ApiContext): void {
   })
 }
 
-function applyOf({ replace, forceConflicts, adopt, state, ...body }: Infer<typeof orderWithOptions>) {
+function applyOf({ replace, forceConflicts, adopt, state, urgent, ...body }: Infer<typeof orderWithOptions>) {
   const options: OrderOptions = {
     ...(replace && { replace }),
     ...(forceConflicts === true && { forceConflicts }),
     ...(adopt !== undefined && { adopt }),
     ...(state !== undefined && { state: decodeState(state) }),
+    ...(urgent === true && { urgent }),
   }
   return [[sourceOf(body, 'request')], { order: options }] as const
 }

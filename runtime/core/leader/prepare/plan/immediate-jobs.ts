@@ -29,13 +29,16 @@ import { deliveredPatches, restorationOf } from '../versions/restoration.ts'
 const SETTLE_MARGIN_MS = 10_000
 
 export function refuseUnexplainedUrgency({ options, caller }: JobRequest): void {
-  if (options.urgent !== true || (caller.message ?? '').trim() !== '') return
+  const isUrgent = options.urgent === true || options.order?.urgent === true
+  if (!isUrgent || (caller.message ?? '').trim() !== '') return
   const message = 'an urgent change needs a message that explains it: add --message TEXT'
   throw new KonorError('KONOR_ENGINE_INVALID', message)
 }
 
-export function mayEndFreeze(preparation: Preparation, { caller }: JobRequest): boolean {
-  return authorizeCommand(preparation, inputOf(caller, 'thaw', {})) === undefined
+export function mayEndFreeze(preparation: Preparation, { caller, urgentFor }: JobRequest): boolean {
+  return (urgentFor ?? [caller.principal]).some(
+    principal => authorizeCommand(preparation, inputOf({ ...caller, principal }, 'thaw', {})) === undefined,
+  )
 }
 
 /**
