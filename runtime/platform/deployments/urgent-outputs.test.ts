@@ -2,7 +2,7 @@ import test, { type ExecutionContext } from 'ava'
 import { jobAddress } from '../../../actors/domain/addresses.ts'
 import { noteText } from '../../../actors/domain/engine-plan.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
-import { ROOT } from '../../core/leader/core.test.kit.ts'
+import { ROOT, SYSTEM } from '../../core/leader/core.test.kit.ts'
 import {
   deploymentAt,
   manifest,
@@ -153,6 +153,18 @@ test('a replacement warns only if its outputs will wait', async t => {
   await apply(manifest('Group', { name: 'web' }, { sets: ['/shop/web'], policy: 'guarded' }))
   await apply(database({ size: 3 }))
   t.regex(notes(), /warning: The plan replaces a resource, but processes keep the old host/)
+})
+
+test('a note only counts a group that a viewer of the deployment may not see', async t => {
+  const { apply, core, notes } = await start(t)
+  await core.submit(SYSTEM, 'claim', { access: { strict: true, operators: null } })
+  const spec = { sets: [DB], policy: 'eventual' }
+  await apply(
+    manifest('Group', { name: 'hidden', namespace: '/shop' }, spec) +
+      manifest('Group', { name: 'open' }, spec),
+  )
+  await apply(database({ password: 'two' }))
+  t.regex(notes(), /reach open, web and 1 more at once/)
 })
 
 test('a deletion withdraws urgent outputs at once', async t => {

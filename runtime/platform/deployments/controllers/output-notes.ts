@@ -1,8 +1,10 @@
 // Explains where the outputs of a plan go and how fast, and which outputs a failed apply left undelivered.
 
-import { type DeploymentContext, type PlannedOutputs } from '../../../../actors/deployment/context.ts'
+import type { DeploymentContext, PlannedOutputs } from '../../../../actors/deployment/context.ts'
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import type { ChangeCounts, Diagnostic, PlanNote } from '../../../../actors/domain/engine-plan.ts'
+import { namespacesOf } from '../../../core/governance/namespaces.ts'
+import { EVERYONE, memberOf } from '../../../core/governance/user.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { urgentPolicy } from '../../../core/leader/prepare/plan/immediate-jobs.ts'
@@ -24,8 +26,8 @@ export function outputNotes(
   const groups = outputGroups(view, path, order)
   const isFirst = !stack?.applied && order.to !== 'destroy'
   if (groups.length === 0 || order.to === 'push' || !(isFirst || isUrgent || changing.length > 0)) return []
-  const reader = readerOf(view, order.by)
-  const shown = groups.filter(name => order.spec.for?.includes(name) || reader.mayList(groupAddress(name)))
+  const isVisible = visibleToViewersOf(view, path)
+  const shown = groups.filter(name => order.spec.for?.includes(name) || isVisible(name))
   const receivers = (names: readonly string[]): string =>
     names.length === 0 ? 'the groups of other teams' : namesText(names, groups.length)
   const usualPace = `at the usual pace of ${receivers(shown.map(name => paceText(view, name)))}`
@@ -64,6 +66,17 @@ export function withUndeliveredOutputs(
   if (keys.length === 0 || !isUsed || !isChange || diagnostics.some(one => one.isConflict)) return diagnostics
   const summary = `these outputs may have changed, and were not delivered: ${namesText(keys)}. Processes keep the old values until an apply succeeds`
   return diagnostics.toSpliced(LAST_QUOTED_DIAGNOSTIC, 0, { summary })
+}
+
+/** Every viewer of a deployment reads the same stored note, so it must name no group that is hidden from one. */
+function visibleToViewersOf(view: StateView, path: string): (group: string) => boolean {
+  const namespaces = namespacesOf(view, path)
+  const teams =
+    namespaces.length === 0
+      ? [EVERYONE]
+      : namespaces.flatMap(({ spec }) => Object.values(spec.roles ?? {}).flat())
+  const readers = [...new Set(teams)].map(team => readerOf(view, memberOf(team)))
+  return group => readers.every(reader => reader.mayList(groupAddress(group)))
 }
 
 function paceText(view: StateView, name: string): string {
