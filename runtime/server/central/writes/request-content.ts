@@ -97,7 +97,9 @@ export function compileDraft(
     } = prepareContent(preparation, read, content, draftRequest(caller))
     refuseTooLarge({ payload: encodeInputs([input]), outputs: new Uint8Array(0) }, needed)
     const { job, ...declared } = declarationOf(input)
-    const review = from && canonicalForm(reviewOf(preparation, { ...from, job }))
+    const review =
+      from &&
+      canonicalForm(withPublishedEffects(preparation, read, content, reviewOf(preparation, { ...from, job })))
     // A manifest that only ends an edit changes what later merges keep, so its publishers review it too.
     const recorded = content.keepEdits === true ? (declared.manifests ?? []) : []
     const base = basesOf(preparation, {
@@ -121,6 +123,21 @@ export function compileDraft(
     if (!(thrown instanceof KonorError)) throw thrown
     const base = basesOf(preparation, namedIn(read, content))
     return { wording: { content: digest, base, plan: null, problems: problemsOf(thrown) }, blobs }
+  }
+}
+
+/** A job that is limited to the reviewed keys can give a new group other first values. Reviewers see that job. */
+function withPublishedEffects(
+  preparation: Preparation,
+  read: ReadSources,
+  content: RequestContent,
+  review: Review,
+): Review {
+  if (review.effects.length === 0) return review
+  const { from, input } = prepareContent(preparation, read, content, draftRequest(UNRESTRICTED, review))
+  return {
+    ...review,
+    effects: from ? reviewOf(preparation, { ...from, job: declarationOf(input).job }).effects : [],
   }
 }
 

@@ -27,6 +27,9 @@ import {
 import { returningValueWarnings } from './returning-values.ts'
 import { withPlainSecrets, withWarnings } from './warnings.ts'
 import type { WritesContext } from './writes-context.ts'
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
+import { keysText } from '../../../core/leader/committed-values.ts'
 
 interface DiffedRequest {
   readonly content: RequestContent
@@ -50,15 +53,19 @@ export async function contentDiff(
     const own =
       planned && isOpen ? plannedFor(preparation, read, request, { principal, scopes: [] }) : undefined
     const { warnings: general = [], ...diff } = diffOf(preparation, documents, from)
+    // A group can be missing from the first plan, because an earlier job still has the keys there.
+    const later = isOpen ? (planned?.compiled.plan.unchanged ?? []) : []
     const warnings = [
       ...general,
+      ...laterGroupWarnings(preparation, principal, later),
       ...(planned ? weakerPolicyWarnings(preparation, principal, planned.declared, planned.compiled) : []),
       ...layerWarnings(planned, preparation, principal),
       ...(own?.warnings ?? []),
       ...(own ? content.changes.flatMap(change => baseWarnings(change, own, preparation, principal)) : []),
       ...(isOpen && planned === undefined ? [NO_PLAN] : []),
     ]
-    return { from, diff, warnings }
+    const groups = [...diff.groups, ...later.map(group => ({ group, changes: [] }))]
+    return { from, diff: { ...diff, groups }, warnings }
   }
   const { from, diff, warnings } = await withBlobs(leader, compute, principal)
   const sets = from.declared
@@ -73,6 +80,14 @@ export async function contentDiff(
 }
 
 const NO_PLAN = 'this request cannot be published now, so its diff shows no effects on groups'
+
+function laterGroupWarnings({ view }: Preparation, principal: string, groups: readonly string[]): string[] {
+  const reader = readerOf(view, principal)
+  const listed = groups.filter(name => reader.mayList(groupAddress(name)))
+  return listed.length === 0
+    ? []
+    : [`this request also applies to ${keysText(listed)}, where it would change nothing right now`]
+}
 
 function plannedFor(
   preparation: Preparation,

@@ -20,7 +20,8 @@ import { withBlobs } from './preview.ts'
 import { edit, files, REVIEWER, startReviews } from './reviews.test.kit.ts'
 import { watchReviews } from './writes.test.kit.ts'
 
-const SEEDS = 12
+/** Seed 36 has a group that the first plan omits. In seed 68, a request adds a group beside stopped values. */
+const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 36, 68]
 const ROUNDS = 40
 const KEYS = ['pool', 'color', 'a', 'b', 'c', 'd', 'pin', 'token']
 const SEALED = new Set(['pin', 'token'])
@@ -180,7 +181,7 @@ async function checkDelivered(
     )
 }
 
-for (let seed = 1; seed <= SEEDS; seed++)
+for (const seed of SEEDS)
   test.serial(`a publication delivers only what its reviewer saw: seed ${seed}`, async t => {
     const kit = await startReviews(t)
     const { core } = kit

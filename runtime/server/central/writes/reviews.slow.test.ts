@@ -56,15 +56,18 @@ for (const options of MODES) {
     t.deepEqual(await pipeline.declared(), { pool: 1, color: 'blue' })
   })
 
-  test(`a publication leaves out a value that is rejected after it: ${mode}`, async t => {
-    const { pipeline, approved, publish, write } = await startReviews(t)
-    const id = await approved(files({ ...BASE, size: 1 }, options))
-    await write(files({ ...BASE, pool: 9 }))
-    await publish(id)
-    await pipeline.reject('dev')
-    await pipeline.finish()
-    t.like(await pipeline.committed('prod'), { pool: 1, size: 1 })
-  })
+  for (const when of ['before', 'after'])
+    test(`a publication leaves out a value that is rejected ${when} it: ${mode}`, async t => {
+      const { pipeline, approved, publish, write } = await startReviews(t)
+      const id = await approved(files({ ...BASE, size: 1 }, options))
+      await write(files({ ...BASE, pool: 9 }))
+      if (when === 'after') await publish(id)
+      await pipeline.reject('dev')
+      await pipeline.accept('dev')
+      if (when === 'before') await publish(id)
+      await pipeline.finish()
+      t.like(await pipeline.committed('prod'), { pool: 1, size: 1 })
+    })
 
   test(`a correction resumes a stopped job's keys only if the review showed them: ${mode}`, async t => {
     const { pipeline, core, writes, reads, approved, publish, write } = await startReviews(t)
