@@ -114,6 +114,16 @@ test('a retry keeps --urgent', async t => {
   t.like(outputsJob(), { immediate: 'urgent', message: 'failover' })
 })
 
+test('a retry inherits nobody from an order that was aborted before its apply', async t => {
+  const { apply, control, core, retry, state, world, dba, lead } = await start(t)
+  await core.submit(ROOT, 'freeze', { reason: 'incident' })
+  await apply(database({ password: 'two' }), lead)
+  await control('abort', DB, lead)
+  await core.submit(ROOT, 'thaw', {})
+  await retry(DB, dba)
+  t.deepEqual([state(), world.get(DB)?.['password']], ['paused', 'one'])
+})
+
 test('a dependent inherits only from the dependency that changed', async t => {
   const { apply, state, outputsJob, dba, lead } = await start(t)
   await apply(deploymentAt('/data/user', { password: 'one' }) + deploymentAt('/data/net', { id: 'a' }))

@@ -108,15 +108,18 @@ export function prepareDestroy(
 /** Retains the original author, so that another user's retry does not let the author approve their own change. */
 export function prepareRepair(preparation: Preparation, request: JobRequest, path: string): Prepared {
   const stack = stackNamed(preparation.view, request, path)
-  const { declared, applied, isDeleting, order } = stack
+  const { declared, isDeleting, order } = stack
   if (order !== null) {
     const message = `nothing to retry: job ${order.jobs[0]} is in progress at ${path}`
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', message, { details: { path } })
   }
   if (isDeleting) return prepareDestroy(preparation, request, path)
   refuseDenied(preparation, [{ path, order: declared }])
-  // A repair after a successful operation is a new request, and inherits nothing from it.
-  const retried = declared.jobs[0] === applied?.jobs[0] ? undefined : declared
+  // A repair after a successful or aborted operation is a new request. An unfinished apply has its own sponsors.
+  const outcomes = declared.jobs.flatMap(
+    id => contextAt(preparation.view, jobAddress(id))?.stackOutcomes ?? [],
+  )
+  const retried = outcomes.some(one => one.path === path && one.outcome === 'failed') ? declared : undefined
   return prepareOrder(request, path, {
     ...redeclaredOrder(stack),
     to: 'repair',
