@@ -6,6 +6,7 @@ import type { DiffView } from '../../../core/contract/views.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import { weakerPolicyWarnings } from '../../../core/leader/prepare/checks/weaker-policies.ts'
+import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
 import { documentsToDeclare, type PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import type { Review } from '../../../core/leader/prepare/review/review.ts'
 import { sealedDocuments } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
@@ -57,6 +58,7 @@ export async function contentDiff(
     const later = isOpen ? (planned?.compiled.plan.unchanged ?? []) : []
     const warnings = [
       ...general,
+      ...(review ? settledKeyWarnings(preparation, principal, review, diff) : []),
       ...laterGroupWarnings(preparation, principal, later),
       ...(planned ? weakerPolicyWarnings(preparation, principal, planned.declared, planned.compiled) : []),
       ...layerWarnings(planned, preparation, principal),
@@ -87,6 +89,24 @@ function laterGroupWarnings({ view }: Preparation, principal: string, groups: re
   return listed.length === 0
     ? []
     : [`this request also applies to ${keysText(listed)}, where it would change nothing right now`]
+}
+
+/** The diff omits a key that another job has given its requested value, but an approval still covers that key. */
+function settledKeyWarnings(
+  { view }: Preparation,
+  principal: string,
+  review: Review,
+  { sets }: DiffView,
+): string[] {
+  const reader = readerOf(view, principal)
+  return Object.entries(review.sets).flatMap(([path, { version, keys }]) => {
+    if (headOf(view, path)?.version === version || !reader.may('viewer', path)) return []
+    const shown = new Set(sets.find(one => one.path === path)?.changes.map(({ key }) => key))
+    const settled = keys.filter(key => !shown.has(key))
+    return settled.length === 0
+      ? []
+      : `this request also changes ${keysText(settled)} in ${path}. Another job has made the same change. If that job is undone, publishing makes the change again`
+  })
 }
 
 function plannedFor(

@@ -159,6 +159,30 @@ for (const [what, line] of Object.entries(CONFLICTS))
     t.is((await reads.request(second)).state, 'stale')
   })
 
+const ASSIGNMENTS = {
+  'a new group': 'Group extra { sets: [/base], policy: slow }',
+  'an existing group': 'Group dev { sets: [/base, /dev], policy: slow }',
+}
+
+for (const [what, line] of Object.entries(ASSIGNMENTS))
+  test(`a request is stale after a change of the policy that it assigns to ${what}`, async t => {
+    const { approved, publish, write } = await startReviews(t)
+    await write(files(BASE, {}, 'Policy slow { uses: strong }'))
+    const id = await approved(files({ ...BASE, pool: 2 }, {}, line))
+    await write(files(BASE, {}, 'Policy slow { uses: eventual }'))
+    await t.throwsAsync(publish(id), { ...STALE, message: /a policy that it assigns/ })
+  })
+
+test('a diff names a requested key that another job has already set', async t => {
+  const { writes, approved, write } = await startReviews(t)
+  const id = await approved(files({ ...BASE, pool: 2, size: 1 }))
+  const warnings = async () => String((await writes.requestDiff(id, REVIEWER.principal)).warnings)
+  await write(edit({ color: 'blue' }))
+  t.notRegex(await warnings(), /also changes/)
+  await write(edit({ pool: 2 }))
+  t.regex(await warnings(), /also changes pool in \/base/)
+})
+
 test('a publication does not revert a document that it only repeats', async t => {
   const { core, approved, publish, write } = await startReviews(t)
   const side = (policy: string): string => `Group side { sets: [/dev], policy: ${policy} }`

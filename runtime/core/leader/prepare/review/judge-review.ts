@@ -8,7 +8,13 @@ import type { Preparation } from '../../preparation.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import { agreeAt } from '../versions/patches.ts'
 import { entriesAfter, type ReviewedApply, reviewOf } from './record-review.ts'
-import { changedDocuments, declaredDigest, groupDigest, reachedGroups } from './reviewed-state.ts'
+import {
+  changedDocuments,
+  declaredDigest,
+  groupDigest,
+  policyDigest,
+  reachedGroups,
+} from './reviewed-state.ts'
 import type { Review, ReviewedSet } from './review.ts'
 
 /** Compares a review with the declared state. It compiles no plan. */
@@ -26,6 +32,8 @@ export function whyOutdated(preparation: Preparation, review: Review): string | 
     return 'it now affects a group that the review did not show'
   if (Object.entries(review.groups).some(([name, digest]) => groupDigest(view, name) !== digest))
     return 'another job changed the spec or the policy of an affected group'
+  if (Object.entries(review.policies ?? {}).some(([name, digest]) => policyDigest(view, name) !== digest))
+    return 'another job changed a policy that it assigns'
   return undefined
 }
 

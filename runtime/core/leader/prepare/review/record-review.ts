@@ -2,6 +2,7 @@
 
 import { type Digest, digestOf } from '../../../../../actors/domain/canonical/digest.ts'
 import { isSameLayering, layersDigest } from '../../../../../actors/domain/layering.ts'
+import { referencedPolicies } from '../../../../../policies/resolve-policy.ts'
 import { canonicalForm } from '../../../manifest/canonical-entries.ts'
 import { changedKeys } from '../../../manifest/edit-entries.ts'
 import {
@@ -30,7 +31,7 @@ import type { PreparedApply } from '../prepare-apply.ts'
 import { groupSpec, policySpec } from '../versions/declared-spec.ts'
 import { declaredSet, documentDigest } from '../versions/documents-to-changes.ts'
 import { agreeAt } from '../versions/patches.ts'
-import { declaredDigest, groupDigest, reachedGroups } from './reviewed-state.ts'
+import { declaredDigest, groupDigest, policyDigest, reachedGroups } from './reviewed-state.ts'
 import type { Review, ReviewedSet } from './review.ts'
 import { groupBy } from '../../../../lib/collections/group-by.ts'
 
@@ -80,11 +81,15 @@ export function reviewOf(preparation: Preparation, apply: ReviewedApply): Review
       keysEditedSince(preparation, manifest, recordedEntries(preparation, path) ?? manifest.entries),
     ] as const
   })
+  const policies = assignedPolicies(apply.declared, documents).map(
+    name => [name, policyDigest(view, name)] as const,
+  )
   return {
     sets,
     recorded: Object.fromEntries(recorded),
     documents,
     groups: Object.fromEntries([...groups].map(name => [name, groupDigest(view, name)])),
+    ...(policies.length > 0 && { policies: Object.fromEntries(policies) }),
     layers: Object.fromEntries([...layers].map(path => [path, declaredSet(preparation, path).digest])),
     effects: [...delivered.flatMap(({ effect }) => effect ?? []), ...omittedKeys(preparation, apply, sets)],
   }
@@ -106,6 +111,18 @@ function documentsIn({ view }: Preparation, documents: readonly ManifestDocument
       return [address, { before: declaredDigest(view, address), after }] as const
     })
   return Object.fromEntries(digests)
+}
+
+function assignedPolicies(
+  declared: readonly ManifestDocument[],
+  documents: Review['documents'],
+): readonly string[] {
+  return declared.flatMap(one => {
+    const { before, after } = documents[addressOfDocument(one)] ?? {}
+    if (before === after) return []
+    if (one.kind === 'Group') return one.policy
+    return one.kind === 'Policy' ? referencedPolicies(one.with) : []
+  })
 }
 
 /** An edit also drops rolled-back values from the head, which is no change of its own. */

@@ -13,6 +13,8 @@ export type Review = {
   readonly documents: Readonly<Record<string, { readonly before: Digest | null; readonly after: Digest }>>
   /** The `groupDigest` of each affected group. */
   readonly groups: Readonly<Record<string, Digest>>
+  /** The `policyDigest` of each policy that a changed document names. `groups` covers only those in use. */
+  readonly policies?: Readonly<Record<string, Digest>>
   /** The heads of the paths that a group receives whole, as a new layer. */
   readonly layers: Readonly<Record<string, Digest | null>>
   /** Identifies each effect that `sets` does not describe, such as a new layer. A publication may have no other. */

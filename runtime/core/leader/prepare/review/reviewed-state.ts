@@ -61,6 +61,11 @@ export function groupDigest(view: StateView, name: string): Digest {
   return digestOf([group?.createdSeq ?? 0, spec, policyDigests(group && policyNamed(view, group.policy, []))])
 }
 
+/** Covers a policy and those that follow it. */
+export function policyDigest(view: StateView, name: string): Digest {
+  return digestOf(policyDigests(policyNamed(view, name)))
+}
+
 function policyDigests(policy: ResolvedPolicy | undefined): readonly Digest[] {
   return policy === undefined ? [] : [policy.digest, ...policyDigests(policy.then)]
 }
