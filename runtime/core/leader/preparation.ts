@@ -65,6 +65,8 @@ export interface JobRequest {
   readonly skipsWait?: true
   /** The callers for whom central makes an urgent change. Their rights decide whether it passes a freeze. */
   readonly urgentFor?: readonly string[]
+  /** The keys that an urgent job delivers again if it changes none. Defaults to those of the head's last change. */
+  readonly repeatedKeys?: readonly string[]
   /** The job that this one undoes. */
   readonly undoes?: string
   /** Set if the job removes patches. */

@@ -105,6 +105,21 @@ test('a failed apply names its outputs, and only its retry inherits the approver
   t.is(state(), 'paused')
 })
 
+for (const [host, keys] of [
+  ['a', undefined],
+  ['b', ['host']],
+] as const)
+  test(`--urgent speeds up only waiting outputs, and no other key of the path: host ${host}`, async t => {
+    const { apply, core, order, outputsJob, state, dba, lead } = await start(t)
+    await core.joinAs(ROOT, 'web', 'n1')
+    await core.applied('web', core.group('web').lastRevision, 'n1')
+    await apply(database({ host }), dba)
+    await apply(manifest('ConfigSet', { path: DB }, { entries: { extra: 1 } }), dba)
+    await order(database({ host }), { urgent: true }, { ...lead, message: 'failover' })
+    t.is(state(), 'ready')
+    t.deepEqual(outputsJob()?.scope?.paths[0]?.keys, keys)
+  })
+
 test('a retry keeps --urgent', async t => {
   const { order, retry, runner, outputsJob, dba } = await start(t)
   runner.amend = () => FAILURE
@@ -114,7 +129,7 @@ test('a retry keeps --urgent', async t => {
   t.like(outputsJob(), { immediate: 'urgent', message: 'failover' })
 })
 
-test('a retry inherits nobody from an order that was aborted before its apply', async t => {
+test('a retry inherits no rights from an order that was aborted before its apply', async t => {
   const { apply, control, core, retry, state, world, dba, lead } = await start(t)
   await core.submit(ROOT, 'freeze', { reason: 'incident' })
   await apply(database({ password: 'two' }), lead)

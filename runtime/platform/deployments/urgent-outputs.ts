@@ -104,7 +104,7 @@ export function lacksUrgentSponsor(
 export function withOutputPace(
   view: StateView,
   request: JobRequest,
-  { path, order, plan }: DeploymentContext,
+  { path, order, plan, outputs }: DeploymentContext,
   changed: readonly string[],
 ): JobRequest {
   if (order === null || plan === null) return request
@@ -115,7 +115,12 @@ export function withOutputPace(
   const explained = (message: string): JobRequest => ({ ...request, caller: { ...request.caller, message } })
   if (urgentFor.length === 0)
     return explained('Not urgent: no user who ordered or approved these outputs may make urgent changes')
-  return { ...explained(given ?? 'An urgent output changed'), options: { urgent: true }, urgentFor }
+  return {
+    ...explained(given ?? 'An urgent output changed'),
+    options: { urgent: true },
+    urgentFor,
+    repeatedKeys: outputs.keys,
+  }
 }
 
 /** The engine compares with its own state, which is ahead of the published outputs after a failed apply. */

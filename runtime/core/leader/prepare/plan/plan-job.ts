@@ -108,7 +108,13 @@ export function intentOf(
   const restored = pathRequests.flatMap(({ broughtBack }) => broughtBack ?? [])
   if (request.options.urgent !== true && request.undoFields === undefined && restored.length === 0)
     return intent
-  const exact = exactChanges(preparation, changes, asked, layers.length === 0 && restored.length === 0)
+  const exact = exactChanges(
+    preparation,
+    changes,
+    asked,
+    layers.length === 0 && restored.length === 0,
+    request.repeatedKeys,
+  )
   const isUndo = restored.every(one => {
     const { entries = NO_ENTRIES, replaced = new Set<string>() } = exact.get(one.path) ?? {}
     return asked.get(one.path)?.written?.length === 0 && isEarlierVersion(preparation, one, entries, replaced)
@@ -166,6 +172,7 @@ function exactChanges(
   changes: ReadonlyMap<string, OwnChange>,
   asked: ReadonlyMap<string, PathRequest>,
   mayRepeat: boolean,
+  repeatedKeys: readonly string[] | undefined,
 ): ReadonlyMap<string, OwnChange> {
   const { view } = preparation
   const isRepeat = mayRepeat && [...changes.values()].every(({ keys }) => keys?.size === 0)
@@ -179,7 +186,7 @@ function exactChanges(
       // The same manifests again, now urgent: the change is that of the head.
       const before = entriesOfVersion(preparation, versionsAt(view, path)[1])
       const kept = changedKeys(whole?.entries ?? entries, entries)
-      for (const key of changedKeys(before, entries))
+      for (const key of repeatedKeys ?? changedKeys(before, entries))
         if (undelivered.has(key) && !kept.has(key)) keys.add(key)
     }
     return [path, { entries, keys, replaced: keys }]
