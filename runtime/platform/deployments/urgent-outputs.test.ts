@@ -113,7 +113,7 @@ for (const [host, keys] of [
     const { apply, core, order, outputsJob, state, dba, lead } = await start(t)
     await core.joinAs(ROOT, 'web', 'n1')
     await core.applied('web', core.group('web').lastRevision, 'n1')
-    await apply(database({ host }), dba)
+    await apply(database({ host }), lead)
     await apply(manifest('ConfigSet', { path: DB }, { entries: { extra: 1 } }), dba)
     await order(database({ host }), { urgent: true }, { ...lead, message: 'failover' })
     t.is(state(), 'ready')
