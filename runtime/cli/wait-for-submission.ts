@@ -41,9 +41,9 @@ export async function waitForSubmission(
     return { verdict, jobs, submission } as const
   }
   const { verdict, submission } = await waitForJobs(session, `job/${id} is not committed yet`, check, POLL_MS)
-  const { kept, stopped } = submission
-  for (const { text } of verdict === 'holds' ? kept : stopped) io.note(singleLine(text))
-  return { verdict, details: { kept, stopped } }
+  const { kept, stopped, lagging } = submission
+  for (const { text } of verdict === 'holds' ? [...kept, ...lagging] : stopped) io.note(singleLine(text))
+  return { verdict, details: { kept, stopped, lagging } }
 }
 
 function explainOldCentral(error: unknown): never {

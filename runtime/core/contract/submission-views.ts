@@ -21,6 +21,11 @@ export const submissionSchema = object({
   state: oneOf('committed', 'pending', 'stopped'),
   waitsFor: array(text('an open job that still delivers submitted values')),
   stopped: array(stoppedValues),
+  lagging: {
+    ...array(object({ group: text(), text: text() })),
+    description:
+      'once the state is `committed`, the groups in which online nodes lack the committed revision',
+  },
   kept: {
     ...array(object({ path: text(), keys: array(text()), text: text() })),
     description: 'the committed edits that replace submitted values',

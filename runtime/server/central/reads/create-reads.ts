@@ -111,7 +111,12 @@ export function createReads(options: ReadsOptions): ControlReads {
     record: (seq, signal, actor) => readRecord(journal, past, seq, signal, actor),
     rolloutTimeline: (group, revision, query, signal) => timelines.of(group, revision, query, signal),
     waitForJob: (id, timeoutMs) => waitForJob(leader, waiters, id, timeoutMs),
-    jobSubmission: (id, reader) => readSubmission(leader, seals ?? NO_SEALS, jobRecord(leader, id), reader),
+    jobSubmission: (id, reader) =>
+      readSubmission(
+        { leader, seals: seals ?? NO_SEALS, group: name => present.group(name) },
+        jobRecord(leader, id),
+        reader,
+      ),
     tokens: (page, keep = () => true) =>
       pageOf(
         {

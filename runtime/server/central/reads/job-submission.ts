@@ -3,7 +3,7 @@
 import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import type { ValueReader } from '../../../core/contract/reads.ts'
-import type { JobView, StoppedValues, SubmissionView } from '../../../core/contract/views.ts'
+import type { GroupView, JobView, StoppedValues, SubmissionView } from '../../../core/contract/views.ts'
 import {
   type ActorRecord,
   contextAt,
@@ -12,6 +12,8 @@ import {
   isInState,
 } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { laggingText } from '../../../core/contract/node-delivery.ts'
+import { groupsLayering } from '../../../core/leader/state-queries.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { versionOfJob } from '../../../core/leader/job-scope.ts'
 import type { ValueReading } from '../../../core/leader/preparation.ts'
@@ -47,10 +49,15 @@ interface Cluster extends Pick<Finding, 'state' | 'path' | 'job'> {
   readonly groups: Set<string>
 }
 
+interface SubmissionSources {
+  readonly leader: Leader
+  readonly seals: Seals
+  readonly group: (name: string) => GroupView
+}
+
 /** Implements `Control.jobSubmission`. Each path is judged alone, so that a missing blob repeats only its part. */
 export async function readSubmission(
-  leader: Leader,
-  seals: Seals,
+  { leader, seals, group }: SubmissionSources,
   record: ActorRecord<'job'>,
   reader: ValueReader,
 ): Promise<SubmissionView> {
@@ -62,7 +69,15 @@ export async function readSubmission(
   const findings = [judgeGroups(leader.view, job, submitted)]
   for (const [path, set] of Object.entries(submitted.sets))
     findings.push(await read(reading => judgeSet(reading, job, path, set)))
-  return submissionView(leader.view, record, findings.flat(), reader)
+  const view = submissionView(leader.view, record, findings.flat(), reader)
+  if (view.state !== 'committed') return view
+  // A change commits without the nodes that are excused or within the failure budget.
+  const users = new Set(Object.keys(submitted.sets).flatMap(path => groupsLayering(leader.view, path)))
+  const lagging = [...users].flatMap(({ name }) => {
+    const nodes = reader.mayReadText(groupAddress(name)) ? group(name).lagging : undefined
+    return nodes ? { group: name, text: `${name}: ${laggingText(nodes)}` } : []
+  })
+  return { ...view, lagging: lagging.slice(0, LISTED_MAX) }
 }
 
 function submissionView(
@@ -92,6 +107,7 @@ function submissionView(
       .sort()
       .slice(0, LISTED_MAX),
     stopped,
+    lagging: [],
     kept: inState('kept')
       .flatMap(one => keptEdit(view, reader, one))
       .slice(0, LISTED_MAX),
