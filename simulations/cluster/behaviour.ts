@@ -2,7 +2,10 @@ import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { Snapshot } from '../../agent/sdk/snapshot.ts'
 import type { Behaviour } from './simulated-process.ts'
 
-/** A released value is `ID`, followed by `!BEHAVIOUR@NODE+NODE` if it harms the processes of those nodes. */
+/**
+ * A released value is `ID`, followed by `!BEHAVIOUR@NODE+NODE` if it harms the processes of those nodes. A name that
+ * ends in `*` is a prefix.
+ */
 const HARMFUL = /!([a-z-]+)@(.*)$/
 
 export function harmfulValue(id: string, behaviour: Behaviour, nodes: readonly string[]): string {
@@ -24,7 +27,8 @@ export function textsIn(value: CborValue | undefined): string[] {
 export function behaviourOf(values: Snapshot['values'], node: string, process: string): Behaviour {
   for (const text of Object.keys(values).flatMap(key => (key === 'filler' ? [] : textsIn(values[key])))) {
     const [, harm, nodes = ''] = HARMFUL.exec(text) ?? []
-    if (nodes.split('+').includes(node)) return harm as Behaviour
+    if (nodes.split('+').some(one => (one.endsWith('*') ? node.startsWith(one.slice(0, -1)) : one === node)))
+      return harm as Behaviour
   }
   const { behave } = values
   const [behaviour = 'accept', only = process] = typeof behave === 'string' ? behave.split(':') : []

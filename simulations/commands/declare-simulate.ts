@@ -29,6 +29,7 @@ export function declareSimulate(program: CliCommand): void {
     )
     .example('konor simulate --scenario list', 'list the predefined scenarios')
     .example('konor simulate --scenario bad-value-rolls-back', 'run one scenario')
+    .example('konor simulate --scenario company --seeds 1..20', 'test the five promises')
     .example('konor simulate --seed 7 --trace', 'run one seed and print its trace')
     .example('konor simulate --seeds 1..1000 --jobs 2', 'run 1,000 seeds in two processes')
     .example('konor simulate --seed 7 --shrink', 'reduce a failing run to a minimal one')

@@ -1,4 +1,5 @@
 import { BOUNDARY_BUGS } from './boundary-bugs.ts'
+import { COMPANY_BUGS } from './company-bugs.ts'
 
 /** A deliberate bug for mutation testing: a small mistake that a hurried review would miss. */
 export interface PlantedBug {
@@ -525,4 +526,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   },
   ...ROLLOUT_BUGS,
   ...BOUNDARY_BUGS,
+  ...COMPANY_BUGS,
 ]

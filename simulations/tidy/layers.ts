@@ -185,6 +185,7 @@ const SHIPPED_SIMULATIONS = [
   'faults',
   'workload',
   'drills',
+  'company',
   'checkers',
   'run',
   'trace',

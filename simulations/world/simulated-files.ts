@@ -123,6 +123,11 @@ export class SimulatedFiles {
     return this.#stored(path => path.endsWith(`/${name}`))[0]?.[1].durable
   }
 
+  /** The synced bytes of all files. */
+  get sizeBytes(): number {
+    return this.#stored(() => true).reduce((sum, [, { durable }]) => sum + (durable?.length ?? 0), 0)
+  }
+
   /** Randomly discards unsynced data. */
   losePower(): void {
     for (const lost of this.#unsyncedDirectories)

@@ -1,0 +1,160 @@
+// What happens in the company. Each episode begins and ends with a green pipeline.
+
+import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
+import { harmfulValue } from '../cluster/behaviour.ts'
+import type { Cluster } from '../cluster/cluster.ts'
+import { changeOf, type Operator, type Submitted } from './operator.ts'
+import type { PromiseChecker } from './promises.ts'
+import { BILLING, groupsUsing, SERVICES, SHARED, SHOP } from './setup.ts'
+import { afflict, type Symptom, SYMPTOMS } from './symptoms.ts'
+
+export interface Company {
+  readonly cluster: Cluster
+  readonly operator: Operator
+  readonly checker: PromiseChecker
+  readonly random: SeededRandom
+  readonly seed: number
+}
+
+/** The last good merge, which a person may blame for an outage. */
+export interface Release {
+  readonly job: string
+  readonly path: string
+  readonly key: string
+}
+
+/** A person notices a stalled harmful change after this time, in which a good one would have finished. */
+const STALL_MS = 7 * 60_000
+/** A symptom with this delay begins after staging's bakes, early in the soak. */
+const LATE_S = 50
+
+/** Each harm, with the place in which it begins. */
+const HARMS = [
+  ...(['staging', 'production'] as const).flatMap(when =>
+    ([...SYMPTOMS, 'reject', 'crash-loop'] as const).map(harm => ({ when, harm })),
+  ),
+  ...SYMPTOMS.map(harm => ({ when: 'soak' as const, harm })),
+]
+
+/** Consecutive seeds take turns, so that any 20 of them meet each choice. */
+function inTurn<Choice>({ seed }: Company, choices: readonly Choice[]): Choice {
+  return choices[seed % choices.length] as Choice
+}
+
+/** Breaks one production service shortly before a change reaches it, or during its waves. Returns its repair. */
+async function breakOneNode(company: Company, symptom: Symptom): Promise<() => void> {
+  const { cluster, checker, random } = company
+  await pause(company, 120, 330)
+  const { production } = random.pick(SERVICES)
+  const running = [...cluster.processes.values()].filter(({ snapshot }) => snapshot?.group === production)
+  return afflict(cluster, checker, { symptom, groups: [production], node: random.pick(running).machine.name })
+}
+
+function pause({ cluster, random }: Company, fromS: number, toS: number): Promise<void> {
+  return cluster.admin.wait(1_000 * (fromS + random.integer(toS - fromS + 1)))
+}
+
+/** Merges and approved requests overlap. In five of seven runs, one production node is broken meanwhile. */
+export async function busyHour(company: Company): Promise<Release> {
+  const { operator, checker, random } = company
+  const symptom = inTurn(company, [
+    'stopped',
+    null,
+    'hung',
+    'stopped',
+    'crashing',
+    null,
+    'unhealthy',
+  ] as const)
+  const repair = symptom && breakOneNode(company, symptom)
+  const waits: Promise<unknown>[] = []
+  const expect = (path: string, key: string, submitted: Submitted | string): void => {
+    const ending = typeof submitted === 'string' ? Promise.resolve(submitted) : operator.wait(submitted)
+    waits.push(ending.then(obstacle => checker.goodChange(changeOf(path, { [key]: 'good' }), obstacle)))
+  }
+  const releases: Release[] = []
+  const rounds = [
+    { key: 'banner', fee: 'fee', publish: await operator.approve({ fee: 'good' }) },
+    { key: 'search', fee: 'tax', publish: await operator.approve({ tax: 'good' }) },
+  ]
+  for (const { key, fee, publish } of rounds) {
+    const path = random.pick([SHARED, SHOP])
+    const merged = await operator.merge(path, { [key]: 'good' })
+    releases.push({ job: merged.job, path, key })
+    expect(path, key, merged)
+    await pause(company, 0, 30)
+    expect(BILLING, fee, await publish())
+    await pause(company, 0, 30)
+  }
+  await Promise.all([...waits, operator.wait(await operator.merge())])
+  ;(await repair)?.()
+  await operator.turnGreen()
+  return random.pick(releases)
+}
+
+/** A merge harms every service of one environment and of the later one. A person undoes and reverts it. */
+export async function harmfulMerge(company: Company): Promise<void> {
+  const { cluster, operator, checker, random } = company
+  const path = random.pick([SHARED, SHOP])
+  const { staging, production } = path === SHOP ? SERVICES[0] : random.pick(SERVICES)
+  const { when, harm } = inTurn(company, HARMS)
+  const groups = when === 'production' ? [production] : [staging, production]
+  const isImmediate = harm === 'reject' || harm === 'crash-loop'
+  const values = {
+    limit: isImmediate
+      ? harmfulValue(
+          'bad',
+          harm,
+          groups.map(group => `${group}-*`),
+        )
+      : 'bad',
+  }
+  const repair = isImmediate
+    ? undefined
+    : afflict(cluster, checker, { symptom: harm, groups, values, afterS: when === 'soak' ? LATE_S : 3 })
+  const merged = await operator.merge(path, values)
+  const hasSucceeded = (await operator.wait(merged, STALL_MS)) === undefined
+  // These harms leave a working fleet behind, so the next merge must arrive although its pipeline is red.
+  if (isImmediate) {
+    const { job } = await operator.merge(path, { theme: 'good' })
+    checker.goodChange(changeOf(path, { theme: 'good' }), await operator.waitForOwnKeys(job))
+  }
+  checker.harmfulChange(changeOf(path, values), hasSucceeded, when === 'production' ? [] : [production])
+  const restored = changeOf(path, { limit: undefined })
+  const undo = await operator.undo(merged.job)
+  await checker.mitigation(restored, async () => {
+    await pause(company, 10, 30)
+    await operator.confirm(undo, restored)
+    await operator.merge()
+    repair?.()
+    await pause(company, 10, 30)
+    await operator.merge(path, restored.values)
+    await operator.turnGreen()
+  })
+}
+
+/** A dependency fails. A person sets a kill switch or undoes a release, while the pipeline keeps running. */
+export async function outage(company: Company, release: Release): Promise<void> {
+  const { cluster, operator, checker, random } = company
+  const { path } = release
+  const hasStaging = random.integer(2) === 0
+  const groups = groupsUsing(path).filter(name => hasStaging || SERVICES.some(one => one.production === name))
+  if (random.integer(3) === 0) {
+    await operator.merge(path, { footer: 'good' })
+    await pause(company, 0, 240)
+  }
+  const repair = afflict(cluster, checker, { symptom: inTurn(company, SYMPTOMS), groups })
+  await pause(company, 40, 90)
+  const isUndo = random.integer(2) === 0
+  const change = changeOf(path, isUndo ? { [release.key]: undefined } : { checkout: 'off' })
+  const job = await (isUndo ? operator.undo(release.job) : operator.setUrgently(path, { checkout: 'off' }))
+  await checker.mitigation(change, async () => {
+    await operator.merge()
+    await pause(company, 70, 100)
+    await operator.confirm(job, change)
+    repair()
+    await pause(company, 10, 30)
+    await operator.merge(path, change.values)
+    await operator.turnGreen()
+  })
+}

@@ -1,0 +1,84 @@
+// The production checklist's set-up, with bakes and soaks that are a fifteenth as long.
+
+import { type GroupPlan, manifestDocument, type PolicyPlan, type Topology } from '../cluster/topology.ts'
+import type { OrdinaryEvent } from '../drills/ordinary-events.ts'
+import { platformNodes, SERVICE } from '../drills/platforms.ts'
+
+/** The pipeline applies the first two ConfigSets. The third changes only through approved requests. */
+export const SHARED = '/shared'
+export const SHOP = '/shop'
+export const BILLING = '/billing'
+export const AUTHOR = 'author'
+export const REVIEWER = 'reviewer'
+
+export interface Service {
+  readonly path: string
+  readonly staging: string
+  readonly production: string
+  readonly platform: 'pods' | 'hosts'
+  /** What happens to production all day. Staging meets only the first, which is the deploy. */
+  readonly events: readonly OrdinaryEvent[]
+}
+
+export const SERVICES = [
+  {
+    path: SHOP,
+    staging: 'shop-staging',
+    production: 'shop-prod',
+    platform: 'pods',
+    events: ['pod-deploy', 'autoscaling', 'spot-loss', 'recycling'],
+  },
+  {
+    path: BILLING,
+    staging: 'billing-staging',
+    production: 'billing-prod',
+    platform: 'hosts',
+    events: ['deploy-in-place', 'patch-reboot', 'recycling', 'cron-job'],
+  },
+] as const satisfies readonly Service[]
+
+const STAGING_NODES = 2
+/** The waves add one, two and three nodes. */
+const PRODUCTION_NODES = 6
+
+const STAGING_POLICY: PolicyPlan = {
+  uses: 'guarded',
+  with: { waves: [1, '100%'], bake: '20s', onRefusals: 'rollback' },
+}
+const PRODUCTION_POLICY: PolicyPlan = {
+  uses: 'guarded',
+  with: {
+    waves: [1, { perLabel: 'zone', count: 1 }, '25%', '100%'],
+    bake: '40s',
+    // One node, which the checklist's 5 % allows in a group of 20.
+    failureBudget: 1,
+    // Reboots and the product's grace periods are not scaled, so the timeout is a fifth as long.
+    progressTimeout: '3m',
+    onRefusals: 'rollback',
+  },
+}
+
+export const TOPOLOGY: Topology = {
+  centrals: 2,
+  groups: SERVICES.flatMap(({ path, staging, production }): GroupPlan[] => {
+    const common = { sets: [SHARED, path], processes: [SERVICE] }
+    return [
+      { ...common, name: staging, policy: STAGING_POLICY },
+      { ...common, name: production, policy: PRODUCTION_POLICY, after: { groups: [staging], soak: '2m' } },
+    ]
+  }),
+  nodes: SERVICES.flatMap(({ platform, staging, production }) => [
+    ...platformNodes(platform, staging, STAGING_NODES, `${staging}-`),
+    ...platformNodes(platform, production, PRODUCTION_NODES, `${production}-`),
+  ]),
+}
+
+export const NAMESPACE = manifestDocument(
+  'Namespace',
+  { path: BILLING },
+  { approvals: 1, roles: { editor: [AUTHOR], publisher: [REVIEWER] } },
+)
+
+export function groupsUsing(path: string): readonly string[] {
+  return TOPOLOGY.groups.flatMap(({ name, sets }) => (sets.includes(path) ? name : []))
+}
