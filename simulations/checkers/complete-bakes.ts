@@ -1,16 +1,11 @@
-import type { Excuse } from '../../actors/domain/node-condition.ts'
 import { RolloutHistory } from './rollout-history.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 import { type GroupPlan, policyChain } from '../cluster/topology.ts'
 import type { EndOfProgram } from '../world/program.ts'
 import { immediateJobs } from './declared-jobs.ts'
 import type { Evidence, ReadRecord, Violation } from './evidence.ts'
-import { RETURN_MS, toleratedIn } from './policy-terms.ts'
-import { NOTICE_MS } from './soak-history.ts'
 import { reportedGroups } from './wire-history.ts'
 
-/** A restart this close to a decision may not have reached central, even without faults. */
-const REPORT_LAG_MS = 500
 /** Machine clocks drift, so an agent may measure a bake as slightly longer than it was. */
 const CLOCK_TOLERANCE = 0.9
 
@@ -20,88 +15,42 @@ interface Advance {
   readonly revision: number
   readonly bakeMs: number
   readonly startedMs: number
-  /** When the wave that ends began. */
-  readonly offeredMs: number
   readonly atMs: number
   /** Records from the start of the rollout to the advance. */
   readonly records: readonly ReadRecord[]
 }
 
 /**
- * Guarantee 13: no wave starts and nothing commits until each process name has finished a bake on two thirds of the
- * wave's nodes. A process that crashed, or restarted twice without a bake, must finish its own or use the failure
- * budget. A fault can delay the report of a restart, so under faults any earlier whole bake counts. An undo, an urgent
- * change and `rollout keep` have no bake.
+ * Guarantee 13: no wave starts and nothing commits while a process that runs the change has finished no bake on any
+ * node. An undo, an urgent change and `rollout keep` have no bake. Boundary drills test how many nodes must bake.
  */
 export function completeBakes(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
   return advancesOf(evidence).flatMap(advance => {
-    const { group, revision, startedMs, atMs } = advance
-    // The permanent loss of a machine is a fault without a span.
-    const hasFaults =
-      evidence.spans.some(({ fromMs, toMs = Infinity }) => fromMs <= atMs && toMs >= startedMs) ||
-      evidence.programs.some(({ end, toMs = 0 }) => end === 'power' && toMs >= startedMs && toMs <= atMs)
+    const { group, revision, atMs } = advance
     const listed = evidence.topology.groups.find(({ name }) => name === group)?.processes
     const all = uptimesOf(evidence, advance)
-    const isDown = ({ runs }: Uptime): boolean =>
-      runs.every(({ toMs }) => toMs < atMs - RETURN_MS - NOTICE_MS)
     const hasVacated = ({ node }: Uptime): boolean =>
       listed === undefined && all.every(one => one.node !== node || one.runs.at(-1)?.end === 'exit')
-    const awaited = all.filter(one => one.isAwaited && !hasVacated(one))
     const step = history.steps.findLast(
       one => one.group.name === group && one.revision === revision && one.from.atMs < atMs,
     )
-    const excusable = step ? history.excusableNodes(step) : []
-    // Central must have excused the node, and the node must really have been broken.
-    const excused = advance.records
-      .flatMap(({ inputs }) => inputs)
-      .filter(({ body }) => String(body['key']).startsWith(`rollout/${group}/${revision}#cohort.`))
-      .flatMap(({ body }) => (body['event'] as { readonly excused?: readonly Excuse[] }).excused ?? [])
-      .filter(({ node }) => excusable.includes(node))
-    const judged = awaited.filter(one => excused.every(({ node }) => node !== one.node))
-    const troubled = judged.filter(one => {
-      const lastBake = one.runs.findLastIndex(run => isWholeBake(advance, run))
-      if (hasFaults && lastBake >= 0) return false
-      const since = one.runs.slice(Math.max(0, lastBake)).filter(({ toMs }) => toMs < atMs - REPORT_LAG_MS)
-      if (since.some(({ end }) => end === 'crash')) return true
-      if (listed?.includes(one.process) === false) return false
-      if (!hasFaults && isDown(one)) return true
-      return lastBake < 0 && one.runs.length > 2
-    })
-    const fitsBudget = step && new Set(troubled.map(({ node }) => node)).size <= toleratedIn(history, step)
-    const isUnproven = ({ process, runs }: Uptime): boolean =>
-      listed?.includes(process) !== false &&
-      !runs.some(run => isWholeBake(advance, run)) &&
-      !hasTwoThirds(advance, process, awaited, all)
-    const owing = judged.filter(one => isUnproven(one) || (!fitsBudget && troubled.includes(one)))
-    return owing.map(({ node, process }) => ({
-      promise: 13,
-      what: `${group}@${revision} advanced at ${atMs} ms before ${node}/${process} had baked`,
-    }))
+    const brokenBefore = step ? history.excusableNodes(step) : []
+    const baked = new Set(
+      all.filter(one => one.runs.some(run => isWholeBake(advance, run))).map(one => one.process),
+    )
+    return all
+      .filter(one => one.isAwaited && !hasVacated(one) && !brokenBefore.includes(one.node))
+      .filter(({ process }) => listed?.includes(process) !== false && !baked.has(process))
+      .map(({ node, process }) => ({
+        promise: 13,
+        what: `${group}@${revision} advanced at ${atMs} ms before ${node}/${process} had baked`,
+      }))
   })
 }
 
 function isWholeBake({ bakeMs }: Advance, { fromMs, toMs }: Run): boolean {
   return toMs - fromMs >= bakeMs * CLOCK_TOLERANCE
-}
-
-/** A wave keeps the size of its offer. A node that joins or recovers later adds no place, but its bake counts. */
-function hasTwoThirds(
-  advance: Advance,
-  name: string,
-  awaited: readonly Uptime[],
-  all: readonly Uptime[],
-): boolean {
-  const isAdded = ({ runs }: Uptime): boolean => runs.every(({ fromMs }) => fromMs >= advance.offeredMs)
-  const places = awaited.filter(
-    one =>
-      one.process === name &&
-      isAdded(one) &&
-      one.startedMs <= advance.offeredMs &&
-      one.runs.some(({ fromMs }) => fromMs < advance.offeredMs + NOTICE_MS),
-  )
-  const baked = all.filter(one => one.process === name && one.runs.some(run => isWholeBake(advance, run)))
-  return baked.length > 0 && 3 * baked.filter(isAdded).length >= 2 * places.length
 }
 
 function advancesOf({ topology, records }: Evidence): Advance[] {
@@ -133,14 +82,7 @@ function advancesOf({ topology, records }: Evidence): Advance[] {
       if (type === 'group.committed' && hasRest) return []
       const bakeMs = durationMs(String(policy.with.bake))
       const startedMs = during[0]?.atMs ?? 0
-      const offer = during
-        .slice(0, -1)
-        .findLast(one =>
-          one.outputs.some(event => event.type === 'rollout.wave' && event.data['group'] === group),
-        )
-      return [
-        { group, revision, bakeMs, startedMs, offeredMs: offer?.atMs ?? startedMs, atMs, records: during },
-      ]
+      return [{ group, revision, bakeMs, startedMs, atMs, records: during }]
     }),
   )
 }
@@ -170,8 +112,6 @@ interface Uptime {
   readonly node: string
   readonly process: string
   readonly isAwaited: boolean
-  /** When the first instance that read the candidate started. */
-  readonly startedMs: number
   readonly runs: readonly Run[]
 }
 
@@ -202,8 +142,6 @@ function uptimesOf({ topology, observations, programs }: Evidence, advance: Adva
       node,
       process,
       isAwaited: awaited.has(name),
-      startedMs: lifetime.fromMs,
-      ...known,
       runs,
     })
   }

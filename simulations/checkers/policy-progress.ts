@@ -1,8 +1,7 @@
-import { groupBy } from '../../runtime/lib/collections/group-by.ts'
 import type { Behaviour } from '../cluster/simulated-process.ts'
 import { type JournalEvent, PROMPT_MS, timeOf } from './change-history.ts'
 import { asViolations, type Evidence, type Violation } from './evidence.ts'
-import { calendarOpensAt, failsAt, needsPromotion, nodesIn, reachOf, toleratedIn } from './policy-terms.ts'
+import { calendarOpensAt, needsPromotion, reachOf } from './policy-terms.ts'
 import type { Period } from './process-runs.ts'
 import {
   activePeriods,
@@ -25,14 +24,14 @@ const VERDICT_MS = 5_000
 const HARMLESS_BEHAVIOURS: readonly Behaviour[] = ['accept', 'errors', 'mute']
 
 /**
- * Guarantee 20: a change that its policy allows advances on time, and reaches the nodes that its wave names. Every
- * pause and every rollback has a cause that the policy names.
+ * Guarantee 20: a change that harms no node advances on time. Every pause and every rollback has a cause. Boundary
+ * drills test the sizes of waves, budgets and quorums.
  */
 export function policyProgress(evidence: Evidence): Violation[] {
   // A boundary drill states its own outcome and deadline, which `exact-limits.ts` checks.
   if (evidence.boundaryRuns.length > 0) return []
   const history = new RolloutHistory(evidence)
-  const checks = [lateAdvance, tooFewNodes, exceededTimeout, stoppedWithoutCause]
+  const checks = [lateAdvance, exceededTimeout, stoppedWithoutCause]
   const problems = history.steps
     .filter(step => !followsLostWaves(history, step))
     .flatMap(step =>
@@ -66,33 +65,12 @@ function possiblyFailedNodes(history: RolloutHistory, step: Step): Set<string> {
   return new Set([...harmed.map(({ node }) => node), ...unsteady])
 }
 
-/**
- * Only a higher percentage budget covers a process that fails on most of its updated nodes. An older agent names no
- * processes, so its node counts for none.
- */
-function mayFailOnMostNodes(history: RolloutHistory, step: Step): boolean {
-  const failed = possiblyFailedNodes(history, step)
-  const { failureBudget } = step.policy.with
-  const shares = typeof failureBudget === 'string' ? ['50%', failureBudget] : ['50%']
-  const older = new Set(history.evidence.topology.nodes.filter(one => one.isOlder).map(({ name }) => name))
-  const named = history.reactionsIn(step).filter(({ node }) => !older.has(node))
-  return [...groupBy(named, ({ process }) => process).values()].some(reactions => {
-    const nodes = [...new Set(reactions.map(({ node }) => node))]
-    const { length } = nodes.filter(node => failed.has(node))
-    return shares.every(share => length > nodesIn(share, nodes.length, Math.floor))
-  })
-}
-
-/** Returns whether the group is steady, and its nodes accepted the candidate or rejected it within the budget. */
+/** Returns whether the group is steady, and all its nodes accepted the candidate. */
 function isAcceptable(history: RolloutHistory, step: Step, { toMs }: Period): boolean {
-  const reactions = history.reactionsIn(step)
-  const failed = new Set(reactions.filter(one => failsAt(step, one) === one.atMs).map(({ node }) => node))
   return (
     history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs }) &&
     !failsRequests(history, step) &&
-    possiblyFailedNodes(history, step).size === failed.size &&
-    failed.size <= toleratedIn(history, step) &&
-    (failed.size === 0 || reactions.some(({ node }) => !failed.has(node)))
+    possiblyFailedNodes(history, step).size === 0
   )
 }
 
@@ -138,23 +116,6 @@ function mayLackData(history: RolloutHistory, step: Step): boolean {
   const reactions = history.reactionsIn(step)
   const isUnresponsive = reactions.length === 0 || reactions.some(({ behaviour }) => behaviour === 'mute')
   return step.policy.with.checks !== undefined && isUnresponsive
-}
-
-function tooFewNodes(history: RolloutHistory, step: Step, period: ActivePeriod): string | undefined {
-  const reach = reachOf(step)
-  if (!hasWaves(step.policy) || typeof reach === 'object' || period.toMs - period.fromMs < PROMPT_MS)
-    return undefined
-  if (!history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })) return undefined
-  const [readers = []] = history.readerPoolsOf(step)
-  const excusable = history.excusableNodes(step)
-  const { length } = readers.filter(node => !excusable.includes(node))
-  const wanted = Math.min(length, nodesIn(reach, length))
-  // Nodes that an earlier policy chose count toward the wave, even if they have no process.
-  const inherits = step.earlier !== undefined
-  const { size } = inherits
-    ? history.offeredIn(step)
-    : new Set(history.reactionsIn(step).map(({ node }) => node))
-  return size < wanted ? `reached only ${size} of its ${wanted} nodes ${timeOf(period.toMs)}` : undefined
 }
 
 /** The shortest time after which a step may time out. */
@@ -224,12 +185,9 @@ function mayPause(history: RolloutHistory, step: Step, period: Period): boolean 
 function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: JournalEvent): boolean {
   const { uses, with: options } = step.policy
   const { size } = possiblyFailedNodes(history, step)
-  const isStable = history.hasStableNodes(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })
   const isSteady = history.isSteady(step.group.name, { fromMs: step.start.atMs, toMs: period.toMs })
-  const tolerated = isStable && (isSteady || uses !== 'eventual') ? toleratedIn(history, step) : 0
   const hasErrors = history.reactionsIn(step).some(({ behaviour }) => behaviour === 'errors')
-  const isInconclusive =
-    options.onInconclusive === 'rollback' && (!isSteady || size > 0 || mayLackData(history, step))
+  const isInconclusive = options.onInconclusive === 'rollback' && (!isSteady || mayLackData(history, step))
   const onTimeout =
     uses === 'strong' ? (options.onStageTimeout === 'pause' ? 'pause' : 'rollback') : options.onTimeout
   // With `rollback-all`, a failure in another group ends or interrupts this rollout. So does an immediate job.
@@ -240,12 +198,10 @@ function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: J
     ({ id, seq, endSeq }) => history.immediate.has(id) && seq <= end.seq && endSeq >= end.seq,
   )
   return (
-    size > tolerated ||
-    (hasWaves(step.policy) && mayFailOnMostNodes(history, step)) ||
+    size > 0 ||
     (uses === 'guarded' && failsRequests(history, step)) ||
     (options.checks !== undefined && (hasErrors || isInconclusive)) ||
-    (hasTimedOut(history, step, period) &&
-      (onTimeout === 'rollback' || (onTimeout !== 'pause' && size > 0))) ||
+    (hasTimedOut(history, step, period) && onTimeout === 'rollback') ||
     hasFailedSibling ||
     hasInheritedFailure(history, step.start.job, end) ||
     isInterrupted
