@@ -27,6 +27,8 @@ const TESTS = [
     'an operation uses*',
   ],
   ['argocd', 'simulations/end-to-end/argocd'],
+  ['company', 'simulations/company/growth'],
+  ['company', 'simulations/company/company', 'seed 1:*', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
   ['kube-sync', 'agent/kube-sync/kube-sync'],
   ['kube-sync', 'agent/kube-sync/canary', 'a full quota*'],
   ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],

@@ -63,7 +63,7 @@ export class PromiseChecker {
     })
     const missing = late ?? (await this.#lacking(change))[0]
     const what = lost
-      ? `was taken back on ${lost.node}`
+      ? `was reverted on ${lost.node}`
       : missing && `has not reached ${missing.machine.name}`
     this.#record(3, what && `the mitigation ${describeValues(change.values)} ${what}`)
   }

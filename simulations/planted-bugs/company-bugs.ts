@@ -12,6 +12,7 @@ export const COMPANY_BUGS: readonly PlantedBug[] = [
     before: 'if (!generation || sameGeneration(',
     after: 'if (true || sameGeneration(',
     detectedBy,
+    title: 'seed 1:*',
   },
   {
     name: 'a soak ignores hung services',
@@ -21,6 +22,7 @@ export const COMPANY_BUGS: readonly PlantedBug[] = [
     before: 'soaksNeedHalf: 28',
     after: 'soaksNeedHalf: Infinity',
     detectedBy,
+    title: 'seed 16:*',
   },
   {
     name: 'a stopped service ignores the budget',
@@ -30,6 +32,7 @@ export const COMPANY_BUGS: readonly PlantedBug[] = [
     before: 'const isTolerated = trouble.overdue > 0',
     after: 'const isTolerated = false',
     detectedBy,
+    title: 'seed 3:*',
   },
   {
     name: 'a pipeline waits only for its own job',
@@ -39,6 +42,7 @@ export const COMPANY_BUGS: readonly PlantedBug[] = [
     before: "if (job.kind !== 'apply')",
     after: 'if (job.touched.length === 0)',
     detectedBy,
+    title: 'seed 1:*',
   },
   {
     name: 'a merge repeats a rejected value',
@@ -48,5 +52,16 @@ export const COMPANY_BUGS: readonly PlantedBug[] = [
     before: "? 'skipped' : 'offered'",
     after: "? 'resumed' : 'offered'",
     detectedBy,
+    title: 'seed 5:*',
+  },
+  {
+    name: 'an approval covers its whole ConfigSet',
+    consequence: 'one publication makes the requests for other keys stale',
+    guarantee: 20,
+    file: 'runtime/core/leader/commands/requests',
+    before: '.filter(record => contextOf(record).review === undefined)',
+    after: '',
+    detectedBy,
+    title: 'seed 1:*',
   },
 ]
