@@ -4,6 +4,7 @@ import { SINCE } from './fold-version.ts'
 import { isRetired, type NodeCondition } from './node-condition.ts'
 import { works } from './process-health.ts'
 import type { GroupReport, ProcessReport, Progress, ProgressPhase } from './report.ts'
+import type { FlagBaseline } from './request-counts.ts'
 import type { Revision } from './revision.ts'
 
 /**
@@ -69,6 +70,8 @@ export interface CountedNode {
   readonly baked?: Revision | undefined
   /** The onset of the node's oldest flag, or `counted` if it serves requests and has no flag. */
   readonly requests?: Revision | 'counted' | undefined
+  /** The baselines of the node's flags. Since fold version 29. */
+  readonly baselines?: readonly FlagBaseline[] | undefined
   /** The onset of the node's newest fault, or `counted` if it has a service and no fault. Since fold version 28. */
   readonly service?: Revision | 'counted' | undefined
   /** Absent until the first report since fold version 26. */
@@ -102,6 +105,15 @@ export function requestStatusOf(processes: readonly ProcessReport[] = []): Count
   const onsets = processes.flatMap(({ failingSince }) => failingSince ?? [])
   if (onsets.length > 0) return Math.min(...onsets)
   return processes.some(({ requests }) => requests === 'counted') ? 'counted' : undefined
+}
+
+export function baselinesOf(processes: readonly ProcessReport[] = []): CountedNode['baselines'] {
+  const entries = processes.flatMap(({ process, failingSince: onset, baseline }) =>
+    onset === undefined || baseline === undefined
+      ? []
+      : [[process, { process, onset, count: { ...baseline } }] as const],
+  )
+  return entries.length === 0 ? undefined : [...new Map(entries).values()]
 }
 
 export type Outstanding = 'acknowledgement' | 'uptime'

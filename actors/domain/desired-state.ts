@@ -1,4 +1,5 @@
 import type { ProcessFault } from './node-condition.ts'
+import type { FlagBaseline } from './request-counts.ts'
 import type { Generation, Revision } from './revision.ts'
 
 /**
@@ -49,6 +50,8 @@ export interface AfterCommit {
   readonly exempt: readonly Revision[]
   /** The onsets of reported flags whose change was undone, or whose failures a user accepted. */
   readonly cleared: readonly Revision[]
+  /** For the processes that have no baseline on their node. */
+  readonly baselines?: readonly FlagBaseline[]
   /** A change soaks in the group. */
   readonly soaking?: true
   /** The policy has `onRefusals: rollback`. */

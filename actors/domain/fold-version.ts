@@ -188,6 +188,7 @@ export const SINCE = {
   soaksNeedHalf: 28,
 
   // Version 29. A change request can have a review, and then outlasts other changes of its paths.
+  // A report can have the baseline of a flag, which the group then keeps.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -1,4 +1,5 @@
 import type { Digest } from './canonical/digest.ts'
+import type { RequestCount } from './request-counts.ts'
 import type { Revision } from './revision.ts'
 
 /**
@@ -92,6 +93,8 @@ export interface ProcessReport {
   readonly canary?: CanaryState
   /** The agent has flagged the process name: since this change, its requests are clearly worse than before. */
   readonly failingSince?: Revision
+  /** The requests before `failingSince`, if there were any. Older agents omit it. */
+  readonly baseline?: RequestCount
   /** The process needs minutes to apply a revision, so its node gets a longer apply timeout. */
   readonly slow?: true
   /** The process applies a revision by restarting. */

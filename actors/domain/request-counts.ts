@@ -19,6 +19,13 @@ export interface RequestCount {
   readonly refused?: number
 }
 
+/** The requests of a flagged process name before the change `onset`. */
+export interface FlagBaseline {
+  readonly process: string
+  readonly onset: Revision
+  readonly count: RequestCount
+}
+
 /** The answer to the socket's `count` event: an instance's requests since its last answer. */
 export interface CountedRequests {
   readonly counts: readonly (RequestCount & { readonly revision: Revision })[]

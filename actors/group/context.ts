@@ -4,6 +4,7 @@ import type { NodeLabels } from '../domain/node-labels.ts'
 import type { CountedNode } from '../domain/counts.ts'
 import type { RevisionContent, GroupPlan, GroupOutcome, RestoredContent } from '../domain/group-plan.ts'
 import type { Departure } from '../domain/places.ts'
+import type { FlagBaseline } from '../domain/request-counts.ts'
 import type { Revision } from '../domain/revision.ts'
 import type { Layering } from '../domain/layering.ts'
 import type { AfterSpec } from '../domain/group-order.ts'
@@ -157,6 +158,8 @@ export interface GroupContext {
   readonly running?: Readonly<Record<Revision, number>>
   /** The number of online nodes that serve requests, and of the flagged ones among them by onset. */
   readonly requests?: Onsets
+  /** One for each process name that was flagged, newest first. `seenOn` was the last revision at that time. */
+  readonly baselines?: readonly (FlagBaseline & { readonly seenOn: Revision })[]
   /** The number of online nodes with a service, and of the broken ones among them by onset. */
   readonly service?: Onsets
   /** A user declared that the failed requests of the changes up to this revision are intended. */

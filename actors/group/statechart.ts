@@ -45,7 +45,7 @@ import { crashGuards, crashInstructions, crashUpdates } from './crashes.ts'
 import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { trackSurvivors } from './lost-waves.ts'
 import { recountOnsets, recountRunning, withRunTime } from './run-time.ts'
-import { acceptedFailures } from './request-flags.ts'
+import { acceptedFailures, keepBaselines } from './request-flags.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
 const GROUPS_KEPT_MAX = 1_000
@@ -565,6 +565,7 @@ function updateNodeCounts(
     ...recountRunning(context, before, after),
     ...recountOnsets(context, 'requests', before, after),
     ...recountOnsets(context, 'service', before, after),
+    ...keepBaselines(context, event),
     ...trackSilence(context, event),
     ...trackSurvivors(context, event),
   }

@@ -7,6 +7,7 @@ import {
   processPresence,
   requestStatusOf,
   runningRevision,
+  baselinesOf,
   type CountedNode,
 } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
@@ -17,7 +18,10 @@ import type { GroupReport, ProcessReport } from '../domain/report.ts'
 import { conditionOf, faultsAfter, finishedAfter, isCrashLoop, serviceOf } from './derive-condition.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 
-export interface SubscriptionContext extends Omit<CountedNode, 'condition' | 'requests' | 'service'> {
+export interface SubscriptionContext extends Omit<
+  CountedNode,
+  'baselines' | 'condition' | 'requests' | 'service'
+> {
   readonly group: string
   readonly node: string
   /** Set while only the group's selector subscribes the node. Cleared once a token does. */
@@ -410,12 +414,22 @@ function report<Phase extends string>(phase: Phase) {
 function currentStatus(context: SubscriptionContext): CountedNode {
   const condition = context.faults && conditionOf(context)
   const service = context.countsService && condition && serviceOf(context, condition)
-  return statusOf(context, { requests: requestStatusOf(context.known), condition, service })
+  return statusOf(context, {
+    requests: requestStatusOf(context.known),
+    baselines: baselinesOf(context.known),
+    condition,
+    service,
+  })
 }
 
 function statusOf(
   { offline, active, digest, progress, programs, owes, runs, baked }: CountedNode,
-  { requests, condition, service }: Pick<CountedNode, 'requests' | 'condition' | 'service'>,
+  {
+    requests,
+    baselines,
+    condition,
+    service,
+  }: Pick<CountedNode, 'requests' | 'baselines' | 'condition' | 'service'>,
 ): CountedNode {
   return {
     offline,
@@ -427,6 +441,7 @@ function statusOf(
     ...(runs && { runs }),
     ...(baked && { baked }),
     ...(requests && { requests }),
+    ...(baselines && { baselines }),
     ...(service !== undefined && { service }),
     ...(condition && { condition }),
   }
@@ -441,6 +456,7 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
     a.owes === b.owes &&
     a.runs === b.runs &&
     a.requests === b.requests &&
+    a.baselines?.length === b.baselines?.length &&
     a.service === b.service &&
     a.progress?.revision === b.progress?.revision &&
     a.progress?.phase === b.progress?.phase &&

@@ -12,6 +12,7 @@
  */
 import { usualCountOf } from '../../actors/domain/compare-rates.ts'
 import {
+  type FlagBaseline,
   NO_REQUESTS,
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
@@ -103,6 +104,14 @@ export class RegressionDetector {
     this.#clear()
   }
 
+  /** Without a baseline, adopts that of another node's flag. If the next intervals are bad, they have its onset. */
+  inherit({ onset, count: baseline }: FlagBaseline, rule: RegressionRule): void {
+    if (this.#reference.baseline.total > 0 || this.#flag !== undefined) return
+    const { count = NO_REQUESTS, sinceMs = Infinity } = this.#streak ?? {}
+    this.#streak = { onset, baseline, rule, count, atOnset: count, sinceMs }
+    this.#keepBaseline(this.#streak)
+  }
+
   /** Discards the requests of a candidate, and the suspicion that began on it. */
   rollBack(revision: Revision): void {
     if (revision !== this.#reference.revision) return
@@ -148,7 +157,7 @@ export class RegressionDetector {
   #extendStreak({ count, firstMs, lastMs }: Interval, rule: RegressionRule | undefined): void {
     const { revision, baseline, recent, isExempt } = this.#reference
     this.#reference = { ...this.#reference, recent: [count, ...recent].slice(0, REQUEST_SLOTS_MAX) }
-    const streak = this.#streak && continued(this.#streak, count, revision)
+    const streak = this.#streak && continued(this.#streak, count, firstMs, revision)
     this.#streak = streak
     if (streak === undefined) {
       if (rule !== undefined && !isExempt && isBad(count, baseline, rule))
@@ -178,9 +187,15 @@ export class RegressionDetector {
 }
 
 /** A much worse interval on a later revision ends the streak, so that stray failures do not date an outage. */
-function continued(streak: Streak, interval: RequestCount, revision: Revision): Streak | undefined {
+function continued(
+  streak: Streak,
+  interval: RequestCount,
+  firstMs: number,
+  revision: Revision,
+): Streak | undefined {
   if (!isBad(interval, streak.baseline, streak.rule)) return undefined
   const count = sumOfRequests([streak.count, interval])
+  if (streak.count.total === 0) return { ...streak, count, atOnset: count, sinceMs: firstMs }
   if (revision === streak.onset) return { ...streak, count, atOnset: count }
   return isProven(interval, streak.atOnset, streak.rule) ? undefined : { ...streak, count }
 }

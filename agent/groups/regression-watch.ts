@@ -52,6 +52,9 @@ export class RegressionWatch {
     const { state } = this.#host
     const nowMs = this.#clock.monotonicMs()
     const rule = currentRule(state, this.#clock.wallMs())
+    if (rule !== undefined)
+      for (const one of state.desire?.afterCommit?.baselines ?? [])
+        this.#detectors.get(one.process)?.inherit(one, rule)
     for (const detector of this.#detectors.values()) {
       detector.judge(nowMs, rule)
       if (!state.isFromPeer && state.desire?.afterCommit?.soaking !== true) detector.expire(nowMs)

@@ -17,7 +17,9 @@ export function withRequestStatus(
     const known = state.requests.find(({ process }) => process === one.process)
     if (known === undefined) return { ...one, requests: 'uncounted' }
     const requests = known.isIdle ? 'idle' : 'counted'
-    return { ...one, requests, ...(known.flag && { failingSince: known.flag.onset }) }
+    if (known.flag === undefined) return { ...one, requests }
+    const { onset, baseline } = known.flag
+    return { ...one, requests, failingSince: onset, ...(baseline.total > 0 && { baseline }) }
   })
 }
 

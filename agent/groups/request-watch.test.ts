@@ -275,6 +275,27 @@ test('a baseline and a flag survive restarts of the agent, and end with the watc
   t.deepEqual([flagOf(third), third.runtime.state.record.requests], [undefined, []])
 })
 
+test('a node without a baseline inherits one, and is flagged only if its own requests stay worse', t => {
+  const count = { total: 200, failed: 10 }
+  const after = (seconds: number, failed: number, { process = 'shop', usual = 0 } = {}) => {
+    const node = startNode()
+    if (usual > 0) node.shop.serve(20, 10, usual)
+    const baselines = [{ process, onset: 2, count }]
+    node.want({ committed: generation(3), afterCommit: { ...AFTER_COMMIT, revision: 3, baselines } })
+    node.shop.acknowledge()
+    node.shop.serve(seconds, 10, failed)
+    return reportOfGroup(node.runtime.state).programs?.[0]
+  }
+  t.like(after(40, 4), { failingSince: 2, baseline: count })
+  for (const one of [
+    after(60, 1),
+    after(20, 4),
+    after(40, 4, { process: 'cart' }),
+    after(40, 4, { usual: 4 }),
+  ])
+    t.like(one, { requests: 'counted', failingSince: undefined, baseline: undefined })
+})
+
 test('a candidate is flagged only during a soak, and nothing is flagged under an older central', t => {
   const { soaking: _, ...settled } = AFTER_COMMIT
   const flags = [AFTER_COMMIT, { ...AFTER_COMMIT, exempt: [3] }, settled, undefined].map(terms => {

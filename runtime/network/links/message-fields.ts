@@ -12,6 +12,12 @@ import {
   type Candidate,
   type DesiredState,
 } from '../../../actors/domain/desired-state.ts'
+import {
+  type FlagBaseline,
+  REQUEST_PROCESSES_MAX,
+  type RequestCount,
+  requestCountOf,
+} from '../../../actors/domain/request-counts.ts'
 import type { Generation } from '../../../actors/domain/revision.ts'
 import {
   type GroupReport,
@@ -229,8 +235,29 @@ function decodeAfterCommit(fields: MessageFields): AfterCommit {
     committedAtMs: fields.integer('committedAtMs'),
     exempt: decodeRevisions(fields, 'exempt'),
     cleared: decodeRevisions(fields, 'cleared'),
+    ...(fields.has('baselines') && {
+      baselines: fields.maps('baselines', REQUEST_PROCESSES_MAX, decodeFlagBaseline),
+    }),
     ...fields.flags('soaking', 'refusals'),
   }
+}
+
+function decodeFlagBaseline(fields: MessageFields): FlagBaseline {
+  return {
+    process: fields.text('process', LINK_TEXT_LENGTH_MAX),
+    onset: fields.integer('onset', 1),
+    count: fields.map('count', decodeCount),
+  }
+}
+
+export function decodeCount(fields: MessageFields, totalMax = Number.MAX_SAFE_INTEGER): RequestCount {
+  const total = fields.integer('total', 0, totalMax)
+  const failed = fields.integer('failed', 0, total)
+  return requestCountOf(
+    total,
+    failed,
+    fields.has('refused') ? fields.integer('refused', 0, total - failed) : 0,
+  )
 }
 
 function decodeGeneration(fields: MessageFields): Generation {
@@ -314,6 +341,7 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('requests') && { requests: fields.oneOf('requests', REQUEST_COUNTING) }),
     ...(fields.has('canary') && { canary: fields.oneOf('canary', CANARY_STATES) }),
     ...(fields.has('failingSince') && { failingSince: fields.integer('failingSince', 1) }),
+    ...(fields.has('baseline') && { baseline: fields.map('baseline', decodeCount) }),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('restartRequired') && {
       restartRequired: fields.textList('restartRequired', RESTART_KEYS_MAX, 'key', RESTART_KEY_LENGTH_MAX),

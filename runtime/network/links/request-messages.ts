@@ -4,11 +4,10 @@ import {
   REQUEST_PROCESSES_MAX,
   REQUEST_SLOTS_MAX,
   type RequestCount,
-  requestCountOf,
   REQUESTS_PER_SLOT_MAX,
 } from '../../../actors/domain/request-counts.ts'
 import { LINK_TEXT_LENGTH_MAX } from './message-bounds.ts'
-import type { MessageFields } from './message-fields.ts'
+import { decodeCount, type MessageFields } from './message-fields.ts'
 import type { RequestsAnswer, RequestsQuery } from './protocol.ts'
 
 export function decodeRequestsQuery(fields: MessageFields): RequestsQuery {
@@ -27,18 +26,12 @@ export function decodeRequestsAnswer(fields: MessageFields): RequestsAnswer {
     candidateMs: fields.nullable('candidateMs', name => fields.integer(name)),
     processes: fields.maps('processes', REQUEST_PROCESSES_MAX, one => ({
       process: one.text('process', LINK_TEXT_LENGTH_MAX),
-      recent: one.maps('recent', REQUEST_SLOTS_MAX, decodeCount),
-      baseline: one.maps('baseline', REQUEST_SLOTS_MAX, decodeCount),
+      recent: one.maps('recent', REQUEST_SLOTS_MAX, decodeSlot),
+      baseline: one.maps('baseline', REQUEST_SLOTS_MAX, decodeSlot),
     })),
   }
 }
 
-function decodeCount(fields: MessageFields): RequestCount {
-  const total = fields.integer('total', 0, REQUESTS_PER_SLOT_MAX)
-  const failed = fields.integer('failed', 0, total)
-  return requestCountOf(
-    total,
-    failed,
-    fields.has('refused') ? fields.integer('refused', 0, total - failed) : 0,
-  )
+function decodeSlot(fields: MessageFields): RequestCount {
+  return decodeCount(fields, REQUESTS_PER_SLOT_MAX)
 }

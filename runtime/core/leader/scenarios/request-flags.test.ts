@@ -9,6 +9,7 @@ import { ADMIN } from '../core.test.kit.ts'
 import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
 
 const SHOP = { process: 'shop', instance: '1', state: 'running', sinceMs: 0 } as const
+const FLAG = { failingSince: 2, baseline: { total: 200, failed: 1 } }
 const CAREFUL = 'Policy careful { uses: guarded, with: { waves: [1, 100%], bake: 1m } }'
 
 async function setup(t: ExecutionContext) {
@@ -47,6 +48,21 @@ test('flagged time does not count toward a soak, also while later changes commit
   t.is((await pipeline.values('prod')).pool, 2)
 })
 
+test('a baseline outlasts its flag until the next change, and does not stall the soak', async t => {
+  const { pipeline, report, terms } = await setup(t)
+  await pipeline.soaking()
+  await report(FLAG)
+  await pipeline.set('/staging', { other: 1 })
+  await report(FLAG)
+  await report({ instance: '2', requests: 'counted' })
+  await pipeline.wait(31 * MINUTE)
+  t.deepEqual(terms()?.baselines, [{ process: 'shop', onset: 2, count: FLAG.baseline }])
+  t.is((await pipeline.values('prod')).pool, 2)
+  await pipeline.set('/staging', { other: 2 })
+  await report()
+  t.is(terms()?.baselines, undefined)
+})
+
 for (const how of ['an undo of its job', 'a retry that ignores requests'])
   test(`only ${how} clears a flag`, async t => {
     const { pipeline, report, terms } = await setup(t)
@@ -54,12 +70,12 @@ for (const how of ['an undo of its job', 'a retry that ignores requests'])
     await report({ failingSince: 2 })
     await pipeline.writes.rollout('staging', 'retry', ADMIN)
     await pipeline.set('/staging', { other: 1 }, { urgent: true })
-    await report({ failingSince: 2 })
+    await report(FLAG)
     t.deepEqual([terms()?.exempt, terms()?.cleared], [[3], []])
     await (how.includes('undo')
       ? pipeline.undo(job)
       : pipeline.writes.retryIgnoringRequests('staging', ADMIN))
-    t.deepEqual(terms()?.cleared, [2])
+    t.deepEqual([terms()?.cleared, terms()?.baselines], [[2], undefined])
   })
 
 test('a retry that ignores requests keeps its soak and waves, through a replan', async t => {

@@ -1,8 +1,9 @@
 import { waitAddress } from '../../../../actors/domain/addresses.ts'
 import { AFTER_COMMIT_REVISIONS_MAX, type AfterCommit } from '../../../../actors/domain/desired-state.ts'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
+import type { Revision } from '../../../../actors/domain/revision.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
-import { flaggedOnsets } from '../../../../actors/group/request-flags.ts'
+import { baselinesSince, flaggedOnsets } from '../../../../actors/group/request-flags.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isReverted, lastChange } from '../../../core/leader/suspected-change.ts'
@@ -19,14 +20,13 @@ export function afterCommitOf(
   const change = revisions.find(({ revision }) => revision === last) ?? committed
   const isIntended = ({ isUrgent, ignoresRequests, revision }: GroupRevision): boolean =>
     isUrgent === true || ignoresRequests === true || revision <= failuresAcceptedUpTo
-  const cleared = flaggedOnsets(group).filter(
-    onset =>
-      onset <= failuresAcceptedUpTo ||
-      revisions.some(
-        one => one.revision === onset && one.outcome !== 'committed' && one.outcome !== 'pending',
-      ) ||
-      isReverted(view, group, lastChange(view, group, onset) ?? {}),
-  )
+  const isCleared = (onset: Revision): boolean =>
+    onset <= failuresAcceptedUpTo ||
+    revisions.some(
+      one => one.revision === onset && one.outcome !== 'committed' && one.outcome !== 'pending',
+    ) ||
+    isReverted(view, group, lastChange(view, group, onset) ?? {})
+  const baselines = baselinesSince(group, change.revision).filter(({ onset }) => !isCleared(onset))
   const isSoaking = watchers.some(one => contextAt(view, waitAddress(one))?.evidence?.groups.includes(name))
   return {
     revision: change.revision,
@@ -36,7 +36,8 @@ export function afterCommitOf(
       ...(previous === null || isIntended(change) ? [change.revision] : []),
       ...(candidate !== null && isIntended(candidate) ? [candidate.revision] : []),
     ],
-    cleared: cleared.slice(0, AFTER_COMMIT_REVISIONS_MAX),
+    cleared: flaggedOnsets(group).filter(isCleared).slice(0, AFTER_COMMIT_REVISIONS_MAX),
+    ...(baselines.length > 0 && { baselines }),
     ...(isSoaking && { soaking: true }),
     ...(chain.some(({ onRefusals }) => onRefusals === 'rollback') && { refusals: true }),
   }

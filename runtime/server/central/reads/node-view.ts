@@ -91,6 +91,7 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       requests: _requests,
       canary: _canary,
       failingSince: _failingSince,
+      baseline: _baseline,
       ...one
     } = report
     return { ...one, ...causeField(processCause(report)), since: isoTime(sinceMs) }
