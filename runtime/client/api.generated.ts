@@ -1711,6 +1711,11 @@ export interface Submission {
     /** the command that delivers the values. DIR stands for the directory of the manifests */
     readonly command?: string
   }>
+  /** once the state is `committed`, the groups in which online nodes lack the committed revision */
+  readonly lagging: ReadonlyArray<{
+    readonly group: string
+    readonly text: string
+  }>
   /** the committed edits that replace submitted values */
   readonly kept: ReadonlyArray<{
     readonly path: string

@@ -62,9 +62,7 @@ export class PromiseChecker {
       return arrived.has(`${node}/${process}`) && !has(snapshot, change.values)
     })
     const missing = late ?? (await this.#lacking(change))[0]
-    const what = lost
-      ? `was reverted on ${lost.node}`
-      : missing && `has not reached ${missing.machine.name}`
+    const what = lost ? `was reverted on ${lost.node}` : missing && `has not reached ${missing.machine.name}`
     this.#record(3, what && `the mitigation ${describeValues(change.values)} ${what}`)
   }
 
