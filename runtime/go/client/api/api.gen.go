@@ -7398,6 +7398,12 @@ type Submission struct {
 		Path string   `json:"path"`
 		Text string   `json:"text"`
 	} `json:"kept"`
+
+	// Lagging once the state is `committed`, the groups in which online nodes lack the committed revision
+	Lagging []struct {
+		Group string `json:"group"`
+		Text  string `json:"text"`
+	} `json:"lagging"`
 	State   SubmissionState `json:"state"`
 	Stopped []struct {
 		Cause SubmissionStoppedCause `json:"cause"`
