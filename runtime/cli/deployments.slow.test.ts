@@ -11,3 +11,17 @@ test('a deploy is followed until its outputs roll out, and its log escapes contr
   const described = await konor(0, `describe deployment ${DB}`)
   t.regex(described, /db-host +"small.db.example"\n +db-password +sealed[^]*groups: payments/)
 })
+
+test('held outputs fail deploy --wait and rollout status, but apply --wait only warns', async t => {
+  const { cluster, konor, order, startRunner } = await startOffering(t)
+  await startRunner()
+  await konor(0, `${order} size=large --for payments --wait`)
+  await konor(0, order)
+  await konor(1, `rollout status ${DB}`)
+  await konor(0, `rollout promote ${DB} --wait`)
+  await konor(0, 'rollout undo payments --wait')
+  const manifest = (await cluster.konor(`${order} -o yaml`.split(' '))).out
+  t.regex(await konor(0, 'apply -f - --wait', manifest), /warning: \S+ is held/)
+  t.regex(await konor(8, `${order} --wait`), /is held/)
+  await konor(8, `rollout status ${DB}`)
+})

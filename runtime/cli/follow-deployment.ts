@@ -58,7 +58,7 @@ export async function followDeployment(
     const what = view.held === undefined ? `is ${view.state}` : 'does not match its desired state'
     const help = view.heldIn
       ? outputsHelp(view.heldIn)
-      : `Run \`konor job log ${view.job}\` to see the engine output.`
+      : `Run \`konor job log ${view.failedJob ?? view.job}\` to see the engine output.`
     throw new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${path} ${what}`, { help })
   }
   if (follow && view.rollout !== undefined)

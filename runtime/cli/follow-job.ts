@@ -25,6 +25,9 @@ import { redeliveryText } from '../core/contract/deployment-states.ts'
 const POLL_MS = 200
 const DEPLOYMENTS_PRINTED_MAX = 20
 
+/** `success-or-held` only warns if groups lack outputs that an earlier job failed to deliver. */
+type AcceptedOutcome = 'success' | 'success-or-held' | 'any-end'
+
 /**
  * Follows a job until it finishes, then prints it. Progress updates in place on a terminal, and is one line per change
  * elsewhere. Throws `KONOR_CLI_JOB_FAILED` if the job did not succeed, unless `fine` accepts any outcome, as after an
@@ -34,7 +37,7 @@ export async function followJob(
   session: Session,
   client: Client,
   accepted: JobView,
-  acceptedOutcome: 'success' | 'any-end' = 'success',
+  acceptedOutcome: AcceptedOutcome = 'success',
 ): Promise<JobView> {
   const { io } = session
   const { id, kind, deliversOutputs } = accepted
@@ -50,7 +53,13 @@ export async function followJob(
     for (const [index, { path, rollout }] of (job.deployments ?? []).entries()) {
       if (index < DEPLOYMENTS_PRINTED_MAX) await printPlanNotes(session, client, path, job.id)
       if (rollout !== undefined)
-        await followOutputs(session, client, { path, rollout }, found => isCausedBy(found, job))
+        await followOutputs(
+          session,
+          client,
+          { path, rollout },
+          found => isCausedBy(found, job),
+          acceptedOutcome,
+        )
     }
     return job
   }
@@ -75,6 +84,7 @@ export async function followOutputs(
   client: Client,
   { path, rollout }: { readonly path: string; readonly rollout: string },
   isNew: (job: JobView) => boolean,
+  acceptedOutcome: AcceptedOutcome = 'success',
 ): Promise<void> {
   const { io } = session
   const reads = retryingClient(client, io, session.timeoutMs, true)
@@ -88,17 +98,26 @@ export async function followOutputs(
     () => untilEnded(session, client, found),
   )
   const isOld = !isNew(found) && hasEnded(found.state)
-  if (job.state !== 'succeeded' && !isOld) throw failureOf(job, `${what} did not roll out: `)
   // The deployment no longer exists if this job destroyed it.
   const now = await client.get<DeploymentView>(`/api/v1/deployments${path}`).catch(() => undefined)
-  if (now?.heldIn !== undefined)
-    throw new KonorError('KONOR_CLI_JOB_FAILED', `${path} is held: processes lack its latest outputs`, {
-      help: outputsHelp(now.heldIn),
-    })
+  if (job.state !== 'succeeded' && !isOld)
+    throw failureOf(inRetryOrder(job, now?.heldIn), `${what} did not roll out: `)
+  if (now?.heldIn !== undefined) {
+    const [message, help] = [`${path} is held: processes lack its latest outputs`, outputsHelp(now.heldIn)]
+    if (acceptedOutcome === 'success-or-held') return io.note(`warning: ${message}. ${help}`)
+    throw new KonorError('KONOR_CLI_JOB_FAILED', message, { help })
+  }
   const groups = job.groups.map(outcomeText).join(', ') || 'no group got a new revision'
   const earlier = job.state === 'succeeded' ? ' rolled out earlier' : ', at their first attempt'
   io.note(`${what}${isOld ? earlier : ''}: job ${job.id} ${job.state}, ${groups}`)
   for (const one of now?.overridden ?? []) io.note(`warning: ${overriddenText(one)}`)
+}
+
+/** An urgent job has no group order, but its retries have one. */
+function inRetryOrder(job: JobView, heldIn: readonly string[] = []): JobView {
+  const rank = ({ group }: GroupOutcome): number =>
+    heldIn.includes(group) ? heldIn.indexOf(group) : heldIn.length
+  return { ...job, groups: job.groups.toSorted((a, b) => rank(a) - rank(b)) }
 }
 
 export function outputsHelp(groups: readonly string[]): string {
@@ -226,7 +245,7 @@ export async function finishWrite(
   client: Client,
   job: JobView,
   options: { readonly wait?: boolean },
-  acceptedOutcome: 'success' | 'any-end' = 'success',
+  acceptedOutcome: AcceptedOutcome = 'success',
 ): Promise<JobView> {
   if (options.wait === true) return followJob(session, client, job, acceptedOutcome)
   await session.print(printableItem(job, jobColumns, `job/${job.id}`))
@@ -242,7 +261,7 @@ export async function submitJob(
   route: string,
   value: object | undefined,
   options: { readonly wait?: boolean },
-  acceptedOutcome?: 'success' | 'any-end',
+  acceptedOutcome?: AcceptedOutcome,
 ): Promise<JobView> {
   const client = session.client()
   const job = await client.post<JobView>(route, value)

@@ -161,3 +161,13 @@ test('a rejection that only sounds like a hung process gets the advice to fix th
   const reason = 'rejected: n1: app: the broker did not acknowledge the new topic'
   t.regex(await helpFor(reason), /Fix the value .* `konor rollout retry payments`/)
 })
+
+test('does not advise a new value for held outputs', async t => {
+  const { notes, follow } = setUp({
+    ...steady,
+    state: 'degraded',
+    statuses: [{ subject: 'held', phase: 'held', holdsOutputs: true, actions: ['retry'] }],
+  })
+  t.regex((await t.throwsAsync<KonorError>(follow(60_000))).help ?? '', /Fix the processes or the deployment/)
+  t.deepEqual(notes, ['run: konor rollout retry payments'])
+})

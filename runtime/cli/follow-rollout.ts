@@ -19,6 +19,7 @@ import { timeoutHelp } from './output/timeout-help.ts'
 import { timeOfDay } from './output/waiting-text.ts'
 import type { GroupStatus } from '../core/contract/group-views.ts'
 import { groupRoute } from './client/routes.ts'
+import { outputsHelp } from './follow-job.ts'
 import { causeField, isTimeout } from '../core/contract/cause.ts'
 import { laggingText } from '../core/contract/node-delivery.ts'
 import { visibleText } from '../lib/text/printable-text.ts'
@@ -55,8 +56,9 @@ export async function followRollout(
   for (const held of group.held) io.note(heldText(held, isStopped(group)))
   for (const line of waitLines(group)) io.note(line)
   if (hintOf(group) !== '') io.note(hintOf(group))
-  const remedies = [commandOf(name, statusOf(group, 'held'), 'retry'), discardCommand(group)].filter(Boolean)
-  const fix = isTimeout(group.wentBack?.cause) ? '' : 'set a new value, or '
+  const hold = statusOf(group, 'held')
+  const remedies = [commandOf(name, hold, 'retry'), discardCommand(group)].filter(Boolean)
+  const fix = hold?.holdsOutputs === true || isTimeout(group.wentBack?.cause) ? '' : 'set a new value, or '
   if (remedies.length > 0) io.note(`${fix}run${remedies.length > 1 ? ' one of' : ''}: ${remedies.join(', ')}`)
   const isFollowed = (follow || watch) && rolled !== undefined
   const undone = isFollowed ? await undoneRevision(client, route, group, rolled) : undefined
@@ -66,26 +68,31 @@ export async function followRollout(
     const state = group.state === 'degraded' ? 'degraded' : 'failing'
     const help = `Run \`konor describe group ${name}\` to see the processes.`
     const advice =
-      state === 'failing' ? { help } : { help: rolloutHelp(name), ...hungProcessHelp([group.cause]) }
+      state === 'failing' ? { help } : { help: rejectionHelp(group), ...hungProcessHelp([group.cause]) }
     throw new KonorError(
       'KONOR_CLI_ROLLOUT_FAILED',
       `${name}: the group is ${state}: ${failure.summary}`,
       advice,
     )
   }
-  if (undone !== undefined) throw failed(name, `revision ${rolled} was not committed`, undone)
-  if (group.state === 'degraded') throw failed(name, 'the group is degraded', group)
-  if (wentBack !== undefined) throw failed(name, rolledBackText(wentBack), causeField(wentBack.cause))
+  if (undone !== undefined) throw failed(group, `revision ${rolled} was not committed`, undone)
+  if (group.state === 'degraded') throw failed(group, 'the group is degraded', group)
+  if (wentBack !== undefined) throw failed(group, rolledBackText(wentBack), causeField(wentBack.cause))
+}
+
+function rejectionHelp(group: GroupView): string {
+  return statusOf(group, 'held')?.holdsOutputs === true ? outputsHelp([group.name]) : rolloutHelp(group.name)
 }
 
 function failed(
-  name: string,
+  group: GroupView,
   what: string,
   { reason, cause }: Pick<RevisionView, 'reason' | 'cause'>,
 ): KonorError {
+  const { name } = group
   const why = reason === undefined ? '' : `: ${reason}`
   const error = new KonorError('KONOR_CLI_ROLLOUT_FAILED', `${name}: ${what}${why}`, {
-    help: isTimeout(cause) ? timeoutHelp([name]) : rolloutHelp(name),
+    help: isTimeout(cause) ? timeoutHelp([name]) : rejectionHelp(group),
     ...hungProcessHelp([cause], name),
   })
   return withRequestsHelp(error, [{ group: name, cause }])

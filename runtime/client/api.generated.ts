@@ -330,6 +330,8 @@ export interface Deployment {
     /** set when Argo CD is not used, to explain that the cluster state is not monitored */
     readonly unwatched?: string
   }
+  /** the job whose log has the current failure. Omitted once that job has expired */
+  readonly failedJob?: string
   /** the job that rolls out the latest outputs */
   readonly rollout?: string
   /** when the engine last reported that the resources match the desired state */
@@ -579,6 +581,8 @@ export interface Group {
     readonly until?: string
     /** true if the change continues only after an action in this group */
     readonly needsPerson?: boolean
+    /** true if the held values include a deployment's outputs */
+    readonly holdsOutputs?: boolean
   }>
   readonly lagging?: NamedNodes
   readonly merge?: "replace" | "deep"
@@ -2109,6 +2113,8 @@ export interface GetOverviewAnswer {
         readonly until?: string
         /** true if the change continues only after an action in this group */
         readonly needsPerson?: boolean
+        /** true if the held values include a deployment's outputs */
+        readonly holdsOutputs?: boolean
       }
     }>
   }

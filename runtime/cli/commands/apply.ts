@@ -72,7 +72,7 @@ export function declareApply(program: CliCommand): void {
       const applied = { body, query: { keepEdits: options.keepEdits } }
       const held = isQuiet || job.kind === 'deploy' ? [] : await findHeld(session.client(body), job, applied)
       if (options.wait !== true) printHeld(session, held)
-      const ended = await finishWrite(session, client, job, options)
+      const ended = await finishWrite(session, client, job, options, 'success-or-held')
       if (options.wait !== true) return
       // An urgent change waits for no other job.
       const awaited = job.urgent === true ? held.filter(one => one.job === undefined) : held

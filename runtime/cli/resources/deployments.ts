@@ -70,6 +70,8 @@ function detailLines(view: DeploymentView): readonly string[] {
       .map(pair => pair.join('='))
       .join(', '),
     job: `${view.job} (konor job log ${view.job})`,
+    ...(view.failedJob !== undefined &&
+      view.failedJob !== view.job && { 'failed job': `${view.failedJob} (konor job log ${view.failedJob})` }),
     'output rollout job': view.rollout,
     'last seen in sync': view.seenAt,
     'last drift check': view.lookedAt === view.seenAt ? undefined : view.lookedAt,

@@ -35,10 +35,10 @@ export const DEPLOYMENT_TONES = {
 export const DEPLOYMENT_ACTIONS = ['promote', 'abort', 'retry', 'undo'] as const
 export type DeploymentAction = (typeof DEPLOYMENT_ACTIONS)[number]
 
-/** Names the command that delivers a deployment's outputs to the groups that lack them. */
+/** Names the commands that deliver a deployment's outputs to the groups that lack them. */
 export function redeliveryText([first = 'GROUP', ...others]: readonly string[]): string {
   const more = others.length === 0 ? '' : ', and the same for the other groups, upstream groups first'
-  return `To deliver the outputs, run konor rollout retry ${first}${more}`
+  return `To deliver urgent outputs at once, repeat konor deploy with --urgent --message TEXT. To deliver outputs at the usual pace, run konor rollout retry ${first}${more}`
 }
 
 /** The `held` text of a deployment whose outputs these groups lack. */

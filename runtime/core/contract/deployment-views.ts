@@ -130,6 +130,7 @@ export const deploymentSchema = object(
     unknown: changes,
     /** Set from the first plan onward if its offer has `deliver`. */
     delivery,
+    failedJob: text('the job whose log has the current failure. Omitted once that job has expired'),
     rollout: text('the job that rolls out the latest outputs'),
     seenAt: {
       ...time,

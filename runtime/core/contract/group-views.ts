@@ -176,6 +176,7 @@ export const groupStatusSchema = object(
     reason: text('what a pending change is waiting for'),
     until: { ...time, description: 'the end of the soak, or the next deadline of the rollout' },
     needsPerson: flag('true if the change continues only after an action in this group'),
+    holdsOutputs: flag("true if the held values include a deployment's outputs"),
   },
 )
 /** The status of one change in a group. */

@@ -25,18 +25,28 @@ export function undoAdvice(view: StateView, id: string, lead: string): string {
   return deliversOutputs(view, id) ? '' : `${lead} konor job undo ${id}`
 }
 
-/** Whether a pin lacks the latest outputs of the deployment at a path. */
+/** Whether a pin lacks any of the latest outputs of the deployment at a path. */
 export function lacksOutputs(view: StateView, path: string, pin: Pin | undefined): boolean {
-  if (!contextAt(view, deploymentStateAddress(path))?.outputs.keys.length) return false
-  const latest = versionsAt(view, path).find(({ by }) => by === OUTPUTS_AUTHOR)
-  return latest !== undefined && latest.digest !== pin?.digest && !includesVersion(pin, latest.version)
+  return missingVersions(view, path, pin).length > 0
 }
 
-/** Returns the deployments whose latest outputs `pins` has and `others` lacks. */
+/** Returns the deployments with outputs that `pins` has and `others` lacks. */
 export function outputsOnlyIn(view: StateView, pins: Pins = {}, others: Pins = {}): readonly string[] {
   return Object.keys(pins).filter(
-    path => lacksOutputs(view, path, others[path]) && !lacksOutputs(view, path, pins[path]),
+    path => missingVersions(view, path, others[path]).length > missingVersions(view, path, pins[path]).length,
   )
+}
+
+/** An urgent job delivers only what it changed, so a pin can have the latest version and lack an earlier one. */
+function missingVersions(view: StateView, path: string, pin: Pin | undefined): readonly number[] {
+  if (!contextAt(view, deploymentStateAddress(path))?.outputs.keys.length) return []
+  const retained = versionsAt(view, path)
+  const published = retained.filter(({ by }) => by === OUTPUTS_AUTHOR)
+  if (published[0] === undefined || published[0].digest === pin?.digest) return []
+  // The first version that the pin skipped may have expired since.
+  const skipped = (pin?.version ?? 0) + 1
+  const expired = retained.every(({ version }) => version > skipped) ? [skipped] : []
+  return [...published.map(({ version }) => version), ...expired].filter(one => !includesVersion(pin, one))
 }
 
 function retriesOutputs(view: StateView, { id, groups, touched }: JobContext): boolean {

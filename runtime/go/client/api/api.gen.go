@@ -3480,7 +3480,10 @@ type Deployment struct {
 	// DriftCheckedAt when the last drift check finished
 	DriftCheckedAt *time.Time       `json:"driftCheckedAt,omitempty"`
 	Engine         DeploymentEngine `json:"engine"`
-	For            []string         `json:"for"`
+
+	// FailedJob the job whose log has the current failure. Omitted once that job has expired
+	FailedJob *string  `json:"failedJob,omitempty"`
+	For       []string `json:"for"`
 
 	// Held set if the latest change was aborted, or if a group lacks the latest outputs
 	Held *string `json:"held,omitempty"`
@@ -4413,7 +4416,10 @@ type GetOverviewAnswer struct {
 			Status struct {
 				// Actions what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group
 				Actions []string `json:"actions"`
-				Job     *string  `json:"job,omitempty"`
+
+				// HoldsOutputs true if the held values include a deployment's outputs
+				HoldsOutputs *bool   `json:"holdsOutputs,omitempty"`
+				Job          *string `json:"job,omitempty"`
 
 				// NeedsPerson true if the change continues only after an action in this group
 				NeedsPerson *bool `json:"needsPerson,omitempty"`
@@ -4781,7 +4787,10 @@ type Group struct {
 	Statuses []struct {
 		// Actions what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group
 		Actions []string `json:"actions"`
-		Job     *string  `json:"job,omitempty"`
+
+		// HoldsOutputs true if the held values include a deployment's outputs
+		HoldsOutputs *bool   `json:"holdsOutputs,omitempty"`
+		Job          *string `json:"job,omitempty"`
 
 		// NeedsPerson true if the change continues only after an action in this group
 		NeedsPerson *bool `json:"needsPerson,omitempty"`

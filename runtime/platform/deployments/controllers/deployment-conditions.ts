@@ -5,6 +5,7 @@ import { upgradeStatusesOf } from '../upgrades/upgrade-status.ts'
 import { hasFailed } from '../upgrades/upgrade-waves.ts'
 import { contextOf, isInState, type ActorRecord } from '../../../core/kernel/actor-record.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
+import { groupsLackingOutputs } from '../reads/deployment-hold.ts'
 import { currentUpgrade } from '../reads/upgrade-text.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { hasUnknownApplyResult } from '../commands.ts'
@@ -27,11 +28,13 @@ const waiting: Condition = {
 
 const failed: Condition = {
   kind: 'failed-deployment',
-  clearReason: 'an operation started or continued, or the deployment was deleted',
-  evaluate: evaluateNeed(record => {
+  clearReason: 'an operation or a rollout of the outputs started or continued, or the deployment was deleted',
+  evaluate: evaluateNeed((record, view) => {
     if (hasUnknownApplyResult(record)) return 'has an apply whose result is unknown'
-    const { trouble, touched } = contextOf(record)
-    if (!isInState(record, 'idle') || trouble === null) return undefined
+    const { path, trouble, touched } = contextOf(record)
+    if (!isInState(record, 'idle')) return undefined
+    if (trouble === null)
+      return groupsLackingOutputs(view, path).length > 0 ? 'has outputs that processes lack' : undefined
     if (trouble.is === 'stopped') return 'was stopped during an apply'
     const isAbortedCreation = touched === null && trouble.diagnostics.length === 0
     return trouble.is === 'failed' && !isAbortedCreation ? 'has failed' : undefined

@@ -3,11 +3,12 @@ import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { watchRollouts } from '../../../monitoring/health/watch-rollouts.ts'
 import { createReads } from '../../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../../server/central/writes/writes.test.kit.ts'
+import { deploymentConditions } from '../controllers/deployment-conditions.ts'
 import { deploymentAt, runnerGroup, startFakePlatform } from '../controllers/fake-platform.test.kit.ts'
 
 /** The one node of `web` runs the first outputs of `/db`. */
 async function start(t: ExecutionContext) {
-  const { core, apply, stack } = await startFakePlatform(t)
+  const { core, apply, order, stack } = await startFakePlatform(t)
   const answer = async (how: 'applied' | 'rejected' = 'applied'): Promise<void> => {
     const { candidate, committed } = core.group('web')
     await core[how]('web', (candidate ?? committed)?.revision ?? 0, 'n1')
@@ -21,7 +22,7 @@ async function start(t: ExecutionContext) {
   await deploy('a')
   await core.join('web', 'n1')
   await answer()
-  return { core, answer, deploy, reads: createReads(readsOf(core)), writes: writesOf(core) }
+  return { core, order, answer, deploy, reads: createReads(readsOf(core)), writes: writesOf(core) }
 }
 
 test('rejected outputs hold the deployment until a retry of the group, and nothing offers an undo', async t => {
@@ -79,4 +80,43 @@ test('--keep-edits warns when it reverts the input of a deployment', async t => 
   }
   t.regex(await warningsFor('a'), /\/db: the manifest overwrites host/)
   t.notRegex(await warningsFor('c'), /overwrites/)
+})
+
+test('urgent outputs do not hide an earlier output that was rejected', async t => {
+  const { order, answer, reads, writes } = await start(t)
+  const deploy = (host: string) =>
+    order(
+      deploymentAt('/db', { host, note: 'bad' }, { for: ['web'] }),
+      { urgent: true },
+      { ...ROOT, message: 'leak' },
+    )
+  await deploy('j')
+  await answer('rejected')
+  await answer()
+  await deploy('k')
+  await answer()
+  t.like((await reads.effective('web')).entries, { host: 'k', note: undefined })
+  t.like(await reads.deployment('/db'), { heldIn: ['web'] })
+  t.like(reads.group('web').statuses, [{ holdsOutputs: true, actions: ['retry'] }])
+  t.regex(String((await writes.undoTarget('web', ROOT.principal)).warnings), /latest outputs of \/db/)
+  await deploy('k')
+  await answer()
+  t.like((await reads.effective('web')).entries, { host: 'k', note: 'bad' })
+  t.like(await reads.deployment('/db'), { held: undefined })
+})
+
+test('held outputs raise an alert that outlasts an unrelated edit of the group', async t => {
+  const { core, answer, deploy, writes } = await start(t)
+  const alerts = () =>
+    deploymentConditions(core.clock).flatMap(one => one.evaluate(core.leader.view)?.map(() => one.kind))
+  await deploy('b')
+  t.deepEqual(alerts(), [])
+  await answer('rejected')
+  await answer()
+  await writes.changeEntries({ path: '/web', set: { pool: 2 }, remove: [] }, ROOT)
+  await answer()
+  t.deepEqual(alerts(), ['failed-deployment'])
+  await core.retry('web')
+  await answer()
+  t.deepEqual(alerts(), [])
 })

@@ -8,9 +8,10 @@ import {
 } from '../../../core/contract/deployment-states.ts'
 import { isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { upstreamOf } from '../../../core/kinds/group/order.ts'
 import { jobsChanging, mayStillDeliver } from '../../../core/leader/job-scope.ts'
 import { lacksOutputs } from '../../../core/leader/output-jobs.ts'
-import { groupsLayering } from '../../../core/leader/state-queries.ts'
+import { groupNamed, groupsLayering } from '../../../core/leader/state-queries.ts'
 import { isOutdated } from '../dependencies.ts'
 
 interface Hold {
@@ -29,14 +30,18 @@ export function holdOf(view: StateView, state: DeploymentState, stack: Deploymen
     }
   if (isOutdated(view, stack))
     return { held: `a referenced output changed, but the resulting plan was aborted. ${retry}` }
-  const groups = groupsLayering(view, path).filter(group => needsRetry(view, group, path))
-  if (groups.length === 0) return undefined
-  const isDownstream = ({ after }: GroupContext): boolean =>
-    groups.some(({ name }) => after?.groups.includes(name))
-  const heldIn = groups
-    .toSorted((a, b) => Number(isDownstream(a)) - Number(isDownstream(b)))
+  const heldIn = groupsLackingOutputs(view, path)
+  return heldIn.length === 0 ? undefined : { held: heldOutputsText(heldIn), heldIn }
+}
+
+/** Returns the groups that need a retry to get a deployment's outputs, upstream groups first. */
+export function groupsLackingOutputs(view: StateView, path: string): readonly string[] {
+  const before = (name: string): readonly string[] => groupNamed(view, name)?.after?.groups ?? []
+  return groupsLayering(view, path)
+    .filter(group => needsRetry(view, group, path))
+    .map(({ name }) => ({ name, upstreamCount: upstreamOf(name, before).length }))
+    .sort((a, b) => a.upstreamCount - b.upstreamCount)
     .map(({ name }) => name)
-  return { held: heldOutputsText(heldIn), heldIn }
 }
 
 function needsRetry(

@@ -56,6 +56,7 @@ import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { engineCause, parseCause } from '../../../core/leader/parse-cause.ts'
 import { isOnlyCommitted } from '../../../../actors/domain/delivery.ts'
 import { holdOf } from './deployment-hold.ts'
+import { failedJobOf } from './failed-job.ts'
 
 const CONFLICT_HINT = 'To continue, revert the change in Git or approve overwriting it after you run'
 const NO_CHANGES = { add: 0, change: 0, replace: 0, destroy: 0 }
@@ -276,6 +277,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
   const { path, declared, plan, trouble, doubts, outputs, seenAtMs } = stack
   const { spec, labels, offer, engine } = declared
   const { state, waitsFor, cause } = conditionOf(view, record)
+  const failedJob = failedJobOf(view, stack)
   const behind = outdatedReason(view, record)
   const head = contextAt(view, addressNamed('deployment', path))?.head
   return {
@@ -308,6 +310,7 @@ function deploymentView(view: StateView, record: ActorRecord<'stack'>): Omit<Dep
     needs: neededPaths(stack),
     usedBy: dependentsOf(view, path).map(user => user.path),
     job: stack.job,
+    ...(failedJob !== undefined && { failedJob }),
     ...(outputs.job !== null && { rollout: outputs.job }),
     ...(seenAtMs !== null && { seenAt: isoTime(seenAtMs) }),
     ...driftCheckFields(view, stack),

@@ -190,6 +190,7 @@ function heldStatus(facts: GroupFacts): GroupStatus | undefined {
   return {
     subject: 'held',
     phase: 'held',
+    ...(holdsOutputs && { holdsOutputs }),
     ...(job && { job }),
     actions: actionsOf({
       retry: isIdle,
