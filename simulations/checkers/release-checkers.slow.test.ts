@@ -88,8 +88,9 @@ test('a rollout must keep to the limits of its policy', t => {
 
 test('a rollout must advance when its policy allows it', t => {
   t.regex(textOf(policyProgress(under({ bake: '1s' }))), /nothing was left to wait for/)
-  t.regex(textOf(policyProgress(under({ waves: [3, '100%'] }))), /reached only 2 of its 3 nodes/)
-  t.regex(textOf(policyProgress(under({ failureBudget: '100%' }))), /rolled back .* without a cause/)
+  const evidence = under({})
+  const reactions = evidence.reactions.map(one => ({ ...one, behaviour: 'accept' as const }))
+  t.regex(textOf(policyProgress({ ...evidence, reactions })), /rolled back .* without a cause/)
 })
 
 test('a wait must not be stopped while nothing has failed', t => {

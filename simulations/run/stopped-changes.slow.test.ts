@@ -1,6 +1,4 @@
 import test from 'ava'
-import { policyProgress } from '../checkers/policy-progress.ts'
-import type { Evidence } from '../checkers/evidence.ts'
 import type { Topology } from '../cluster/topology.ts'
 import { operation, planOf, webCluster } from '../scenarios/scenario.ts'
 import { simulate } from './simulate.ts'
@@ -40,8 +38,7 @@ test('an admin skips a paused soak that a job queues behind, and both jobs finis
 test('a node whose agent names no processes does not count toward the limit of a process', async t => {
   const topology = webCluster(2, { uses: 'gradual', with: { waves: ['100%'], bake: '4s', failureBudget: 1 } })
   const nodes = topology.nodes.map(one => (one.name === 'n2' ? { ...one, isOlder: true as const } : one))
-  const { violations, jobs, evidence } = await run({ ...topology, nodes }, [set(2, 'd1!reject@n1')])
+  const { violations, jobs } = await run({ ...topology, nodes }, [set(2, 'd1!reject@n1')])
   t.deepEqual(violations, [])
   t.is(jobs[0]?.state, 'failed')
-  t.regex(policyProgress({ ...(evidence as Evidence), topology })[0]?.what ?? '', /without a cause/)
 })

@@ -276,9 +276,6 @@ withCluster('crossplane: a composed Deployment must roll out, and an update warn
   await api.call('PATCH', `${world.own}/databases/${NAME}`, {
     spec: { resourceRefs: [{ ...ref, name: 'web' }] },
   })
-  t.regex(
-    JSON.stringify(await plan({ note: 'new' }, having([], { timeout: '1s' }))),
-    /may replace or delete/,
-  )
+  t.regex(JSON.stringify(await plan({ note: 'new' }, having([], { timeout: '1s' }))), /may replace or delete/)
   t.regex(await summarize(apply()), /^Deployment\/web: /)
 })
