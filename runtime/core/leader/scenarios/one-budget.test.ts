@@ -208,3 +208,18 @@ for (const [process, nodes] of [
     for (const host of late) await fleet.setOnline(host, true)
     t.throws(sources, { message: /living is degraded/ })
   })
+
+test('a cron job that ends just before a clean shutdown is not missing after the restart', async t => {
+  const { hosts } = await start(t, 1, {})
+  const host = hosts[0] ?? t.fail()
+  host.start('cron')
+  host.agent.pass(10_000)
+  host.stop('cron')
+  host.agent.send({ type: 'STOPPING' })
+  host.agent.crash()
+  host.agent.pass(MINUTE_MS)
+  t.deepEqual(
+    host.agent.report.programs?.map(({ process }) => process),
+    ['web'],
+  )
+})
