@@ -99,11 +99,7 @@ export function applyInput(draft: Draft, input: GroupInput): void {
     case 'PEER_REACHED':
       return change(draft, { isolation: draft.state.linked ? null : isolationFor(0, draft.now) })
     case 'STOPPING':
-      // The next start would otherwise miss the processes that ended just before the shutdown.
-      return change(draft, {
-        isStopping: true,
-        namesDueMs: draft.state.namesDueMs === Infinity ? Infinity : draft.now.monotonicMs,
-      })
+      return change(draft, { isStopping: true })
     case 'OBTAINED':
       return onObtained(draft, input)
     case 'OBTAIN_FAILED':

@@ -359,8 +359,10 @@ function persistProof(draft: Draft): void {
 
 /** Persists process names, baselines and safeguards, if no other write has included them in time. */
 function persistProcesses(draft: Draft): void {
-  const { record, namesDueMs, requests } = draft.state
-  const isDue = namesDueMs <= draft.now.monotonicMs || !areSafeguardsStored(draft.state)
+  const { record, namesDueMs, requests, isStopping } = draft.state
+  // After a shutdown, the next start would report the processes that had just ended as missing.
+  const areNamesDue = isStopping ? namesDueMs < Infinity : namesDueMs <= draft.now.monotonicMs
+  const isDue = areNamesDue || !areSafeguardsStored(draft.state)
   if (record.member && (isDue || requests !== record.requests)) write(draft, record, 'programs')
 }
 

@@ -86,7 +86,8 @@ export async function busyHour(company: Company): Promise<Release> {
     expect(BILLING, fee, await publish())
     await pause(company, 0, 30)
   }
-  await Promise.all([...waits, operator.wait(await operator.merge())])
+  const codeOnly = await operator.merge()
+  await Promise.all([...waits, operator.wait(codeOnly)])
   ;(await repair)?.()
   await operator.turnGreen()
   return random.pick(releases)
