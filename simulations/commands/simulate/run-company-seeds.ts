@@ -6,7 +6,7 @@ import { parseSeeds, rejectSingleRunFlags, type SimulateFlags, usageError } from
 
 export const COMPANY = {
   name: 'company',
-  shows: 'the five promises, with everything switched on (accepts --seeds)',
+  shows: 'the five promises, amid merges and outages (accepts --seeds)',
   about:
     'Merges, approvals and outages meet deploys and failovers, in two services with staging and production.',
 } as const
