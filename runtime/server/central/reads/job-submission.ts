@@ -55,7 +55,7 @@ interface SubmissionSources {
   readonly group: (name: string) => GroupView
 }
 
-/** Implements `Control.jobSubmission`. Each path is judged alone, so that a missing blob repeats only its part. */
+/** Implements `Control.jobSubmission`. Each path is judged separately, so a missing blob repeats only its part. */
 export async function readSubmission(
   { leader, seals, group }: SubmissionSources,
   record: ActorRecord<'job'>,
