@@ -145,6 +145,11 @@ test('the result of a mitigation and the status of its group name a node without
   const lagging = /1 online node lacks the committed revision: n1/
   t.regex((await konor('describe group shop')).out, lagging)
   t.regex((await konor('rollout status shop')).err, lagging)
+  t.is((await root('GET', `jobs/${undo.body.id}/submission`)).body.state, 'stopped')
+  const repeat = await root('PUT', 'config/shop/pool', {
+    value: (await root('GET', 'config/shop/pool')).body.value,
+  })
+  t.regex((await konor(`wait job/${repeat.body.id} --for=committed`)).err, lagging)
 })
 
 test('--wait succeeds for a delivered kill switch, and names the node that is still broken', async t => {

@@ -128,11 +128,14 @@ function clustersOf(view: StateView, findings: readonly Finding[]): readonly Clu
   return [...clusters.values()].sort((a, b) => seqOf(b) - seqOf(a))
 }
 
-/** A job can also fail in a part that declares no values, such as a deployment or a rollback. */
+/** A deployment or a rollback can fail without any missing value. So can an undo, which always commits. */
 function ownFailure(view: StateView, record: ActorRecord<'job'>): StoppedValues[] {
-  const { id, kind, stacks = [], stackOutcomes = [] } = contextOf(record)
+  const { id, kind, undoneVersions, stacks = [], stackOutcomes = [] } = contextOf(record)
   const isDeployed = stackOutcomes.filter(({ outcome }) => outcome === 'succeeded').length === stacks.length
-  const hasFailed = isDone(record) && !isInState(record, 'succeeded') && (kind !== 'apply' || !isDeployed)
+  const hasFailed =
+    isDone(record) &&
+    !isInState(record, 'succeeded') &&
+    (kind !== 'apply' || !isDeployed || undoneVersions !== undefined)
   if (!hasFailed) return []
   const cause = causeOf(view, contextOf(record))
   const text = `job ${id} ${ENDINGS[cause]}. For details, run konor describe job ${id}`
