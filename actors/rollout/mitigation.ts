@@ -122,14 +122,19 @@ export function urgentVerdict({ mitigation, policy }: RolloutContext): TroubleVe
   return judgeProcesses(census, isShare ? `${100 - Number.parseInt(quorum, 10)}%` : 0)
 }
 
-/** Returns the faults that the group had before the mitigation, except those that over a third newly show. */
+/**
+ * Returns the faults that the group had before the mitigation, except those that over a third newly show.
+ * One further node is no pattern, although it is half of a group of two.
+ */
 export function oldFaultsOf({
   mitigation,
   counts,
   programs = counts,
 }: RolloutContext): readonly ProcessFault[] {
   return (mitigation?.faults ?? [])
-    .filter(({ isOld, newNodes }) => isOld && 3 * newNodes <= programs.nodes - programs.offline)
+    .filter(
+      ({ isOld, newNodes }) => isOld && newNodes <= Math.max(1, (programs.nodes - programs.offline) / 3),
+    )
     .map(({ process, cause }) => ({ process, cause }))
 }
 

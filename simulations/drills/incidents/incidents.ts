@@ -21,6 +21,8 @@ export interface Incident {
   readonly script: Script
   /** Adds an upstream group that shares production's ConfigSet. */
   readonly hasStaging?: true
+  /** Defaults to `PRODUCTION_NODES`. */
+  readonly nodes?: number
 }
 
 type Row = Omit<Incident, 'policy'> & { readonly under?: readonly PolicyPlan['uses'][] }
@@ -59,6 +61,11 @@ const COMPLICATIONS: readonly Row[] = [
     {
       name: `slow-probe/${name}`,
       script: duringOutage('unhealthy', EXTENTS.half, armSlowProbe, MITIGATIONS[name]),
+    },
+    {
+      name: `slow-probe/${name}/two-nodes`,
+      nodes: 2,
+      script: duringOutage('unhealthy', EXTENTS.one, armSlowProbe, MITIGATIONS[name]),
     },
   ]),
   { name: 'staging/stopped', hasStaging: true, script: killSwitchesWithoutStaging('stopped') },

@@ -59,9 +59,9 @@ async function play(cluster: Cluster, { script }: Incident): Promise<void> {
   await script(stage, release)
 }
 
-function topologyOf({ policy, hasStaging }: Incident): Topology {
+function topologyOf({ policy, hasStaging, nodes: size = PRODUCTION_NODES }: Incident): Topology {
   const production: GroupPlan = { name: PRODUCTION, sets: [PATH], processes: [SERVICE], policy }
-  const nodes = planNodes(PRODUCTION, PRODUCTION_NODES)
+  const nodes = planNodes(PRODUCTION, size)
   if (!hasStaging) return { groups: [production], nodes }
   return {
     groups: [
