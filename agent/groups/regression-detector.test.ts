@@ -94,3 +94,15 @@ test('a flapping process changes its flag only a few times', t => {
   for (let round = 0; round < 100; round++) for (const failed of [10, 0]) serve(40, failed)
   t.deepEqual(onsets, [undefined, 2, undefined, 2, undefined, 2])
 })
+
+test('a pod that has only served the failing change inherits a baseline, also after a later change', t => {
+  const { detector, activate, serve } = start({ total: 0 })
+  serve(60, 4)
+  activate(3)
+  t.is(serve(60, 4), 'clear')
+  detector.inherit(
+    { process: 'shop', onset: 2, count: { total: 200, failed: 1 } },
+    ruleAt(0, false) ?? t.fail(),
+  )
+  t.is(serve(40, 4), 2)
+})

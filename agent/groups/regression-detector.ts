@@ -72,12 +72,15 @@ export class RegressionDetector {
   #recovery: Period | undefined
   #recoveryMs = RECOVERY_MS_MIN
   #servedMs: number
+  /** The revision of its first requests. It is 0 if they are older than this agent, or if it inherited a baseline. */
+  #firstRevision: Revision | undefined
 
   constructor(nowMs: number, stored?: StoredRequests) {
     const { revision = 0, baseline = NO_REQUESTS, flag, isIdle } = stored ?? {}
     this.#reference = { revision, isExempt: false, baseline, recent: intervalsOf(baseline) }
     this.#previous = this.#reference
     this.#flag = flag
+    this.#firstRevision = baseline.total > 0 ? 0 : undefined
     this.#servedMs = isIdle ? nowMs - IDLE_AFTER_MS : nowMs
   }
 
@@ -104,9 +107,14 @@ export class RegressionDetector {
     this.#clear()
   }
 
-  /** Without a baseline, adopts that of another node's flag. If the next intervals are bad, they have its onset. */
+  /**
+   * Adopts the baseline of another node's flag, unless this process served requests before that flag's onset. Its own
+   * baseline would already have the failures. If the next intervals are bad, they have that onset.
+   */
   inherit({ onset, count: baseline }: FlagBaseline, rule: RegressionRule): void {
-    if (this.#reference.baseline.total > 0 || this.#flag !== undefined) return
+    const hasOwn = this.#reference.baseline.total > 0 && (this.#firstRevision ?? 0) < onset
+    if (hasOwn || this.#flag !== undefined) return
+    this.#firstRevision = 0
     const { count = NO_REQUESTS, sinceMs = Infinity } = this.#streak ?? {}
     this.#streak = { onset, baseline, rule, count, atOnset: count, sinceMs }
     this.#keepBaseline(this.#streak)
@@ -129,6 +137,7 @@ export class RegressionDetector {
     }
     this.#open = { ...open, ...times, count: sumOfRequests([open.count, count]) }
     this.#servedMs = nowMs
+    this.#firstRevision ??= this.#reference.revision
   }
 
   /** @param rule Undefined if no new streak may start. */
