@@ -23,8 +23,6 @@ export interface Release {
   readonly key: string
 }
 
-/** A person notices a stalled harmful change after this time, in which a good one would have finished. */
-const STALL_MS = 7 * 60_000
 /** A symptom with this delay begins after staging's bakes, early in the soak. */
 const LATE_S = 50
 
@@ -73,6 +71,7 @@ export async function busyHour(company: Company): Promise<Release> {
     waits.push(ending.then(obstacle => checker.goodChange(changeOf(path, { [key]: 'good' }), obstacle)))
   }
   const releases: Release[] = []
+  const publications: Submitted[] = []
   const rounds = [
     { key: 'banner', fee: 'fee', publish: await operator.approve({ fee: 'good' }) },
     { key: 'search', fee: 'tax', publish: await operator.approve({ tax: 'good' }) },
@@ -83,13 +82,16 @@ export async function busyHour(company: Company): Promise<Release> {
     releases.push({ job: merged.job, path, key })
     expect(path, key, merged)
     await pause(company, 0, 30)
-    expect(BILLING, fee, await publish())
+    const published = await publish()
+    if (typeof published !== 'string') publications.push(published)
+    expect(BILLING, fee, published)
     await pause(company, 0, 30)
   }
   const codeOnly = await operator.merge()
   await Promise.all([...waits, operator.wait(codeOnly)])
   ;(await repair)?.()
   await operator.turnGreen()
+  for (const published of publications) await operator.turnGreen(published)
   return random.pick(releases)
 }
 
@@ -114,16 +116,19 @@ export async function harmfulMerge(company: Company): Promise<void> {
     ? undefined
     : afflict(cluster, checker, { symptom: harm, groups, values, afterS: when === 'soak' ? LATE_S : 3 })
   const merged = await operator.merge(path, values)
-  const hasSucceeded = (await operator.wait(merged, STALL_MS)) === undefined
-  // These harms leave a working fleet behind, so the next merge must arrive although its pipeline is red.
-  if (isImmediate) {
-    const { job } = await operator.merge(path, { theme: 'good' })
-    checker.goodChange(changeOf(path, { theme: 'good' }), await operator.waitForOwnKeys(job))
-  }
-  checker.harmfulChange(changeOf(path, values), hasSucceeded, when === 'production' ? [] : [production])
+  await checker.harmfulChange({ values, production, isLater: when !== 'production' }, async () => {
+    const ending = await operator.ending(merged)
+    // These harms leave a working fleet behind, so the next merge must arrive although its pipeline is red.
+    if (isImmediate) {
+      const good = changeOf(path, { theme: 'good' })
+      const { job } = await operator.merge(path, good.values)
+      checker.goodChange(good, await operator.waitForOwnKeys(job, good))
+    }
+    return ending
+  })
   const restored = changeOf(path, { limit: undefined })
-  const undo = await operator.undo(merged.job)
   await checker.mitigation(restored, async () => {
+    const undo = await operator.undo(merged.job)
     await pause(company, 10, 30)
     await operator.confirm(undo, restored)
     await operator.merge()
@@ -148,8 +153,8 @@ export async function outage(company: Company, release: Release): Promise<void> 
   await pause(company, 40, 90)
   const isUndo = random.integer(2) === 0
   const change = changeOf(path, isUndo ? { [release.key]: undefined } : { checkout: 'off' })
-  const job = await (isUndo ? operator.undo(release.job) : operator.setUrgently(path, { checkout: 'off' }))
   await checker.mitigation(change, async () => {
+    const job = await (isUndo ? operator.undo(release.job) : operator.setUrgently(path, { checkout: 'off' }))
     await operator.merge()
     await pause(company, 70, 100)
     await operator.confirm(job, change)

@@ -8,7 +8,7 @@ import { adminCaller } from '../cluster/simulated-central.ts'
 import { manifestDocument, markerKeyOf } from '../cluster/topology.ts'
 import { describeValues, type Wanted } from '../drills/incidents/incident-stage.ts'
 import type { AdminRequest } from '../workload/request-of.ts'
-import type { Change, PromiseChecker } from './promises.ts'
+import type { Change, Ending, PromiseChecker } from './promises.ts'
 import { AUTHOR, BILLING, groupsUsing, NAMESPACE, REVIEWER, SHARED, SHOP } from './setup.ts'
 
 const POLL_MS = 5_000
@@ -103,24 +103,31 @@ export class Operator {
   }
 
   /** `konor wait --for=committed`. Returns why it did not succeed. */
-  async wait(submitted: Submitted, patienceMs = PATIENCE_MS): Promise<string | undefined> {
-    const { state, stopped, reason } = await this.#poll(submitted, patienceMs)
+  async wait(submitted: Submitted): Promise<string | undefined> {
+    const { state, stopped, reason } = await this.#poll(submitted)
     return state === 'committed' ? undefined : (stopped[0]?.text ?? reason ?? 'it is still waiting')
   }
 
+  /** The same wait, for a change that should stop. */
+  async ending(submitted: Submitted): Promise<Ending> {
+    const { state, reason } = await this.#poll(submitted)
+    if (state === 'committed') return 'succeeded'
+    return state === 'pending' && reason === undefined ? 'was still running' : 'stopped'
+  }
+
   /** `konor wait --for=succeeded`. Returns why it did not succeed. */
-  async waitForOwnKeys(job: string): Promise<string | undefined> {
+  async waitForOwnKeys(job: string, change: Change): Promise<string | undefined> {
     const { admin, world } = this.#cluster
     for (const untilMs = world.nowMs + PATIENCE_MS; ; await admin.wait(POLL_MS)) {
       const { state, reason, finishedAt, needsPerson } = await this.#cluster.requestWithRetry(async control =>
         control.job(job),
       )
-      if (state === 'succeeded') return undefined
+      if (state === 'succeeded') return void (await this.confirm(job, change))
       if (finishedAt !== undefined || needsPerson === true || world.nowMs >= untilMs) return reason ?? state
     }
   }
 
-  /** `konor job show`, for an undo or an urgent change. */
+  /** `konor job show`. */
   async confirm(job: string, change: Change): Promise<void> {
     const { state, note = '' } = await this.#cluster.requestWithRetry(control =>
       control.withDelivery(control.job(job)),
@@ -128,10 +135,10 @@ export class Operator {
     if (state === 'succeeded') await this.#checker.success([change], note)
   }
 
-  /** Reruns the pipeline and follows the product's advice, until the pipeline is green. */
-  async turnGreen(): Promise<void> {
+  /** Follows the product's advice, until the pipeline is green. A publication takes the pipeline's place. */
+  async turnGreen(publication?: Submitted): Promise<void> {
     for (let repairs = 0; repairs < REPAIRS_MAX; repairs++) {
-      const { state, stopped } = await this.#poll(await this.merge(), PATIENCE_MS)
+      const { state, stopped } = await this.#poll(publication ?? (await this.merge()))
       if (state === 'committed') return
       const job = /^konor job retry (\w+)$/.exec(stopped[0]?.command ?? '')?.[1]
       if (job === undefined) await this.#resumeGroups()
@@ -152,12 +159,12 @@ export class Operator {
   }
 
   /** Ends early if an awaited job asks for a person. */
-  async #poll(
-    { job, changes }: Submitted,
-    patienceMs: number,
-  ): Promise<SubmissionView & { readonly reason: string | undefined }> {
+  async #poll({
+    job,
+    changes,
+  }: Submitted): Promise<SubmissionView & { readonly reason: string | undefined }> {
     const { admin, world } = this.#cluster
-    for (const untilMs = world.nowMs + patienceMs; ; await admin.wait(POLL_MS)) {
+    for (const untilMs = world.nowMs + PATIENCE_MS; ; await admin.wait(POLL_MS)) {
       const { view, blocked, note } = await this.#cluster.requestWithRetry(async control => {
         const found = await control.jobSubmission(job, control.readerOf(adminCaller('admin').principal))
         const awaited = found.waitsFor.map(id => control.job(id))
@@ -166,7 +173,7 @@ export class Operator {
       const output = [note, ...view.lagging.map(({ text }) => text)].join(' ')
       if (view.state === 'committed') await this.#checker.success(changes, output)
       if (view.state !== 'pending' || blocked !== undefined || world.nowMs >= untilMs)
-        return { ...view, reason: blocked?.reason }
+        return { ...view, reason: blocked && (blocked.reason ?? blocked.state) }
     }
   }
 

@@ -41,9 +41,12 @@ const STAGING_NODES = 2
 /** The waves add one, two and three nodes. */
 const PRODUCTION_NODES = 6
 
+// Reboots and the product's grace periods are not scaled, so the timeout is a fifth as long.
+const COMMON_OPTIONS = { progressTimeout: '3m', onRefusals: 'rollback' } as const
+
 const STAGING_POLICY: PolicyPlan = {
   uses: 'guarded',
-  with: { waves: [1, '100%'], bake: '20s', onRefusals: 'rollback' },
+  with: { waves: [1, '100%'], bake: '20s', ...COMMON_OPTIONS },
 }
 const PRODUCTION_POLICY: PolicyPlan = {
   uses: 'guarded',
@@ -52,9 +55,7 @@ const PRODUCTION_POLICY: PolicyPlan = {
     bake: '40s',
     // One node, which the checklist's 5 % allows in a group of 20.
     failureBudget: 1,
-    // Reboots and the product's grace periods are not scaled, so the timeout is a fifth as long.
-    progressTimeout: '3m',
-    onRefusals: 'rollback',
+    ...COMMON_OPTIONS,
   },
 }
 
