@@ -14,6 +14,10 @@ export interface Sample {
 /** The samples of one scrape, by their series. */
 export type Samples = ReadonlyMap<string, Sample>
 
+export function isMetricName(text: string): boolean {
+  return /^[a-z_:][\w:]{0,255}$/i.test(text)
+}
+
 /** Skips a sample without labels, or whose value is no count. */
 export function readSamples(text: string, isWanted: (metric: string) => boolean): Samples {
   const samples = new Map<string, Sample>()

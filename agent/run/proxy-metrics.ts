@@ -28,6 +28,16 @@ export function traefikRequests(samples: readonly Sample[]): readonly Sample[] {
   return samples.filter(one => label(one, 'protocol') !== 'grpc').map(one => withCode(one))
 }
 
+/** A sidecar also counts its pod's outgoing calls. A failed gRPC call has status 200. */
+export function istioRequests(samples: readonly Sample[]): readonly Sample[] {
+  return samples
+    .filter(one => label(one, 'reporter') === 'destination')
+    .map(one => {
+      const grpc = label(one, 'response_code') === '200' ? label(one, 'grpc_response_status') : ''
+      return grpc === '' ? one : { ...one, labels: new Map([['grpc_code', grpc]]) }
+    })
+}
+
 export function caddyRequests(samples: readonly Sample[]): readonly Sample[] {
   const answers = [
     ...samples.filter(({ metric }) => metric === CADDY_RESPONSES),

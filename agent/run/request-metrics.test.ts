@@ -41,6 +41,43 @@ for (const [program, total, failed, refused] of [
     t.deepEqual(read(scraped(program)).count, { total, failed, refused })
   })
 
+for (const [metric, ...series] of [
+  ['echo_requests_total', 'code="200",url="/cart"', 'code="500",url="/cart"', 'code="200",url="/healthz"'],
+  ['gin_requests_total', 'code="200",url="/cart"', 'code="500",url="/cart"', 'code="200",url="/metrics"'],
+  ['rails_requests_total', 'status="200"', 'status="500"', 'controller="rails/health",status="200"'],
+  ['starlette_requests_total', 'status_code="200"', 'status_code="500"', 'path="/health",status_code="200"'],
+  [
+    'starlette_responses_total',
+    'status_code="200"',
+    'status_code="500"',
+    'path_template="/ping",status_code="200"',
+  ],
+  [
+    'istio_requests_total',
+    'reporter="destination",response_code="200",grpc_response_status=""',
+    'reporter="destination",response_code="0"',
+    'reporter="source",response_code="200"',
+  ],
+  [
+    'istio_requests_total',
+    'reporter="destination",response_code="200",grpc_response_status="0"',
+    'reporter="destination",response_code="200",grpc_response_status="14"',
+  ],
+])
+  test(`${metric} counts {${series[1]}} as failed, and no probe or outgoing call`, t => {
+    const text = series.map(labels => `${metric}{${labels}} 2`)
+    t.deepEqual(read(['starlette_requests_total{method="GET"} 9', ...text].join('\n')), {
+      metrics: [metric],
+      count: { total: 4, failed: 2 },
+    })
+  })
+
+test('an exception in a Rack application is a failed request', t => {
+  const text =
+    'http_server_exceptions_total{exception="KeyError"} 3\nhttp_server_requests_total{code="200"} 1'
+  t.deepEqual(read(text), { metrics: ['http_server_requests_total'], count: { total: 4, failed: 3 } })
+})
+
 test('Caddy counts a total failure, and never its admin API', t => {
   for (const text of [
     'caddy_http_request_duration_seconds_count{code="502",handler="headers",method="GET",server="srv0"} 2',

@@ -8,6 +8,7 @@ import {
   caddyRequests,
   HAPROXY_RESPONSES,
   haproxyRequests,
+  istioRequests,
   traefikRequests,
 } from './proxy-metrics.ts'
 
@@ -17,6 +18,8 @@ interface Family {
   readonly main?: string
   readonly requestsOf?: (increases: readonly Sample[]) => readonly Sample[]
 }
+
+const RACK_REQUESTS = 'http_server_requests_total'
 
 /** In order of preference. Several of them often count the same requests. */
 const HTTP_FAMILIES: readonly Family[] = [
@@ -48,6 +51,12 @@ const HTTP_FAMILIES: readonly Family[] = [
   },
   { pattern: /django_http_responses_total_by_status_view_method_total$/ },
   { pattern: /django_http_responses_total_by_status_total$/ },
+  // The default names of echo-contrib, go-gin-prometheus, yabeda-rails and starlette-exporter
+  { pattern: /^(?:echo|gin|rails|starlette)_requests_total$/ },
+  // starlette-prometheus has a status only on its responses.
+  { pattern: /^starlette_responses_total$/ },
+  { pattern: /^http_server_(?:requests|exceptions)_total$/, main: RACK_REQUESTS, requestsOf: rackRequests },
+  { pattern: /^istio_requests_total$/, requestsOf: istioRequests },
 ]
 const GRPC_FAMILIES: readonly Family[] = [
   { pattern: /^grpc_server_handled_total$/ },
@@ -66,7 +75,17 @@ const STATUS_LABELS = [
   'statusCode',
 ]
 const GRPC_STATUS_LABELS = ['grpc_code', 'grpc_status', 'grpc_status_code', 'rpc_grpc_status_code']
-const ROUTE_LABELS = ['uri', 'http_route', 'http_target', 'route', 'path', 'handler', 'endpoint', 'url']
+const ROUTE_LABELS = [
+  'uri',
+  'http_route',
+  'http_target',
+  'route',
+  'path',
+  'path_template',
+  'handler',
+  'endpoint',
+  'url',
+]
 /** The index is the code. Libraries differ in case and underscores, and Go writes `Canceled`. */
 const GRPC_CODES =
   `ok cancelled unknown invalidargument deadlineexceeded notfound alreadyexists permissiondenied
@@ -113,14 +132,21 @@ export class RequestMetrics {
   }
 
   #isProbe(sample: Sample): boolean {
-    // A Django view has a name, such as `shop:health`, or a module path.
-    const view = sample.labels.get('view') ?? ''
+    // A Django view has a name, such as `shop:health`, or a module path. Rails has the controller `rails/health`.
+    const view = sample.labels.get('view') ?? sample.labels.get('controller') ?? ''
     return (
       DJANGO_PROBE_VIEW.test(view) ||
-      [...routesOf(sample), `/${view.split(/[.:]/).at(-1)}`].some(route => this.#ignoredPaths.test(route)) ||
+      [...routesOf(sample), `/${view.split(/[.:/]/).at(-1)}`].some(route => this.#ignoredPaths.test(route)) ||
       [...sample.labels.values()].some(label => label.startsWith('grpc.health.v1.Health'))
     )
   }
+}
+
+/** Ruby's Prometheus client counts a request that raises an exception in a second metric only. */
+function rackRequests(samples: readonly Sample[]): readonly Sample[] {
+  return samples.map(one =>
+    one.metric === RACK_REQUESTS ? one : { ...one, labels: new Map([['code', '500']]) },
+  )
 }
 
 function namedFamily(metric: string): Family {
@@ -160,8 +186,8 @@ function outcomeOf(sample: Sample): RequestOutcome | undefined {
   }
   if (routesOf(sample).some(route => GRPC_ROUTE.test(route))) return undefined
   if (status !== undefined) return httpOutcome(Number(status.replace(/xx/i, '00')))
-  // OpenTelemetry records an error without a response in `error_type`.
-  return labels.get('error_type') ? 'failed' : undefined
+  // For a request without a response, OpenTelemetry has an `error_type`, and Istio has the status 0.
+  return labels.get('error_type') || labels.get('response_code') === '0' ? 'failed' : undefined
 }
 
 /** A handler's name, such as `healthz`, has no slash. */

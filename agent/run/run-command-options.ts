@@ -6,6 +6,7 @@ import type { Random } from '../../runtime/lib/ports/random.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
+import { isMetricName } from './metric-samples.ts'
 import type { OutputMask } from './output-mask.ts'
 import type { SignalSource } from './run-signals.ts'
 import { type Entries, variableText } from './entries-as-environment.ts'
@@ -286,7 +287,7 @@ export function scrapeMetricOf({
 }: {
   readonly scrapeMetric?: string | undefined
 }): string | undefined {
-  if (scrapeMetric === undefined || /^[a-z_:][\w:]{0,255}$/i.test(scrapeMetric)) return scrapeMetric
+  if (scrapeMetric === undefined || isMetricName(scrapeMetric)) return scrapeMetric
   throw new KonorError(
     'KONOR_RUN_USAGE',
     '--scrape-metric: expected a metric name without labels and of at most 256 characters, such as shop_responses_total',
