@@ -125,6 +125,8 @@ function listBlockers(
       if (rollout.mitigation && mitigationStatus(rollout, sub.node, sub.told) === null) return []
       const link = linkBlocker(view, sub, rollout)
       if (link !== undefined) return link
+      const statuses = isTimedOut ? lastStatuses(sub, rollout) : []
+      if (statuses.length > 0) return statuses
       const found = hasProblems ? blockersOn(view, sub, rollout, isBakeOver) : []
       const isAwaited = awaitsNodes && (!sub.offline || needsOfflineNodes)
       const own = found.length === 0 && isAwaited ? lagOf(sub, rollout) : found
@@ -135,6 +137,23 @@ function listBlockers(
     })
     .concat(endedProcesses(view, rollout))
     .toSorted((one, other) => RANKS.indexOf(one.rank) - RANKS.indexOf(other.rank))
+}
+
+/**
+ * A slow process, such as kube-sync, reports what it waits for. That status ends with the rollback. It may quote
+ * values, so only the reason of a rollout has it.
+ */
+function lastStatuses(sub: SubscriptionContext, rollout: RolloutContext): readonly Blocker[] {
+  const { node, offline, known = [] } = sub
+  if (offline || phaseFor(sub, rollout) !== 'activated') return []
+  return known
+    .filter(
+      ({ slow, said, state, revision }) => slow && said && state !== 'gone' && revision !== rollout.revision,
+    )
+    .map(({ process, said }) => ({
+      text: `${process} on ${node} has not acknowledged the change (${said})`,
+      remedy: `run konor describe node ${node}`,
+    }))
 }
 
 /** No report lists such a process any longer. */
