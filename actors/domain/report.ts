@@ -47,7 +47,7 @@ export type ProcessState = 'running' | 'gone' | 'refused' | 'stale'
 export const REQUEST_COUNTING = ['counted', 'idle', 'uncounted', 'unsupported'] as const
 export type RequestCounting = (typeof REQUEST_COUNTING)[number]
 
-/** `ready`: the process judges the requests of trials itself. `judged`: it has done so for the active candidate. */
+/** `ready`: the process judges the requests of trials itself. `judged` means the same, in release 0.6.0. */
 export const CANARY_STATES = ['ready', 'judged'] as const
 export type CanaryState = (typeof CANARY_STATES)[number]
 

@@ -3,14 +3,15 @@ import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { Admission } from './admission.ts'
 import type { StagedCopies } from './canary.ts'
-import { leftoverWarnings } from './canary-template.ts'
+import { hasCanary, leftoverWarnings } from './canary-template.ts'
 import type { Binding, Copy } from './copies.ts'
 import { type BoundObjects, withKeptSources } from './kept-sources.ts'
-import { type Blocker, whyIdle } from './workloads.ts'
+import { type Blocker, isPodOf, whyIdle } from './workloads.ts'
 import { CopyLineage } from './copy-lineage.ts'
 import { crashCountsOf } from './missed-crashes.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
-import { isLive } from './pod-failures.ts'
+import { isLive, isReady } from './pod-failures.ts'
+import type { ServingPod } from './pod-requests.ts'
 import { outdatedIn, uses } from './references.ts'
 import { RolloutCheckpoint } from './rollout-checkpoint.ts'
 import { StoredCopies } from './stored-copies.ts'
@@ -33,6 +34,10 @@ export interface SyncResult {
   readonly crashes: readonly string[]
   /** Such crashes from the part of a bake during which kube-sync was down. */
   readonly missed?: readonly string[]
+  /** The active workloads that needed an update. */
+  readonly outdated?: readonly KubeObject[]
+  /** Absent if the pass failed. */
+  readonly serving?: readonly ServingPod[]
 }
 
 export interface Delivery {
@@ -62,7 +67,7 @@ export function blockerFrom(thrown: unknown): Blocker {
 
 /** Moves the workloads of one binding toward a revision. Every write can be repeated. */
 export class BindingSync {
-  readonly #binding: Binding
+  readonly binding: Binding
   readonly #namespace: NamespaceApi
   readonly #copies: StoredCopies
   readonly #admission: Admission
@@ -76,7 +81,7 @@ export class BindingSync {
 
   /** @param originals Shared by the group's bindings in this namespace. Each adds its own. */
   constructor(binding: Binding, ports: SyncPorts, originals = new Map<string, CopyLineage>()) {
-    this.#binding = binding
+    this.binding = binding
     this.#namespace = new NamespaceApi(binding.namespace, ports.api)
     this.#copies = new StoredCopies(binding, this.#namespace, ports)
     this.#checkpoint = new RolloutCheckpoint(binding.configMap, this.#namespace, this.#copies, ports)
@@ -116,13 +121,13 @@ export class BindingSync {
       one => !one.metadata.deletionTimestamp && derived.copies.some(copy => uses(one, copy)),
     )
     const cluster = { workloads, stored, pods: await this.#namespace.selectedBy('Pod', workloads) }
-    const copies = derived.copies.map(copy => withKeptSources(this.#binding, copy, cluster))
+    const copies = derived.copies.map(copy => withKeptSources(this.binding, copy, cluster))
     return { ...cluster, all, copies, warnings: derived.warnings }
   }
 
   async #pass(delivery: Delivery): Promise<SyncResult> {
     const { snapshot, committedRevision, isMitigation, keepsCopies = false } = delivery
-    const { namespace } = this.#binding
+    const { namespace } = this.binding
     const admission = this.#admission
     const { all, stored, workloads, pods, copies, ...derived } = await this.#read(delivery)
     const checkpoint = await this.#checkpoint.read()
@@ -130,6 +135,7 @@ export class BindingSync {
     this.#lineage.observe(snapshot.digest, copies)
     const isCurrent = (object: KubeObject): boolean => outdatedIn(object, copies).length === 0
     const active = workloads.filter(one => whyIdle(one) === undefined)
+    const outdated = active.filter(one => !isCurrent(one))
     const state = { workloads, stored, pods, isCurrent, isMitigation, activation: snapshot.activation }
     const verdicts = await this.#verdicts.judge(state)
     this.#crashes.push(...verdicts.flatMap(({ crash }) => crash ?? []))
@@ -170,7 +176,7 @@ export class BindingSync {
     }
     const behind = pods.filter(pod => isLive(pod) && !isCurrent(pod)).map(({ metadata }) => metadata.name)
     if (blockers.length === 0 && behind.length > 0) notes.push(`pods with other values: ${listText(behind)}`)
-    const warnings = [...derived.warnings, ...leftoverWarnings(this.#binding, pods)]
+    const warnings = [...derived.warnings, ...leftoverWarnings(this.binding, pods)]
     if (admission.state === 'lagging') warnings.push(LAGGING.why)
     // The original values do harm only after the group has replaced some.
     const findings = copies.every(({ equalsOriginal }) => equalsOriginal) ? notes : warnings
@@ -179,6 +185,11 @@ export class BindingSync {
     const changed = copies.filter(copy => !copy.equalsOriginal && !forJobs.includes(copy))
     const isUsed = workloads.length > 0 ? active.length > 0 : forJobs.length > 0
     const hasEvidence = isUsed && changed.every(copy => active.some(one => uses(one, copy)))
-    return { blockers, hasEvidence, notes, warnings, missed, crashes: this.#crashes.splice(0) }
+    const tested = workloads.find(one => hasCanary(this.binding, one))
+    const serving = pods
+      .filter(pod => tested !== undefined && isPodOf(tested, pod) && isLive(pod) && isReady(pod))
+      .map(pod => ({ pod, isCurrent: isCurrent(pod) }))
+    const crashes = this.#crashes.splice(0)
+    return { blockers, hasEvidence, notes, warnings, missed, crashes, outdated, serving }
   }
 }

@@ -11,10 +11,8 @@ import {
 } from '../../runtime/monitoring/checks/requests/judge-requests.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { RequestHistory } from '../groups/request-history.ts'
-import { RequestMetrics } from '../run/request-metrics.ts'
-import { ignoredPathsOf, metricsUrlOf, type Scrape } from './pod-scrape.ts'
+import { PodReader, SAMPLED_PODS_MAX, type Scrape, type ScrapeSettings } from './pod-scrape.ts'
 
-const CONTROLS_MAX = 10
 /** Each new status is written to central's journal. */
 const TEXT_LASTS_MS = 15_000
 /**
@@ -22,12 +20,9 @@ const TEXT_LASTS_MS = 15_000
  * predict its amount of traffic: clients keep their connections.
  */
 const IDLE_MINUTE = Array.from({ length: 60_000 / REQUEST_SLOT_MS }, () => NO_REQUESTS)
-const NO_COUNTER = 'it has no known request counter, so uptime decides'
 
-export interface RequestRules extends Pick<RequestEvidence, 'bakeMs' | 'progressTimeoutMs' | 'onRefusals'> {
-  /** The binding's `canary.scrape`. */
-  readonly endpoint?: string | undefined
-}
+export type RequestRules = ScrapeSettings &
+  Pick<RequestEvidence, 'bakeMs' | 'progressTimeoutMs' | 'onRefusals'>
 
 export interface RequestFinding {
   readonly verdict: RequestVerdict['verdict']
@@ -42,7 +37,7 @@ export class CanaryRequests {
   readonly #rules: RequestRules
   readonly #scrape: Scrape
   /** By the name of the pod, with the time of its last scrape. */
-  readonly #readers = new Map<string, { readonly metrics: RequestMetrics; readonly second: number }>()
+  readonly #readers = new Map<string, { readonly reader: PodReader; readonly second: number }>()
   readonly #own: RequestHistory
   readonly #others: RequestHistory
   #memory: RequestEvidence['memory']
@@ -64,7 +59,7 @@ export class CanaryRequests {
     if (nowMs < this.#dueMs) return
     this.#dueMs = Infinity
     const second = Math.floor(nowMs / 1_000)
-    const controls = ready.slice(0, CONTROLS_MAX)
+    const controls = ready.slice(0, SAMPLED_PODS_MAX)
     for (const name of this.#readers.keys())
       if (![canary, ...controls].some(({ metadata }) => metadata.name === name)) this.#readers.delete(name)
     for (const history of [this.#own, this.#others]) history.advanceTo(second)
@@ -85,19 +80,16 @@ export class CanaryRequests {
   /** Returns the problem, if any. */
   async #read(pod: KubeObject, history: RequestHistory, second: number): Promise<string | undefined> {
     const { name } = pod.metadata
-    const prefix = `cannot scrape ${history === this.#own ? 'it' : `pod ${name}`}`
-    const url = metricsUrlOf(pod, this.#rules.endpoint)
-    if (typeof url === 'string') return `${prefix}: ${url}`
-    const body = await this.#scrape(url)
-    if (typeof body === 'string') return `${prefix}: ${url.host}${url.pathname} ${body}`
     const last = this.#readers.get(name)
-    const metrics = last?.metrics ?? new RequestMetrics(ignoredPathsOf(pod, url))
-    const { count, metrics: counters } = metrics.read(body.toString())
-    this.#readers.set(name, { metrics, second })
-    this.#hasCounter ||= counters.length > 0
+    const reader = last?.reader ?? new PodReader(this.#rules, this.#scrape)
+    const reading = await reader.read(pod)
+    if (typeof reading === 'string')
+      return `cannot scrape ${history === this.#own ? 'it' : `pod ${name}`}: ${reading}`
+    this.#readers.set(name, { reader, second })
+    this.#hasCounter ||= reading.metrics.length > 0
     // A first scrape has all requests since the pod's start. Only the canary's belong to the trial.
-    if (count !== undefined && (last !== undefined || history === this.#own))
-      history.add(count, last?.second ?? second - 1, false)
+    if (reading.count !== undefined && (!reading.isFirst || history === this.#own))
+      history.add(reading.count, last?.second ?? second - 1, false)
     return undefined
   }
 
@@ -112,7 +104,7 @@ export class CanaryRequests {
       memory: this.#memory,
     })
     this.#memory = memory
-    const text = this.#hasCounter ? aboutPods(findings[0] ?? '') : NO_COUNTER
+    const text = this.#hasCounter ? aboutPods(findings[0] ?? '') : noCounterText(this.#rules.metric)
     if ((verdict === 'passed' || isUnjudged) && candidateMs < this.#rules.bakeMs)
       return { verdict: 'inconclusive', text: isUnjudged ? 'it has counted too few requests so far' : text }
     return { verdict, text, isUnjudged, warning: warning && aboutPods(warning) }
@@ -125,6 +117,12 @@ function nodeOf(
   baseline: readonly RequestCount[],
 ): NodeRequests {
   return { candidateMs, processes: [{ process: 'it', recent, baseline }] }
+}
+
+function noCounterText(metric: string | undefined): string {
+  return metric === undefined
+    ? 'it has no known request counter, so uptime decides. Name one with canary.metric'
+    : `it has no counter ${metric} with a status label, so uptime decides`
 }
 
 function aboutPods(text: string): string {

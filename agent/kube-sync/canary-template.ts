@@ -15,6 +15,10 @@ export function canaryLabelOf({ configMap }: Binding): string {
   return digestOf(configMap).slice(0, 10)
 }
 
+export function hasCanary({ canary, namespace }: Binding, { kind, metadata }: KubeObject): boolean {
+  return kind === 'Deployment' && metadata.namespace === namespace && metadata.name === canary?.deployment
+}
+
 /** The chart removes the right to delete pods together with `canary`, even while such a pod exists. */
 export function leftoverWarnings(binding: Binding, pods: readonly KubeObject[]): readonly string[] {
   if (binding.canary !== undefined) return []

@@ -19,6 +19,8 @@ const missing = missingForKubernetes()
 const withKubernetes = missing === undefined ? test : testWithout(missing)
 const teardowns: (() => void | Promise<void>)[] = []
 const GUARDED = { uses: 'guarded', with: { waves: ['100%'], bake: '1s' } }
+/** This scope has only pods with a deadline. */
+const FULL_QUOTA = { metadata: { name: 'full' }, spec: { hard: { pods: 0 }, scopes: ['Terminating'] } }
 let kube: KubernetesApi
 
 test.before(async () => {
@@ -104,11 +106,7 @@ withKubernetes('a full quota holds a change, a crash rejects it, and a good valu
   t.like(await call('GET', 'deployments/web'), { metadata: { generation: 1 } })
   t.like(await set('MODE=urgent', '--urgent', '--message=now'), { code: 0 })
 
-  // This scope has only pods with a deadline.
-  await call('POST', 'resourcequotas', {
-    metadata: { name: 'full' },
-    spec: { hard: { pods: 0 }, scopes: ['Terminating'] },
-  })
+  await call('POST', 'resourcequotas', FULL_QUOTA)
   const changing = set('MODE=good')
   await until('the status has the cause', async () =>
     /cannot create it.*exceeded quota/.test(await konor('describe group shop')),
@@ -124,6 +122,21 @@ withKubernetes('a full quota holds a change, a crash rejects it, and a good valu
   await untilPods('good')
 })
 
+withKubernetes('a timeout keeps the cause for which the canary waited', async t => {
+  t.timeout(600_000)
+  const policy = { ...GUARDED, with: { ...GUARDED.with, progressTimeout: '20s' } }
+  const { call, set, start } = await bindNamespace(t, kube, 'timeout', policy, {
+    canary: { deployment: 'web', for: '1s' },
+  })
+  await call('POST', 'deployments', deployment('web'))
+  const sync = start()
+  await until('kube-sync runs', async () => sync.stderr.includes('applied revision'))
+  await call('POST', 'resourcequotas', FULL_QUOTA)
+  const { code, stderr } = await set('MODE=good')
+  t.is(code, 8)
+  t.regex(stderr, /still blocked: kube-sync on .*canary pod .*cannot create it.*quota/)
+})
+
 withKubernetes('an impossible canary rejects the change, and one without replicas is skipped', async t => {
   const { call, set, start } = await withCanary(t, 'refused', '1h')
   await call('POST', 'deployments', deployment('worker'))
@@ -136,6 +149,7 @@ withKubernetes('an impossible canary rejects the change, and one without replica
   const { code, stderr } = await set('MODE=c')
   t.is(code, 0, stderr)
   t.regex(stderr, /no canary pod ran, because Deployment refused\/web has no replicas/)
+  t.regex(stderr, /change without a canary pod.*: Deployment refused\/worker/)
 })
 
 withKubernetes('without a canary, the writer and the group report that no requests are counted', async t => {

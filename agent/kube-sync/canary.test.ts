@@ -30,6 +30,7 @@ const TRAFFIC: Record<string, [own: Traffic, other: Traffic, RegExp, Partial<Req
   'no traffic beside busy pods': [() => ({ 200: 0 }), all(200), /^220 passed .*uptime decides/],
   'no traffic beside pods that were busy earlier': [() => ({ 200: 0 }), () => ({ 200: 900 }), /^40 passed/],
   'no counter': [() => ({}), () => ({}), /^40 passed it has no known request counter/],
+  'a misspelled metric': [all(500), all(200), /^40 passed it has no counter shop with/, { metric: 'shop' }],
   refusals: [all(401), all(200), /^40 passed .*refused 100%/],
   'refusals that roll back': [all(401), all(200), /^30 failed it refused/, { onRefusals: 'rollback' }],
   'a blocked scrape': [blocked, all(200), /^300 unknown cannot scrape it: 127.0.0.2\/metrics timed out/],
@@ -46,7 +47,7 @@ for (const [name, [own, other, expected, rules]] of Object.entries(TRAFFIC))
       )
       return typeof counts === 'string' ? counts : Buffer.from(lines.join('\n'))
     }
-    const requests = new CanaryRequests({ bakeMs: 40_000, endpoint: '80', ...rules }, scrape, 0)
+    const requests = new CanaryRequests({ bakeMs: 40_000, scrape: '80', ...rules }, scrape, 0)
     for (; second < 300; second++) {
       await requests.collect(pod('127.0.0.2'), [pod('127.0.0.3')], 1_000 * second)
       if (['passed', 'failed'].includes(requests.finding.verdict)) break
@@ -100,7 +101,7 @@ test("the kubelet's probes are no evidence, and real routes are", async t => {
   ] as const) {
     let second = 0
     const scrape = async () => Buffer.from(`http_requests_total{code="200",route="${route}"} ${second}`)
-    const requests = new CanaryRequests({ bakeMs: 40_000, endpoint: '80' }, scrape, 0)
+    const requests = new CanaryRequests({ bakeMs: 40_000, scrape: '80' }, scrape, 0)
     const spec = { containers: [{ readinessProbe: { httpGet: { path } } }] }
     for (; second <= 40; second++)
       await requests.collect({ ...pod('127.0.0.2'), spec }, [{ ...pod('127.0.0.3'), spec }], 1_000 * second)
@@ -111,13 +112,18 @@ test("the kubelet's probes are no evidence, and real routes are", async t => {
 const PLAIN = { group: 'shop', namespace: 'shop', configMap: 'config' }
 const WITH_CANARY = { ...PLAIN, canary: { deployment: 'web', forMs: 1_000 } }
 
-test('the writer is warned if a trial skips every canary', t => {
-  const warningsAfter = (clearance: object) => {
-    const trial = { revision: 2, mark: {}, deadlineMs: 0, cleared: new Map([[Object({}), clearance]]) }
-    return new GroupCanaries([WITH_CANARY], Object({})).summaryOf(trial, true).warnings.join()
+test('the writer is warned about each workload that changes without a canary', t => {
+  const warningsAfter = (...names: string[]) => {
+    const trial = { revision: 2, mark: {}, deadlineMs: 0, cleared: new Map(), untested: new Set<string>() }
+    const canaries = new GroupCanaries([WITH_CANARY], Object({}))
+    canaries.recordUpdates(
+      trial,
+      names.map(name => Object({ kind: 'Deployment', metadata: { namespace: 'shop', name } })),
+    )
+    return canaries.summaryOf(trial, true).warnings.join()
   }
-  t.regex(warningsAfter({}), /other workloads change without a canary pod/)
-  t.is(warningsAfter({ isJudged: true }), '')
+  t.regex(warningsAfter('web', 'api'), /without a canary pod.*: Deployment shop\/api$/)
+  t.is(warningsAfter('web'), '')
 })
 
 test('a warning names the pod of a canary that was removed from its binding', t => {

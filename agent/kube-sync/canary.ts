@@ -36,8 +36,6 @@ export interface StagedCopies {
 export interface Clearance {
   readonly notes?: readonly string[]
   readonly warnings?: readonly string[]
-  /** Whether its requests were judged. Absent if the Deployment does not change. */
-  readonly isJudged?: boolean
 }
 
 interface Watch {
@@ -97,7 +95,7 @@ export class Canary {
     const { forMs } = this.#settings
     const [deployment] = await this.#namespace.named('Deployment', this.#settings.deployment)
     if (deployment?.spec?.['replicas'] === 0)
-      return { warnings: [`no canary pod ran, because ${this.#deployment} has no replicas`], isJudged: false }
+      return { warnings: [`no canary pod ran, because ${this.#deployment} has no replicas`] }
     const problem = this.#problemOf(deployment)
     if (deployment === undefined || problem !== undefined) throw refusal(problem ?? '')
     if (outdatedIn(deployment, staged.copies).length === 0)
@@ -168,18 +166,16 @@ export class Canary {
         ? { why: `it must stay ready for ${durationText(forMs)}`, isFinal: false }
         : undefined)
     const passed = `${this.#nameOf(pod)} passed`
-    if (mark.ignoreRequests)
-      return waiting ?? { notes: [`${passed}: its requests were ignored`], isJudged: false }
+    if (mark.ignoreRequests) return waiting ?? { notes: [`${passed}: its requests were ignored`] }
     if (endpointOf(pod, scrape) === undefined)
       return (
         waiting ?? {
           warnings: [`${passed}: no requests are counted without canary.scrape, so uptime decides`],
-          isJudged: false,
         }
       )
 
     const progressTimeoutMs = ANSWERS_SHARE * (deadlineMs - forMs)
-    const rules = { bakeMs: forMs, endpoint: scrape, onRefusals: mark.onRefusals, progressTimeoutMs }
+    const rules = { ...this.#settings, bakeMs: forMs, onRefusals: mark.onRefusals, progressTimeoutMs }
     watch.requests ??= new CanaryRequests(rules, scrapeWith(clock), nowMs)
     const { verdict, text, isUnjudged = false, warning = [] } = watch.requests.finding
     if (verdict === 'failed')
@@ -192,9 +188,7 @@ export class Canary {
     if (verdict !== 'passed')
       return blocker ?? { why: text, isFinal: false, isExternal: verdict === 'unknown' }
     const texts = [`${passed}: ${text}`, warning].flat()
-    return (
-      waiting ?? { [isUnjudged || texts.length > 1 ? 'warnings' : 'notes']: texts, isJudged: !isUnjudged }
-    )
+    return waiting ?? { [isUnjudged || texts.length > 1 ? 'warnings' : 'notes']: texts }
   }
 
   /** Deletes the binding's canary pods, except for the one named `kept`. Never throws. */

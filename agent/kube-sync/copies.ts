@@ -30,6 +30,8 @@ export interface CanarySettings {
   readonly forMs: number
   /** `PORT` or `PORT/PATH`. */
   readonly scrape?: string
+  /** Replaces the known request counters. */
+  readonly metric?: string
 }
 
 /** A digest of the value of each key. */

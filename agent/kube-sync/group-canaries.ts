@@ -1,19 +1,22 @@
 import type { CanaryState } from '../../actors/domain/report.ts'
+import { type KubeObject, listText } from '../engines/kubernetes/objects.ts'
 import { BindingSync, blockerFrom, type Delivery } from './binding-sync.ts'
 import { Canary, type Clearance, type StagedCopies, type TrialTerms } from './canary.ts'
+import { hasCanary } from './canary-template.ts'
 import type { Binding } from './copies.ts'
 import type { SyncPorts } from './namespace-api.ts'
 import { type Blocker, worstBlocker } from './workloads.ts'
 
 const NO_CANARY = 'no canary pod: all pods change in one rolling update, and no requests are counted'
-const ALL_SKIPPED =
-  'no Deployment with a canary needs an update, so other workloads change without a canary pod'
+const UNTESTED = 'these workloads change without a canary pod, and their requests are not counted'
 const NO_TRIAL =
   'no canary pod runs for this revision: that needs an ordinary change, and a policy with a bake'
 
 /** The progress of one activation through a group's canaries. */
 export interface Trial extends TrialTerms {
   readonly cleared: Map<Canary, Clearance>
+  /** The workloads that it has updated without a canary. */
+  readonly untested: Set<string>
   rejection?: Blocker
 }
 
@@ -73,6 +76,13 @@ export class GroupCanaries {
     return worstBlocker((await Promise.all(passes)).flat())
   }
 
+  /** Records the workloads that a trial updates. */
+  recordUpdates(trial: Trial, workloads: readonly KubeObject[]): void {
+    for (const one of workloads)
+      if (!this.#canaries.some(({ binding }) => hasCanary(binding, one)))
+        trial.untested.add(`${one.kind} ${one.metadata.namespace}/${one.metadata.name}`)
+  }
+
   /** Deletes every canary pod. Never throws. */
   async sweep(): Promise<void> {
     await Promise.all(this.#canaries.map(one => one.sweep()))
@@ -88,18 +98,16 @@ export class GroupCanaries {
     if (this.#canaries.length === 0)
       return { notes: trial ? [] : [NO_CANARY], warnings: trial ? [NO_CANARY] : [], state: undefined }
     const cleared = [...(trial?.cleared.values() ?? [])]
-    const judged = cleared.flatMap(({ isJudged }) => isJudged ?? [])
-    const isSkipped = cleared.length === this.#canaries.length && judged.length === 0
+    const untested = [...(trial?.untested ?? [])]
     const isReady = this.#previews.length > 0 && this.#previews.every(one => one.countsRequests)
     return {
       notes: trial === undefined && isCandidate ? [NO_TRIAL] : cleared.flatMap(({ notes = [] }) => notes),
       warnings: [
         ...this.#previews.flatMap(({ problem }) => problem ?? []),
-        ...(isSkipped && isCandidate ? [ALL_SKIPPED] : []),
+        ...(untested.length > 0 && isCandidate ? [`${UNTESTED}: ${listText(untested)}`] : []),
         ...cleared.flatMap(({ warnings = [] }) => warnings),
       ],
-      state:
-        isCandidate && judged.length > 0 && judged.every(Boolean) ? 'judged' : isReady ? 'ready' : undefined,
+      state: isReady ? 'ready' : undefined,
     }
   }
 }

@@ -11,6 +11,8 @@ import type { CopyLineage } from './copy-lineage.ts'
 import { type CanarySummary, GroupCanaries, type Trial } from './group-canaries.ts'
 import type { KubeApi } from './kube-api.ts'
 import type { SyncPorts } from './namespace-api.ts'
+import { PodRequests } from './pod-requests.ts'
+import { scrapeWith } from './pod-scrape.ts'
 import { type Blocker, worstBlocker } from './workloads.ts'
 import type { FormerKey, FormerKeysLookup } from '../../runtime/network/links/former-keys.ts'
 
@@ -87,6 +89,8 @@ class GroupSync {
   readonly #options: KubeSyncOptions
   readonly #syncs: readonly BindingSync[]
   readonly #canaries: GroupCanaries
+  /** Only a group with a canary counts requests. */
+  readonly #requests: PodRequests | undefined
   #client: SocketClient | undefined
   #isDisconnecting = false
   #goal: Goal | undefined
@@ -104,6 +108,8 @@ class GroupSync {
       binding => new BindingSync(binding, { ...options, api: cachedApi }, originals.get(binding.namespace)),
     )
     this.#canaries = new GroupCanaries(bindings, options)
+    if (bindings.some(({ canary }) => canary))
+      this.#requests = new PodRequests(scrapeWith(options.clock), options.clock)
   }
 
   get isApplying(): boolean {
@@ -163,7 +169,7 @@ class GroupSync {
     const mark = client.markOf(activation) ?? { kind: 'trial' }
     const isWithdrawn = mark.kind === undefined && revision < (this.#committedRevision ?? 0)
     if (mark.kind !== 'trial' && !isWithdrawn) return null
-    return { revision, mark, deadlineMs: client.deadlineMs, cleared: new Map() }
+    return { revision, mark, deadlineMs: client.deadlineMs, cleared: new Map(), untested: new Set() }
   }
 
   #deliveryOf({ snapshot, formerKeys, isMitigation }: Goal): Delivery {
@@ -187,22 +193,34 @@ class GroupSync {
     const committed = this.#committedGoal()
     if (blocker.isFinal) this.#respond({ reject: blocker.why })
     // A deploy can reset the references meanwhile.
-    if (committed !== undefined)
-      await Promise.all(
-        this.#syncs.map(sync => sync.pass({ ...this.#deliveryOf(committed), keepsCopies: true })),
-      )
+    if (committed !== undefined) await this.#deliver({ ...this.#deliveryOf(committed), keepsCopies: true })
+  }
+
+  #deliver(delivery: Delivery): Promise<readonly SyncResult[]> {
+    return Promise.all(
+      this.#syncs.map(async sync => {
+        const result = await sync.pass(delivery)
+        if (result.serving) this.#requests?.observe(sync.binding, delivery.snapshot.revision, result.serving)
+        return result
+      }),
+    )
   }
 
   async #update(client: SocketClient, goal: Goal): Promise<void> {
     const nowMs = this.#options.clock.monotonicMs()
     const cancel = this.#options.clock.startTimer(SLOW_PASS_MS, () => this.#report(SLOW_API, []))
     const [verdicts] = await Promise.all([
-      Promise.all(this.#syncs.map(sync => sync.pass(this.#deliveryOf(goal)))),
+      this.#deliver(this.#deliveryOf(goal)),
       this.#canaries.sweep(),
       this.#canaries.refresh(),
     ])
     cancel()
     if (goal !== this.#goal) return
+    if (goal.trial)
+      this.#canaries.recordUpdates(
+        goal.trial,
+        verdicts.flatMap(({ outdated = [] }) => outdated),
+      )
     const blocker = blockerAmong(verdicts, goal.isApplied === true)
     // Two bindings can share a workload.
     for (const { missed = [] } of verdicts)
@@ -266,7 +284,7 @@ class GroupSync {
           prepare: false,
           ...(socket !== undefined && { socket }),
         },
-        { clock, warn: print, isSlow: true, onStart },
+        { clock, warn: print, isSlow: true, onStart, requests: this.#requests?.open },
       )
       this.#client.onChange(({ next }) => this.#setGoal(next))
     } catch (thrown) {

@@ -3,14 +3,44 @@
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { failureText } from '../run/loopback-get.ts'
+import { RequestMetrics, type RequestReading } from '../run/request-metrics.ts'
 import { readBody, SCRAPE_TIMEOUT_MS } from '../run/request-scraper.ts'
 import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
+import type { CanarySettings } from './copies.ts'
+
+/** How many pods of one Deployment are scraped, beside its canary. */
+export const SAMPLED_PODS_MAX = 10
 
 /** A probe may also use a real route, such as `/login`, whose requests must count. */
 const HEALTH_PATH = /^[\w/-]*[/_-](?:health\w*|read(?:yz?|iness)|a?live(?:z|ness)?|status|ping|up)\/?$/i
 
 /** Resolves with the body, or with the problem. */
 export type Scrape = (url: URL) => Promise<Buffer | string>
+
+export type ScrapeSettings = Pick<CanarySettings, 'scrape' | 'metric'>
+
+/** Reads the successive scrapes of one pod. */
+export class PodReader {
+  readonly #settings: ScrapeSettings
+  readonly #scrape: Scrape
+  #metrics: RequestMetrics | undefined
+
+  constructor(settings: ScrapeSettings, scrape: Scrape) {
+    this.#settings = settings
+    this.#scrape = scrape
+  }
+
+  /** Resolves with the requests since the last scrape, or with the problem. */
+  async read(pod: KubeObject): Promise<(RequestReading & { readonly isFirst: boolean }) | string> {
+    const url = metricsUrlOf(pod, this.#settings.scrape)
+    if (typeof url === 'string') return url
+    const body = await this.#scrape(url)
+    if (typeof body === 'string') return `${url.host}${url.pathname} ${body}`
+    const isFirst = this.#metrics === undefined
+    this.#metrics ??= new RequestMetrics(ignoredPathsOf(pod, url), this.#settings.metric)
+    return { ...this.#metrics.read(body.toString()), isFirst }
+  }
+}
 
 /** Accepts `PORT` and `PORT/PATH`. */
 export function isEndpoint(text: string): boolean {
@@ -40,7 +70,7 @@ export function metricsUrlOf(pod: KubeObject, configured?: string): URL | string
 }
 
 /** The kubelet's probes alone would let a canary pass that has served no client. */
-export function ignoredPathsOf({ spec }: KubeObject, { pathname }: URL): RegExp {
+function ignoredPathsOf({ spec }: KubeObject, { pathname }: URL): RegExp {
   const containers: readonly Record<string, { httpGet?: { path?: string } }>[] = Object(spec).containers ?? []
   const probed = containers
     .flatMap(one =>

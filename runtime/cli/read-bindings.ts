@@ -8,6 +8,7 @@ import {
   originalName,
 } from '../../agent/kube-sync/copies.ts'
 import { isEndpoint } from '../../agent/kube-sync/pod-scrape.ts'
+import { isMetricName } from '../../agent/run/metric-samples.ts'
 import { didYouMean } from '../core/manifest/nearest-name.ts'
 import { isMap, isNode, isSeq, Lexer, LineCounter, parseDocument } from 'yaml'
 import { readText, sizeOf } from './text-file.ts'
@@ -35,6 +36,7 @@ const CANARY_FIELDS = new Map<string, Field>([
   ['deployment', ['the name of a Deployment', text => /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/.test(text)]],
   ['for', ['a duration from 1s to 24h', isCanaryTime]],
   ['scrape', ['a port and a path, such as 8080/metrics', isEndpoint]],
+  ['metric', ['a metric name without labels, such as shop_responses_total', isMetricName]],
 ])
 
 /** Parses the file of `konor kube-sync --bindings`. Throws `KONOR_CLI_CONFIG_INVALID` with the file and line. */
@@ -75,8 +77,8 @@ export function readBindings(file: string): readonly Binding[] {
 
 function readCanary(node: unknown, fault: Fault): CanarySettings {
   const fields = readFields(node, CANARY_FIELDS, ['deployment'], fault)
-  const { deployment = '', for: time = CANARY_FOR.default, scrape } = fields
-  return { deployment, forMs: durationMs(time), ...(scrape !== undefined && { scrape }) }
+  const { deployment = '', for: time = CANARY_FOR.default, ...scraping } = fields
+  return { deployment, forMs: durationMs(time), ...scraping }
 }
 
 function readFields(

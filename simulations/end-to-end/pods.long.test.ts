@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import { parseDocument } from 'yaml'
 import { deployment as deploymentOf } from '../../agent/kube-sync/bound-cluster.test.kit.ts'
 import type { GroupView, JobView } from '../../runtime/core/contract/views.ts'
@@ -353,22 +353,31 @@ withPods(
   },
 )
 
-/** Answers with the status in `GREETING`, and sends ten requests per second to its own Service. */
-const COUNTING_SHOP = `let count = 0
-const code = Number(process.env.GREETING) || 200
+/** Answers with the status in `GREETING`, or fails for its first 15 seconds with `slow`. */
+const COUNTING_SHOP = `const counts = {}
 require('http').createServer(({ url }, response) => {
-  if (url === '/metrics') response.end('http_requests_total{code="' + code + '"} ' + count)
-  else response.writeHead(code).end(String(++count))
-}).listen(8080)
-const service = { host: process.env.SHOP_SERVICE_HOST, agent: false }
-setInterval(() => require('http').get(service, response => response.resume()).on('error', () => {}), 100)`
+  const isWarming = process.env.GREETING === 'slow' && process.uptime() < 15
+  const code = isWarming ? 503 : Number(process.env.GREETING) || 200
+  const series = Object.entries(counts).map(([status, count]) => 'http_requests_total{code="' + status + '"} ' + count)
+  if (url === '/metrics') response.end(series.join('\\n'))
+  else response.writeHead(code).end(String((counts[code] = (counts[code] ?? 0) + 1)))
+}).listen(8080)`
 
-withPods('under kube-sync, a value that fails requests replaces no pod, and a good one commits', async t => {
+/** Sends ten requests per second to the Service, on new connections or on one that it keeps. */
+function clientOf(keepAlive: boolean): string {
+  return `const agent = new (require('http').Agent)({ keepAlive: ${keepAlive}, maxSockets: 1 })
+setInterval(() => require('http').get({ host: process.env.SHOP_SERVICE_HOST, agent }, response => response.resume()).on('error', () => {}), 100)`
+}
+
+/** Runs that shop under kube-sync, with a canary. */
+async function startCountingShop(t: ExecutionContext, namespace: string, keepAlive: boolean) {
   t.timeout(TEST_TIMEOUT_MS)
-  const { shell, json, until } = await installIn(t, 'canary')
+  const installed = await installIn(t, namespace)
+  const { shell, until } = installed
+  const image = await shell("kubectl get pod konor-0 -o jsonpath='{.spec.containers[0].image}'")
   const container = {
     name: 'shop',
-    image: await shell("kubectl get pod konor-0 -o jsonpath='{.spec.containers[0].image}'"),
+    image,
     command: ['node', '-e', COUNTING_SHOP],
     envFrom: [{ configMapRef: { name: 'shop' } }],
     readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 2 },
@@ -378,24 +387,29 @@ withPods('under kube-sync, a value that fails requests replaces no pod, and a go
     spec: { terminationGracePeriodSeconds: 1, containers: [container] },
   }
   const canary = { deployment: 'shop', for: '20s', scrape: '8080/metrics' }
-  const bindings = JSON.stringify([
-    { group: 'shop', namespace: 'canary', configMap: 'shop', env: true, canary },
-  ])
+  const bindings = JSON.stringify([{ group: 'shop', namespace, configMap: 'shop', env: true, canary }])
   await shell(
     `kubectl create configmap shop --from-literal=GREETING=hello
     kubectl create service clusterip shop --tcp=80:8080
     kubectl apply -f -; kubectl rollout status deployment/shop ${WAIT}
     helm upgrade konor ${CHART} --set sync.tokenSecret=shop-token,sync.admission=true \\
       --set-json 'sync.bindings=${bindings}' --wait ${WAIT}`,
-    JSON.stringify(deploymentOf('shop', { replicas: 2, template })),
+    // Each pod must stay ready for a while, so the warm-ups of an update follow each other.
+    JSON.stringify(deploymentOf('shop', { replicas: 3, minReadySeconds: 10, template })),
   )
+  await shell(`kubectl run client --image=${image} --command -- node -e "$(cat)"`, clientOf(keepAlive))
   await until("kubectl logs konor-sync-0 -c sync | grep 'applied revision'")
   await until("konor describe group shop | grep 'kube-sync  *protected'")
+  return installed
+}
+
+withPods('under kube-sync, a value that fails requests replaces no pod, and a good one commits', async t => {
+  const { shell, json, until } = await startCountingShop(t, 'canary', false)
   const pods = 'kubectl get pods -l app=shop -o name'
   const before = await shell(pods)
   const bad = await shell(`! konor config set /shop greeting=500 --wait ${WAIT} 2>&1`)
   t.regex(bad, /canary pod .* failed 100% of \d+ requests with the change, against 0% on the other pods/)
-  await until(`[ $(${pods} | wc -l) = 2 ]`)
+  await until(`[ $(${pods} | wc -l) = 3 ]`)
   t.is(await shell(pods), before)
 
   t.like(await json<JobView>(`konor config set /shop greeting=201 --wait ${WAIT}`), {
@@ -406,8 +420,18 @@ withPods('under kube-sync, a value that fails requests replaces no pod, and a go
   t.is(await shell('kubectl exec deployment/shop -- node -p process.env.GREETING'), '201\n')
   t.notRegex(await shell(pods), /canary/)
 
+  t.like(await json<JobView>(`konor config set /shop greeting=slow --wait ${WAIT}`), { state: 'succeeded' })
+
   await shell(`! konor config set /shop greeting=503 --wait ${WAIT}`)
   t.like(await json<JobView>(`konor rollout retry shop --ignore-requests --wait ${WAIT}`), {
     state: 'succeeded',
   })
+})
+
+withPods('under kube-sync, a value that fails the requests of kept connections rolls back', async t => {
+  const { shell, until } = await startCountingShop(t, 'connections', true)
+  const bad = await shell('! konor config set /shop greeting=500 --wait --timeout=10m 2>&1')
+  t.regex(bad, /kube-sync failed 100% of \d+ requests with the change, against 0% before/)
+  await until(`kubectl rollout status deployment/shop ${WAIT}`)
+  t.not(await shell('kubectl exec deployment/shop -- node -p process.env.GREETING'), '500\n')
 })

@@ -8,7 +8,7 @@ export const COVERAGE_TEXTS = {
   uncounted: 'it has never counted a request. If it serves any, add the HTTP middleware or countRequest',
   unknown: 'the agent is too old to report whether it counts requests',
   idle: 'it counted requests earlier, but none in the last hour',
-  canary: 'it counts the requests of a canary pod, before other pods change',
+  canary: 'it counts the requests of a canary pod, and then those of its Deployment',
   counted: 'it counts requests',
 } as const
 

@@ -32,7 +32,6 @@ import { resolveNamedCheck } from './named-checks.ts'
 import type { RunProbe, ProbeResult } from './probes/probe.ts'
 import { gatherEvidence } from './prometheus/gather-evidence.ts'
 import type { QueryPrometheus } from './prometheus/prometheus.ts'
-import { withCanaryVerdicts } from './canary-verdicts.ts'
 import { judgeRollout } from './requests/judge-rollout.ts'
 import type { RequestPoll } from './requests/request-poll.ts'
 
@@ -113,11 +112,7 @@ function checkedEvent({ verdict, findings, requests }: StepResult) {
 }
 
 async function checkRequests(options: CheckStepOptions, effect: CheckEffect): Promise<StepResult> {
-  const { verdict, findings, status, ...result } = withCanaryVerdicts(
-    await judgeRollout(options, effect),
-    options.view,
-    effect,
-  )
+  const { verdict, findings, status, ...result } = await judgeRollout(options, effect)
   const own = { verdict, findings }
   const other = verdict === 'failed' ? own : await runChecks(options, effect)
   const requests = {

@@ -1,0 +1,77 @@
+import test from 'ava'
+import { sumOfRequests } from '../../actors/domain/request-counts.ts'
+import { RequestCounter } from '../sdk/request-counter.ts'
+import { PodRequests } from './pod-requests.ts'
+
+const BINDING = {
+  group: 'shop',
+  namespace: 'shop',
+  configMap: 'config',
+  canary: { deployment: 'web', forMs: 1_000, scrape: '80' },
+}
+
+/** The successes and failures of a pod of that age, or undefined if it hangs. */
+type Traffic = (ageS: number) => readonly [number, number] | undefined
+
+interface Pod {
+  readonly startS?: number
+  readonly isCurrent?: boolean
+  readonly traffic: Traffic
+}
+
+/** Polls once a second, while revision 2 is active. */
+async function poll(seconds: number, pods: readonly Pod[]) {
+  let second = 0
+  const scraped = new Set<string>()
+  const scrape = async ({ hostname }: URL) => {
+    scraped.add(hostname)
+    const { traffic, startS = 0 } = pods[Number(hostname.split('.')[3])] as Pod
+    const [good, bad] = traffic(second - startS) ?? (await new Promise<never>(() => {}))
+    return Buffer.from(`http_requests_total{code="200"} ${good}\nhttp_requests_total{code="500"} ${bad}`)
+  }
+  const requests = new PodRequests(scrape, Object({ monotonicMs: () => 1_000 * second }))
+  const counter = new RequestCounter(() => 2, requests.open)
+  const answers: Parameters<Parameters<typeof counter.answer>[0]>[0][] = []
+  for (; second < seconds; second++) {
+    const serving = pods.flatMap(({ startS = 0, isCurrent = true }, index) => {
+      const pod = Object({ metadata: { name: `web-${index}` }, status: { podIP: `127.0.0.${index}` } })
+      return startS > second ? [] : { pod, isCurrent }
+    })
+    requests.observe(BINDING, 2, serving)
+    await counter.answer(answer => answers.push(answer))
+    await new Promise(resolve => setImmediate(resolve))
+  }
+  return {
+    count: sumOfRequests(answers.flatMap(({ counts }) => counts)),
+    heldUntilS: answers.findLastIndex(({ deferred }) => deferred),
+    scraped: scraped.size,
+  }
+}
+
+const good: Traffic = ageS => [10 * ageS, 0]
+const bad: Traffic = ageS => [0, 10 * ageS]
+
+test('the warm-ups of a rolling update count no failure, and hold the bake until they end', async t => {
+  const traffic: Traffic = ageS => [10 * Math.max(0, ageS - 15), 10 * Math.min(15, ageS)]
+  const pods = [0, 10, 20].map(startS => ({ startS, traffic }))
+  t.like(await poll(52, pods), { count: { total: 750, failed: 0 }, heldUntilS: 40 })
+})
+
+test('a pod that still fails after its warm-up counts before the bake can end', async t => {
+  t.like(await poll(31, [{ traffic: bad }]), { count: { total: 0 }, heldUntilS: 30 })
+  t.like(await poll(32, [{ traffic: bad }]), { count: { total: 50, failed: 50 }, heldUntilS: 30 })
+})
+
+test('the only request of a quiet pod counts, although it failed during the warm-up', async t => {
+  t.like(await poll(32, [{ traffic: ageS => [0, Number(ageS > 7)] }]), { count: { total: 1, failed: 1 } })
+})
+
+test('requests from before the first scrape, and pods with other values, are no evidence', async t => {
+  const pods = [{ traffic: (ageS: number) => [10 * ageS, 900] as const }, { traffic: good, isCurrent: false }]
+  t.like(await poll(42, pods), { count: { total: 400, failed: 0 }, heldUntilS: -1 })
+})
+
+test('a large Deployment is sampled, and a hung pod delays no answer', async t => {
+  t.like(await poll(12, Array(200).fill({ traffic: good })), { count: { total: 1_000 }, scraped: 10 })
+  t.like(await poll(12, [{ traffic: () => undefined }]), { count: { total: 0 } })
+})
