@@ -75,7 +75,7 @@ export class PromiseChecker {
   }
 
   /**
-   * Promise 3: each process that can load values gets the mitigation, also if it starts later. It keeps the values until
+   * Promise 3: each process that can load values gets the mitigation, also if it starts later, and keeps it until
    * `mitigate` has ended. A mitigation that every process already had counts only if it fails.
    */
   async mitigation(change: Change, mitigate: () => Promise<unknown>): Promise<void> {

@@ -366,6 +366,7 @@ require('http').createServer(({ url }, response) => {
 /** Sends ten requests per second to the Service, on new connections or on one that it keeps. */
 function clientOf(keepAlive: boolean): string {
   return `const agent = new (require('http').Agent)({ keepAlive: ${keepAlive}, maxSockets: 1 })
+setTimeout(() => console.log('the pods have a baseline'), 20000)
 setInterval(() => require('http').get({ host: process.env.SHOP_SERVICE_HOST, agent }, response => response.resume()).on('error', () => {}), 100)`
 }
 
@@ -397,8 +398,9 @@ async function startCountingShop(t: ExecutionContext, namespace: string, keepAli
     // Each pod must stay ready for a while, so the warm-ups of an update follow each other.
     JSON.stringify(deploymentOf('shop', { replicas: 3, minReadySeconds: 10, template })),
   )
-  await shell(`kubectl run client --image=${image} --command -- node -e "$(cat)"`, clientOf(keepAlive))
   await until("kubectl logs konor-sync-0 -c sync | grep 'applied revision'")
+  await shell(`kubectl run client --image=${image} --command -- node -e "$(cat)"`, clientOf(keepAlive))
+  await until('kubectl logs client | grep baseline')
   await until("konor describe group shop | grep 'kube-sync  *protected'")
   return installed
 }
