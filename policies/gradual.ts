@@ -43,6 +43,7 @@ const LATER_DEFAULTS = {
   maxRestarts: MAX_RESTARTS_DEFAULT,
   watchRequests: false,
   onRefusals: 'warn' as const,
+  onBrokenRoute: 'warn' as const,
   skipEmptyWaves: false,
 }
 const observes = { actions: 'observe' } as const
@@ -97,6 +98,11 @@ export const gradual: PolicyDefinition = {
         enum: ['warn', 'rollback'],
         description:
           'what happens if refusals, such as status 401, halve the share of successes. It needs `watchRequests`',
+      },
+      onBrokenRoute: {
+        enum: ['warn', 'rollback'],
+        description:
+          'what happens if a route that worked before the change has only failed since. It needs `watchRequests`',
       },
       skipEmptyWaves: { type: 'boolean', description: 'whether a wave that adds no node is skipped' },
       ...checkOptions,

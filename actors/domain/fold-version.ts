@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 29
+export const FOLD_VERSION = 30
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -189,6 +189,8 @@ export const SINCE = {
 
   // Version 29. A change request can have a review, and then outlasts other changes of its paths.
   // A report can have the baseline of a flag, which the group then keeps.
+
+  // Version 30. A group lists its broken routes, which can stall a soak.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -25,6 +25,7 @@ export type PolicyOptions = {
   readonly quorum?: Amount
   readonly floor?: number | 'third'
   readonly onRefusals?: 'warn' | 'rollback'
+  readonly onBrokenRoute?: 'warn' | 'rollback'
   readonly watchRequests?: boolean
   readonly checks?: readonly CborValue[]
   readonly checkEvery?: Duration

@@ -1,6 +1,7 @@
 // The request counts that agents keep, and by which central judges a wave.
 
 import type { Revision } from './revision.ts'
+import type { RouteCount, RouteReport } from './route-counts.ts'
 
 /** The length of one slot of a process's history. */
 export const REQUEST_SLOT_MS = 5_000
@@ -26,9 +27,15 @@ export interface FlagBaseline {
   readonly count: RequestCount
 }
 
+export interface RevisionCount extends RequestCount {
+  readonly revision: Revision
+  /** Work that a program counts under its own name appears only here, and not in `total`. */
+  readonly routes?: readonly RouteCount[]
+}
+
 /** The answer to the socket's `count` event: an instance's requests since its last answer. */
 export interface CountedRequests {
-  readonly counts: readonly (RequestCount & { readonly revision: Revision })[]
+  readonly counts: readonly RevisionCount[]
   /** The instance counts for another program, and cannot reach it. That program may be starting. */
   readonly unreachable?: true
   /** The instance counts for another program, and did not ask it this time. A later answer has these requests. */
@@ -52,6 +59,8 @@ export interface NodeRequests {
   /** For how long the node has counted on the candidate. Null if it runs another revision. */
   readonly candidateMs: number | null
   readonly processes: readonly ProcessRequests[]
+  /** The asked routes, and those that the node suspects. Older agents have none. */
+  readonly routes?: readonly RouteReport[]
 }
 
 /** The requests of the nodes that a wave added, and of the nodes without the candidate, over the same time. */

@@ -6,6 +6,7 @@ import type { RevisionContent, GroupPlan, GroupOutcome, RestoredContent } from '
 import type { Departure } from '../domain/places.ts'
 import type { FlagBaseline } from '../domain/request-counts.ts'
 import type { Revision } from '../domain/revision.ts'
+import type { BrokenRoute } from '../domain/route-counts.ts'
 import type { Layering } from '../domain/layering.ts'
 import type { AfterSpec } from '../domain/group-order.ts'
 
@@ -162,6 +163,8 @@ export interface GroupContext {
   readonly baselines?: readonly (FlagBaseline & { readonly seenOn: Revision })[]
   /** The number of online nodes with a service, and of the broken ones among them by onset. */
   readonly service?: Onsets
+  /** Newest first. Since fold version 30. */
+  readonly brokenRoutes?: readonly BrokenRoute[]
   /** A user declared that the failed requests of the changes up to this revision are intended. */
   readonly failuresAcceptedUpTo?: Revision
   /** Absent until a committed revision has run. */
@@ -229,6 +232,7 @@ export function groupSpecOf({
 export type GroupEvent =
   | ({ readonly type: 'RESPEC' } & GroupSpec)
   | { readonly type: 'REKEY' }
+  | { readonly type: 'ROUTES_JUDGED'; readonly routes: readonly BrokenRoute[] }
   /** A node's variant changed. An agent never accepts two bundles under one revision number. */
   | { readonly type: 'REISSUE' }
   /** A non-operator changed the group while any caller could join it. */

@@ -3,6 +3,7 @@
 import { type FlagBaseline, REQUEST_PROCESSES_MAX } from '../domain/request-counts.ts'
 import type { Revision } from '../domain/revision.ts'
 import type { On } from '../domain/statechart.ts'
+import { openRoutes } from './broken-routes.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
 
 type Counters = Pick<GroupContext, 'requests'>
@@ -54,5 +55,6 @@ export function acceptedFailures(
 }
 
 export function hasCommittedFlag(context: GroupContext): boolean {
-  return flaggedOnsets(context).some(onset => onset <= (context.committed?.revision ?? 0))
+  const onsets = [...flaggedOnsets(context), ...openRoutes(context).map(({ revision }) => revision)]
+  return onsets.some(onset => onset <= (context.committed?.revision ?? 0))
 }

@@ -3,6 +3,7 @@
 import type { CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import type { Stamp } from '../domain/instruction.ts'
+import { blockingRoute } from './broken-routes.ts'
 import type { GroupContext, GroupRevision, Onsets } from './context.ts'
 import { failsRequests } from './request-flags.ts'
 
@@ -77,7 +78,9 @@ export function withRunTime(
   changes: Partial<GroupContext>,
   at: Stamp,
 ): Partial<GroupContext> {
-  const isFlagged = failsRequests(changes.requests ? changes : context)
+  const isFlagged =
+    failsRequests(changes.requests ? changes : context) ||
+    blockingRoute(changes.brokenRoutes ? changes : context) !== undefined
   const running = isFlagged ? {} : (changes.running ?? context.running ?? {})
   const committed = (changes.committed ?? context.committed)?.revision ?? Infinity
   const [oldest] = Object.keys(

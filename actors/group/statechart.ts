@@ -131,6 +131,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
         { guard: 'isCrashOnFailedRevision' },
         { actions: 'notifyOfCrash' },
       ],
+      ROUTES_JUDGED: { actions: ['setBrokenRoutes', 'notifyIfRunTimeChanged'] },
       UNWATCH: { actions: 'removeWatcher' },
       DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'reportFailureToJobAndStopGroupChildren'] },
       SUB_CHANGED: { actions: ['updateNodeCounts', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
@@ -409,6 +410,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       retry: context.retry + 1,
       ...acceptedFailures(context, event),
     }),
+    setBrokenRoutes: (context, { routes, at }: On<GroupEvent, 'ROUTES_JUDGED'>) =>
+      withRunTime(context, { brokenRoutes: routes }, at),
     updateNodeCounts,
     raiseLastRevision: (context, event: SubscriptionChanged) =>
       isNodeAhead(context, event) ? { lastRevision: highestRevisionOnNode(event) } : {},

@@ -26,6 +26,7 @@ import {
   type ReportMessage,
   type AppControlMessage,
   type Welcome,
+  type RequestsQuery,
 } from '../../runtime/network/links/protocol.ts'
 import type { Admission } from './admission.ts'
 import type { CentralLinkOptions } from './central-link-options.ts'
@@ -169,12 +170,8 @@ export class CentralSession implements LinkHandler {
         return void this.#onControl(message)
       case 'ping':
         return this.#send({ t: 'pong', n: message.n })
-      case 'ask-requests': {
-        const { groups, link } = this.#options
-        const counts = groups.requests(message.group, message.revision)
-        // Ignore a full queue, because central asks again.
-        return void link.send(encodeAgentMessage({ t: 'requests', n: message.n, ...counts }))
-      }
+      case 'ask-requests':
+        return this.#answerRequests(message)
       case 'survey':
         return this.#onSurvey()
       case 'fetch':
@@ -232,6 +229,19 @@ export class CentralSession implements LinkHandler {
     const orphaned = store.state.orphaned.filter(group => !message.groups.includes(group))
     await this.#runFenced(() => groups.welcomed({ ...message, orphaned }))
     if (!this.#ended) membership.welcomed(message)
+  }
+
+  #answerRequests({ n, group, revision, routes: asked, onlyRoutes }: RequestsQuery): void {
+    const { groups, link, logger } = this.#options
+    const watch = groups.requests(group)
+    const counts = (onlyRoutes ? undefined : watch?.evidenceFor(revision)) ?? {
+      candidateMs: null,
+      processes: [],
+    }
+    const { routes = [], revealed = [] } = (asked && watch?.routes.answer(asked)) ?? {}
+    for (const one of revealed) logger.warn({ group, ...one }, 'a route has only failed since a change')
+    // Ignore a full queue, because central asks again.
+    link.send(encodeAgentMessage({ t: 'requests', n, ...counts, ...(routes.length > 0 && { routes }) }))
   }
 
   #onSurvey(): void {

@@ -46,14 +46,14 @@ function resolveSecret(reference: string): string {
 }
 
 async function handleCommand(line: string): Promise<void> {
-  const [command, argument = ''] = line.split(' ')
-  if (command !== 'close') return console.log(await respondTo(command, argument))
+  const [command, argument = '', more] = line.split(' ')
+  if (command !== 'close') return console.log(await respondTo(command, argument, more))
   await konor.close()
   input.close()
   console.log('closed')
 }
 
-async function respondTo(command: string | undefined, argument: string): Promise<string> {
+async function respondTo(command: string | undefined, argument: string, more?: string): Promise<string> {
   const { revision, activation, stale, values } = konor.snapshot
   if (command === 'get') return argument in values ? JSON.stringify(values[argument]) : 'missing'
   if (command === 'state') return `${revision} ${activation} ${stale ? 'stale' : 'fresh'}`
@@ -63,9 +63,9 @@ async function respondTo(command: string | undefined, argument: string): Promise
     konor.reportHealth(argument === 'ok', argument)
     return 'done'
   }
-  if (command === 'respond') return respond(Number(argument))
+  if (command === 'respond') return respond(Number(argument), more)
   if (command === 'request') {
-    konor.countRequest(argument === 'ok')
+    konor.countRequest(argument === 'ok', more === undefined ? {} : { route: more })
     return 'done'
   }
   if (command === 'add') {
@@ -103,13 +103,13 @@ async function connectAndClose(count: number): Promise<string> {
   return 'done'
 }
 
-async function respond(status: number): Promise<string> {
+async function respond(status: number, path = '/'): Promise<string> {
   const { createServer, get } = await import('node:http')
   const server = createServer((_, response) => response.writeHead(status).end())
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
   await once(
-    get({ host: '127.0.0.1', port, agent: false }, response => response.resume()),
+    get({ host: '127.0.0.1', port, path, agent: false }, response => response.resume()),
     'close',
   )
   await once(server.close(), 'close')

@@ -48,6 +48,7 @@ export const CONFORMANCE_SCENARIOS: Readonly<Record<string, ConformanceScenario>
   'keeps its last good values across an agent restart, then catches up': survivesRestarts,
   'reports changes of its health, again after a reconnect, and tolerates an older agent': reportsHealth,
   'counts requests by revision only while the agent asks, also behind a hung listener': countsRequests,
+  'counts by route if the agent asks for that, and leaves room for names': countsRoutes,
   'starts with defaults without an agent, then receives values': startsWithoutAgent,
   'follows an agent whose data was restored and then lost, regardless of its numbers':
     survivesActivationReset,
@@ -186,6 +187,42 @@ async function countsRequests(t: ExecutionContext, language: Language): Promise<
   await until(program, 'state', `15 ${activation} fresh`)
   await program.request('request ok')
   t.deepEqual(await counts(), [{ revision: 15, total: 1, failed: 0 }])
+}
+
+async function countsRoutes(t: ExecutionContext, language: Language): Promise<void> {
+  const { program, session } = await begin(t, language)
+  const countsAfter = async (
+    lines: readonly string[],
+    fields: object = { routes: true },
+  ): Promise<Fields[]> => {
+    for (const line of lines) await program.request(line)
+    session.push('count', GROUP, { ...fields })
+    return (await session.expect('requests'))['counts'] as Fields[]
+  }
+  const routesAfter = async (lines: readonly string[]): Promise<Fields[]> => {
+    const routes = (await countsAfter(lines))[0]?.['routes'] as Fields[]
+    return routes.toSorted((a, b) =>
+      String(a['route'] ?? a['path']) < String(b['route'] ?? b['path']) ? -1 : 1,
+    )
+  }
+  await countsAfter([], {})
+  t.deepEqual(await countsAfter(['respond 200', 'request failed mail']), [
+    { revision: 1, total: 1, failed: 0 },
+  ])
+  t.deepEqual(await countsAfter(['request failed mail', 'request ok mail'], {}), [
+    { revision: 1, total: 0, failed: 0, routes: [{ route: 'mail', total: 2, failed: 1 }] },
+  ])
+  const urls = ['200 /carts/17/pay?card=1', '500 /carts/a9f3/pay/', '404 /v2/app.min.js/c/d/e/f', '200 /']
+  t.deepEqual(await routesAfter(urls.map(one => `respond ${one}`)), [
+    { path: 'GET /', total: 1, failed: 0 },
+    { path: 'GET /carts/*/pay', total: 2, failed: 1 },
+    { path: 'GET /v2/app.min.js/c/d/e', total: 1, failed: 0, refused: 1 },
+  ])
+  const words = Array.from({ length: 70 }, (_, index) =>
+    index.toString(9).replaceAll(/\d/g, digit => 'abcdefghi'[Number(digit)] ?? ''),
+  )
+  const crawled = await routesAfter([...words.map(word => `respond 404 /${word}`), 'respond 200 /shop'])
+  t.deepEqual([crawled.length, crawled.at(-1)], [65, { path: 'GET /shop', total: 1, failed: 0 }])
 }
 
 async function readsFrames(t: ExecutionContext, language: Language): Promise<void> {

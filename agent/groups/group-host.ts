@@ -3,14 +3,14 @@ import type { CommandOrder } from '../../actors/domain/command-order.ts'
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupReport, ProcessReport } from '../../actors/domain/report.ts'
-import type { CountedRequests, NodeRequests } from '../../actors/domain/request-counts.ts'
-import type { Revision } from '../../actors/domain/revision.ts'
+import type { CountedRequests } from '../../actors/domain/request-counts.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import { type AgentStore, RetryingWriter } from '../store/agent-store.ts'
 import type { BundleSource } from './bundle-source.ts'
 import { CommandFence } from './command-fence.ts'
+import type { RequestWatch } from './request-watch.ts'
 import { GroupRuntime, GroupRuntimes, GROUPS_MAX } from './group-runtime.ts'
 import type { GroupAction, WriteCause } from './group-input.ts'
 import { type CommittedProof, type GroupRecord } from '../store/group-record.ts'
@@ -317,9 +317,9 @@ export class GroupHost implements GroupService {
     runtime?.answered(registration, 'poll')
   }
 
-  /** Returns the request counts by which central judges a candidate. */
-  requests(group: string, revision: Revision): NodeRequests {
-    return this.#runtimes.get(group)?.requests.evidenceFor(revision) ?? { candidateMs: null, processes: [] }
+  /** Returns the request counts by which central judges a group's changes. */
+  requests(group: string): Pick<RequestWatch, 'evidenceFor' | 'routes'> | undefined {
+    return this.#runtimes.get(group)?.requests
   }
 
   bye(registration: Registration): void {

@@ -13,6 +13,7 @@ import { candidateOf, committedOf, type GroupState, instanceKey, isUnlisted } fr
 import { RequestHistory } from './request-history.ts'
 import { RegressionWatch } from './regression-watch.ts'
 import { restartingProcesses } from './restart-turns.ts'
+import { RouteWatch } from './route-watch.ts'
 
 const POLL_MS = 1_000
 /** An instance is silent after this many polls without counts. */
@@ -48,6 +49,7 @@ interface PolledInstance {
 
 /** Polls a group's processes for request counts, keeps the history, and reports to the bake which ones answer. */
 export class RequestWatch {
+  readonly routes: RouteWatch
   readonly #host: WatchedGroup
   readonly #clock: Clock
   readonly #regressions: RegressionWatch
@@ -67,6 +69,7 @@ export class RequestWatch {
   constructor(host: WatchedGroup, clock: Clock) {
     this.#host = host
     this.#clock = clock
+    this.routes = new RouteWatch(clock)
     this.#regressions = new RegressionWatch(host, clock)
   }
 
@@ -157,7 +160,7 @@ export class RequestWatch {
     this.#status = 'off'
     this.#candidate = undefined
     this.#host.notify({ event: 'count', group: this.#host.group, stop: true }, [...this.#instances.keys()])
-    for (const map of [this.#instances, this.#askedMs, this.#served]) map.clear()
+    for (const map of [this.#instances, this.#askedMs, this.#served, this.routes]) map.clear()
     this.#reportHangs()
   }
 
@@ -170,7 +173,8 @@ export class RequestWatch {
       const isCommitted = sameGeneration(generation, committed)
       if (!isCommitted && generation.activation === active?.activation) return
       for (const { history } of this.#served.values()) history.endCandidate(this.#second, isCommitted)
-      if (!isCommitted) this.#regressions.rollBack(generation.revision)
+      if (!isCommitted)
+        for (const watch of [this.#regressions, this.routes]) watch.rollBack(generation.revision)
       if (!isCommitted) this.#rolledBack = [...this.#rolledBack, generation.revision].slice(-ROLLED_BACK_MAX)
       this.#candidate = undefined
     }
@@ -217,7 +221,7 @@ export class RequestWatch {
 
   #ask(keys: readonly string[]): void {
     for (const key of keys) this.#askedMs.set(key, this.#clock.monotonicMs())
-    this.#host.notify({ event: 'count', group: this.#host.group }, keys)
+    this.#host.notify({ event: 'count', group: this.#host.group, routes: true }, keys)
   }
 
   /** Polls at the start of each second, so that an answer covers one bucket of the history. */
@@ -285,7 +289,9 @@ export class RequestWatch {
   }
 
   #count(instance: PolledInstance, count: CountedRequests['counts'][number]): void {
-    if (count.total === 0 || count.revision === 0 || this.#rolledBack.includes(count.revision)) return
+    if (count.revision === 0 || this.#rolledBack.includes(count.revision)) return
+    if (count.routes !== undefined) this.routes.add(instance.process, count.revision, count.routes)
+    if (count.total === 0) return
     this.#regressions.add(instance.process, count)
     const history = this.#served.get(instance.process)?.history ?? this.#openHistory(instance)
     history?.advanceTo(this.#second)

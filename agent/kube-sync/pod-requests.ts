@@ -9,10 +9,11 @@
  *     failures, within 30 s           they are held back, and the bake does not end
  *     failures, later                 they count
  */
-import { REQUEST_SLOT_MS, type RequestCount } from '../../actors/domain/request-counts.ts'
+import { REQUEST_SLOT_MS } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
+import type { RequestReading } from '../run/request-metrics.ts'
 import type { CountGap, OpenRequestSource, RequestCounter } from '../sdk/request-counter.ts'
 import type { Binding, CanarySettings } from './copies.ts'
 import { endpointOf, PodReader, SAMPLED_PODS_MAX, type Scrape } from './pod-scrape.ts'
@@ -37,7 +38,7 @@ interface WatchedPod {
   /** Exists from its first scrape, while it is in the sample. */
   reader?: PodReader | undefined
   /** The last requests of its warm-up, if some of them failed. */
-  held?: RequestCount | undefined
+  held?: RequestReading | undefined
 }
 
 export class PodRequests {
@@ -93,11 +94,13 @@ export class PodRequests {
     const reader = (watched.reader ??= new PodReader(settings, this.#scrape))
     const reading = await reader.read(watched.pod)
     // A first scrape has all requests since the pod's start.
-    const fresh = typeof reading === 'string' || reading.isFirst ? undefined : reading.count
-    const count = fresh !== undefined && fresh.total > 0 ? fresh : watched.held
-    if (count === undefined) return
-    watched.held = count.failed > 0 && this.#clock.monotonicMs() < watched.warmMs ? count : undefined
-    if (watched.held === undefined) counter.add(count, watched.revision)
+    const isFresh = typeof reading !== 'string' && !reading.isFirst && Boolean(reading.count?.total)
+    const last = isFresh ? reading : watched.held
+    if (last?.count === undefined) return
+    watched.held = last.count.failed > 0 && this.#clock.monotonicMs() < watched.warmMs ? last : undefined
+    if (watched.held !== undefined) return
+    counter.add(last.count, watched.revision)
+    for (const one of last.routes) counter.addRoute(one, one, watched.revision)
   }
 }
 

@@ -3,7 +3,10 @@ import test from 'ava'
 import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
 import { RequestMetrics } from './request-metrics.ts'
 
-const read = (text: string, metric?: string) => new RequestMetrics(ignoredPathPattern(), metric).read(text)
+function read(text: string, metric?: string) {
+  const { metrics, count } = new RequestMetrics(ignoredPathPattern(), metric).read(text)
+  return { metrics, count }
+}
 const scraped = (program: string): string => readFileSync(`agent/run/scraped/${program}.txt`, 'utf8')
 
 for (const [metric, status, route] of [
@@ -104,4 +107,22 @@ test('--scrape-metric replaces the known counters', t => {
     t.deepEqual(read(text, name), { metrics: ['shop:answers_total'], count: { total: 2, failed: 2 } })
   t.deepEqual(read(text, 'haproxy_frontend_http_responses_total'), read(text))
   t.deepEqual(read(text, 'haproxy_frontend_http_requests_total').metrics, [])
+})
+
+test('only a label that is a template by definition names a route', t => {
+  const routeOf = (series: string) => new RequestMetrics(ignoredPathPattern()).read(`${series} 1`).routes[0]
+  const names = [
+    'http_server_request_duration_seconds_count{http_request_method="POST",http_route="/pay/{id}",http_response_status_code="200"}',
+    'rails_requests_total{method="post",controller="carts",action="pay",status="200"}',
+    'grpc_server_handled_total{grpc_service="shop.Cart",grpc_method="Add",grpc_code="OK"}',
+    'gin_requests_total{method="GET",url="/reset/17/token",code="200"}',
+    'http_requests_total{code="200"}',
+  ].map(series => routeOf(series)?.route ?? `path ${routeOf(series)?.path}`)
+  t.deepEqual(names, [
+    'POST /pay/{id}',
+    'POST carts#pay',
+    '/shop.Cart/Add',
+    'path GET /reset/*/token',
+    'path undefined',
+  ])
 })

@@ -1,7 +1,9 @@
 // Finds a program's request counters among its metrics.
 
 import { type RequestCount, sumOfRequests } from '../../actors/domain/request-counts.ts'
+import type { RouteCount, RouteName } from '../../actors/domain/route-counts.ts'
 import { countOf, grpcOutcome, httpOutcome, type RequestOutcome } from '../sdk/request-outcome.ts'
+import { grpcRoute, pathRoute, templateRoute } from '../sdk/route-names.ts'
 import { increasesOf, readSamples, type Sample, type Samples } from './metric-samples.ts'
 import {
   CADDY_RESPONSES,
@@ -100,6 +102,8 @@ export interface RequestReading {
   readonly metrics: readonly string[]
   /** The requests since the previous text. Undefined after a reset. */
   readonly count: RequestCount | undefined
+  /** Those of them whose series names a route. A route may appear more than once. */
+  readonly routes: readonly RouteCount[]
 }
 
 /** Reads the successive scrapes of one program. */
@@ -126,9 +130,14 @@ export class RequestMetrics {
     const requests = counters.flatMap(({ has, requestsOf }) => requestsOf(increases?.filter(has) ?? []))
     const counts = requests.flatMap(one => {
       const outcome = outcomeOf(one)
-      return outcome === undefined || this.#isProbe(one) ? [] : countOf(outcome, one.value)
+      const isCounted = outcome !== undefined && one.value > 0 && !this.#isProbe(one)
+      return isCounted ? { ...routeNameOf(one), ...countOf(outcome, one.value) } : []
     })
-    return { metrics: counters.map(({ name }) => name), count: increases && sumOfRequests(counts) }
+    return {
+      metrics: counters.map(({ name }) => name),
+      count: increases && sumOfRequests(counts),
+      routes: counts.filter(({ route, path }) => route ?? path),
+    }
   }
 
   #isProbe(sample: Sample): boolean {
@@ -188,6 +197,21 @@ function outcomeOf(sample: Sample): RequestOutcome | undefined {
   if (status !== undefined) return httpOutcome(Number(status.replace(/xx/i, '00')))
   // For a request without a response, OpenTelemetry has an `error_type`, and Istio has the status 0.
   return labels.get('error_type') || labels.get('response_code') === '0' ? 'failed' : undefined
+}
+
+/** Only a label that is a template by definition is sent to central. Any other may have a request's own path. */
+function routeNameOf(sample: Sample): RouteName {
+  const label = (...names: readonly string[]): string =>
+    names.flatMap(name => sample.labels.get(name) || [])[0] ?? ''
+  const method = label('method', 'http_method', 'http_request_method').toUpperCase()
+  const call = label('grpc_method', 'rpc_method')
+  if (call !== '')
+    return grpcRoute(`/${[label('grpc_service', 'rpc_service'), call].filter(Boolean).join('/')}`)
+  const action = label('action') && label('controller') && `${label('controller')}#${label('action')}`
+  const template = label('http_route', 'path_template', 'view') || action
+  if (template !== '') return templateRoute(method, template)
+  const [path] = routesOf(sample)
+  return path === undefined ? {} : pathRoute(method, path)
 }
 
 /** A handler's name, such as `healthz`, has no slash. */

@@ -1,9 +1,9 @@
-import { REQUEST_SLOT_MS, type RequestCount } from '../../actors/domain/request-counts.ts'
+import { REQUEST_SLOT_MS } from '../../actors/domain/request-counts.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
 import type { CountGap, OpenRequestSource, RequestCounter } from '../sdk/request-counter.ts'
 import { failureText, getLoopback } from './loopback-get.ts'
-import { RequestMetrics } from './request-metrics.ts'
+import { RequestMetrics, type RequestReading } from './request-metrics.ts'
 import { loopbackUrlOf, scrapeMetricOf } from './run-command-options.ts'
 
 /** Every fifth poll scrapes, even if it is a little early. Each slot then has one scrape, wherever it begins. */
@@ -82,10 +82,11 @@ class RequestScraper {
       if (stopped.aborted) return { unreachable: true }
       this.#timeouts = result === TIMED_OUT ? this.#timeouts + 1 : 0
       if (typeof result !== 'string') {
-        const count = this.#read(result.toString())
+        const { count, routes } = this.#read(result.toString())
         // An interval that spans a change or a reset mixes the requests of two runs, so it is skipped.
         if (count !== undefined && this.#last?.phase === phase && phase === phaseNow()) {
           if (count.total > 0) counter.add(count, revision)
+          for (const one of routes) counter.addRoute(one, one, revision)
           this.#pause = pause
         }
         this.#last = { phase, revision }
@@ -114,15 +115,16 @@ class RequestScraper {
     return attempt.signal.aborted ? TIMED_OUT : result
   }
 
-  #read(text: string): RequestCount | undefined {
-    const { metrics, count } = this.#metrics.read(text)
+  #read(text: string): RequestReading {
+    const reading = this.#metrics.read(text)
+    const { metrics } = reading
     this.#hasWorked = true
     if (metrics.length === 0) this.#recordProblem(noCounterText(this.#options.scrapeMetric))
     else {
       this.#problems = 0
       this.#print(`counts requests from ${metrics.join(' and ')}`)
     }
-    return count
+    return reading
   }
 
   #recordProblem(problem: string): void {

@@ -315,7 +315,7 @@ function clientOf(
     },
     refuse: reason => core.refuse(reason),
     report: (metric, value) => measured.report(metric, value),
-    countRequest: ok => feed.countRequest(ok),
+    countRequest: (ok, options) => feed.countRequest(ok, options?.route),
     reportHealth: (healthy, reason) => feed.health(unhealthyReason(healthy, reason)),
     staggerDelayMs: spreadMs => feed.staggerDelayMs(spreadMs),
     get deadlineMs() {

@@ -17,6 +17,7 @@ import { type ProgramStatus, statusFields } from './process-status.ts'
 import { deepFreeze, layersOf, lazySnapshot, type Snapshot } from './snapshot.ts'
 import { type OpenRequestSource, RequestCounter } from './request-counter.ts'
 import type { ResolvedSecrets } from './resolved-secrets.ts'
+import { givenRoute } from './route-names.ts'
 import { SecretGate, type SecretGateOptions } from './secret-gate.ts'
 
 /** Backoff between connection attempts. */
@@ -225,16 +226,19 @@ export class GroupFeed {
     })
   }
 
-  countRequest(ok: boolean): void {
-    this.#counter?.add({ total: 1, failed: ok ? 0 : 1 }, undefined, 'manual')
+  countRequest(ok: boolean, route?: unknown): void {
+    const count = { total: 1, failed: ok ? 0 : 1 }
+    if (typeof route === 'string' && route !== '') this.#counter?.addRoute(givenRoute(route), count)
+    else this.#counter?.add(count, undefined, 'manual')
   }
 
-  #answerCount(connection: AgentConnection): void {
+  #answerCount(connection: AgentConnection, wantsRoutes: boolean): void {
     const { core, group, requests } = this.#options
     if (requests === undefined || this.#ended) return
     this.#counter ??= new RequestCounter(() => core.snapshot.revision, requests)
+    this.#counter.countsRoutes ||= wantsRoutes
     void this.#counter.answer(answer =>
-      connection.send('requests', { group, ...answer, counts: answer.counts.map(one => ({ ...one })) }),
+      connection.send('requests', { group, ...answer, counts: answer.counts as unknown as CborValue }),
     )
   }
 
@@ -367,7 +371,9 @@ export class GroupFeed {
     if (event === 'ping') return void connection.request('ping').catch(() => connection.destroy())
     if (fields['group'] !== group) return
     if (event === 'count')
-      return fields['stop'] === true ? this.#stopCounting() : this.#answerCount(connection)
+      return fields['stop'] === true
+        ? this.#stopCounting()
+        : this.#answerCount(connection, fields['routes'] === true)
     if (event === 'stale' || event === 'fresh') {
       core.setStale(event === 'stale', staleSinceOf(fields))
       return this.#gate?.setStaleSince(core.snapshot.staleSinceMs)

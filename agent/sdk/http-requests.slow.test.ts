@@ -3,6 +3,7 @@ import { EventEmitter, once } from 'node:events'
 import { connect as connectHttp2, constants, createServer } from 'node:http2'
 import type { AddressInfo } from 'node:net'
 import test, { type ExecutionContext } from 'ava'
+import express from 'express'
 import Fastify from 'fastify'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { serveCounting } from '../socket/serve-groups.test.kit.ts'
@@ -122,4 +123,44 @@ test.serial('a stop or a lost connection ends the counting', async t => {
   t.deepEqual(await ask(), [])
   await server.close()
   await unsubscribed()
+})
+
+test.serial('a route has the template of Fastify, or else its path without IDs', async t => {
+  const { ask } = await startShop(t)
+  const app = Fastify().post('/carts/:id/pay', () => Promise.reject(new Error('wrong key')))
+  const url = await app.listen({ host: '127.0.0.1', port: 0 })
+  t.teardown(() => app.close())
+  await ask({ routes: true })
+  for (const path of ['/carts/ana/pay', '/carts/17/pay?card=1', '/old/17'])
+    await (await fetch(url + path, { method: 'POST' })).text()
+  t.like((await ask())[0], {
+    routes: [
+      { route: 'POST /carts/:id/pay', total: 2, failed: 2 },
+      { path: 'POST /old/*', total: 1, failed: 0, refused: 1 },
+    ],
+  })
+})
+
+test.serial('an Express route has one name, whether it succeeds or throws', async t => {
+  const { ask } = await startShop(t)
+  const handler = (request: { url: string }, response: { end(): void }): void => {
+    if (request.url.includes('fail')) throw new Error('wrong key')
+    response.end()
+  }
+  const app = express().set('env', 'test').get('/cart/:id', handler)
+  app.use('/shops/:shop/orders', express.Router().get('/', handler).get('/:id', handler))
+  const server = app.listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  t.teardown(() => server.close())
+  await ask({ routes: true })
+  for (const path of ['/cart/ana', '/shops/7/orders', '/shops/8/orders/ana'])
+    for (const query of ['', '?fail'])
+      await (await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}${path}${query}`)).text()
+  t.like((await ask())[0], {
+    routes: [
+      { route: 'GET /cart/:id', total: 2, failed: 1 },
+      { route: 'GET .../', path: 'GET /shops/*/orders', total: 2, failed: 1 },
+      { route: 'GET .../:id', path: 'GET /shops/*/orders', total: 2, failed: 1 },
+    ],
+  })
 })

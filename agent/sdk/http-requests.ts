@@ -1,9 +1,11 @@
 import { channel } from 'node:diagnostics_channel'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
+import type { RouteName } from '../../actors/domain/route-counts.ts'
 import { PROBE_USER_AGENT } from './ignored-requests.ts'
 import type { RequestCounter, RequestSource } from './request-counter.ts'
 import { countOf, grpcOutcome, httpOutcome, type RequestOutcome } from './request-outcome.ts'
+import { grpcRoute, mountedRoute, pathRoute, templateRoute } from './route-names.ts'
 
 /** The HTTP/2 error code with which a client leaves a stream. */
 const CANCEL = 8
@@ -15,14 +17,28 @@ export function countHttpRequests(counter: RequestCounter, ignoredPaths: RegExp)
     PROBE_USER_AGENT.test(headers['user-agent'] ?? '') ||
     // gRPC-Web has its status in the body.
     (headers['content-type'] ?? '').startsWith('application/grpc-web')
+  const templates = new WeakMap<object, string>()
+  const routeOf = (request: object, method: string | undefined, url: string): RouteName => {
+    const [fastify, express] = [templates.get(request), Object(request).route?.path]
+    if (fastify !== undefined) return templateRoute(method, fastify)
+    return typeof express === 'string' ? mountedRoute(method, url, express) : pathRoute(method, url)
+  }
   const onRequest = (message: unknown): void => {
     const { request, response } = message as { request: IncomingMessage; response: ServerResponse }
     if (isIgnored(request.url, request.headers)) return
-    const revision = counter.revision()
+    // A router may rewrite the URL.
+    const [revision, { method, url = '' }] = [counter.revision(), request]
     // Unlike `finish`, `close` also follows a reset and an abandoned request.
-    response.on('close', () =>
-      counter.add(countOf(isBroken(response) ? 'failed' : httpOutcome(response.statusCode)), revision),
-    )
+    response.on('close', () => {
+      const count = countOf(isBroken(response) ? 'failed' : httpOutcome(response.statusCode))
+      counter.add(count, revision)
+      counter.addRoute(routeOf(request, method, url), count, revision)
+    })
+  }
+  const onFastifyHandler = (message: unknown): void => {
+    const { request, route } = Object(message)
+    if (typeof route?.url === 'string' && request?.raw)
+      templates.set(request.raw.stream ?? request.raw, route.url)
   }
   const onStream = (message: unknown): void => {
     const { stream, headers } = message as { stream: ServerHttp2Stream; headers: IncomingHttpHeaders }
@@ -30,18 +46,21 @@ export function countHttpRequests(counter: RequestCounter, ignoredPaths: RegExp)
     if ((stream.id ?? 0) % 2 === 0 || isIgnored(headers[':path'], headers)) return
     const revision = counter.revision()
     stream.on('close', () => {
-      if (headers['content-type']?.startsWith('application/grpc'))
-        counter.add(countOf(callOutcome(stream)), revision, 'grpc')
-      else counter.add(countOf(streamOutcome(stream)), revision)
+      const [isGrpc, path = ''] = [headers['content-type']?.startsWith('application/grpc'), headers[':path']]
+      const count = countOf(isGrpc ? callOutcome(stream) : streamOutcome(stream))
+      counter.add(count, revision, isGrpc ? 'grpc' : 'http')
+      counter.addRoute(isGrpc ? grpcRoute(path) : routeOf(stream, headers[':method'], path), count, revision)
     })
   }
-  const [requests, streams] = [channel('http.server.request.start'), channel('http2.server.stream.start')]
-  requests.subscribe(onRequest)
-  streams.subscribe(onStream)
+  const listeners = [
+    [channel('http.server.request.start'), onRequest],
+    [channel('http2.server.stream.start'), onStream],
+    [channel('tracing:fastify.request.handler:start'), onFastifyHandler],
+  ] as const
+  for (const [source, listener] of listeners) source.subscribe(listener)
   return {
     stop: () => {
-      requests.unsubscribe(onRequest)
-      streams.unsubscribe(onStream)
+      for (const [source, listener] of listeners) source.unsubscribe(listener)
     },
   }
 }

@@ -6,6 +6,7 @@ export { type ConnectOptions, connect } from './connect.ts'
 export type {
   ChangeListener,
   CountingClient,
+  CountOptions,
   Getter,
   KonorClient,
   PrepareListener,

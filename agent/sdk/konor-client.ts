@@ -85,9 +85,17 @@ export interface KonorClient<Config = unknown> extends AsyncDisposable {
    */
   reportHealth(healthy: boolean, reason?: string): void
   /** Optional, so that a program's own implementation need not have it. See `CountingClient`. */
-  countRequest?(ok: boolean): void
+  countRequest?(ok: boolean, options?: CountOptions): void
   /** Sends `bye` and closes the socket. The last snapshot stays readable. Safe to call more than once. */
   close(): Promise<void>
+}
+
+export interface CountOptions {
+  /**
+   * Counts the work only under this name, such as `mail`, and not among the process's requests. Central sees the name,
+   * so it must contain no ID. It is cut after 200 characters.
+   */
+  readonly route?: string
 }
 
 /** The client that `connect` and `createTestClient` return. */
@@ -98,5 +106,5 @@ export interface CountingClient<Config = unknown> extends KonorClient<Config> {
    * Counts one unit of work, such as a queue message, for a policy with `watchRequests`. HTTP requests are counted
    * automatically. Never throws.
    */
-  countRequest(ok: boolean): void
+  countRequest(ok: boolean, options?: CountOptions): void
 }

@@ -6,6 +6,7 @@ import {
   REQUESTS_PER_SLOT_MAX,
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
+import { type RouteCount, type RouteName, ROUTES_MAX } from '../../actors/domain/route-counts.ts'
 import { COUNTED_REVISIONS_MAX } from '../socket/socket-limits.ts'
 
 /** Why an answer lacks the newest requests. Empty if it has them. */
@@ -13,6 +14,11 @@ export type CountGap = Omit<CountedRequests, 'counts'>
 
 /** `manual` is a call of `countRequest`, and `grpc` a call that the SDK observed. */
 type Origin = 'http' | 'grpc' | 'manual'
+
+type Counts = Record<Origin, RequestCount> & { readonly routes: Map<string, RouteCount> }
+
+/** A crawler's paths must leave room for templates, and its refusals for the paths of real routes. */
+const ROOM = { template: ROUTES_MAX, path: 192, refusedPath: 64 }
 
 /** Finds a process's requests, and adds them to its counter. */
 export interface RequestSource {
@@ -28,7 +34,9 @@ export type OpenRequestSource = (counter: RequestCounter) => RequestSource | und
 export class RequestCounter {
   /** Returns the revision that the process runs. */
   readonly revision: () => number
-  readonly #counts = new Map<number, Record<Origin, RequestCount>>()
+  /** Set once the agent has asked for routes. An older one never does. */
+  countsRoutes = false
+  readonly #counts = new Map<number, Counts>()
   readonly #source: RequestSource | undefined
   #isStopped = false
 
@@ -38,20 +46,46 @@ export class RequestCounter {
   }
 
   add(count: RequestCount, revision = this.revision(), origin: Origin = 'http'): void {
+    const counts = this.#countsOf(revision)
+    counts[origin] = sumOfRequests([counts[origin], count])
+  }
+
+  /** Counts requests under their route. That does not add them to the process's total. */
+  addRoute({ route, path }: RouteName, count: RequestCount, revision = this.revision()): void {
+    if (!this.countsRoutes) return
+    const { routes } = this.#countsOf(revision)
+    const key = `${route ?? ''}\n${path ?? ''}`
+    const known = routes.get(key)
+    const room =
+      path === undefined ? ROOM.template : count.total === count.refused ? ROOM.refusedPath : ROOM.path
+    if (known !== undefined || routes.size < room)
+      routes.set(key, {
+        ...(route && { route }),
+        ...(path && { path }),
+        ...sumOfRequests([known ?? NO_REQUESTS, count]),
+      })
+  }
+
+  #countsOf(revision: number): Counts {
     let counts = this.#counts.get(revision)
     if (counts === undefined) {
-      counts = { http: NO_REQUESTS, grpc: NO_REQUESTS, manual: NO_REQUESTS }
+      counts = { http: NO_REQUESTS, grpc: NO_REQUESTS, manual: NO_REQUESTS, routes: new Map() }
       this.#counts.set(revision, counts)
       if (this.#counts.size > COUNTED_REVISIONS_MAX) this.#counts.delete(Math.min(...this.#counts.keys()))
     }
-    counts[origin] = sumOfRequests([counts[origin], count])
+    return counts
   }
 
   /** Sends the counts since the last answer. */
   async answer(send: (answer: CountedRequests) => void): Promise<void> {
     const gap = this.#source?.collect && (await this.#source.collect())
     if (this.#isStopped) return
-    send({ counts: [...this.#counts].map(([revision, counts]) => ({ revision, ...merge(counts) })), ...gap })
+    const counts = [...this.#counts].map(([revision, { routes, ...origins }]) => ({
+      revision,
+      ...merge(origins),
+      ...(routes.size > 0 && { routes: [...routes.values()] }),
+    }))
+    send({ counts, ...gap })
     this.#counts.clear()
   }
 

@@ -43,6 +43,8 @@ export interface FullTestClient<Config = unknown>
   extends CountingClient<Config>, Omit<TestClient<Config>, keyof KonorClient> {
   /** The number of `countRequest` calls, and how many of them reported a failure. */
   readonly requests: { readonly total: number; readonly failed: number }
+  /** The same for the calls with a `route`, by that name. */
+  readonly routes: Readonly<Record<string, { readonly total: number; readonly failed: number }>>
   /** The keys that the process will use only after a restart, sorted. */
   readonly restartRequired: readonly string[]
 }
@@ -67,6 +69,7 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): FullTes
   })
   core.handleHello(snapshotOf(initialValues, 1), false, true)
   const reported: TestMeasurement[] = []
+  const routes: Record<string, { total: number; failed: number }> = {}
   const requests = { total: 0, failed: 0 }
   let refused: string | undefined
   let unhealthy: string | undefined
@@ -120,9 +123,11 @@ export function createTestClient(initialValues: ValuesOf<unknown> = {}): FullTes
       else warnOfReport(problem)
     },
     requests,
-    countRequest: ok => {
-      requests.total++
-      if (!ok) requests.failed++
+    routes,
+    countRequest: (ok, options) => {
+      const count = options?.route ? (routes[options.route] ??= { total: 0, failed: 0 }) : requests
+      count.total++
+      if (!ok) count.failed++
     },
     refuse: reason => void (refused = reason),
     get refused() {

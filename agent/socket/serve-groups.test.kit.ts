@@ -62,10 +62,10 @@ export async function serveCounting(t: Pick<ExecutionContext, 'teardown'>) {
     return register(registration, held, notify)
   }
   served.groups.activate('g', { a: 1 })
-  const ask = () =>
+  const ask = (fields?: { readonly routes: true }) =>
     new Promise<CountedRequests['counts'] | 'unreachable'>(resolve => {
       service.counted = (_, { counts, unreachable }) => resolve(unreachable ? 'unreachable' : counts)
-      push({ event: 'count', group: 'g' })
+      push({ event: 'count', group: 'g', ...fields })
     })
   return { ...served, ask, stopCounting: () => push({ event: 'count', group: 'g', stop: true }) }
 }

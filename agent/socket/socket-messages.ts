@@ -11,9 +11,11 @@ import {
 } from '../../actors/domain/report.ts'
 import {
   type CountedRequests,
+  type RequestCount,
   requestCountOf,
   REQUESTS_PER_SLOT_MAX,
 } from '../../actors/domain/request-counts.ts'
+import { ROUTE_LENGTH_MAX, type RouteCount, ROUTES_MAX } from '../../actors/domain/route-counts.ts'
 import type { ProgramStatus } from '../groups/group-service.ts'
 import { COUNTED_REVISIONS_MAX, REASON_LENGTH_MAX } from './socket-limits.ts'
 
@@ -209,12 +211,33 @@ function countsOf(value: CborValue): CountedRequests['counts'] {
     throw malformed(`"counts" must be an array of at most ${COUNTED_REVISIONS_MAX} maps`)
   return value.map((item: CborValue) => {
     const fields = fieldsOf(item, 'an item of "counts"')
-    const [total, failed] = [readCount(fields, 'total'), readCount(fields, 'failed')]
-    const refused = optional(fields, 'refused', readCount) ?? 0
-    if (failed + refused > total || total > REQUESTS_PER_SLOT_MAX)
-      throw malformed('"total" must fit in 32 bits, and "failed" plus "refused" must not exceed it')
-    return { revision: readCount(fields, 'revision'), ...requestCountOf(total, failed, refused) }
+    const routes = fields['routes'] === undefined ? undefined : routesOf(fields['routes'])
+    return { revision: readCount(fields, 'revision'), ...countOf(fields), ...(routes && { routes }) }
   })
+}
+
+function routesOf(value: CborValue): readonly RouteCount[] {
+  if (!Array.isArray(value) || value.length > ROUTES_MAX)
+    throw malformed(`"routes" must be an array of at most ${ROUTES_MAX} maps`)
+  return value.map((item: CborValue) => {
+    const fields = fieldsOf(item, 'an item of "routes"')
+    // Languages count the length of a text differently, so a longer one is cut instead of refused.
+    const [route, path] = ['route', 'path'].map(name => {
+      const text = fields[name] ?? ''
+      if (typeof text !== 'string') throw malformed(`"${name}" must be text`)
+      return text.slice(0, ROUTE_LENGTH_MAX).toWellFormed()
+    })
+    if (!route && !path) throw malformed('an item of "routes" needs "route" or "path"')
+    return { ...(route && { route }), ...(path && { path }), ...countOf(fields) }
+  })
+}
+
+function countOf(fields: Fields): RequestCount {
+  const [total, failed] = [readCount(fields, 'total'), readCount(fields, 'failed')]
+  const refused = optional(fields, 'refused', readCount) ?? 0
+  if (failed + refused > total || total > REQUESTS_PER_SLOT_MAX)
+    throw malformed('"total" must fit in 32 bits, and "failed" plus "refused" must not exceed it')
+  return requestCountOf(total, failed, refused)
 }
 
 function groupsOf(value: CborValue | undefined): HelloGroup[] {

@@ -846,6 +846,24 @@ export interface Job {
       readonly broken?: NamedNodes
       readonly drained?: NamedNodes
     }
+    /** the routes that worked before this change, and only failed with it */
+    readonly brokenRoutes?: ReadonlyArray<{
+      readonly process: string
+      /** a template, a name that the program gave, or a method with the hash of a path */
+      readonly route: string
+      /** its answers in the day before the change */
+      readonly before: {
+        readonly total: number
+        readonly failed: number
+      }
+      /** its answers with the change, until central found it broken */
+      readonly since: {
+        readonly total: number
+        readonly failed: number
+      }
+      /** it has succeeded, or the change was undone, accepted or is over a day old */
+      readonly ended: boolean
+    }>
     /** changed keys that no process of an upstream group could run, or that wait for a restart there */
     readonly untested?: ReadonlyArray<string>
     readonly reason?: string

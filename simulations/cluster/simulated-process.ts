@@ -14,6 +14,7 @@ import { ERROR_METRIC } from './topology.ts'
  * - `crash-slowly`: the same, under a supervisor whose backoff is too slow for the boot-loop guard.
  * - `fail-probe`: that supervisor stops it cleanly each time, as for a failed liveness probe.
  * - `unhealthy`: accepts the change, and reports that it is unhealthy while it runs it.
+ * - `fail-route`: accepts the change, and fails the one route that it counts.
  * - `errors`, `mute`: accepts the change, and reports a high error rate or none at all.
  */
 export type Behaviour =
@@ -29,6 +30,7 @@ export type Behaviour =
   | 'crash-slowly'
   | 'fail-probe'
   | 'unhealthy'
+  | 'fail-route'
   | 'errors'
   | 'mute'
 
@@ -64,6 +66,7 @@ export interface ProcessOptions {
   /** As in `ProcessPlan`. */
   readonly requestsPerSecond?: number
   readonly failureRate?: number
+  readonly routeEveryS?: number
   /** Called with every snapshot that the process sees, in order. */
   readonly onObservation: (observation: Observation) => void
   /** Called when each reaction starts. */
@@ -78,7 +81,7 @@ export class SimulatedProcess {
   readonly options: ProcessOptions
   /** The revision with which many requests fail. */
   failingRevision: number | undefined
-  readonly traffic: { perSecond: number; failureRate: number; refusalRate?: number }
+  readonly traffic: { perSecond: number; failureRate: number; refusalRate?: number; isRouteDown?: boolean }
   #passesProbe = true
   #isHung = false
   #runs = 0
@@ -214,8 +217,14 @@ export class SimulatedProcess {
   /** The agent polls once a second, so the traffic needs no timer of its own. */
   #serve(program: Program, counter: RequestCounter): RequestSource {
     const random = program.random.fork('requests')
+    const { routeEveryS = Infinity, behaviour } = this.options
+    let polls = 0
     return {
       collect: async () => {
+        if (++polls % routeEveryS === 0 && this.#client !== undefined) {
+          const fails = this.traffic.isRouteDown === true || behaviour(this.#client.snapshot) === 'fail-route'
+          counter.addRoute({ route: 'mail' }, { total: 1, failed: Number(fails) })
+        }
         const { perSecond: total, failureRate, refusalRate = 0 } = this.traffic
         const rate = counter.revision() === this.failingRevision ? HARMED_FAILURE_RATE : failureRate
         if (total > 0)

@@ -84,6 +84,8 @@ export interface ProcessPlan {
   readonly requestsPerSecond?: number
   /** The share of requests that fail regardless of any change. Defaults to 0.005. */
   readonly failureRate?: number
+  /** The process also counts the route `mail`, once in so many seconds. */
+  readonly routeEveryS?: number
 }
 
 /** A node with its groups and processes. */

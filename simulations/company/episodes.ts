@@ -32,6 +32,7 @@ const HARMS = [
     ([...SYMPTOMS, 'reject', 'crash-loop'] as const).map(harm => ({ when, harm })),
   ),
   ...SYMPTOMS.map(harm => ({ when: 'soak' as const, harm })),
+  { when: 'staging', harm: 'fail-route' } as const,
 ]
 
 /** Consecutive seeds take turns, so that any 20 of them meet each choice. */
@@ -102,7 +103,7 @@ export async function harmfulMerge(company: Company): Promise<void> {
   const { staging, production } = path === SHOP ? SERVICES[0] : random.pick(SERVICES)
   const { when, harm } = inTurn(company, HARMS)
   const groups = when === 'production' ? [production] : [staging, production]
-  const isImmediate = harm === 'reject' || harm === 'crash-loop'
+  const isImmediate = harm === 'reject' || harm === 'crash-loop' || harm === 'fail-route'
   const values = {
     limit: isImmediate
       ? harmfulValue(

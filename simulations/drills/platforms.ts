@@ -25,7 +25,7 @@ const PODS_PER_SPARE_HOST = 4
 /** Returns `count` nodes that run the service, and the spare hosts of a DaemonSet. The third node has a worker. */
 export function platformNodes(platform: Platform, group: string, count: number, prefix = 'n'): NodePlan[] {
   const spare = platform === 'daemon-set' ? Math.ceil(count / PODS_PER_SPARE_HOST) : 0
-  const service = { name: SERVICE, group, requestsPerSecond: 10 }
+  const service = { name: SERVICE, group, requestsPerSecond: 10, routeEveryS: 4 }
   const worker = { name: WORKER, group, requestsPerSecond: 0 }
   return Array.from({ length: count + spare }, (_, index) => ({
     name: `${prefix}${index + 1}`,

@@ -16,6 +16,7 @@ const TEXT_FIELDS: ReadonlySet<string> = new Set([
   'message',
   'detail',
   'process',
+  'route',
   'instance',
 ])
 /** Fields that hold configuration. Commands write these to files and pipes unchanged. */

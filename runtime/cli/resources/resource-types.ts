@@ -106,6 +106,11 @@ const outcomeColumns: readonly Column<JobView['groups'][number]>[] = [
   { title: 'EARLIEST-FINISH', cell: ({ progress }) => futureTime(progress?.earliestEndAt), sparse: true },
   { title: 'REASON', cell: ({ reason, progress }) => progress?.waitsFor ?? reason },
   { title: 'RESTART-REQUIRED', cell: outcome => outcome.restartRequired?.join(', '), sparse: true },
+  {
+    title: 'BROKEN-ROUTES',
+    cell: outcome => outcome.brokenRoutes?.map(({ route }) => route).join(', '),
+    sparse: true,
+  },
   { title: 'UNTESTED', cell: outcome => outcome.untested?.join(', '), sparse: true },
 ]
 

@@ -1,5 +1,6 @@
 import {
   array,
+  boolean,
   digest,
   flag,
   type Infer,
@@ -67,6 +68,18 @@ const groupProgress = object(
 /** Where a job's change is in one group. */
 export interface GroupProgress extends Infer<typeof groupProgress> {}
 
+const routeAnswers = object({ total: integer, failed: integer })
+const brokenRoute = object({
+  process: text(),
+  route: text('a template, a name that the program gave, or a method with the hash of a path'),
+  before: { ...routeAnswers, description: 'its answers in the day before the change' },
+  since: { ...routeAnswers, description: 'its answers with the change, until central found it broken' },
+  ended: {
+    ...boolean,
+    description: 'it has succeeded, or the change was undone, accepted or is over a day old',
+  },
+})
+
 const groupOutcome = object(
   {
     group: text(),
@@ -90,6 +103,10 @@ const groupOutcome = object(
       ...nodeDeliverySchema,
       description:
         'which nodes have the values of an undo, a rollback or an urgent change now. Omitted in lists, and once a later change replaces a value',
+    },
+    brokenRoutes: {
+      ...array(brokenRoute),
+      description: 'the routes that worked before this change, and only failed with it',
     },
     untested: {
       ...array(text()),

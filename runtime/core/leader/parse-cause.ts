@@ -28,6 +28,10 @@ const SENTENCES: readonly (readonly [RegExp, Cause])[] = [
     ),
     { code: 'check-failed', check: 'requests' },
   ],
+  [
+    /^check-failed: .+ has failed \d+ times, without a success, /,
+    { code: 'check-failed', check: 'requests' },
+  ],
   [/^the cluster is frozen$/, { code: 'frozen' }],
   [
     /^progress-timeout: a connected process did not acknowledge the change(?:$|; still blocked: )/,

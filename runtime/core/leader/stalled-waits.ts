@@ -1,7 +1,10 @@
 // Describes a wait that lacks evidence. Views and alerts use the same words.
 
+import { waitAddress } from '../../../actors/domain/addresses.ts'
+import { blockingRoute } from '../../../actors/group/broken-routes.ts'
+import type { GroupContext } from '../../../actors/group/context.ts'
 import { awaitsRestart, idleGroups, restartKeys } from '../../../actors/wait/statechart.ts'
-import { type ActorRecord, contextOf, isInState } from '../kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { waitOf } from './commands/waits.ts'
 import { keysText } from './committed-values.ts'
@@ -18,6 +21,11 @@ export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
   )
 }
 
+/** Whether another group waits for a change to soak in this one. */
+export function isSoakingIn(view: StateView, { name, watchers = [] }: GroupContext): boolean {
+  return watchers.some(one => contextAt(view, waitAddress(one))?.evidence?.groups.includes(name))
+}
+
 /** Names the evidence that a wait lacks. */
 export function missingEvidence(view: StateView, record: ActorRecord<'wait'>): string {
   const wait = contextOf(record)
@@ -27,6 +35,8 @@ export function missingEvidence(view: StateView, record: ActorRecord<'wait'>): s
   if (awaitsRestart(wait) && wait.isHeld !== true)
     return `processes in ${restarts.map(({ group }) => group).join(', ')} need a restart to use ${keysText(restartKeys(wait))}`
   if (isInState(record, 'untested')) return `no upstream process can run ${keysText(untested)}`
+  const broken = brokenRouteGroups(view, record)
+  if (broken.length > 0) return `a route in ${broken.join(', ')} has only failed since a change`
   const flagged = flaggedGroups(view, record)
   if (flagged.length > 0) return `processes in ${flagged.join(', ')} fail more requests than before`
   const idle = idleGroups(wait)
@@ -44,7 +54,7 @@ export function runsSomewhere(view: StateView, group: string): boolean {
 export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): string {
   const wait = contextOf(record)
   const { group, job } = wait
-  const [flagged] = flaggedGroups(view, record)
+  const [flagged] = [...brokenRouteGroups(view, record), ...flaggedGroups(view, record)]
   const idle = flagged ?? idleGroups(wait)[0]
   const recovery = flagged === undefined ? 'half of the nodes do' : 'new requests succeed there'
   const repair =
@@ -58,6 +68,10 @@ export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): st
       ? `To skip the wait, run konor rollout skip-wait ${group}`
       : `You can skip the wait after job ${first} has started in ${group}`
   return `paused because ${missingEvidence(view, record)}${repair}. ${skip}${undoAdvice(view, job, '. To stop the change, run')}`
+}
+
+function brokenRouteGroups(view: StateView, record: ActorRecord<'wait'>): readonly string[] {
+  return idleGroups(contextOf(record)).filter(name => blockingRoute(groupNamed(view, name) ?? {}))
 }
 
 function flaggedGroups(view: StateView, record: ActorRecord<'wait'>): readonly string[] {

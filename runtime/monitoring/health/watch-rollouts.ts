@@ -9,6 +9,7 @@ import { isWaitPaused, missingEvidence, pausedWaitText } from '../../core/leader
 import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey, WITH_OUTPUTS } from './anomalies/anomaly.ts'
+import { brokenRouteAlerts } from './watch-broken-routes.ts'
 import { isUserRollback } from '../../core/contract/cause.ts'
 import { keysText } from '../../core/leader/committed-values.ts'
 import { parseCause } from '../../core/leader/parse-cause.ts'
@@ -40,6 +41,7 @@ export function watchRollouts(
   const ofGroups = groups.flatMap(record => [
     ...failedRollout(view, record, open, failures.get(contextOf(record).name)),
     ...waitingRollout(view, record),
+    ...brokenRouteAlerts(view, contextOf(record), open),
     ...refusedRequests(view, record, wallMs),
     ...degradedGroup(view, record, failures.get(contextOf(record).name), wallMs),
   ])

@@ -4,6 +4,7 @@ import type { DesiredState } from '../../../actors/domain/desired-state.ts'
 import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
 import type { GroupReport } from '../../../actors/domain/report.ts'
 import type { Generation, Revision } from '../../../actors/domain/revision.ts'
+import type { AskedRoute } from '../../../actors/domain/route-counts.ts'
 import type { ValueKey } from '../../lib/sealing/value-key.ts'
 import type { BundleDelta } from './bundle-delta.ts'
 import type { FormerKeysAnswer, FormerKeysQuery } from './former-keys.ts'
@@ -156,6 +157,10 @@ export interface RequestsQuery {
   readonly n: number
   readonly group: string
   readonly revision: Revision
+  /** Asks for these routes, and for those that the node suspects. */
+  readonly routes?: readonly AskedRoute[]
+  /** The answer needs no `processes`. */
+  readonly onlyRoutes?: true
 }
 
 export interface RequestsAnswer extends NodeRequests {

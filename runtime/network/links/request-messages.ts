@@ -6,6 +6,12 @@ import {
   type RequestCount,
   REQUESTS_PER_SLOT_MAX,
 } from '../../../actors/domain/request-counts.ts'
+import {
+  ASKED_ROUTES_MAX,
+  ROUTE_REVISIONS_MAX,
+  type RouteKey,
+  type RouteReport,
+} from '../../../actors/domain/route-counts.ts'
 import { LINK_TEXT_LENGTH_MAX } from './message-bounds.ts'
 import { decodeCount, type MessageFields } from './message-fields.ts'
 import type { RequestsAnswer, RequestsQuery } from './protocol.ts'
@@ -16,6 +22,13 @@ export function decodeRequestsQuery(fields: MessageFields): RequestsQuery {
     n: fields.integer('n'),
     group: fields.name('group'),
     revision: fields.integer('revision', 1),
+    ...(fields.has('routes') && {
+      routes: fields.maps('routes', ASKED_ROUTES_MAX, one => ({
+        ...decodeKey(one),
+        ...one.flags('isBroken'),
+      })),
+    }),
+    ...fields.flags('onlyRoutes'),
   }
 }
 
@@ -28,6 +41,33 @@ export function decodeRequestsAnswer(fields: MessageFields): RequestsAnswer {
       process: one.text('process', LINK_TEXT_LENGTH_MAX),
       recent: one.maps('recent', REQUEST_SLOTS_MAX, decodeSlot),
       baseline: one.maps('baseline', REQUEST_SLOTS_MAX, decodeSlot),
+    })),
+    ...(fields.has('routes') && { routes: fields.maps('routes', 2 * ASKED_ROUTES_MAX, decodeRoute) }),
+  }
+}
+
+function decodeKey(fields: MessageFields): RouteKey {
+  return {
+    process: fields.text('process', LINK_TEXT_LENGTH_MAX),
+    route: fields.text('route', LINK_TEXT_LENGTH_MAX),
+  }
+}
+
+function decodeRoute(fields: MessageFields): RouteReport {
+  return {
+    ...decodeKey(fields),
+    ...(fields.has('lastSuccess') && {
+      lastSuccess: fields.map('lastSuccess', one => ({
+        revision: one.integer('revision', 1),
+        ageMs: one.integer('ageMs'),
+      })),
+    }),
+    before: fields.map('before', decodeCount),
+    since: fields.maps('since', ROUTE_REVISIONS_MAX, one => ({
+      revision: one.integer('revision', 1),
+      ...decodeCount(one),
+      firstAgeMs: one.integer('firstAgeMs'),
+      lastAgeMs: one.integer('lastAgeMs'),
     })),
   }
 }

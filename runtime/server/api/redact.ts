@@ -139,7 +139,7 @@ function redactOutcome(reader: Reader, job: Pick<JobView, 'reason' | 'groups'>, 
 }
 
 function withoutKeys(group: JobView['groups'][number]): JobView['groups'][number] {
-  const { untested: _untested, ...outcome } = group
+  const { untested: _untested, brokenRoutes: _routes, ...outcome } = group
   return outcome
 }
 

@@ -1,3 +1,5 @@
+import { optionsOfChain } from './link-host/desired-state.ts'
+import { watchRoutes } from '../../monitoring/checks/requests/watch-routes.ts'
 import { watchWaitingRollouts } from '../../monitoring/checks/requests/watch-waiting.ts'
 import { versionSkewCondition } from '../../monitoring/health/version-skew.ts'
 import type { Control } from '../../core/contract/control.ts'
@@ -65,8 +67,12 @@ export async function composeLeader(
   const gossip =
     member && new ClusterGossip({ leader, member, secret: keys.tokenSecret, random, logger, sink })
   if (gossip !== undefined) closers.push(() => gossip.stop())
+  const watch = { leader, requests: checks.requests, clock, logger }
   if (history.recoveryControl === undefined)
-    closers.push(watchWaitingRollouts({ leader, requests: checks.requests, clock, logger }))
+    closers.push(
+      watchWaitingRollouts(watch),
+      watchRoutes({ ...watch, policiesOf: group => optionsOfChain(leader.view, group) }),
+    )
   const appsRegistry = new AppsRegistry({ clock, view: () => leader.view })
   const term = { leader, options, closers, isRecoveryMode: history.recoveryControl !== undefined }
   const leading = registry.modules.flatMap(module => module.lead?.(term) ?? [])

@@ -124,6 +124,7 @@ function productionPolicy(speed: number): PolicyPlan {
       progressTimeout: `${PROGRESS_TIMEOUT_MINUTES / speed}m`,
       onTimeout: 'rollback',
       onRefusals: 'rollback',
+      onBrokenRoute: 'rollback',
     },
   }
 }

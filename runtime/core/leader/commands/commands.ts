@@ -1,5 +1,6 @@
 // Every input that the state machine accepts. A command that users can send does not compile without an access rule.
 
+import { brokenRoutesCommand } from './broken-routes.ts'
 import { requestVerdictCommand } from './request-verdict.ts'
 import { checkDeclared } from './declare-rights.ts'
 import { checkPolicyDeletion } from './owner-rights.ts'
@@ -104,6 +105,7 @@ const COMMANDS = {
   liveness: { scope: 'system', apply: livenessCommand },
   meet: { scope: 'system', apply: recordUserCommand },
   receiver: { scope: 'system', apply: receiverCommand },
+  'broken-routes': { scope: 'system', apply: brokenRoutesCommand },
   'request-verdict': { scope: 'system', apply: requestVerdictCommand },
   timer: { scope: 'system', apply: timerCommand },
 } as const satisfies Readonly<Record<string, Command>>

@@ -19,6 +19,7 @@ import { addressHref, deploymentHref, namesText, groupHref } from '../../parts/f
 import { RevisionChanges } from '../groups/revision-changes.tsx'
 import { NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
 import { changeText, JobChange, targetsOf, titleOf, Urgent } from './job-change.tsx'
+import { BrokenRoutes } from './broken-routes.tsx'
 import { JobStages } from './job-stages.tsx'
 import { JobTimeline } from './job-timeline.tsx'
 import { JobLog } from './job-log.tsx'
@@ -171,6 +172,7 @@ export function JobPage({ id }: { readonly id: string }) {
             )}
             <JobActions job={found} path={path} />
             <JobStages job={found} />
+            <BrokenRoutes job={found} />
             <WrittenValues job={found} path={path} />
             <RestartNotes job={found} />
             <JobTimeline job={found} />

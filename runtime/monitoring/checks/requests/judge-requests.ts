@@ -19,8 +19,10 @@ import {
 } from '../../../../actors/domain/request-counts.ts'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { RequestMemory, RequestResult } from '../../../../policies/vocabulary/request-record.ts'
+import { brokenRouteText, routeHistoryText } from '../../../core/leader/route-changes.ts'
 import { type CheckResult, type Finding, worstOf } from '../evaluate-checks.ts'
 import { judgeProcess, type ProcessFinding, type ProcessVerdict } from './judge-process.ts'
+import type { RouteVerdict } from './judge-routes.ts'
 import { evidenceOf, HALF_MINUTE, MINUTE, type ProcessEvidence } from './process-evidence.ts'
 
 /** `unsupported` is an older agent. `silent` is a node that did not answer. */
@@ -34,6 +36,8 @@ export interface RequestEvidence {
   readonly controls: readonly NodeAnswer[]
   /** The nodes of earlier waves. */
   readonly earlier?: readonly NodeAnswer[]
+  /** The routes that roll the candidate back. */
+  readonly routes?: readonly RouteVerdict[]
   readonly progressTimeoutMs?: number | undefined
   readonly onRefusals?: PolicyOptions['onRefusals']
   /** The rollout waits, so the wave is judged like the earlier ones. */
@@ -62,6 +66,7 @@ export function judgeRequests(evidence: RequestEvidence): RequestVerdict {
     ...earlier
       .filter(one => one.verdict !== 'passed' || (isWaiting && own.length === 0))
       .map(one => ({ ...one, text: `in an earlier wave, ${one.text}` })),
+    ...(evidence.routes ?? []).map(one => routeFinding(one, mayStop(evidence.controls))),
     ...(isWaiting ? [] : gapsOf(wave, changed.length, own.length)),
   ]
   const order = ['unclear', 'warned', undefined, 'pending', 'unjudged']
@@ -102,8 +107,6 @@ function judgePool(
     stopsRefusals: onRefusals === 'rollback',
     hasPassed: pool === 'earlier' || isWaiting === true,
   }
-  // After a restart of central, the wave may reconnect before the nodes that would show a shared outage.
-  const mayStop = unchanged.length > 0 || !controls.includes('silent')
   const names = new Set(changed.flatMap(({ processes }) => processes.map(({ process }) => process)))
   return [...names].sort().map(name => {
     const process = evidenceOf(name, changed, unchanged)
@@ -113,10 +116,20 @@ function judgePool(
       memory?.[pool].find(one => one.process === name),
     )
     const stops = found.verdict === 'failed' || found.status === 'unclear'
-    return stops && !mayStop
+    return stops && !mayStop(controls)
       ? { process, verdict: 'inconclusive', text: found.text, memory: found.memory }
       : { process, ...found }
   })
+}
+
+/** After a restart of central, the wave may reconnect before the nodes that would show a shared outage. */
+function mayStop(controls: readonly NodeAnswer[]): boolean {
+  return !controls.includes('silent') || answersIn(controls).some(({ candidateMs }) => candidateMs === null)
+}
+
+function routeFinding(route: RouteVerdict, hasControls: boolean): Finding {
+  const text = `${brokenRouteText(route, 'the change')}. ${routeHistoryText(route)}`
+  return { verdict: route.isPending || !hasControls ? 'inconclusive' : 'failed', text }
 }
 
 /** One silent poll must not clear what is known about a process. */

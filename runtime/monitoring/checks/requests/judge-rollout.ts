@@ -32,16 +32,18 @@ async function judgeSample(
   isWaiting: boolean,
 ): Promise<RequestVerdict> {
   const { options = {}, requests, wave: index = 1 } = contextAt(view, policyRunAddress(group, revision)) ?? {}
-  const ask = (names: readonly string[]) => poll.ask(group, revision, names)
-  const [wave, earlier, controls] = await Promise.all([
-    ask(nodes.wave),
-    ask(nodes.earlier),
-    ask(nodes.controls),
-  ])
+  const { answers, routes } = await poll.ask(
+    view,
+    group,
+    [nodes.wave, nodes.earlier, nodes.controls],
+    revision,
+  )
+  const [wave = [], earlier = [], controls = []] = answers
   const verdict = judgeRequests({
     wave,
     earlier,
     controls,
+    routes: options.onBrokenRoute === 'rollback' ? routes.filter(one => one.revision === revision) : [],
     isWaiting,
     bakeMs: msOf(options.bake) ?? 0,
     progressTimeoutMs: msOf(options.progressTimeout),

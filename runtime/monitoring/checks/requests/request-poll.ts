@@ -1,8 +1,13 @@
 import type { Revision } from '../../../../actors/domain/revision.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { routeChanges } from '../../../core/leader/route-changes.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { RequestsAnswer, RequestsQuery } from '../../../network/links/protocol.ts'
 import type { NodeAnswer } from './judge-requests.ts'
+import type { RouteVerdict } from './judge-routes.ts'
 import { PollPacer } from './poll-pacer.ts'
+import { RouteFindings } from './route-findings.ts'
 
 /** How long a poll waits for its slowest node. */
 const ANSWER_TIMEOUT_MS = 3_000
@@ -10,11 +15,17 @@ const ANSWER_TIMEOUT_MS = 3_000
 /** Sends a query to a node's agent, or returns why it cannot. */
 export type SendRequestsQuery = (node: string, query: RequestsQuery) => 'sent' | 'unsupported' | 'silent'
 
+export interface PollResult {
+  readonly answers: readonly (readonly NodeAnswer[])[]
+  readonly routes: readonly RouteVerdict[]
+}
+
 /** Asks agents for their request counts. Each answer is complete, so a restart of central loses no evidence. */
 export class RequestPoll {
   /** Set once the links are open. */
   send: SendRequestsQuery = () => 'silent'
   readonly pacer: PollPacer
+  readonly routes = new RouteFindings()
   readonly #clock: Clock
   readonly #open = new Map<number, (node: string, answer: RequestsAnswer) => void>()
   #count = 0
@@ -27,9 +38,32 @@ export class RequestPoll {
   /** Ignores an answer that is late, or from a node that was not asked. */
   readonly take = (node: string, answer: RequestsAnswer): void => this.#open.get(answer.n)?.(node, answer)
 
-  /** Returns one answer per node, in the same order. */
-  ask(group: string, revision: Revision, nodes: readonly string[]): Promise<readonly NodeAnswer[]> {
-    const query = { t: 'ask-requests', n: ++this.#count, group, revision } as const
+  /**
+   * Returns the answers of each pool of nodes, and the routes that they show to be broken.
+   * Without a candidate's `revision`, it asks only about routes.
+   */
+  async ask(
+    view: StateView,
+    group: string,
+    pools: readonly (readonly string[])[],
+    revision?: Revision,
+  ): Promise<PollResult> {
+    const before = groupNamed(view, group)
+    const asked = before === undefined ? [] : this.routes.toAsk(before)
+    const about = revision === undefined ? { revision: 1, onlyRoutes: true as const } : { revision }
+    const answers = await Promise.all(
+      pools.map(nodes =>
+        this.#collect({ t: 'ask-requests', n: ++this.#count, group, routes: asked, ...about }, nodes),
+      ),
+    )
+    const context = groupNamed(view, group)
+    if (context === undefined) return { answers, routes: [] }
+    const poll = { asked, answers: answers.flat(), atMs: this.#clock.monotonicMs() }
+    const changeAt = routeChanges(view, context, this.#clock.wallMs())
+    return { answers, routes: this.routes.observe(group, poll, changeAt) }
+  }
+
+  #collect(query: RequestsQuery, nodes: readonly string[]): Promise<readonly NodeAnswer[]> {
     const answers = new Map<string, NodeAnswer>()
     const awaited = new Set(nodes)
     if (awaited.size === 0) return Promise.resolve([])

@@ -24,14 +24,7 @@ export interface SampledNodes {
 export function sampleNodes(view: StateView, group: string, revision: Revision): SampledNodes {
   const rollout = contextAt(view, rolloutAddress(group, revision))
   if (rollout === undefined) return { wave: [], earlier: [], controls: [], processes: [] }
-  const nodes = view
-    .listBelow(`sub/${group}/`)
-    .filter(one => isInState(one, 'following'))
-    .map(one => contextOf(one))
-    .filter(
-      ({ node, told, offline, known = [] }) =>
-        !offline && known.length > 0 && isEvidence(rollout, node, told),
-    )
+  const nodes = onlineNodes(view, group).filter(({ node, told }) => isEvidence(rollout, node, told))
   const changed = nodes.filter(one => one.active === revision && phaseFor(one, rollout) !== 'rejected')
   const passed = rollout.roster?.passed ?? []
   const added = changed.filter(({ node }) => !includesSorted(passed, node))
@@ -52,6 +45,19 @@ export function sampleNodes(view: StateView, group: string, revision: Revision):
     controls: sampleOf(unchanged),
     processes: [...new Set(running.map(({ process }) => process))].sort(),
   }
+}
+
+/** Selects the nodes whose routes are polled outside a bake. */
+export function sampleGroup(view: StateView, group: string): readonly string[] {
+  return sampleOf(onlineNodes(view, group))
+}
+
+function onlineNodes(view: StateView, group: string): readonly SubscriptionContext[] {
+  return view
+    .listBelow(`sub/${group}/`)
+    .filter(one => isInState(one, 'following'))
+    .map(one => contextOf(one))
+    .filter(({ offline, known = [] }) => !offline && known.length > 0)
 }
 
 /** Spreads the sample evenly over the nodes of each process name, so that a rare process is not left out. */

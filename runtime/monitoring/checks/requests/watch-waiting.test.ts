@@ -24,9 +24,10 @@ async function waiting(t: ExecutionContext, options: object = { promote: 'manual
   await fleet.load(await fleet.write())
   await fleet.bake()
   let recent = slots(36)
-  const ask = async () => [
-    { candidateMs: 600_000, processes: [{ process: 'app', recent, baseline: slots(36) }] },
-  ]
+  const ask = async () => {
+    const node = { candidateMs: 600_000, processes: [{ process: 'app', recent, baseline: slots(36) }] }
+    return { answers: [[node], [node], [node]], routes: [] }
+  }
   const pacer = new PollPacer(core.clock)
   const stop = watchWaitingRollouts({ ...core, requests: { ask, pacer }, logger: { warn: t.fail } } as never)
   t.teardown(() => (stop(), core.stop()))

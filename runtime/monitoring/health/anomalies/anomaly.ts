@@ -7,6 +7,7 @@ import { SKEW, type SkewConfig } from './skewed-versions.ts'
 
 /** The anomaly kinds, each with the reason to record when its alert clears. */
 export const CLEAR_REASONS = {
+  'broken-route': 'the route has succeeded, or the change was undone, accepted or committed over a day ago',
   'refused-requests': 'the change was undone, or committed over an hour ago',
   'degraded-group': 'the group is no longer degraded',
   'failed-rollout': 'the group has a newer change or was deleted',

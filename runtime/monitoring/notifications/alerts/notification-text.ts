@@ -100,6 +100,10 @@ const KINDS: Readonly<Record<string, KindText>> = {
   },
   'old-backup': { title: 'backup is overdue' },
   'other-versions': { title: 'agent versions differ from central', advice: 'Upgrade the agents.' },
+  'broken-route': {
+    title: 'a route fails since a change',
+    advice: 'If the failures are intended, run konor rollout retry GROUP --ignore-requests.',
+  },
   'refused-requests': {
     title: 'change refuses requests',
     advice: 'To stop such changes automatically, set onRefusals: rollback in the policy.',

@@ -1,11 +1,10 @@
-import { waitAddress } from '../../../../actors/domain/addresses.ts'
 import { AFTER_COMMIT_REVISIONS_MAX, type AfterCommit } from '../../../../actors/domain/desired-state.ts'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import { baselinesSince, flaggedOnsets } from '../../../../actors/group/request-flags.ts'
-import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { isSoakingIn } from '../../../core/leader/stalled-waits.ts'
 import { isReverted, lastChange } from '../../../core/leader/suspected-change.ts'
 
 /** Returns what a group's agents need to judge requests after a commit. */
@@ -14,7 +13,7 @@ export function afterCommitOf(
   group: GroupContext,
   chain: readonly PolicyOptions[],
 ): AfterCommit | undefined {
-  const { name, revisions, committed, candidate, previous, watchers = [], failuresAcceptedUpTo = 0 } = group
+  const { revisions, committed, candidate, previous, failuresAcceptedUpTo = 0 } = group
   if (committed === null) return undefined
   const last = lastChange(view, group)?.revision
   const change = revisions.find(({ revision }) => revision === last) ?? committed
@@ -27,7 +26,6 @@ export function afterCommitOf(
     ) ||
     isReverted(view, group, lastChange(view, group, onset) ?? {})
   const baselines = baselinesSince(group, change.revision).filter(({ onset }) => !isCleared(onset))
-  const isSoaking = watchers.some(one => contextAt(view, waitAddress(one))?.evidence?.groups.includes(name))
   return {
     revision: change.revision,
     committedAtMs: Math.floor(change.atMs),
@@ -38,7 +36,7 @@ export function afterCommitOf(
     ],
     cleared: flaggedOnsets(group).filter(isCleared).slice(0, AFTER_COMMIT_REVISIONS_MAX),
     ...(baselines.length > 0 && { baselines }),
-    ...(isSoaking && { soaking: true }),
+    ...(isSoakingIn(view, group) && { soaking: true }),
     ...(chain.some(({ onRefusals }) => onRefusals === 'rollback') && { refusals: true }),
   }
 }

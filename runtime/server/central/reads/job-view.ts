@@ -277,6 +277,7 @@ function outcomesOf(view: StateView, record: ActorRecord<'job'>, state: JobState
         revision,
         outcome,
         ...untestedField(job, group),
+        ...brokenRoutesField(view, job.id, group),
         ...(undone === undefined || undone === revision ? {} : { undone }),
         ...(reason === null
           ? rejectionsOf(view, group, own)
@@ -298,6 +299,25 @@ function outcomesOf(view: StateView, record: ActorRecord<'job'>, state: JobState
     ...cause,
     ...untestedField(job, group),
   }))
+}
+
+/** A job of a batch shares the revision of the job that carried it. */
+function brokenRoutesField(view: StateView, job: string, group: string): Pick<GroupOutcome, 'brokenRoutes'> {
+  const { brokenRoutes: all = [], revisions = [] } = groupNamed(view, group) ?? {}
+  const brokenRoutes = all
+    .filter(
+      one =>
+        one.job === job ||
+        revisions.find(({ revision }) => revision === one.revision)?.carries?.includes(job),
+    )
+    .map(({ process, route, before, since, state }) => ({
+      process,
+      route,
+      before: { total: before.total, failed: before.failed },
+      since: { total: since.total, failed: since.failed },
+      ended: state === 'ended',
+    }))
+  return brokenRoutes.length === 0 ? {} : { brokenRoutes }
 }
 
 function untestedField(job: JobContext, group: string): Pick<GroupOutcome, 'untested'> {

@@ -1,6 +1,7 @@
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { setImmediate } from 'node:timers/promises'
 import { policyAddress } from '../../../../actors/domain/addresses.ts'
+import { builtInPolicies } from '../../../../policies/built-in.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../../core/manifest/manifest-document.ts'
 import { verifiedPolicies } from '../../../core/model-checker/verified-policies.ts'
@@ -24,9 +25,24 @@ export function policyWarnings(view: StateView, documents: readonly ManifestDocu
   return [...new Set([...declared.map(({ name }) => name), ...used])].flatMap(name => {
     const document = declared.find(one => one.name === name)
     const { bounded } = document ?? contextAt(view, policyAddress(name)) ?? {}
-    const warningTexts = (document?.remarks ?? []).map(warningText => `policy ${name}: ${warningText}`)
+    const remarks = [...(document?.remarks ?? []), ...(document ? unwatchedOptions(document) : [])]
+    const warningTexts = remarks.map(warningText => `policy ${name}: ${warningText}`)
     return bounded === undefined
       ? warningTexts
       : [`policy ${name} is not fully verified: ${bounded}`, ...warningTexts]
   })
+}
+
+/** Only `apply` warns about these, because `validate --strict` must keep accepting such a policy. */
+function unwatchedOptions(policy: Pick<PolicyDocument, 'uses' | 'with'>): readonly string[] {
+  const { with: given = {} } = policy
+  const { watchRequests } = { ...builtInPolicies.get(policy.uses)?.defaults, ...given }
+  const unused = ['onRefusals', 'onBrokenRoute'].filter(name => name in given && watchRequests !== true)
+  const next = given['then']
+  return [
+    ...unused.map(
+      name => `${name} has no effect without watchRequests: true. Add that option, or use guarded`,
+    ),
+    ...(typeof next === 'object' ? unwatchedOptions(Object(next)) : []),
+  ]
 }

@@ -38,6 +38,7 @@ const MACHINE_OPTIONS: ReadonlySet<string> = new Set<PolicyOptionName>([
   'checks',
   'watchRequests',
   'onRefusals',
+  'onBrokenRoute',
   'quorum',
   'floor',
   'every',
@@ -65,6 +66,11 @@ const OPTIONS: readonly (readonly [option: PolicyOptionName, loss: string, isWea
   ],
   ['watchRequests', 'no check of failed requests', (before, after) => before === true && after !== true],
   ['onRefusals', 'no rollback on refusals', (before, after) => before === 'rollback' && after === 'warn'],
+  [
+    'onBrokenRoute',
+    'no rollback on a broken route',
+    (before, after) => before === 'rollback' && after === 'warn',
+  ],
   ['maxRestarts', 'a larger maxRestarts', isLarger],
   [
     'checks',

@@ -1,0 +1,70 @@
+// The requests of single routes. A route is broken if it worked before a change, and has only failed since.
+
+import type { RequestCount } from './request-counts.ts'
+import type { Revision } from './revision.ts'
+
+/** Maximum number of routes of one process, in one answer to its agent and in the agent's history. */
+export const ROUTES_MAX = 256
+/** Maximum length of a template, a given name or a path, in UTF-16 code units. */
+export const ROUTE_LENGTH_MAX = 200
+/** Maximum number of routes that central asks a group's nodes about, and that a node adds as its own suspects. */
+export const ASKED_ROUTES_MAX = 32
+/** Maximum number of revisions whose answers a node lists for a route. It merges the newest ones. */
+export const ROUTE_REVISIONS_MAX = 6
+/** The time in which a route must have worked before a change, and for which the change is watched. */
+export const ROUTE_DAY_MS = 86_400_000
+
+/** A process names a route by one of these fields. Both together are a template below a prefix. */
+export interface RouteName {
+  /** A template such as `POST /carts/:id`, or a name that the program gave. It may leave the node. */
+  readonly route?: string
+  /** A path that may contain an ID or a token. Only its hash leaves the node. */
+  readonly path?: string
+}
+
+export type RouteCount = RouteName & RequestCount
+
+/** A route of one process name, as central knows it. */
+export interface RouteKey {
+  readonly process: string
+  readonly route: string
+}
+
+/** Answers on one revision, none of which succeeded. Ages count back from the report, so clocks need not agree. */
+export interface RouteAnswers extends RequestCount {
+  readonly revision: Revision
+  readonly firstAgeMs: number
+  readonly lastAgeMs: number
+}
+
+/** What one node knows about a route. */
+export interface RouteReport extends RouteKey {
+  readonly lastSuccess?: { readonly revision: Revision; readonly ageMs: number }
+  /** The day up to the last success. */
+  readonly before: RequestCount
+  /** The answers after the last success, oldest first. */
+  readonly since: readonly RouteAnswers[]
+}
+
+/** Central asks for a route once some node suspects it, because a success on any other node clears it. */
+export interface AskedRoute extends RouteKey {
+  readonly isBroken?: true
+}
+
+export interface BrokenRoute extends RouteKey {
+  /** The last change before the first failure, and its job. */
+  readonly revision: Revision
+  readonly job: string
+  /** The revision of the last success. A later change before `revision` may be the cause too. */
+  readonly succeededOn: Revision
+  readonly before: RequestCount
+  /** The answers with the change, until the route was found. */
+  readonly since: RequestCount
+  /** Only the job's page still lists a route that has `ended`. One that is `blocking` also stalls soaks. */
+  readonly state: 'open' | 'blocking' | 'ended'
+}
+
+/** A process name has no line break. */
+export function routeId({ process, route }: RouteKey): string {
+  return `${process}\n${route}`
+}

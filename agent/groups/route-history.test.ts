@@ -1,0 +1,57 @@
+import test from 'ava'
+import { ROUTE_DAY_MS } from '../../actors/domain/route-counts.ts'
+import { RouteHistory } from './route-history.ts'
+
+const [OK, FAILED, REFUSED] = [
+  { total: 1, failed: 0 },
+  { total: 1, failed: 1 },
+  { total: 1, failed: 0, refused: 1 },
+]
+const all = (history: RouteHistory, nowMs = 0) => history.reports(() => true, nowMs)
+
+test('a route is a suspect only while it has failed on a revision without a success', t => {
+  const history = new RouteHistory()
+  const suspectsAfter = (count: typeof OK, revision: number) => {
+    history.add({ route: 'mail', ...count }, revision, 0)
+    return history.reports(() => false, 0).length
+  }
+  const steps = [
+    suspectsAfter(OK, 1),
+    suspectsAfter(FAILED, 1),
+    suspectsAfter(REFUSED, 2),
+    suspectsAfter(FAILED, 2),
+  ]
+  t.deepEqual([...steps, suspectsAfter(OK, 1), suspectsAfter(OK, 2)], [0, 0, 0, 1, 1, 0])
+  t.like(all(history)[0], { before: { total: 6, failed: 2, refused: 1 }, since: [] })
+})
+
+test('a report has only the hash of a path, which the first verdict reveals locally', t => {
+  const history = new RouteHistory()
+  for (const revision of [1, 2])
+    history.add({ path: 'POST /reset/secret', ...(revision > 1 ? FAILED : OK) }, revision, 0)
+  const [{ route = '' } = {}] = all(history)
+  t.regex(route, /^POST #[0-9a-f]{8}$/)
+  t.notRegex(JSON.stringify(all(history)), /secret/)
+  t.deepEqual([history.markBroken(route), history.markBroken(route)], ['POST /reset/secret', undefined])
+})
+
+test('a crawler evicts no real route, and a template always finds room', t => {
+  const history = new RouteHistory()
+  history.add({ route: 'GET /rare', ...OK }, 1, 0)
+  history.add({ path: 'POST /checkout', total: 3, failed: 0 }, 1, 0)
+  const real = all(history)
+  for (let index = 0; index < 3_000; index++)
+    history.add({ path: `GET /${index}`, total: 1 + Number(index > 2_000), failed: 0 }, 1, index)
+  history.add({ route: 'GET /new', ...OK }, 1, 3_000)
+  history.add({ route: 'GET /scanned', ...REFUSED }, 1, 3_000)
+  const names = all(history).map(({ route }) => route)
+  t.deepEqual([names.length, names.at(-1), all(history).slice(0, 2)], [256, 'GET /new', real])
+})
+
+test('a history has a day of answers and six revisions, however long it runs', t => {
+  const history = new RouteHistory()
+  for (let hour = 0; hour < 240; hour++) history.add({ route: 'mail', ...OK }, 1, (hour * ROUTE_DAY_MS) / 24)
+  for (let revision = 2; revision < 100; revision++) history.add({ route: 'mail', ...FAILED }, revision, 0)
+  const [report] = all(history)
+  t.deepEqual([report?.before.total, report?.since.map(({ failed }) => failed)], [28, [1, 1, 1, 1, 1, 93]])
+})

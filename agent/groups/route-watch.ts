@@ -1,0 +1,68 @@
+import { REQUEST_PROCESSES_MAX } from '../../actors/domain/request-counts.ts'
+import type { Revision } from '../../actors/domain/revision.ts'
+import {
+  ASKED_ROUTES_MAX,
+  type AskedRoute,
+  type RouteCount,
+  routeId,
+  type RouteKey,
+  type RouteReport,
+} from '../../actors/domain/route-counts.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import { RouteHistory } from './route-history.ts'
+
+export interface RouteAnswer {
+  readonly routes: readonly RouteReport[]
+  /** The paths of the routes that central has newly found broken. They stay on the node. */
+  readonly revealed: readonly (RouteKey & { readonly path: string })[]
+}
+
+/** Keeps the routes of a group's processes in memory, and answers central's questions about them. */
+export class RouteWatch {
+  readonly #clock: Clock
+  /** By process name. The one that counted last is last. */
+  readonly #histories = new Map<string, RouteHistory>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  add(process: string, revision: Revision, routes: readonly RouteCount[]): void {
+    const history = this.#histories.get(process) ?? new RouteHistory()
+    this.#histories.delete(process)
+    this.#histories.set(process, history)
+    const [oldest = ''] = this.#histories.keys()
+    if (this.#histories.size > REQUEST_PROCESSES_MAX) this.#histories.delete(oldest)
+    const nowMs = this.#clock.monotonicMs()
+    for (const one of routes) history.add(one, revision, nowMs)
+  }
+
+  rollBack(revision: Revision): void {
+    for (const history of this.#histories.values()) history.rollBack(revision)
+  }
+
+  clear(): void {
+    this.#histories.clear()
+  }
+
+  /** Reports the asked routes, and then this node's own suspects. Those that once worked here come first. */
+  answer(asked: readonly AskedRoute[]): RouteAnswer {
+    const [ids, nowMs] = [new Set(asked.map(routeId)), this.#clock.monotonicMs()]
+    const reports = [...this.#histories].flatMap(([process, history]) =>
+      history.reports(route => ids.has(routeId({ process, route })), nowMs).map(one => ({ process, ...one })),
+    )
+    const suspects = reports
+      .filter(one => !ids.has(routeId(one)))
+      .sort((a, b) => b.before.total - a.before.total)
+    return {
+      routes: [
+        ...reports.filter(one => ids.has(routeId(one))).slice(0, ASKED_ROUTES_MAX),
+        ...suspects.slice(0, ASKED_ROUTES_MAX),
+      ],
+      revealed: asked.flatMap(({ process, route, isBroken }) => {
+        const path = isBroken && this.#histories.get(process)?.markBroken(route)
+        return path ? { process, route, path } : []
+      }),
+    }
+  }
+}

@@ -1,0 +1,49 @@
+// Names the route of a request. `docs/reference/socket-protocol.md` has the rules for every SDK.
+
+import { ROUTE_LENGTH_MAX, type RouteName } from '../../actors/domain/route-counts.ts'
+
+const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
+const SEGMENTS_MAX = 5
+/** A word, or a version such as `v2`. Any other segment may be an ID. */
+const WORD = /^(?:[A-Za-z][A-Za-z_.-]{0,31}|v\d{1,2})$/
+const GRPC_METHOD = /^\/[\w.]+\/\w+$/
+
+/** A client chooses the method, so an unknown one is not repeated. */
+export function methodOf(method = ''): string {
+  return METHODS.has(method) ? method : 'OTHER'
+}
+
+export function givenRoute(name: string): RouteName {
+  return { route: name.slice(0, ROUTE_LENGTH_MAX).toWellFormed() }
+}
+
+export function templateRoute(method: string | undefined, template: string): RouteName {
+  return givenRoute(`${methodOf(method)} ${template}`)
+}
+
+/** Returns `POST /carts/*` for `/carts/17?page=2`. */
+export function pathRoute(method: string | undefined, url: string): RouteName {
+  const segments = segmentsOf(url).slice(0, SEGMENTS_MAX)
+  return { path: `${methodOf(method)} /${segments.map(one => (WORD.test(one) ? one : '*')).join('/')}` }
+}
+
+/**
+ * A router's template omits the prefix at which it is mounted, and that prefix has the request's own IDs.
+ * A template with optional parts has no known length, so its prefix stays unknown.
+ */
+export function mountedRoute(method: string | undefined, url: string, template: string): RouteName {
+  const prefix = /[*?({]/.test(template)
+    ? []
+    : segmentsOf(url).slice(0, -segmentsOf(template).length || undefined)
+  return prefix.length === 0
+    ? templateRoute(method, template)
+    : { ...templateRoute(method, `...${template}`), ...pathRoute(method, prefix.join('/')) }
+}
+
+export function grpcRoute(path: string): RouteName {
+  return GRPC_METHOD.test(path) ? givenRoute(path) : pathRoute('POST', path)
+}
+
+function segmentsOf(url: string): readonly string[] {
+  return (url.split('?', 1)[0] ?? '').split('/').filter(one => one !== '')
+}

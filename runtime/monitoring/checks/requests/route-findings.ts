@@ -1,0 +1,134 @@
+import type { Revision } from '../../../../actors/domain/revision.ts'
+import {
+  ASKED_ROUTES_MAX,
+  type AskedRoute,
+  type BrokenRoute,
+  routeId,
+  type RouteKey,
+  type RouteReport,
+} from '../../../../actors/domain/route-counts.ts'
+import { BROKEN_ROUTES_MAX, openRoutes } from '../../../../actors/group/broken-routes.ts'
+import type { GroupContext } from '../../../../actors/group/context.ts'
+import type { ChangeAt } from '../../../core/leader/route-changes.ts'
+import { groupBy } from '../../../lib/collections/group-by.ts'
+import type { NodeAnswer } from './judge-requests.ts'
+import { judgeRoute, lastSuccessOf, type RouteVerdict } from './judge-routes.ts'
+
+/** The result of a group's last poll. */
+interface LastPoll {
+  readonly atMs: number
+  /** The next poll asks about these, and reports the broken ones to the nodes. */
+  readonly suspects: readonly AskedRoute[]
+  /** Some suspects or verdicts are new, so the next poll is due soon. */
+  readonly isIncomplete: boolean
+  /** The broken routes that the journal may not have yet. */
+  readonly broken: readonly RouteVerdict[]
+  /** The revision of the newest success of each asked route. */
+  readonly successes: ReadonlyMap<string, Revision>
+}
+
+/**
+ * Remembers what the polls of each group have found about its routes. A poll judges the routes that the previous one
+ * found suspect. Each answer is complete, so a restart of central costs one more poll.
+ */
+export class RouteFindings {
+  readonly #polls = new Map<string, LastPoll>()
+
+  lastPoll(group: string): Pick<LastPoll, 'atMs' | 'isIncomplete'> | undefined {
+    return this.#polls.get(group)
+  }
+
+  toAsk(group: GroupContext): readonly AskedRoute[] {
+    const known = openRoutes(group).map(asBroken)
+    return uniqueRoutes([...known, ...(this.#polls.get(group.name)?.suspects ?? [])]).slice(
+      0,
+      ASKED_ROUTES_MAX,
+    )
+  }
+
+  /** Returns the asked routes that are broken, or may soon be. */
+  observe(
+    group: string,
+    poll: {
+      readonly asked: readonly AskedRoute[]
+      readonly answers: readonly NodeAnswer[]
+      readonly atMs: number
+    },
+    changeAt: ChangeAt,
+  ): readonly RouteVerdict[] {
+    const asked = new Set(poll.asked.map(routeId))
+    const routes = [...groupBy(poll.answers.flatMap(routesIn), routeId)]
+    const complete = routes.filter(([id]) => asked.has(id))
+    const verdicts = complete.flatMap(([, reports]) => judgeRoute(reports, changeAt) ?? [])
+    const suspects = routes
+      .filter(([, reports]) => hasOnlyFailedOnSomeRevision(reports))
+      .sort(([, a], [, b]) => rankOf(b) - rankOf(a))
+      .slice(0, ASKED_ROUTES_MAX - BROKEN_ROUTES_MAX)
+    const found = verdicts.filter(one => !one.isPending)
+    const reported = new Set(poll.asked.filter(({ isBroken }) => isBroken).map(routeId))
+    this.#polls.set(group, {
+      atMs: poll.atMs,
+      suspects: [...found.map(asBroken), ...suspects.flatMap(([, [first]]) => (first ? keyOf(first) : []))],
+      isIncomplete: suspects.some(([id]) => !asked.has(id)) || found.some(one => !reported.has(routeId(one))),
+      broken: uniqueRoutes([...found, ...(this.#polls.get(group)?.broken ?? [])]).slice(0, BROKEN_ROUTES_MAX),
+      successes: new Map(complete.map(([id, reports]) => [id, lastSuccessOf(reports)])),
+    })
+    return verdicts
+  }
+
+  /** Returns the list that the group should have, newest first. */
+  recordsOf(group: GroupContext, changeAt: ChangeAt, isBlocking: boolean): readonly BrokenRoute[] {
+    const { brokenRoutes = [] } = group
+    const poll = this.#polls.get(group.name)
+    const added = (poll?.broken ?? []).filter(
+      found => !brokenRoutes.some(one => routeId(one) === routeId(found) && one.revision === found.revision),
+    )
+    if (poll !== undefined) this.#polls.set(group.name, { ...poll, broken: added })
+    const withState = (route: Omit<BrokenRoute, 'state'>): BrokenRoute => {
+      const hasSucceeded = (poll?.successes.get(routeId(route)) ?? 0) >= route.revision
+      const hasEnded = hasSucceeded || changeAt(route.revision)?.isExempt !== false
+      return { ...route, state: hasEnded ? 'ended' : isBlocking ? 'blocking' : 'open' }
+    }
+    // A route that is already listed keeps its place, so that a wide outage is journaled once.
+    const open = openRoutes(group).map(withState)
+    const all = [
+      ...added.slice(0, BROKEN_ROUTES_MAX - open.length).map(({ isPending: _, ...one }) => withState(one)),
+      ...open,
+      ...brokenRoutes.filter(({ state }) => state === 'ended'),
+    ]
+    return all.slice(0, BROKEN_ROUTES_MAX)
+  }
+
+  /** Forgets the groups that are no longer watched. */
+  retain(groups: ReadonlySet<string>): void {
+    for (const name of this.#polls.keys()) if (!groups.has(name)) this.#polls.delete(name)
+  }
+}
+
+function routesIn(answer: NodeAnswer): readonly RouteReport[] {
+  return typeof answer === 'string' ? [] : (answer.routes ?? [])
+}
+
+function keyOf({ process, route }: RouteKey): RouteKey {
+  return { process, route }
+}
+
+function asBroken(route: RouteKey): AskedRoute {
+  return { ...keyOf(route), isBroken: true }
+}
+
+function uniqueRoutes<Route extends RouteKey>(routes: readonly Route[]): readonly Route[] {
+  return [...groupBy(routes, routeId).values()].flatMap(([first]) => first ?? [])
+}
+
+function hasOnlyFailedOnSomeRevision(reports: readonly RouteReport[]): boolean {
+  const succeededOn = lastSuccessOf(reports)
+  return reports.some(({ since }) =>
+    since.some(({ revision, failed }) => failed > 0 && revision > succeededOn),
+  )
+}
+
+/** A route that has never worked must not displace one that has. */
+function rankOf(reports: readonly RouteReport[]): number {
+  return reports.reduce((sum, { before }) => sum + before.total, 0)
+}

@@ -1,0 +1,158 @@
+import test, { type ExecutionContext } from 'ava'
+import type { PolicyOptions } from '../../actors/domain/policy-options.ts'
+import { readRecords } from '../checkers/evidence.ts'
+import { harmfulValue } from '../cluster/behaviour.ts'
+import { Cluster } from '../cluster/cluster.ts'
+import type { GroupPlan } from '../cluster/topology.ts'
+import { World } from '../world/world.ts'
+import { Fleet } from './fleet.ts'
+import { IncidentStage, PATH } from './incidents/incident-stage.ts'
+
+const WRONG = { key: harmfulValue('wrong', 'fail-route', ['*']) }
+const QUICK = { waves: ['100%'], bake: '5s' } as const
+
+interface Setup extends PolicyOptions {
+  /** Adds production as a downstream group. */
+  readonly soak?: string
+}
+
+/** Runs a script on three nodes. Each counts the route `mail` every six seconds, and has done so for a minute. */
+function scenario(
+  title: string,
+  { soak, ...options }: Setup,
+  script: (t: ExecutionContext, shop: Shop) => unknown,
+) {
+  test.serial(title, async t => {
+    const world = new World(title, { eventsPerSecondMax: 10_000 })
+    const group: GroupPlan = { name: 'shop', sets: [PATH], policy: { uses: 'guarded', with: options } }
+    const next = soak === undefined ? [] : [{ ...group, name: 'next', after: { groups: ['shop'], soak } }]
+    const processes = [{ name: 'app', group: 'shop', requestsPerSecond: 10, routeEveryS: 6 }]
+    const nodes = ['n1', 'n2', 'n3'].map(name => ({ name, groups: ['shop'], processes }))
+    const cluster = new Cluster(world, { groups: [group, ...next], nodes })
+    let hasEnded = false
+    const playing = (async () => {
+      await cluster.bootstrap()
+      await cluster.admin.wait(60_000)
+      await script(t, shopOf(cluster))
+    })().finally(() => (hasEnded = true))
+    playing.catch(() => undefined)
+    t.true(await world.run(3_600_000, () => hasEnded))
+    await playing
+  })
+}
+
+type Shop = ReturnType<typeof shopOf>
+
+function shopOf(cluster: Cluster) {
+  const stage = new IncidentStage(cluster)
+  const control = () => cluster.central.control as NonNullable<typeof cluster.central.control>
+  const alerts = () =>
+    control()
+      .alerts({ limit: 9 }, { state: 'raised' })
+      .items.flatMap(({ kind, summary }) => (kind === 'broken-route' ? summary : []))
+  const write = async (set: Record<string, string>, waitS: number, options?: { urgent: true }) => {
+    const { id } = await stage.write('a write', set, options)
+    await stage.wait(waitS)
+    return id
+  }
+  const setOutage = (isRouteDown: boolean) => {
+    for (const { traffic } of cluster.processes.values()) traffic.isRouteDown = isRouteDown
+  }
+  return { cluster, stage, alerts, write, setOutage, job: (id: string) => control().job(id) }
+}
+
+scenario(
+  'a broken route rolls back at one node, and its job lists the counts',
+  { waves: [1, '100%'], bake: '1m', onBrokenRoute: 'rollback' },
+  async (t, { cluster, write, job, alerts }) => {
+    for (const key of ['first', 'second']) {
+      const { state, reason, groups } = job(await write({ key: harmfulValue(key, 'fail-route', ['*']) }, 90))
+      t.is(state, 'failed')
+      t.regex(reason ?? '', /mail has failed \d times, without a success, since the change/)
+      t.like(groups[0]?.brokenRoutes?.[0], {
+        process: 'app',
+        route: 'mail',
+        before: { failed: 0 },
+        ended: true,
+      })
+    }
+    const harmed = cluster.observations.filter(({ snapshot }) => 'key' in snapshot.values)
+    t.deepEqual([new Set(harmed.map(({ node }) => node)).size, alerts()], [1, []])
+  },
+)
+
+scenario('an alert outlasts later changes, new nodes and a restart of central', QUICK, async (t, shop) => {
+  const { cluster, stage, write, job, alerts } = shop
+  const guilty = await write(WRONG, 15)
+  await write({ banner: 'new' }, 75)
+  t.is(job(guilty).state, 'succeeded')
+  t.regex(alerts().join(), new RegExp(`^mail has failed \\d+ times, without a success, since job ${guilty}`))
+  const [raised, fleet] = [alerts(), new Fleet(cluster, 'shop')]
+  for (const name of ['n1', 'n2', 'n3']) await fleet.add().then(() => fleet.evict(name))
+  cluster.program('central')?.kill('crash')
+  cluster.start('central')
+  await stage.wait(120)
+  t.deepEqual(alerts(), raised)
+  await write({ key: 'right' }, 60)
+  t.deepEqual(alerts(), [])
+})
+
+for (const remedy of ['an undo', 'a retry that ignores requests'])
+  scenario(
+    `a soak waits, until ${remedy}`,
+    { ...QUICK, soak: '3m', onBrokenRoute: 'rollback' },
+    async (t, shop) => {
+      const { stage, write, job, alerts, setOutage } = shop
+      const id = await write(WRONG, 300)
+      t.regex(job(id).reason ?? '', /because a route in shop has only failed/)
+      t.is(alerts().length, 1)
+      // No success ends the alert here.
+      setOutage(true)
+      await stage.request(remedy, (control, caller) =>
+        remedy === 'an undo' ? control.undoJob(id, caller) : control.retryIgnoringRequests('shop', caller),
+      )
+      await stage.wait(240)
+      t.deepEqual([alerts(), job(id).state], [[], remedy === 'an undo' ? 'failed' : 'succeeded'])
+    },
+  )
+
+scenario(
+  'by default, a broken route stops neither a rollout nor a soak',
+  { ...QUICK, bake: '2m', soak: '1m' },
+  async (t, shop) => {
+    const id = await shop.write(WRONG, 70)
+    t.deepEqual([shop.alerts().length, shop.job(id).groups[0]?.outcome], [1, 'pending'])
+    await shop.stage.wait(150)
+    t.is(shop.job(id).state, 'succeeded')
+  },
+)
+
+for (const [when, beforeS] of [
+  ['before the change', 8],
+  ['with its first wave', 0],
+] as const)
+  scenario(
+    `an outage that begins ${when} blames no job`,
+    { waves: [1, '100%'], bake: '1m', onBrokenRoute: 'rollback' },
+    async (t, { stage, write, job, alerts, setOutage }) => {
+      setOutage(true)
+      await stage.wait(beforeS)
+      t.deepEqual([job(await write({ banner: 'new' }, 240)).state, alerts()], ['succeeded', []])
+    },
+  )
+
+scenario(
+  'an urgent change may turn a route off',
+  { ...QUICK, onBrokenRoute: 'rollback' },
+  async (t, shop) => {
+    const id = await shop.write(WRONG, 120, { urgent: true })
+    t.deepEqual([shop.job(id).state, shop.alerts()], ['succeeded', []])
+  },
+)
+
+scenario('a healthy group journals nothing after its change', QUICK, async (t, { cluster, stage, write }) => {
+  await write({ banner: 'new' }, 60)
+  const { length } = readRecords(cluster)
+  await stage.wait(180)
+  t.is(readRecords(cluster).length, length)
+})
