@@ -1,9 +1,10 @@
-import { type FSWatcher, watch } from 'node:fs'
-import { lstat, realpath, stat } from 'node:fs/promises'
+import { existsSync, type FSWatcher, watch } from 'node:fs'
+import { lstat, readlink, realpath, stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
 import { DRIFTED_FILES_MAX } from '../../actors/domain/report.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { hasAccess } from './file-access.ts'
+import { FolderLinks } from './folders/folder-links.ts'
 import { byFolder } from './folders/folder-tree.ts'
 import { inBatches } from './in-batches.ts'
 import { listKeys } from './process-variables.ts'
@@ -156,14 +157,30 @@ export class DriftMonitor {
 }
 
 async function driftedPaths(files: readonly RenderedFile[]): Promise<string[]> {
-  const drifted = await inBatches(files, hasDrifted)
+  const members = files.flatMap(({ text, member }) => (member ? { ...member, text } : []))
+  const links = new Map(
+    [...new Set(members.map(({ folder }) => folder))].map(root => [
+      root,
+      new FolderLinks(
+        root,
+        members.filter(({ folder }) => folder === root),
+      ),
+    ]),
+  )
+  const drifted = await inBatches(files, file => hasDrifted(file, links.get(file.member?.folder ?? '')))
   return files.filter((_, at) => drifted[at]).map(({ path }) => resolve(path))
 }
 
 /** A pipe or a device has no content to compare. */
-async function hasDrifted({ path, text, access = {}, member }: RenderedFile): Promise<boolean> {
+async function hasDrifted(
+  { path, text, access = {}, member }: RenderedFile,
+  links: FolderLinks | undefined,
+): Promise<boolean> {
   const file = await (member ? lstat : stat)(path).catch(() => undefined)
   if (file === undefined || file.isDirectory()) return true
+  // An edit through such a link is drift of its target.
+  if (file.isSymbolicLink() && links?.leadsToEqual(member?.name ?? '', await readlink(path).catch(() => '')))
+    return !existsSync(path)
   if (!file.isFile()) return member !== undefined
   return file.size !== Buffer.byteLength(text) || !hasAccess(file, access) || !(await hasContent(path, text))
 }

@@ -19,7 +19,7 @@ export async function recoverFiles(
   const report = (thrown: unknown): void => warn(`could not clean up after an earlier run: ${String(thrown)}`)
   await removeAbandonedCheckFolders().catch(report)
   for (const spec of files)
-    if ('prefix' in spec) await new FolderStore(spec).exclusively(async () => {}).catch(report)
+    if ('prefix' in spec) await new FolderStore(spec, warn).exclusively(async () => {}).catch(report)
   const found = await Promise.all(files.filter(spec => !('prefix' in spec)).map(copiesOf))
   const copies = found
     .flat()

@@ -60,6 +60,6 @@ export function invalidKey({ prefix, path }: FolderSpec, name: string, why: stri
   })
 }
 
-function isPlainPath(path: string): boolean {
+export function isPlainPath(path: string): boolean {
   return path.split('/').every(segment => !['', '.', '..'].includes(segment))
 }

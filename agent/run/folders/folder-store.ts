@@ -13,12 +13,21 @@ import { inBatches } from '../in-batches.ts'
 import { isRunning } from '../process-tree.ts'
 import { fingerprintOf, makeStateFolder, statePath } from '../run-state.ts'
 import { thisWriter } from '../temporary-copies.ts'
-import { codeOf, syncFolder, unlessMissing, writeCopy } from '../write-files.ts'
+import { codeOf, syncFolder, unlessMissing } from '../write-files.ts'
 import { type FolderSpec, parentsOf } from './folder-spec.ts'
-import { byFolder, type Content, inFolder, parentAccess, permitted, type Tree } from './folder-tree.ts'
-import type { FileRecord, FolderChange } from './plan-folder.ts'
+import {
+  byFolder,
+  inFolder,
+  parentAccess,
+  permitted,
+  readTree,
+  type Tree,
+  writeContent,
+  writePrivately,
+} from './folder-tree.ts'
+import { type FileRecord, type FolderChange, localEdits } from './plan-folder.ts'
+import { saveEdits } from './saved-edits.ts'
 
-const PRIVATE_MODE = 0o600
 /** A new folder inherits these mode bits. */
 const FOLDER_BITS = 0o2755
 const LOCK_POLL_MS = 50
@@ -48,8 +57,10 @@ type Phase = 'planned' | 'ready' | 'index'
 export class FolderStore {
   readonly #root: string
   readonly #state: string
+  readonly #warn: (message: string) => void
 
-  constructor({ group, prefix, path }: FolderSpec) {
+  constructor({ group, prefix, path }: FolderSpec, warn: (message: string) => void = () => {}) {
+    this.#warn = warn
     this.#root = path
     this.#state = statePath('folders', [group, prefix, path])
   }
@@ -71,7 +82,7 @@ export class FolderStore {
     try {
       const [planned, ready] = [await this.#read('planned'), await this.#read('ready')]
       if (planned !== undefined) await this.#discard(planned)
-      if (ready !== undefined) await this.#finish(ready)
+      if (ready !== undefined) await this.#resume(ready)
       return await act()
     } finally {
       await rm(lock, { force: true })
@@ -81,8 +92,10 @@ export class FolderStore {
   /** `tree` must contain every path that the change touches. */
   async commit(change: FolderChange, tree: Tree, index: FolderIndex): Promise<void> {
     const { contents, originals, files } = change
-    if (contents.size === 0 && JSON.stringify(files) === JSON.stringify(index.files)) return
-    await inBatches([...originals], ([name, bytes]) => writeState(join(this.originals, name), bytes))
+    if (contents.size === 0 && textWithoutHashes(files) === textWithoutHashes(index.files))
+      return this.#updateHashes(index, files)
+    await this.#saveEdits([...contents.keys()], tree, [...index.files, ...files])
+    await inBatches([...originals], ([name, bytes]) => writePrivately(join(this.originals, name), bytes))
     if (originals.size > 0) await syncFolder(this.originals)
     const record = recordOf(change, tree, index)
     try {
@@ -101,6 +114,29 @@ export class FolderStore {
       throw thrown
     }
     await this.#finish(record)
+  }
+
+  /** A missing hash costs only a needless copy, so a full disk must not fail a revision that changes no file. */
+  async #updateHashes(index: FolderIndex, files: readonly FileRecord[]): Promise<void> {
+    if (files.every((file, at) => file.hash === index.files[at]?.hash)) return
+    await this.#write('index', { folders: index.folders, files }).catch((thrown: unknown) =>
+      this.#warn((thrown as Error).message),
+    )
+  }
+
+  /** The files may have been edited since the kill. */
+  async #resume(record: ChangeRecord): Promise<void> {
+    const names = [...record.removals, ...record.writes.flatMap(write => write.names)]
+    const { files } = await this.readIndex()
+    await this.#saveEdits(names, await readTree(this.#root, names), [...files, ...record.files])
+    await this.#finish(record)
+  }
+
+  async #saveEdits(names: readonly string[], tree: Tree, files: readonly FileRecord[]): Promise<void> {
+    const edits = localEdits(names, tree, files)
+    if (edits.size === 0) return
+    for (const [name, copy] of await saveEdits(join(this.#state, 'edits'), edits))
+      this.#warn(`saved the local content of ${join(this.#root, name)} as ${copy}`)
   }
 
   async #finish(record: ChangeRecord): Promise<void> {
@@ -193,7 +229,7 @@ export class FolderStore {
   }
 
   async #write(phase: Phase, record: FolderIndex): Promise<void> {
-    await writeState(this.#pathOf(phase), JSON.stringify(record))
+    await writePrivately(this.#pathOf(phase), Buffer.from(JSON.stringify(record)))
     await syncFolder(this.#state)
   }
 }
@@ -218,24 +254,13 @@ function recordOf({ contents, files }: FolderChange, tree: Tree, index: FolderIn
   }
 }
 
+function textWithoutHashes(files: readonly FileRecord[]): string {
+  return JSON.stringify(files.map(file => ({ ...file, hash: undefined })))
+}
+
 function stageOf(tree: Tree, folder: string): string {
   const file = [...parentsOf(folder), folder].find(name => (tree.get(name)?.kind ?? 'folder') !== 'folder')
   return file === undefined ? folder : dirname(file)
-}
-
-async function writeContent(path: string, content: Content | undefined): Promise<void> {
-  if (content?.kind === 'file') await writeCopy(path, content.bytes, content.access, PRIVATE_MODE)
-  if (content?.kind === 'link') await symlink(content.target, path)
-}
-
-async function writeState(path: string, text: string | Buffer): Promise<void> {
-  try {
-    await writeCopy(`${path}.new`, text, {}, PRIVATE_MODE)
-    await rename(`${path}.new`, path)
-  } catch (cause) {
-    await rm(`${path}.new`, { force: true })
-    throw new Error(`cannot save ${path}: ${(cause as Error).message}`, { cause })
-  }
 }
 
 /** The lock is a link to its holder's PID and start time. A short link needs no free disk block. */

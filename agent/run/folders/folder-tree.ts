@@ -1,14 +1,18 @@
-// Access to the files below a managed folder. It follows no link there.
-import { lstat, readdir, readlink } from 'node:fs/promises'
+// Access to the files below a managed folder, and to their copies. It follows no link there.
+import { lstat, readdir, readlink, rename, rm, symlink } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import type { FileAccess } from '../file-access.ts'
 import { withFolder } from '../file-target.ts'
 import { inBatches } from '../in-batches.ts'
-import { accessOf, readNoFollow, unlessMissing } from '../write-files.ts'
+import { fingerprintOf } from '../run-state.ts'
+import { accessOf, readNoFollow, unlessMissing, writeCopy } from '../write-files.ts'
 import { parentsOf } from './folder-spec.ts'
 
 /** A file that an entry replaces stays in memory until the revision is applied. */
 const REPLACED_BYTES_MAX = 64 * 2 ** 20
+/** Even with four bytes for each, this many characters fit in a file name beside a hash. */
+const SAVED_NAME_LENGTH_MAX = 50
+const PRIVATE_MODE = 0o600
 
 export type Content =
   | { readonly kind: 'file'; readonly bytes: Buffer; readonly access: FileAccess }
@@ -60,6 +64,33 @@ export function byFolder(names: Iterable<string>): Map<string, string[]> {
 export function contentAt(tree: Tree, name: string): Content | undefined {
   const node = tree.get(name)
   return node?.kind === 'file' || node?.kind === 'link' ? node : undefined
+}
+
+/** Ignores the mode and owner. */
+export function fingerprintOfContent(content: Content): string {
+  return fingerprintOf(content.kind === 'file' ? content.bytes : content.target)
+}
+
+/** Returns the name of a file's copy in the state directory. */
+export function savedName(name: string, hash: string): string {
+  return `${basename(name).slice(0, SAVED_NAME_LENGTH_MAX)}.${hash}`
+}
+
+export async function writeContent(path: string, content: Content | undefined): Promise<void> {
+  if (content?.kind === 'file') await writeCopy(path, content.bytes, content.access, PRIVATE_MODE)
+  if (content?.kind === 'link') await symlink(content.target, path)
+}
+
+/** Replaces a file of the state directory atomically. Only this user can read it, whatever the content's mode is. */
+export async function writePrivately(path: string, content: Content | Buffer): Promise<void> {
+  const given = Buffer.isBuffer(content) ? ({ kind: 'file', bytes: content } as const) : content
+  try {
+    await writeContent(`${path}.new`, given.kind === 'file' ? { ...given, access: {} } : given)
+    await rename(`${path}.new`, path)
+  } catch (cause) {
+    await rm(`${path}.new`, { force: true })
+    throw new Error(`cannot save ${path}: ${(cause as Error).message}`, { cause })
+  }
 }
 
 /** Returns the mode and owner of the nearest existing folder above a path. */

@@ -112,6 +112,20 @@ test('drift restores a deleted subfolder, and a file that became a link', async 
   t.deepEqual(listing(root), ['d/', 'd/a=1', 'main=1', 'own=1'])
 })
 
+test('a link to an equal entry is no drift, and outlasts a rejected revision', async t => {
+  const notes: string[] = []
+  const verify = '! grep -qs bad "$ROOT/link"'
+  const { root, change } = await managing(t, { verify, print: note => void notes.push(note) })
+  fs.symlinkSync('main', join(root, 'link'))
+  t.is(await change({ 'p/link': 1 }), 'ok')
+  t.regex(await change({ 'p/link': 'bad' }), /^rejected/)
+  t.deepEqual(listing(root), ['link>main', 'main=1'])
+  fs.writeFileSync(join(root, 'link'), 'edited')
+  const drift = (): string[] => notes.filter(note => note.includes('has drifted'))
+  await until(() => drift().length > 0)
+  t.regex(drift().join('\n'), /^\S+\/main has drifted[^\n]*$/)
+})
+
 test('after a kill, the next start leaves one whole revision', async t => {
   const run = await setupRun(t)
   const root = join(run.folder, 'etc')

@@ -5,6 +5,7 @@ import { FORMER_KEYS_MAX, type FormerKey } from '../../../runtime/network/links/
 import type { FileAccess } from '../file-access.ts'
 import { listKeys } from '../process-variables.ts'
 import { failureOf, type RenderedFile, unlessMissing } from '../write-files.ts'
+import type { WantedFile } from './folder-links.ts'
 import type { FolderSpec } from './folder-spec.ts'
 import { FolderStore } from './folder-store.ts'
 import { type Content, contentAt, readTree, type Tree } from './folder-tree.ts'
@@ -15,7 +16,6 @@ import {
   namesFingerprint,
   type Original,
   planFolder,
-  type WantedFile,
 } from './plan-folder.ts'
 
 export interface FolderRevision {
@@ -34,7 +34,7 @@ export class ManagedFolder {
 
   constructor(spec: FolderSpec & { readonly access?: FileAccess }, warn: (message: string) => void) {
     this.#spec = spec
-    this.#store = new FolderStore(spec)
+    this.#store = new FolderStore(spec, warn)
     this.#warn = warn
   }
 

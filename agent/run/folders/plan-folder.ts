@@ -1,14 +1,21 @@
 // Decides what a revision changes in a folder. It does not touch the disk.
-import { basename, join } from 'node:path'
+import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { FileAccess } from '../file-access.ts'
 import { fingerprintOf } from '../run-state.ts'
+import { FolderLinks, type WantedFile } from './folder-links.ts'
 import { type FolderSpec, invalidKey, parentsOf } from './folder-spec.ts'
-import { type Content, contentAt, parentAccess, permitted, type Tree } from './folder-tree.ts'
+import {
+  type Content,
+  contentAt,
+  fingerprintOfContent,
+  parentAccess,
+  permitted,
+  savedName,
+  type Tree,
+} from './folder-tree.ts'
 
 const REMOVED_RECORDS_MAX = 10_000
-/** Even with four bytes for each, this many characters fit in a file name beside a hash. */
-const SAVED_NAME_LENGTH_MAX = 50
 
 /** The file or link that an entry replaced. */
 export type Original = (
@@ -30,6 +37,10 @@ export interface FileRecord {
   readonly isSecret: boolean
   readonly original?: Original | undefined
   readonly isRemoved?: true
+  /** The fingerprint of the entry's content. Version 0.6.0 recorded none. */
+  readonly hash?: string
+  /** The last target with which the file was a link to an equal entry. It becomes that link again when it can. */
+  readonly link?: string | undefined
 }
 
 export interface FolderChange {
@@ -38,12 +49,6 @@ export interface FolderChange {
   /** The files to save first, by their names in the state directory. */
   readonly originals: ReadonlyMap<string, Buffer>
   readonly files: readonly FileRecord[]
-}
-
-export interface WantedFile {
-  readonly name: string
-  readonly text: string | Buffer
-  readonly isSecret: boolean
 }
 
 interface FolderInputs {
@@ -67,10 +72,15 @@ export function planFolder(inputs: FolderInputs): FolderChange {
   const originals = new Map<string, Buffer>()
   const save = (name: string, content: Content): Original => {
     if (content.kind === 'link') return { target: content.target, revision, namesBefore }
-    const saved = `${basename(name).slice(0, SAVED_NAME_LENGTH_MAX)}.${fingerprintOf(content.bytes)}`
+    const saved = savedName(name, fingerprintOf(content.bytes))
     originals.set(saved, content.bytes)
     return { saved, access: content.access, revision, namesBefore }
   }
+  const links = new FolderLinks(spec.path, wanted).choose(name => {
+    const [record, existing] = [records.get(name), contentAt(tree, name)]
+    const earlier = [record?.link, targetOf(record?.original)]
+    return [targetOf(existing), ...earlier].filter(target => target !== undefined)
+  })
   const kept = wanted.map(({ name, text, isSecret }): FileRecord => {
     const [record, existing] = [records.get(name), contentAt(tree, name)]
     records.delete(name)
@@ -82,8 +92,16 @@ export function planFolder(inputs: FolderInputs): FolderChange {
     const resetsMode = record?.isSecret === !isSecret && !isAdopted
     const own = existing?.kind === 'file' ? existing.access : record?.access
     const access = { ...(own ?? fresh), ...(resetsMode && { mode: fresh.mode }), ...spec.access }
-    contents.set(name, { kind: 'file', bytes: Buffer.from(text), access })
-    return { name, isSecret, original, access: isDeepStrictEqual(access, fresh) ? undefined : access }
+    const [bytes, target] = [Buffer.from(text), links.get(name)]
+    contents.set(name, target === undefined ? { kind: 'file', bytes, access } : { kind: 'link', target })
+    return {
+      name,
+      isSecret,
+      original,
+      access: isDeepStrictEqual(access, fresh) ? undefined : access,
+      hash: fingerprintOf(bytes),
+      link: target ?? record?.link,
+    }
   })
   const removed = [...records.values()].flatMap((record): FileRecord[] => {
     if (record.isRemoved) return [record]
@@ -95,7 +113,8 @@ export function planFolder(inputs: FolderInputs): FolderChange {
     contents.set(name, restored.get(name))
     const access = existing?.kind === 'file' ? existing.access : record.access
     const isOrdinary =
-      original === undefined && isDeepStrictEqual(access, newFileAccess(tree, name, isSecret))
+      (original ?? record.link) === undefined &&
+      isDeepStrictEqual(access, newFileAccess(tree, name, isSecret))
     return restored.has(name) || isOrdinary ? [] : [{ ...record, original, access, isRemoved: true }]
   })
   refuseClashes(inputs, contents)
@@ -115,6 +134,40 @@ export function differing(contents: FolderChange['contents'], tree: Tree): Folde
   return new Map(
     [...contents].filter(([name, one]) => !isDeepStrictEqual(comparable(one), contentAt(tree, name))),
   )
+}
+
+/**
+ * Returns the contents that a change of these paths would destroy: those that are neither an entry nor a saved original.
+ * `files` has the records from before and after the change.
+ */
+export function localEdits(
+  names: Iterable<string>,
+  tree: Tree,
+  files: readonly FileRecord[],
+): Map<string, Content> {
+  const edits = new Map<string, Content>()
+  for (const name of names) {
+    const content = contentAt(tree, name)
+    if (content !== undefined) edits.set(name, content)
+  }
+  for (const record of files) {
+    const content = edits.get(record.name)
+    if (content !== undefined && isRecorded(content, record)) edits.delete(record.name)
+  }
+  return edits
+}
+
+function isRecorded(content: Content, { name, hash, link, original }: FileRecord): boolean {
+  if (content.kind === 'link') return [link, targetOf(original)].includes(content.target)
+  const actual = fingerprintOfContent(content)
+  return (
+    actual === hash ||
+    (original !== undefined && 'saved' in original && original.saved === savedName(name, actual))
+  )
+}
+
+function targetOf(one: Content | Original | undefined): string | undefined {
+  return one !== undefined && 'target' in one ? one.target : undefined
 }
 
 export function namesFingerprint(files: readonly Pick<FileRecord, 'name' | 'isRemoved'>[]): string {
