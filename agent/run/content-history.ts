@@ -1,11 +1,13 @@
 import { readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import { makeStateFolder, statePath } from './run-state.ts'
 import { writeFiles } from './write-files.ts'
 
 /** Two for each of the 100 revisions that a group can return to. */
 const FINGERPRINTS_MAX = 200
+
+/** Why a revision arrives. It is `unknown` if it may be a mitigation that has lost its mark. */
+export type Cause = 'mitigation' | 'unknown' | 'ordinary'
 
 interface History {
   /** Oldest first. */
@@ -29,14 +31,16 @@ export class ContentHistory {
   }
 
   /**
-   * Resolves with whether this may be a rollback or an undo to content that ran before. A trial is neither. An unmarked
-   * revision counts unless it has the current content, as at a restart.
+   * Resolves with whether this may be a rollback or an undo to content that ran before. An unknown cause counts unless
+   * the content is the current one, as at a restart.
    */
-  async recordAttempt(fingerprints: readonly string[], kind: RevisionMark['kind']): Promise<boolean> {
+  async recordAttempt(fingerprints: readonly string[], cause: Cause): Promise<boolean> {
     const { applied, current } = await this.#load()
     await this.#save({ applied, current: current.filter(one => fingerprints.includes(one)) })
-    if (kind === 'trial') return false
-    return fingerprints.some(one => applied.includes(one) && (kind === 'immediate' || !current.includes(one)))
+    if (cause === 'ordinary') return false
+    return fingerprints.some(
+      one => applied.includes(one) && (cause === 'mitigation' || !current.includes(one)),
+    )
   }
 
   async recordApplied(fingerprints: readonly string[]): Promise<void> {

@@ -42,7 +42,7 @@ export interface ReadGroupOptions {
  */
 export async function readGroup(options: ReadGroupOptions): Promise<number> {
   const { key, watch = false, format = 'table', print = printToStdout } = options
-  for await (const { sealed: _, ...reading } of observeGroup(options)) {
+  for await (const { sealed: _, isMitigation: __, ...reading } of observeGroup(options)) {
     if (!watch) requireKey(reading, key)
     print(formatReading(reading, key, format))
     if (!watch) break
@@ -56,7 +56,7 @@ export async function readGroup(options: ReadGroupOptions): Promise<number> {
  */
 export async function* observeGroup(
   options: Pick<ReadGroupOptions, 'group' | 'signal' | 'clock'> & { readonly socket?: string | undefined },
-): AsyncGenerator<GroupReading & { readonly sealed: readonly string[] }> {
+): AsyncGenerator<ObservedReading> {
   const { group } = options
   const readings = new LatestState()
   const connection = await openAgentConnection({
@@ -75,7 +75,8 @@ export async function* observeGroup(
       const state = await readings.next()
       if (state === undefined) return
       const reading = await fetchGroupReading(connection, group, state)
-      if (reading !== undefined) yield { ...reading, sealed: (state['sealed'] as string[] | undefined) ?? [] }
+      const sealed = (state['sealed'] as string[] | undefined) ?? []
+      if (reading !== undefined) yield { ...reading, sealed, isMitigation: state['kind'] === 'immediate' }
     }
   } finally {
     options.signal?.removeEventListener('abort', stop)
@@ -219,6 +220,11 @@ export interface GroupReading {
   readonly activation: number
   readonly stale: boolean
   readonly values: Readonly<Record<string, CborValue>>
+}
+
+export interface ObservedReading extends GroupReading {
+  readonly sealed: readonly string[]
+  readonly isMitigation: boolean
 }
 
 /** The CLI's output formats. */

@@ -91,21 +91,33 @@ test('the rollback after a failed check does not reload the process', async t =>
   t.deepEqual(run.lines(), ['good'])
 })
 
-test('a broken check blocks new content, but no return to earlier content, also after a restart', async t => {
+test('a broken check blocks new content, but no rollback to earlier content, also after a restart', async t => {
   const run = await setupRun(t)
   const [file, broken] = [join(run.folder, 'conf'), join(run.folder, 'broken')]
-  const start = (conf: string, other: number): Promise<void> => {
-    run.groups.activate('g', { conf, other })
+  const start = (conf: string, other: number, how?: 'marked' | 'stale'): Promise<void> => {
+    run.groups.activate('g', { conf, other }, how === 'marked' ? { kind: 'immediate' } : undefined)
+    if (how === 'stale') run.groups.setStale('g', 1)
     const options = { files: [`conf=${file}`], check: `test ! -e ${broken}`, once: true, print: () => {} }
     return syncFiles({ group: 'g', socket: run.path, signal: new AbortController().signal, ...options })
   }
   await start('good', 1)
   await start('fatal', 1)
   writeFileSync(broken, '')
-  await t.throwsAsync(start('new', 1), { code: 'KONOR_RUN_CHECK_FAILED' })
-  await start('good', 2)
+  await t.throwsAsync(start('new', 1, 'marked'), { code: 'KONOR_RUN_CHECK_FAILED' })
+  await start('good', 2, 'marked')
   t.is(readFileSync(file, 'utf8'), 'good')
-  await t.throwsAsync(start('good', 3), { code: 'KONOR_RUN_CHECK_FAILED' })
+  await t.throwsAsync(start('good', 3, 'stale'), { code: 'KONOR_RUN_CHECK_FAILED' })
+  // An agent that has not reached central since its start cannot mark a rollback.
+  await start('fatal', 1, 'stale')
+  t.is(readFileSync(file, 'utf8'), 'fatal')
+})
+
+test('an ordinary change to earlier content is checked, also without a bake', async t => {
+  const { out, change } = await reloading(t, { check: 'test ! -e "$OUT"' })
+  t.is(await change('better'), 'ok')
+  writeFileSync(out, '')
+  t.is(await change('good'), 'rejected the check exited 1')
+  t.is(await change('better'), 'ok', 'the last good revision')
 })
 
 test('earlier files are checked if the reload command receives a new variable', async t => {

@@ -13,7 +13,7 @@ import {
   newFileVariables,
   type StagedCheck,
 } from './check-staged-files.ts'
-import { ContentHistory } from './content-history.ts'
+import { type Cause, ContentHistory } from './content-history.ts'
 import { type Entries, withoutKeys } from './entries-as-environment.ts'
 import { keysInFolders } from './folders/folder-spec.ts'
 import type { HealthMonitor } from './health-monitor.ts'
@@ -98,6 +98,8 @@ export interface ApplierOptions {
   readonly newFileMode?: number
   readonly check?: string | undefined
   readonly kindOf?: (activation: number) => RevisionMark['kind']
+  /** Replaces `kindOf` under `--once`, where only the first run after a mitigation may skip the check. */
+  readonly followsMitigation?: () => boolean
   readonly hasQueuedRevision?: () => boolean
   readonly reload?: string | undefined
   readonly verify?: string | undefined
@@ -228,7 +230,7 @@ export class RevisionApplier {
     before: FailedBefore,
   ): Promise<void> {
     const { verify, monitor, oldFault } = this.#options
-    const replaced = await this.#checkAndReplace(next, target, snapshot.activation)
+    const replaced = await this.#checkAndReplace(next, target, this.#causeOf(snapshot, next))
     if (replaced === undefined) return
     this.#failedRestore = undefined
     try {
@@ -460,18 +462,26 @@ export class RevisionApplier {
     return this.#options.ending?.aborted === true
   }
 
+  #causeOf({ activation, stale }: Snapshot, next: RenderedRevision): Cause {
+    const { kindOf, followsMitigation } = this.#options
+    if (activation === this.#mitigation) return 'mitigation'
+    if (kindOf?.(activation) === 'trial') return 'ordinary'
+    // Without central, the agent has no marks. A restart after a rejection returns to the last good revision.
+    return stale || isSameRevision(this.#lastGood, next) || followsMitigation?.() ? 'unknown' : 'ordinary'
+  }
+
   /** Resolves with undefined, and leaves the files unchanged, if `konor run` starts to stop during the check. */
   async #checkAndReplace(
     next: RenderedRevision,
     target: Target,
-    activation: number,
+    cause: Cause,
   ): Promise<ReplacedFiles | undefined> {
-    const { check: script, group = '', socket, clock, kindOf } = this.#options
+    const { check: script, group = '', socket, clock } = this.#options
     const runRestore = (restore: () => Promise<void>): Promise<void> =>
       this.#runRestore('the previous files', restore)
     const replace = (): Promise<ReplacedFiles> =>
       this.#files.replace({ ...next, formerKeys: () => readFormerKeys(group, socket, clock) }, runRestore)
-    const isReturn = await this.#history?.recordAttempt(this.#fingerprintsOf(next), kindOf?.(activation))
+    const isReturn = await this.#history?.recordAttempt(this.#fingerprintsOf(next), cause)
     if (script === undefined || isReturn) return replace()
     const previousEnvironment = this.#lastGood && this.#contextOf(this.#lastGood).environment
     const check = { ...this.#contextOf(next), script, files: singleFiles(next.files), previousEnvironment }

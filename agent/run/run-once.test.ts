@@ -31,6 +31,20 @@ test('a one-off command retains its initial values, never registers, and returns
   t.is(run.groups.count('registered'), 0)
 })
 
+test('only the first run after an undo skips the check', async t => {
+  const run = await setupRun(t)
+  const check = 'echo "$DAYS" >> "$OUT"'
+  for (const days of [1, 2, 1]) {
+    run.groups.activate('g', { days })
+    await once(run, 'true', { check })
+  }
+  run.groups.activate('g', { days: 2 }, { kind: 'immediate' })
+  await once(run, 'true', { check })
+  t.deepEqual(run.lines(), ['1', '2', '1'])
+  await once(run, 'true', { check })
+  t.deepEqual(run.lines(), ['1', '2', '1', '2'])
+})
+
 test('a one-off command waits for the agent, and receives stop requests', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { days: 1 })

@@ -4,7 +4,7 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { inheritedEnvironment } from './dev-variables.ts'
-import { observeGroup } from './read-group.ts'
+import { type ObservedReading, observeGroup } from './read-group.ts'
 import { recoverFiles } from './recover-files.ts'
 import { deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { processSignals } from './run-signals.ts'
@@ -36,6 +36,7 @@ async function runWithServedValues(
   const stopping = new AbortController()
   let finish: (code: number) => void = () => undefined
   const finished = new Promise<number>(resolve => (finish = resolve))
+  let served: ObservedReading | undefined
   const command = new SupervisedCommand({
     ...delivery,
     group: options.group,
@@ -43,6 +44,7 @@ async function runWithServedValues(
     command: options.command,
     environment: inheritedEnvironment(environment, options.cleanEnvironment),
     check: options.check,
+    followsMitigation: () => served?.isMitigation === true,
     secrets: options.secrets,
     otherFiles: options.otherFiles,
     isDev: options.isDev,
@@ -63,7 +65,7 @@ async function runWithServedValues(
   })
   try {
     await recoverFiles(delivery.files, print)
-    const served = await firstRevision(options, clock, stopping.signal)
+    served = await firstRevision(options, clock, stopping.signal)
     const snapshot = served && (await resolved(served, options, clock, stopping.signal))
     if (snapshot !== undefined) await command.startOnce(snapshot)
     onStarted?.(next =>
@@ -113,7 +115,7 @@ async function firstRevision(
   { group, socket, startTimeoutMs = 60_000, print = printRunNote }: RunCommandOptions,
   clock: Clock,
   stopping: AbortSignal,
-): Promise<Snapshot | undefined> {
+): Promise<ObservedReading | undefined> {
   const beganMs = clock.monotonicMs()
   for (let attempt = 1; !stopping.aborted; attempt++) {
     const waitedMs = clock.monotonicMs() - beganMs

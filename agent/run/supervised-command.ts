@@ -24,7 +24,10 @@ const GRACE_DEFAULT_MS = 10_000
 export interface SupervisedCommandOptions
   extends
     Delivery,
-    Pick<ApplierOptions, 'group' | 'socket' | 'monitor' | 'outputMask' | 'resolve' | 'isDev'>,
+    Pick<
+      ApplierOptions,
+      'group' | 'socket' | 'monitor' | 'outputMask' | 'resolve' | 'isDev' | 'followsMitigation'
+    >,
     Pick<ApplierOptions, 'secrets' | 'otherFiles' | 'kindOf' | 'hasQueuedRevision' | 'oldFault'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
