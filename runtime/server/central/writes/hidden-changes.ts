@@ -10,7 +10,7 @@ import { isMergeable, type Layer, layerEntries, sameValue } from '../../../core/
 import { layersFor } from '../../../core/planner/resolve-variants.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
-import { formatNames } from './format-names.ts'
+import { formatNames } from '../../../lib/text/format-names.ts'
 import { whereField } from '../reads/revision-layers.ts'
 
 const WARNINGS_MAX = 20

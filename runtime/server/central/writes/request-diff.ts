@@ -13,6 +13,7 @@ import { sealedDocuments } from '../../../core/leader/prepare/versions/documents
 import { pathRequestOf } from '../../../core/leader/prepare/versions/edited-set.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { baseWarnings } from './base-warnings.ts'
+import { driftWarnings } from './drift-warnings.ts'
 import { editWarnings } from './edit-warnings.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import type { ReadSources } from './parse-ahead.ts'
@@ -62,6 +63,7 @@ export async function contentDiff(
       ...laterGroupWarnings(preparation, principal, later),
       ...(planned ? weakerPolicyWarnings(preparation, principal, planned.declared, planned.compiled) : []),
       ...layerWarnings(planned, preparation, principal),
+      ...driftWarnings(preparation.view, principal, (isOpen && planned?.compiled.groupPlans) || []),
       ...(own?.warnings ?? []),
       ...(own ? content.changes.flatMap(change => baseWarnings(change, own, preparation, principal)) : []),
       ...(isOpen && planned === undefined ? [NO_PLAN] : []),

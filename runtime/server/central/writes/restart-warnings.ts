@@ -7,7 +7,7 @@ import { readerOf } from '../../../core/governance/reader.ts'
 import { contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
-import { formatNames } from './format-names.ts'
+import { formatNames } from '../../../lib/text/format-names.ts'
 
 const NAMED_MAX = 10
 

@@ -4,6 +4,7 @@ import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import { driftWarnings } from './drift-warnings.ts'
 import { editWarnings } from './edit-warnings.ts'
 import { restartWarnings, rollbackRestartWarnings } from './restart-warnings.ts'
 import { type DeferredWarnings, returningValueWarnings, type WrittenSet } from './returning-values.ts'
@@ -13,7 +14,7 @@ import { outputsOnlyIn } from '../../../core/leader/output-jobs.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { deploymentEditWarnings } from './deployment-edits.ts'
 
-/** Returns the warnings about undos and edits for a job. `view` is the state before the job. */
+/** Returns the warnings about undos, edits and drifted files for a job. `view` is the state before the job. */
 export function undoWarnings(
   view: StateView,
   principal: string,
@@ -23,6 +24,7 @@ export function undoWarnings(
   const { job, action } = declarationOf(input)
   const restarts =
     from && job.immediate === 'undo' ? restartWarnings(view, principal, from.compiled.groupPlans) : []
+  const drift = driftWarnings(view, principal, from?.compiled.groupPlans ?? [])
   const inputs = from?.keepEdits === true ? deploymentEditWarnings(view, from.orders ?? []) : []
   // A key rotation changes no value. The retry of one job repeats only the values that its caller chose.
   const returning = returningValueWarnings(
@@ -34,6 +36,7 @@ export function undoWarnings(
   )
   return async leader => [
     ...restarts,
+    ...drift,
     ...inputs,
     ...(await editWarnings(leader, principal, from?.merges)),
     ...(await returning(leader)),
@@ -55,12 +58,13 @@ export function rollbackWarnings(
     .map(([path, { digest }]) => ({ path, entries: digest, running: committed?.pins[path]?.digest }))
     .filter(({ entries, running }) => entries !== running)
   const returning = returningValueWarnings(view, principal, sets)
+  const drift = driftWarnings(view, principal, target ? [{ group }] : [])
   const reader = readerOf(view, principal)
   const outputs = (target ? outputsOnlyIn(view, (candidate ?? committed)?.pins, target.pins) : []).map(
     path =>
       `this rollback takes the latest outputs of ${reader.may('viewer', path) ? path : 'a deployment'} from ${group}, but does not change the infrastructure. An earlier password or address may no longer work. To deliver the outputs again, run konor rollout retry ${group}`,
   )
-  return async leader => [...new Set(outputs), ...restarts, ...(await returning(leader))]
+  return async leader => [...new Set(outputs), ...restarts, ...drift, ...(await returning(leader))]
 }
 
 function writtenSets(view: StateView, job: JobInput, from: PreparedApply['from']): readonly WrittenSet[] {

@@ -5,7 +5,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { planWidthOf } from '../../../core/leader/state-queries.ts'
 import { editDistance } from '../../../core/manifest/nearest-name.ts'
 import type { GroupExplanation } from '../../../core/planner/planning.ts'
-import { formatNames } from './format-names.ts'
+import { formatNames } from '../../../lib/text/format-names.ts'
 
 const WARNINGS_MAX = 20
 const NAMED_MAX = 10

@@ -14,7 +14,7 @@ import type { Entries, ManifestDocument, PlainDocument } from '../../../core/man
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import { formatNames } from './format-names.ts'
+import { formatNames } from '../../../lib/text/format-names.ts'
 import { withBlobs } from './preview.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
 import { SchemaCheck } from '../../../core/leader/prepare/checks/schema-check.ts'
