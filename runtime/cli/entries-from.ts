@@ -14,7 +14,7 @@ import type { ReadDocument } from '../core/manifest/read-document.ts'
 import { readDocuments } from '../core/manifest/read-documents.ts'
 import { KINDS } from '../kinds.ts'
 import { isWithin } from '../platform/sources/disk/is-within.ts'
-import { listFolder, readFolderFile } from './folder-files.ts'
+import { listFolder, modeWarnings, readFolderFile } from './folder-files.ts'
 import { readImport, type WarningListener } from './formats/read-import.ts'
 import type { Values } from './formats/read-values.ts'
 import { ManifestFolders } from './manifest-folders.ts'
@@ -170,12 +170,13 @@ class EntriesReader {
       if (containsManifest(folder, manifest))
         throw unreadableError(`the folder ${name} contains this manifest: move its files to a subfolder`)
       const start = prefix?.replace(/\/$/, '') ?? basename(resolve(folder))
-      return Object.fromEntries(
-        listFolder(folder, this.#folders, this.#note).map(file => [
-          `${start}/${file}`,
-          readFolderFile(this.#resolveAllowedFile(manifest, join(name, file))),
-        ]),
+      const files = listFolder(folder, this.#folders, this.#note)
+      const entries = files.map(
+        file =>
+          [`${start}/${file}`, readFolderFile(this.#resolveAllowedFile(manifest, join(name, file)))] as const,
       )
+      for (const warning of modeWarnings(folder, files)) this.#note(warning, 'advisory')
+      return Object.fromEntries(entries)
     } catch (cause) {
       throw cause instanceof KonorError ? cause : unreadableFile(`cannot read ${folder}`, cause)
     }

@@ -3,12 +3,15 @@ import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { ENTRIES_MAX } from '../core/manifest/manifest-bounds.ts'
+import { formatNames } from '../lib/text/format-names.ts'
 import type { ManifestFolders } from './manifest-folders.ts'
 import { readText } from './text-file.ts'
 
 /** PEM, OpenPGP, PuTTY and age. A comment that only mentions a PEM header does not match. */
 const PRIVATE_KEY =
   /-----BEGIN [A-Z\d ]{0,40}PRIVATE KEY(?: BLOCK)?-----(?:[ \t]*(?:$|\\[rn])| ?[\w+/]{40})|^PuTTY-User-Key-File-\d|AGE-SECRET-KEY-1\w{58}/m
+
+const FILES_NAMED_MAX = 10
 
 /** Returns the paths of a folder's files, relative to it. `note` receives each path that is skipped. */
 export function listFolder(folder: string, allowed: ManifestFolders, note: (text: string) => void): string[] {
@@ -32,6 +35,25 @@ export function listFolder(folder: string, allowed: ManifestFolders, note: (text
   visit('')
   if (names.length === 0) throw refusal(`${folder} has no file to read`)
   return names
+}
+
+/** Names the executable and the private files, because an entry has no mode. */
+export function modeWarnings(folder: string, names: readonly string[]): string[] {
+  const files = names.map(name => ({ name, mode: statSync(join(folder, name)).mode }))
+  const warning = (kind: string, has: (mode: number) => boolean, outcome: string): string[] => {
+    const found = files.filter(({ mode }) => has(mode)).map(({ name }) => name)
+    if (found.length === 0) return []
+    const subject = `${formatNames(found, FILES_NAMED_MAX)} in ${folder} ${found.length === 1 ? 'is' : 'are'}`
+    return [`${subject} ${kind}, but an entry has no mode. A new file on a node ${outcome}`]
+  }
+  return [
+    ...warning('executable', mode => (mode & 0o100) !== 0, 'will not run: use konor run --file-mode 0755'),
+    ...warning(
+      'private',
+      mode => (mode & 0o004) === 0,
+      'is as readable as its folder: seal the value, or use konor run --file-mode 0600',
+    ),
+  ]
 }
 
 /** Throws `KONOR_CLI_FILE_UNREADABLE` for a binary file or a private key. */

@@ -1,3 +1,5 @@
+import { chmodSync } from 'node:fs'
+import { join } from 'node:path'
 import test from 'ava'
 import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { directoryWith } from '../repository.test.kit.ts'
@@ -64,6 +66,21 @@ test('--strict passes with warnings about imported keys that may be correct', as
   const warnings = (await validateManifests([root], true)).warnings.join('\n')
   t.regex(warnings, /a\.properties: .*imported as separate keys/)
   t.regex(warnings, /a\.properties: .*has no effect through the Spring Boot starter/)
+})
+
+test('--strict passes with warnings about modes that do not arrive', async t => {
+  const root = directoryWith(t, {
+    'conf/backup': 'a',
+    'conf/relay': 'a',
+    'conf/site': 'a',
+    'a.yaml': manifests('ConfigSet /shop { entriesFrom: [{ folder: conf }] }'),
+  })
+  for (const [name, mode] of Object.entries({ backup: 0o755, relay: 0o640, site: 0o644 }))
+    chmodSync(join(root, 'conf', name), mode)
+  const [executable = '', secret = '', ...others] = (await validateManifests([root], true)).warnings
+  t.regex(executable, /^backup in \S+conf is executable.*--file-mode 0755/)
+  t.regex(secret, /^relay in \S+conf is private.*--file-mode 0600/)
+  t.deepEqual(others, [])
 })
 
 test('--strict fails on a file that a folder skips', async t => {
