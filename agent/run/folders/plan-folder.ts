@@ -137,7 +137,7 @@ export function differing(contents: FolderChange['contents'], tree: Tree): Folde
 }
 
 /**
- * Returns the contents that a change of these paths would destroy: those that are neither an entry nor a saved original.
+ * Returns what a change of these paths would destroy: the contents that are neither an entry nor a saved original.
  * `files` has the records from before and after the change.
  */
 export function localEdits(

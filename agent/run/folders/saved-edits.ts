@@ -1,5 +1,5 @@
-// Copies of the managed files that another writer has changed. A copy is named `FILE.PATH_HASH.NUMBER`, and later copies
-// have higher numbers.
+// Copies of the managed files that another writer has changed. A copy is named `FILE.PATH_HASH.NUMBER`.
+// Later copies have higher numbers.
 import { lstat, readdir, readlink, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fingerprintOf, makeStateFolder } from '../run-state.ts'

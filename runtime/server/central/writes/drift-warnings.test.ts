@@ -34,7 +34,7 @@ test('a change, an undo and their previews name the drifted files of the groups 
   const { writes } = await drifting(t, ['/etc/shop', '/etc/a'])
   const change = (path: string, pool: number) => ({ path, set: { pool }, remove: [] })
   const expected =
-    /^this change overwrites drifted files in group dev: \/etc\/shop \(dev\), \/etc\/a \(dev\)\. To/
+    /^this change overwrites drifted files in group dev: \/etc\/shop \(dev\), \/etc\/a \(dev\)\. A/
   t.is(drift(await writes.previewEntries(change('/dev', 2), ADMIN)), '')
   t.is(drift(await writes.previewEntries(change('/other', 3), ADMIN)), '')
   t.regex(drift(await writes.previewEntries(change('/dev', 3), ADMIN)), expected)

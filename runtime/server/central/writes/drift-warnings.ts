@@ -27,7 +27,7 @@ export function driftWarnings(
       ([path, nodes]) => `${path} (${formatNames([...nodes], NODES_NAMED_MAX)})`,
     )
     const more = mayHaveMore ? '. The log of konor run may name more' : ''
-    return `${start}: ${formatNames(files, FILES_NAMED_MAX)}${more}. To keep a local edit, add it to the group's entries`
+    return `${start}: ${formatNames(files, FILES_NAMED_MAX)}${more}. A local edit stays only if the change contains it`
   })
   if (warnings.length <= WARNINGS_MAX) return warnings
   return [...warnings.slice(0, WARNINGS_MAX), 'more groups have drifted files than these warnings name']
