@@ -52,6 +52,8 @@ export interface ProcessRequests {
   readonly recent: readonly RequestCount[]
   /** The slots that end at the candidate's activation. Empty on a node without the candidate. */
   readonly baseline: readonly RequestCount[]
+  /** Its requests paused and resumed in the half hour before the activation. Older agents omit it. */
+  readonly isBursty?: true
 }
 
 /** A node's answer about one candidate. It contains no times of day, so clocks need not agree. */

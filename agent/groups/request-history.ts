@@ -11,6 +11,10 @@ const SLOT_SECONDS = REQUEST_SLOT_MS / 1_000
 /** All slots, the current second, and one whose counts may still be in transit. */
 const BUCKETS_MAX = REQUEST_SLOTS_MAX * SLOT_SECONDS + 2
 
+/** Traffic is steady after half an hour without a pause of this length. */
+const PAUSE_SECONDS = 30
+const STEADY_SECONDS = 1_800
+
 interface Bucket {
   readonly second: number
   total: number
@@ -27,6 +31,9 @@ export class RequestHistory {
   #candidate: Bucket[] | undefined
   /** The current second, which is incomplete. */
   #second: number
+  /** The last seconds in which the committed revision served a request, and did so after a pause. */
+  #servedSecond = Infinity
+  #resumedSecond = -Infinity
 
   constructor(second: number) {
     this.#second = second - 1
@@ -50,12 +57,17 @@ export class RequestHistory {
   endCandidate(second: number, isCommitted: boolean): void {
     this.advanceTo(second)
     if (isCommitted) this.#committed.push(...(this.#candidate ?? []))
+    this.#servedSecond = Infinity
     this.#candidate = undefined
   }
 
   /** Spreads a count evenly over the seconds from `since` to the last complete one. */
   add({ total, failed, refused = 0 }: RequestCount, since: number, isCandidate: boolean): void {
     const seconds = Math.max(1, this.#second - since)
+    if (this.#candidate === undefined) {
+      if (since - this.#servedSecond >= PAUSE_SECONDS) this.#resumedSecond = since
+      this.#servedSecond = this.#second
+    }
     for (const bucket of (isCandidate ? this.#candidate : this.#committed) ?? []) {
       const index = bucket.second - since
       if (index < 0 || index >= seconds) continue
@@ -71,6 +83,11 @@ export class RequestHistory {
   recent(end: number): readonly RequestCount[] {
     const buckets = this.#candidate ?? this.#committed
     return slotsOf(buckets.filter(({ second }) => second < end && second >= end - BUCKETS_MAX))
+  }
+
+  /** Whether the traffic before the candidate was not steady. */
+  get isBursty(): boolean {
+    return (this.#committed.at(-1)?.second ?? 0) - this.#resumedSecond < STEADY_SECONDS
   }
 
   baseline(): readonly RequestCount[] {

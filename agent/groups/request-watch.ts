@@ -137,7 +137,13 @@ export class RequestWatch {
       history.advanceTo(second)
       const isComplete = instances.every(({ nextSecond }) => nextSecond === second)
       const recent = history.recent(isComplete ? second : second - 1)
-      return { process, recent, baseline: sinceMs === undefined ? [] : history.baseline() }
+      if (sinceMs === undefined) return { process, recent, baseline: [] }
+      return {
+        process,
+        recent,
+        baseline: history.baseline(),
+        ...(history.isBursty && { isBursty: true as const }),
+      }
     })
     const candidateMs = sinceMs === undefined ? null : Math.floor(nowMs - Math.max(sinceMs, this.#returnedMs))
     return { candidateMs, processes }

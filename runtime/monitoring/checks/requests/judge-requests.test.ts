@@ -28,6 +28,14 @@ const ejected = (seconds: number) => changed([...slots(seconds - 5, 0, 10), ...s
 const refusing = (refused: number, total = 50) =>
   changed(slots(30, 0, total).map(one => ({ ...one, refused })))
 const strict = { onRefusals: 'rollback' } as const
+const afterBurst: NodeAnswer = {
+  candidateMs: 30_000,
+  processes: [{ process: 'web', recent: slots(30, 0, 0), baseline: HEALTHY, isBursty: true }],
+}
+const idle = (candidateMs: number | null): NodeAnswer => ({
+  ...Object(unchanged(slots(90, 0, 0))),
+  candidateMs,
+})
 
 const CASES: readonly (readonly [string, string, ...Parameters<typeof judge>])[] = [
   ['a wave that is no worse', 'passed', changed(slots(30, 0))],
@@ -62,6 +70,16 @@ const CASES: readonly (readonly [string, string, ...Parameters<typeof judge>])[]
   ['a shared outage', 'unknown', changed(slots(60, 50)), outage],
   ['requests that stopped', 'unknown', changed(slots(30, 0, 0))],
   ['requests that stopped after a while', 'unknown', changed([...slots(10, 0, 0), ...slots(20, 0)])],
+  ['a burst that ended everywhere', 'inconclusive', afterBurst, { controls: [idle(null)] }],
+  [
+    'a burst that also ended in an earlier wave',
+    'inconclusive',
+    afterBurst,
+    { controls: [], earlier: [idle(90_000)] },
+  ],
+  ['a burst that continues on the other nodes', 'unknown', afterBurst],
+  ['a burst that ended on the only node', 'unknown', afterBurst, { controls: [] }],
+  ['steady traffic that stopped everywhere', 'unknown', changed(slots(30, 0, 0)), { controls: [idle(null)] }],
   ['55 s after an ejection', 'inconclusive', ejected(55)],
   ['60 s after an ejection', 'failed', ejected(60)],
   ['an ejection in the last wave', 'unknown', ejected(60), { controls: [] }],

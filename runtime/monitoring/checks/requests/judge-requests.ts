@@ -100,6 +100,7 @@ function judgePool(
   const { bakeMs, controls, progressTimeoutMs = Infinity, onRefusals, isWaiting, memory } = evidence
   const changed = withCandidate(evidence[pool] ?? [])
   const unchanged = answersIn(controls).filter(({ candidateMs }) => candidateMs === null)
+  const others = [...unchanged, ...withCandidate(pool === 'wave' ? (evidence.earlier ?? []) : [])]
   const rules = {
     shortest: bakeMs > MINUTE * REQUEST_SLOT_MS ? MINUTE : HALF_MINUTE,
     answersDue: (bakeMs + Math.min(ANSWERS_WAIT_MS_MAX, progressTimeoutMs)) / REQUEST_SLOT_MS,
@@ -109,7 +110,7 @@ function judgePool(
   }
   const names = new Set(changed.flatMap(({ processes }) => processes.map(({ process }) => process)))
   return [...names].sort().map(name => {
-    const process = evidenceOf(name, changed, unchanged)
+    const process = evidenceOf(name, changed, unchanged, others)
     const found = judgeProcess(
       process,
       rules,

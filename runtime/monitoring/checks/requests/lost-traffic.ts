@@ -19,6 +19,8 @@ import {
 
 /** Requests have stopped if they fall below this share of the earlier traffic. */
 const STOPPED_SHARE = 0.1
+/** The other nodes gain the traffic of an ejected node. Below this share of its earlier traffic, they have lost theirs. */
+const ENDED_SHARE = 0.5
 /** A load balancer typically ejects a node after three failures. */
 const BURST = { z: PROOF.z, failures: 3 }
 /** A pace is measured over the time in which this many successes are expected. */
@@ -26,15 +28,19 @@ const PACE_SUCCESSES_MIN = 6
 /** The share of their pace that the other nodes must keep. They usually gain the traffic of an ejected node. */
 const KEPT_SHARE = 0.75
 
-/** A process was busy only if its traffic was steady. One batch of requests predicts no further ones. */
-export function haveStopped({ recent, baseline, slotCount }: ProcessEvidence): boolean {
+/**
+ * One batch of requests predicts no further ones, so a process was busy only if it had three busy intervals.
+ * A burst can last that long. It has merely ended if the other nodes' traffic has ended too.
+ */
+export function haveStopped({ recent, baseline, elsewhere, isBursty, slotCount }: ProcessEvidence): boolean {
   return [TEN_SECONDS, HALF_MINUTE, MINUTE].some(longest => {
     const window = Math.max(1, Math.min(longest, slotCount))
     const whole = baseline.slice(0, Math.min(3, Math.floor(baseline.length / window)) * window)
     const before = Math.min(...intervalsOf(whole, window).map(({ total }) => total))
-    return (
-      whole.length > 0 && before >= JUDGED_REQUESTS_MIN && last(recent, window).total < before * STOPPED_SHARE
-    )
+    if (whole.length === 0 || before < JUDGED_REQUESTS_MIN) return false
+    const others = elsewhere.slice(0, window).reduce((sum, total) => sum + total, 0)
+    const hasBurstEnded = isBursty && elsewhere.length > 0 && others < before * ENDED_SHARE
+    return last(recent, window).total < before * STOPPED_SHARE && !hasBurstEnded
   })
 }
 

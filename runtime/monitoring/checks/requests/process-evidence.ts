@@ -24,6 +24,10 @@ export interface ProcessEvidence {
   readonly controls: Slots
   /** The number of the wave's nodes with this process, for each such node among the controls. */
   readonly nodeRatio: number
+  /** The requests per slot on the nodes outside the pool, scaled to its size. Empty if there are none. */
+  readonly elsewhere: readonly number[]
+  /** No node of the pool had steady traffic before the change. */
+  readonly isBursty: boolean
   /** The number of slots that the wave has completed. */
   readonly slotCount: number
 }
@@ -45,6 +49,7 @@ export function evidenceOf(
   name: string,
   changed: readonly NodeRequests[],
   unchanged: readonly NodeRequests[],
+  others = unchanged,
 ): ProcessEvidence {
   const pooled = (nodes: readonly NodeRequests[], list: 'recent' | 'baseline'): Slots => {
     const lists = nodes.map(({ processes }) => processes.find(one => one.process === name)?.[list] ?? [])
@@ -61,6 +66,10 @@ export function evidenceOf(
     usual: asReference(usualOf(baseline)),
     controls: pooled(unchanged, 'recent'),
     nodeRatio: sizeOf(changed) / Math.max(1, sizeOf(unchanged)),
+    elsewhere: pooled(others, 'recent').map(({ total }) => (total * sizeOf(changed)) / sizeOf(others)),
+    isBursty: changed.every(({ processes }) =>
+      processes.every(one => one.process !== name || one.isBursty || sumOfRequests(one.baseline).total === 0),
+    ),
     slotCount: Math.floor(Math.max(...changed.map(({ candidateMs }) => candidateMs ?? 0)) / REQUEST_SLOT_MS),
   }
 }
