@@ -34,6 +34,7 @@ const TESTS = [
   ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
   ['guarded', 'simulations/end-to-end/failed-requests'],
+  ['guarded', 'runtime/server/api/nearby-jobs'],
   ['terraform', 'agent/engines/terraform/terraform'],
   ['environments', 'simulations/end-to-end/stopping'],
   ['flags', 'agent/conformance/flags/flags'],

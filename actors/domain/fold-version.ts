@@ -190,7 +190,7 @@ export const SINCE = {
   // Version 29. A change request can have a review, and then outlasts other changes of its paths.
   // A report can have the baseline of a flag, which the group then keeps.
 
-  // Version 30. A group lists its broken routes, which can stall a soak.
+  // Version 30. A group lists its broken routes, which can stall a soak. A report can date a flag.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -93,6 +93,8 @@ export interface ProcessReport {
   readonly canary?: CanaryState
   /** The agent has flagged the process name: since this change, its requests are clearly worse than before. */
   readonly failingSince?: Revision
+  /** When those requests began to fail, by the agent's clock. Older agents omit it. */
+  readonly failingAtMs?: number
   /** The requests before `failingSince`, if there were any. Older agents omit it. */
   readonly baseline?: RequestCount
   /** The process needs minutes to apply a revision, so its node gets a longer apply timeout. */

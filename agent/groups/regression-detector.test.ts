@@ -37,17 +37,17 @@ test('a flag keeps its onset and baseline through later changes and silence, unt
   t.is(serve(DAY_MS / 1_000, 0, 0), 'clear')
 })
 
-test('an older change needs a longer and larger rise, and none is flagged after a day', t => {
+test('an older change needs a longer and larger rise', t => {
   const after = (minutes: number, seconds: number, failed: number) =>
     start({ ageMs: minutes * 60_000 }).serve(seconds, failed)
-  t.deepEqual([after(9, 35, 1), after(10, 125, 2), after(119, 305, 3), after(1_439, 905, 3)], [2, 2, 2, 2])
+  t.deepEqual([after(9, 35, 1), after(10, 125, 2), after(119, 305, 3), after(9_999, 905, 3)], [2, 2, 2, 2])
   for (const one of [
     after(10, 120, 9),
     after(10, 900, 1),
     after(60, 300, 9),
     after(60, 900, 2),
     after(120, 900, 9),
-    after(1_440, 1_800, 9),
+    after(1_440, 900, 9),
   ])
     t.is(one, 'clear')
 })
@@ -100,9 +100,6 @@ test('a pod that has only served the failing change inherits a baseline, also af
   serve(60, 4)
   activate(3)
   t.is(serve(60, 4), 'clear')
-  detector.inherit(
-    { process: 'shop', onset: 2, count: { total: 200, failed: 1 } },
-    ruleAt(0, false) ?? t.fail(),
-  )
+  detector.inherit({ process: 'shop', onset: 2, count: { total: 200, failed: 1 } }, ruleAt(0, false))
   t.is(serve(40, 4), 2)
 })

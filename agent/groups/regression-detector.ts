@@ -141,11 +141,11 @@ export class RegressionDetector {
   }
 
   /** @param rule Undefined if no new streak may start. */
-  judge(nowMs: number, rule: RegressionRule | undefined): void {
+  judge(nowMs: number, rule: RegressionRule | undefined, wallMs = nowMs): void {
     const open = this.#open
     if (open && nowMs - open.sinceMs >= REQUEST_SLOT_MS && open.count.total >= INTERVAL_REQUESTS_MIN) {
       this.#open = undefined
-      if (this.#flag === undefined) this.#extendStreak(open, rule)
+      if (this.#flag === undefined) this.#extendStreak(open, rule, wallMs - nowMs)
       else this.#extendRecovery(open, this.#flag)
     }
     if (this.#flag === undefined || this.#recovery === undefined) return
@@ -163,7 +163,11 @@ export class RegressionDetector {
     if (nowMs - this.#servedMs >= DAY_MS) this.#clear()
   }
 
-  #extendStreak({ count, firstMs, lastMs }: Interval, rule: RegressionRule | undefined): void {
+  #extendStreak(
+    { count, firstMs, lastMs }: Interval,
+    rule: RegressionRule | undefined,
+    wallOffsetMs: number,
+  ): void {
     const { revision, baseline, recent, isExempt } = this.#reference
     this.#reference = { ...this.#reference, recent: [count, ...recent].slice(0, REQUEST_SLOTS_MAX) }
     const streak = this.#streak && continued(this.#streak, count, firstMs, revision)
@@ -176,7 +180,7 @@ export class RegressionDetector {
     const { sinceMs, atOnset: _, ...flag } = streak
     if (lastMs - sinceMs < flag.rule.lastsMs) return
     if (!isProven(flag.count, flag.baseline, flag.rule, flag.rule.failures)) return
-    this.#flag = flag
+    this.#flag = { ...flag, beganAtMs: Math.floor(sinceMs + wallOffsetMs) }
     this.#keepBaseline(flag)
   }
 

@@ -13,13 +13,14 @@ const RULES_BY_AGE = [
   { untilMs: 10 * MINUTE_MS, lastsMs: 30_000, margin: 0, failures: 10 },
   { untilMs: 60 * MINUTE_MS, lastsMs: 2 * MINUTE_MS, margin: 0.1, failures: 100 },
   { untilMs: 120 * MINUTE_MS, lastsMs: 5 * MINUTE_MS, margin: 0.25, failures: 250 },
-  { untilMs: DAY_MS, lastsMs: 15 * MINUTE_MS, margin: 0.25, failures: 250 },
 ]
+/** After a day, central alerts only if another group's change came just before the failures. */
+const OLDEST_RULE = { lastsMs: 15 * MINUTE_MS, margin: 0.25, failures: 250 }
 
-/** Returns the rule for failures that begin this long after the commit, if the change is still watched. */
-export function ruleAt(ageMs: number, refusals: boolean): RegressionRule | undefined {
-  const found = RULES_BY_AGE.find(({ untilMs }) => ageMs < untilMs)
-  return found && { lastsMs: found.lastsMs, margin: found.margin, failures: found.failures, refusals }
+/** Returns the rule for failures that begin this long after the commit. */
+export function ruleAt(ageMs: number, refusals: boolean): RegressionRule {
+  const { lastsMs, margin, failures } = RULES_BY_AGE.find(({ untilMs }) => ageMs < untilMs) ?? OLDEST_RULE
+  return { lastsMs, margin, failures, refusals }
 }
 
 /** Without a baseline, most requests must fail. Refusals then prove nothing, because they may be usual. */

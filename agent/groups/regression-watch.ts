@@ -56,7 +56,7 @@ export class RegressionWatch {
       for (const one of state.desire?.afterCommit?.baselines ?? [])
         this.#detectors.get(one.process)?.inherit(one, rule)
     for (const detector of this.#detectors.values()) {
-      detector.judge(nowMs, rule)
+      detector.judge(nowMs, rule, this.#clock.wallMs())
       if (!state.isFromPeer && state.desire?.afterCommit?.soaking !== true) detector.expire(nowMs)
     }
     this.#report()

@@ -18,8 +18,14 @@ export function withRequestStatus(
     if (known === undefined) return { ...one, requests: 'uncounted' }
     const requests = known.isIdle ? 'idle' : 'counted'
     if (known.flag === undefined) return { ...one, requests }
-    const { onset, baseline } = known.flag
-    return { ...one, requests, failingSince: onset, ...(baseline.total > 0 && { baseline }) }
+    const { onset, baseline, beganAtMs } = known.flag
+    return {
+      ...one,
+      requests,
+      failingSince: onset,
+      ...(beganAtMs && { failingAtMs: beganAtMs }),
+      ...(baseline.total > 0 && { baseline }),
+    }
   })
 }
 

@@ -105,6 +105,8 @@ export interface Regression {
   readonly baseline: RequestCount
   readonly rule: RegressionRule
   readonly count: RequestCount
+  /** The wall time of its first failure. Absent in the records of release 0.6.0. */
+  readonly beganAtMs?: number
 }
 
 /** A process name that has counted requests. See `groups/regression-detector.ts`. */

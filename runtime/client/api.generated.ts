@@ -656,6 +656,16 @@ export interface Group {
     /** ISO 8601, UTC */
     readonly committedAt?: string
     readonly otherJobs?: ReadonlyArray<string>
+    /** up to three jobs that reached other groups in the ten minutes before the failure */
+    readonly nearbyJobs?: ReadonlyArray<{
+      readonly job: string
+      /** another group that the job reached */
+      readonly group: string
+      /** ISO 8601, UTC */
+      readonly reachedAt: string
+      /** its age in the summary */
+      readonly ageMs: number
+    }>
     /** the command that undoes the job; omitted if the job is an undo or cannot be undone */
     readonly undo?: string
   }

@@ -21,6 +21,7 @@ import { namedNodes } from './node-delivery.ts'
 import type { GroupOutcome } from './job-views.ts'
 import { policySteps } from './policy-views.ts'
 import { processSchema } from './process-view.ts'
+import { nearbyJobSchema } from './suspects.ts'
 import { cause } from './cause.ts'
 import {
   GROUP_ACTIONS,
@@ -258,6 +259,10 @@ export const groupSchema = object(
           revision: integer,
           committedAt: time,
           otherJobs: array(text('another job that the same rollout delivered; at most 50 are listed')),
+          nearbyJobs: {
+            ...array(nearbyJobSchema),
+            description: 'up to three jobs that reached other groups in the ten minutes before the failure',
+          },
           undo: text('the command that undoes the job; omitted if the job is an undo or cannot be undone'),
         },
       ),

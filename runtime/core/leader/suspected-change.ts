@@ -1,13 +1,12 @@
 // Finds the change to suspect when a group fails on committed values. Alerts and views share this answer.
 
-import { keysText } from './committed-values.ts'
 import { alertAddress, groupAddress, jobAddress } from '../../../actors/domain/addresses.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
 import { REVISIONS_KEPT_MAX } from '../../../actors/group/revisions.ts'
-import { ageText } from '../../lib/text/age.ts'
 import { isoTime } from '../../lib/text/iso-time.ts'
 import { undoCommand } from '../contract/stop-command.ts'
+import type { NearbyJob } from '../contract/suspects.ts'
 import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { deliversOutputs } from './output-jobs.ts'
@@ -34,6 +33,7 @@ export interface GroupFailure extends Partial<SuspectedChange> {
   readonly symptom: string
   /** The longest time between two crashes of one process. */
   readonly crashIntervalMs: number
+  readonly nearbyJobs?: readonly NearbyJob[]
 }
 
 /** Returns the last job that changed the group's values, up to revision `upTo`. Skips restores and reissues. */
@@ -101,15 +101,6 @@ export function suspectOf({
 }: GroupFailure): SuspectedChange | undefined {
   if (job === undefined || revision === undefined || committedAt === undefined) return undefined
   return { job, revision, committedAt, ...(undo && { undo }), ...(otherJobs && { otherJobs }) }
-}
-
-/** Appends the suspected job, its age and its undo command to the description of a problem. */
-export function withSuspect(problem: string, change: SuspectedChange | undefined, wallMs: number): string {
-  if (change === undefined) return problem
-  const { job, committedAt, undo, otherJobs } = change
-  const others = otherJobs ? `. Its rollout also delivered these jobs: ${keysText(otherJobs)}` : ''
-  const advice = undo === undefined ? '' : `. To undo it, run ${undo}`
-  return `${problem}. The last change before the failure was job ${job}, ${ageText(committedAt, wallMs)} ago${advice}${others}`
 }
 
 /** Returns the explanation for a later revision that failed, or undefined if the failure did not precede it. */

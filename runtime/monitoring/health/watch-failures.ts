@@ -5,15 +5,16 @@ import type { ProcessReport } from '../../../actors/domain/report.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
+import { withSuspects } from '../../core/contract/suspects.ts'
 import { contextAt, contextOf, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { nearbyJobs } from '../../core/leader/nearby-jobs.ts'
+import { isSoakingIn } from '../../core/leader/stalled-waits.ts'
 import {
   alertedFailure,
   type GroupFailure,
   isReverted,
   lastChange,
-  suspectOf,
-  withSuspect,
 } from '../../core/leader/suspected-change.ts'
 import type { Anomaly } from './anomalies/anomaly.ts'
 import {
@@ -27,6 +28,13 @@ import {
 
 /** Maximum number of process names with a history, per node and group. */
 const PROCESSES_MAX = 64
+
+const DAY_MS = 86_400_000
+
+interface Now {
+  readonly monotonicMs: number
+  readonly wallMs: number
+}
 
 interface NodeHistory extends Pick<SubscriptionContext, 'active'> {
   readonly exits: ReadonlyMap<string, number>
@@ -82,6 +90,7 @@ export class FailureWatch {
   }
 
   evaluate(view: StateView, nowMs: number, wallMs: number): Failures {
+    const now = { monotonicMs: nowMs, wallMs }
     const before = this.#histories
     this.#histories = new Map()
     const alerts: Anomaly[] = []
@@ -99,18 +108,19 @@ export class FailureWatch {
           ...[...(nodes.get(sub.node)?.processes ?? [])].flatMap(([process, history]) =>
             symptomsOf(history).map(symptom => withRecordedOnset(symptom, group, sub, process)),
           ),
-          ...flagsOf(sub),
+          ...flagsOf(sub, now),
         ])
       const alerted = alertedFailure(view, group)
       const lasting = majorityFailure(
         view,
         group,
         symptoms.map(some => some.filter(one => one.isLasting)),
+        now,
       )
       // Nodes that went offline have not recovered.
       const isUnknown = symptoms.length === 0 && members.some(({ offline }) => offline)
       const raised = lasting !== undefined || isUnknown ? (alerted ?? lasting) : undefined
-      const failure = raised ?? majorityFailure(view, group, symptoms)
+      const failure = raised ?? majorityFailure(view, group, symptoms, now)
       if (failure === undefined) continue
       if (isReverted(view, group, failure) || (alerted === undefined && hasAlert(view, group))) {
         // The restored values need evidence of their own.
@@ -149,9 +159,17 @@ function withRecordedOnset(
 }
 
 /** The agent has measured the onset and the duration, so a flag needs no history. */
-function flagsOf({ known = [] }: SubscriptionContext): readonly Symptom[] {
-  return known.flatMap(({ failingSince: onset }) =>
-    onset === undefined ? [] : { is: 'flagged', onset, isLasting: true, intervalMs: 0 },
+function flagsOf({ known = [] }: SubscriptionContext, { monotonicMs, wallMs }: Now): readonly Symptom[] {
+  return known.flatMap(({ failingSince: onset, failingAtMs = wallMs }) =>
+    onset === undefined
+      ? []
+      : {
+          is: 'flagged',
+          onset,
+          beganMs: monotonicMs - Math.max(0, wallMs - failingAtMs),
+          isLasting: true,
+          intervalMs: 0,
+        },
   )
 }
 
@@ -211,6 +229,7 @@ function majorityFailure(
   view: StateView,
   group: GroupContext,
   nodes: readonly (readonly Symptom[])[],
+  { monotonicMs, wallMs }: Now,
 ): GroupFailure | undefined {
   // A policy may roll a revision back after its commit.
   const isKept = ({ onset }: Symptom): boolean =>
@@ -222,13 +241,21 @@ function majorityFailure(
   if (onset === undefined) return undefined
   const all = failing.flat()
   const kinds = [...new Set(all.map(({ is }) => SYMPTOM_TEXTS[is]))]
-  return {
+  const failure = {
     group: group.name,
     onset,
     symptom: `processes ${kinds.sort().join(' or ')} on ${failing.length} of ${nodes.length} nodes`,
     crashIntervalMs: Math.ceil(all.reduce((longest, { intervalMs }) => Math.max(longest, intervalMs), 0)),
     ...lastChange(view, group, onset),
   }
+  const starts = failing.map(some => Math.min(...some.map(one => one.beganMs))).sort((a, b) => a - b)
+  const beganMs = wallMs - monotonicMs + (starts[Math.floor(nodes.length / 2)] ?? monotonicMs)
+  const nearby = nearbyJobs(view, failure, beganMs, wallMs)
+  if (nearby.length > 0) return { ...failure, nearbyJobs: nearby }
+  // Failed requests long after any change are a matter for the service's own monitoring.
+  const isUnrelated =
+    all.every(({ is }) => is === 'flagged') && beganMs - Date.parse(failure.committedAt ?? '') > DAY_MS
+  return isUnrelated && !isSoakingIn(view, group) && !hasAlert(view, group) ? undefined : failure
 }
 
 function alertOf(failure: GroupFailure, wallMs: number): Anomaly {
@@ -237,7 +264,7 @@ function alertOf(failure: GroupFailure, wallMs: number): Anomaly {
     kind: 'failing-group',
     subject: groupAddress(group),
     severity: 'critical',
-    summary: withSuspect(`${group} is failing: ${symptom}`, suspectOf(failure), wallMs),
-    evidence: { ...failure },
+    summary: withSuspects(`${group} is failing: ${symptom}`, failure, wallMs),
+    evidence: failure as unknown as Anomaly['evidence'],
   }
 }

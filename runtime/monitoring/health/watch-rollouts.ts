@@ -11,6 +11,7 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey, WITH_OUTPUTS } from './anomalies/anomaly.ts'
 import { brokenRouteAlerts } from './watch-broken-routes.ts'
 import { isUserRollback } from '../../core/contract/cause.ts'
+import { withSuspects } from '../../core/contract/suspects.ts'
 import { keysText } from '../../core/leader/committed-values.ts'
 import { parseCause } from '../../core/leader/parse-cause.ts'
 import {
@@ -19,7 +20,6 @@ import {
   isReverted,
   lastChange,
   suspectOf,
-  withSuspect,
 } from '../../core/leader/suspected-change.ts'
 import { deliversOutputs } from '../../core/leader/output-jobs.ts'
 
@@ -177,9 +177,9 @@ function degradedGroup(
       kind: 'degraded-group',
       subject: groupAddress(name),
       severity: 'warning',
-      summary: withSuspect(
+      summary: withSuspects(
         `${name} is degraded: ${bounded([reason ?? '', ...refusals].join('; '))}`,
-        change,
+        change ?? {},
         wallMs,
       ),
       evidence: { ...change, group: name, revision: committed?.revision ?? null, reasons: refusals },

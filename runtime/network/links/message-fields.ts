@@ -341,6 +341,7 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('requests') && { requests: fields.oneOf('requests', REQUEST_COUNTING) }),
     ...(fields.has('canary') && { canary: fields.oneOf('canary', CANARY_STATES) }),
     ...(fields.has('failingSince') && { failingSince: fields.integer('failingSince', 1) }),
+    ...(fields.has('failingAtMs') && { failingAtMs: fields.integer('failingAtMs') }),
     ...(fields.has('baseline') && { baseline: fields.map('baseline', decodeCount) }),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('restartRequired') && {

@@ -5,6 +5,7 @@ import { groupAddress, jobAddress, nodeAddress, rolloutAddress } from '../../../
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { RolloutTimelineView, NodeTimeline } from '../../core/contract/timeline-views.ts'
 import type { ProcessView } from '../../core/contract/process-view.ts'
+import { type NearbyJob, type Suspects, withVisibleSuspects } from '../../core/contract/suspects.ts'
 import type { ResetView } from '../../core/contract/views.ts'
 import type {
   EventView,
@@ -42,6 +43,7 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
     ...(candidate && { candidate: redactRevision(reader, name, candidate) }),
     ...(previous && { previous: redactRevision(reader, name, previous) }),
     held: held.filter(({ path }) => reader.may('viewer', path)),
+    ...(group.failure && { failure: redactFailure(reader, group.failure) }),
   }
   const isReader = reader.mayReadText(rolloutAddress(name, rolledBack?.revision ?? 0))
   return {
@@ -58,6 +60,30 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
         rollout: redactFields(rollout, 'reason', 'waitsFor', 'requestFinding', 'unproved'),
       }),
   }
+}
+
+function redactFailure(reader: Reader, { summary: full, ...all }: NonNullable<GroupView['failure']>) {
+  const [summary, suspects] = withVisibleSuspects(full, all, one => seesNearbyJob(reader, one))
+  return { summary, ...suspects }
+}
+
+/** Only `failing-group` names anything outside its own subject. */
+export function redactAlert<Alert extends Readonly<Record<'summary' | 'evidence', unknown>>>(
+  reader: Reader,
+  alert: Alert,
+): Alert {
+  if (reader.seesAll) return alert
+  const isVisible = (one: NearbyJob): boolean => seesNearbyJob(reader, one)
+  const [summary, evidence] = withVisibleSuspects(
+    String(alert.summary),
+    alert.evidence as Suspects,
+    isVisible,
+  )
+  return { ...alert, summary, evidence }
+}
+
+function seesNearbyJob(reader: Reader, { job, group }: NearbyJob): boolean {
+  return reader.mayList(jobAddress(job)) && reader.asOf(jobAddress(job)).mayList(groupAddress(group))
 }
 
 export function redactRevision(reader: Reader, group: string, revision: RevisionView): RevisionView {
@@ -208,7 +234,11 @@ export function redactEvent(reader: Reader, event: EventView | ResetView): Event
     }
   // An alert can clear after its subject's name was reused. It still quotes the subject that it was raised for.
   const seq = event.type === 'alert.cleared' ? Number(event.data['raisedSeq'] ?? 0) : seqIn(event.id)
-  return redactRecorded(reader.seesAll ? reader : reader.asOf(seq), event)
+  const { summary, evidence } = event.data
+  const data =
+    event.type.startsWith('alert.') && evidence ? redactAlert(reader, { summary, evidence }) : undefined
+  const visible = data ? { ...event, data: { ...event.data, ...data } as EventView['data'] } : event
+  return redactRecorded(reader.seesAll ? reader : reader.asOf(seq), visible)
 }
 
 function redactRecorded(reader: Reader, event: EventView): EventView | undefined {

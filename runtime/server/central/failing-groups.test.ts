@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { groupAddress, jobAddress } from '../../../actors/domain/addresses.ts'
 import type { ProcessReport } from '../../../actors/domain/report.ts'
+import { declare } from '../../core/leader/core.test.kit.ts'
 import { groupNamed } from '../../core/leader/state-queries.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
 import { startAnalytics } from './analytics.test.kit.ts'
@@ -179,3 +180,39 @@ test('a kill switch does not become the suspect when central restarts during the
   await pass(120)
   t.like(alert()?.evidence, { job: bad })
 })
+
+test('an alert lists the jobs of other groups from the ten minutes before the failure', async t => {
+  const { core, bad, crash, pass, alert } = await setup(t)
+  const elsewhere = async (name: string, laterS: number) => {
+    const job = await core.apply(declare('one', 'eventual', `/${name}`, name))
+    await pass(laterS)
+    return job
+  }
+  await elsewhere('old', 560)
+  const near = [await elsewhere('first', 30), await elsewhere('second', 20)].toReversed()
+  await crash(1)
+  await elsewhere('later', 0)
+  await crash(2)
+  const jobs = alert()?.evidence['nearbyJobs'] as { job: string }[]
+  t.deepEqual(
+    jobs.map(({ job }) => job),
+    near,
+  )
+  t.regex(
+    alert()?.summary ?? '',
+    RegExp(`first: job ${near[0]} in group second, \\d+s ago; .*; job ${bad} in this`),
+  )
+})
+
+for (const hasNeighbor of [true, false])
+  test(`a day after its change, failed requests raise ${hasNeighbor ? 'an alert with' : 'none without'} a nearby job`, async t => {
+    const { core, report, pass, alert } = await setup(t)
+    core.clock.advanceBy(25 * 3_600_000)
+    if (hasNeighbor) await core.apply(declare('one', 'eventual', '/prices', 'prices'))
+    const failingAtMs = core.clock.wallMs() + 60_000
+    await pass(960)
+    await report(ALL, { failingSince: 2, failingAtMs })
+    await pass(10)
+    t.is(alert()?.summary.includes('in group prices') ?? false, hasNeighbor)
+    t.is(alert() !== undefined, hasNeighbor)
+  })

@@ -25,6 +25,7 @@ export interface ProcessHistory {
 /** Times are monotonic. `onset` is the revision of the first crash. */
 interface CrashLoop {
   readonly onset: Revision
+  readonly beganMs: number
   readonly count: number
   readonly last: { readonly atMs: number; readonly revision: Revision }
   readonly upSinceMs: number
@@ -34,6 +35,7 @@ interface CrashLoop {
 
 interface UnhealthyPeriod {
   readonly onset: Revision
+  readonly beganMs: number
   /** The period is lasting once `seenMs` reaches this time. */
   readonly dueMs: number
   readonly seenMs: number
@@ -43,6 +45,7 @@ interface UnhealthyPeriod {
 export interface Symptom {
   readonly is: 'crashing' | 'unhealthy' | 'hung' | 'flagged'
   readonly onset: Revision
+  readonly beganMs: number
   /** False while the evidence is too short for an alert. */
   readonly isLasting: boolean
   readonly intervalMs: number
@@ -64,20 +67,29 @@ export function resumedHistory(
 ): ProcessHistory {
   const last = { atMs: nowMs, revision: onset }
   return {
-    loop: crashes >= LOOP_CRASHES ? { onset, count: crashes, last, upSinceMs: nowMs, intervalMs } : undefined,
-    unhealthy: state === 'healthy' ? undefined : { onset, dueMs: nowMs, seenMs: nowMs },
+    loop:
+      crashes >= LOOP_CRASHES
+        ? { onset, beganMs: nowMs, count: crashes, last, upSinceMs: nowMs, intervalMs }
+        : undefined,
+    unhealthy: state === 'healthy' ? undefined : { onset, beganMs: nowMs, dueMs: nowMs, seenMs: nowMs },
   }
 }
 
 export function symptomsOf({ loop, unhealthy }: ProcessHistory): readonly Symptom[] {
   const symptoms: Symptom[] = []
   if (loop !== undefined && loop.count > 1) {
-    const { onset, count, intervalMs } = loop
-    symptoms.push({ is: 'crashing', onset, isLasting: count >= LOOP_CRASHES, intervalMs })
+    const { onset, beganMs, count, intervalMs } = loop
+    symptoms.push({ is: 'crashing', onset, beganMs, isLasting: count >= LOOP_CRASHES, intervalMs })
   }
   if (unhealthy !== undefined) {
-    const { onset, seenMs, dueMs, isHung } = unhealthy
-    symptoms.push({ is: isHung ? 'hung' : 'unhealthy', onset, isLasting: seenMs >= dueMs, intervalMs: 0 })
+    const { onset, beganMs, seenMs, dueMs, isHung } = unhealthy
+    symptoms.push({
+      is: isHung ? 'hung' : 'unhealthy',
+      onset,
+      beganMs,
+      isLasting: seenMs >= dueMs,
+      intervalMs: 0,
+    })
   }
   return symptoms
 }
@@ -91,11 +103,17 @@ function nextLoop(
   if (crashes === 0 && state !== 'down') return loop
   if (crashes === 0 || revision === undefined) return loop && { ...loop, upSinceMs: nowMs }
   const latest = { last: { atMs: nowMs, revision }, upSinceMs: nowMs }
-  if (loop === undefined) return { ...latest, onset: revision, count: crashes, intervalMs: 0 }
+  if (loop === undefined) return { ...latest, onset: revision, beganMs: nowMs, count: crashes, intervalMs: 0 }
   const gapMs = Math.min(nowMs - loop.last.atMs, LOOP_GAP_MAX_MS)
   // A single crash long before the others is not part of the loop, and must not date its onset.
   if (loop.count === 2 && loop.intervalMs > loopEndMs(gapMs))
-    return { ...latest, onset: loop.last.revision, count: 1 + crashes, intervalMs: gapMs }
+    return {
+      ...latest,
+      onset: loop.last.revision,
+      beganMs: loop.last.atMs,
+      count: 1 + crashes,
+      intervalMs: gapMs,
+    }
   return { ...loop, ...latest, count: loop.count + crashes, intervalMs: Math.max(loop.intervalMs, gapMs) }
 }
 
@@ -116,5 +134,5 @@ function nextPeriod(
   const dueMs = nowMs + (state === 'starting' ? STARTING_MAX_MS : UNHEALTHY_MAX_MS)
   return revision === undefined
     ? undefined
-    : { onset: revision, dueMs, seenMs: nowMs, isHung: state === 'hung' }
+    : { onset: revision, beganMs: nowMs, dueMs, seenMs: nowMs, isHung: state === 'hung' }
 }

@@ -6,6 +6,7 @@ import { requireListed, listed } from '../guard-reads.ts'
 import { callerOf } from '../authenticate.ts'
 import { readerOf } from '../consistency.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
+import { redactAlert } from '../redact.ts'
 import { pageOf } from '../schemas/components.ts'
 import { nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
 import { array, object, oneOf, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
@@ -127,10 +128,8 @@ function alertRoutes(app: FastifyInstance, { control }: ApiContext): void {
         const kind = given === 'drift-check-failing' ? 'unlooked-deployments' : given
         const reader = readerOf({ control }, request)
         const filter = { ...(state === undefined ? {} : { state }), ...(kind === undefined ? {} : { kind }) }
-        return withOpaqueCursor(
-          list,
-          control.alerts(pageRequest(list, page), filter, address => reader.mayList(address)),
-        )
+        const found = control.alerts(pageRequest(list, page), filter, address => reader.mayList(address))
+        return withOpaqueCursor(list, { ...found, items: found.items.map(one => redactAlert(reader, one)) })
       },
     })
 }

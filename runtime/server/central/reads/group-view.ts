@@ -1,3 +1,4 @@
+import { withSuspects } from '../../../core/contract/suspects.ts'
 import {
   ABSENT_AFTER_DEFAULT,
   type GroupContext,
@@ -31,7 +32,7 @@ import { FOLD_VERSION } from '../../../../actors/domain/fold-version.ts'
 import { storedText } from '../../../../actors/domain/stored-text.ts'
 import { causeField } from '../../../core/contract/cause.ts'
 import { rejectionCode } from '../../../core/leader/parse-cause.ts'
-import { alertedFailure, lastChange, suspectOf, withSuspect } from '../../../core/leader/suspected-change.ts'
+import { alertedFailure, lastChange, suspectOf } from '../../../core/leader/suspected-change.ts'
 import { groupStatuses } from './group-statuses.ts'
 import { requestCoverage } from './request-coverage.ts'
 
@@ -98,7 +99,12 @@ function failureOf(
   const status = hasLaterChange
     ? `${problem}. If a later change has fixed this, it clears once the processes have recovered, and needs no undo`
     : problem
-  return { failure: { summary: withSuspect(status, change, wallMs), ...change } }
+  const nearbyJobs = alerted?.nearbyJobs?.map(one => ({
+    ...one,
+    ageMs: Math.floor(wallMs - Date.parse(one.reachedAt)),
+  }))
+  const suspects = { ...change, ...(nearbyJobs && { nearbyJobs }) }
+  return { failure: { summary: withSuspects(status, suspects, wallMs), ...suspects } }
 }
 
 /** Maximum rejections named in a group's reason. */

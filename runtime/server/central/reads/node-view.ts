@@ -91,6 +91,7 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       requests: _requests,
       canary: _canary,
       failingSince: _failingSince,
+      failingAtMs: _failingAtMs,
       baseline: _baseline,
       ...one
     } = report
