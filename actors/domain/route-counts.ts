@@ -14,6 +14,8 @@ export const ROUTE_REVISIONS_MAX = 6
 /** The time in which a route must have worked before a change, and for which the change is watched. */
 export const ROUTE_DAY_MS = 86_400_000
 
+const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
+
 /** A process names a route by one of these fields. Both together are a template below a prefix. */
 export interface RouteName {
   /** A template such as `POST /carts/:id`, or a name that the program gave. It may leave the node. */
@@ -62,6 +64,24 @@ export interface BrokenRoute extends RouteKey {
   readonly since: RequestCount
   /** Only the job's page still lists a route that has `ended`. One that is `blocking` also stalls soaks. */
   readonly state: 'open' | 'blocking' | 'ended'
+}
+
+/** A change of a group's values. */
+export interface RouteChange {
+  readonly revision: Revision
+  readonly job: string
+  /** The time since its commit. It is 0 for a candidate. */
+  readonly ageMs: number
+  /** Its failures are intended, or it was undone, or it is too old. */
+  readonly isExempt: boolean
+}
+
+/** Returns the last change up to a revision, or undefined if that revision was rolled back or is no longer retained. */
+export type ChangeAt = (revision: Revision) => RouteChange | undefined
+
+/** A client chooses the method, so an unknown one is not repeated. */
+export function methodOf(method = ''): string {
+  return METHODS.has(method) ? method : 'OTHER'
 }
 
 /** A process name has no line break. */

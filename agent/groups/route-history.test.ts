@@ -29,7 +29,7 @@ test('a report has only the hash of a path, which the first verdict reveals loca
   const history = new RouteHistory()
   for (const revision of [1, 2])
     history.add({ path: 'POST /reset/secret', ...(revision > 1 ? FAILED : OK) }, revision, 0)
-  const [{ route = '' } = {}] = all(history)
+  const route = all(history)[0]?.route ?? ''
   t.regex(route, /^POST #[0-9a-f]{8}$/)
   t.notRegex(JSON.stringify(all(history)), /secret/)
   t.deepEqual([history.markBroken(route), history.markBroken(route)], ['POST /reset/secret', undefined])

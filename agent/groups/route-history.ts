@@ -11,6 +11,7 @@ import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { type RequestCount, successesOf, sumOfRequests } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import {
+  methodOf,
   ROUTE_DAY_MS,
   ROUTE_REVISIONS_MAX,
   type RouteCount,
@@ -18,7 +19,6 @@ import {
   type RouteReport,
   ROUTES_MAX,
 } from '../../actors/domain/route-counts.ts'
-import { methodOf } from '../sdk/route-names.ts'
 
 const PERIOD_MS = ROUTE_DAY_MS / 6
 const HASH_LENGTH = 8

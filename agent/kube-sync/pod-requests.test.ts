@@ -72,6 +72,12 @@ test('requests from before the first scrape, and pods with other values, are no 
 })
 
 test('a large Deployment is sampled, and a hung pod delays no answer', async t => {
-  t.like(await poll(12, Array(200).fill({ traffic: good })), { count: { total: 1_000 }, scraped: 10 })
+  t.like(
+    await poll(
+      12,
+      Array.from({ length: 200 }, () => ({ traffic: good })),
+    ),
+    { count: { total: 1_000 }, scraped: 10 },
+  )
   t.like(await poll(12, [{ traffic: () => undefined }]), { count: { total: 0 } })
 })

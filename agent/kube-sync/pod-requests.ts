@@ -32,7 +32,7 @@ export interface ServingPod {
 
 interface WatchedPod {
   pod: KubeObject
-  /** The last revision whose values it had. Undefined if it had none, as after a deploy without the admission policy. */
+  /** The last revision whose values it had. It has none after a deploy without the admission policy. */
   revision: Revision | undefined
   readonly warmMs: number
   /** Exists from its first scrape, while it is in the sample. */

@@ -1,17 +1,11 @@
 // Names the route of a request. `docs/reference/socket-protocol.md` has the rules for every SDK.
 
-import { ROUTE_LENGTH_MAX, type RouteName } from '../../actors/domain/route-counts.ts'
+import { methodOf, ROUTE_LENGTH_MAX, type RouteName } from '../../actors/domain/route-counts.ts'
 
-const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
 const SEGMENTS_MAX = 5
 /** A word, or a version such as `v2`. Any other segment may be an ID. */
 const WORD = /^(?:[A-Za-z][A-Za-z_.-]{0,31}|v\d{1,2})$/
 const GRPC_METHOD = /^\/[\w.]+\/\w+$/
-
-/** A client chooses the method, so an unknown one is not repeated. */
-export function methodOf(method = ''): string {
-  return METHODS.has(method) ? method : 'OTHER'
-}
 
 export function givenRoute(name: string): RouteName {
   return { route: name.slice(0, ROUTE_LENGTH_MAX).toWellFormed() }

@@ -131,6 +131,7 @@ function drawPacing(random: SeededRandom, has: HasFeature): Options {
       promote: has('promotion') ? ['manual', 'manual', 'once', 'once'] : ['automatic'],
     }),
     ...someOf(random.fork('refusals'), { onRefusals: ['warn', 'rollback'] }),
+    ...someOf(random.fork('routes'), { onBrokenRoute: ['warn', 'rollback'] }),
     ...(has('windows') && random.pick([{}, ...CLOSED_CALENDARS])),
   }
 }

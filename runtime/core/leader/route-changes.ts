@@ -1,25 +1,11 @@
-// Decides which change a broken route counts against, and describes the route. The judge, alerts and views share this.
+// Decides which change a broken route counts against.
 
 import type { Revision } from '../../../actors/domain/revision.ts'
-import { type BrokenRoute, ROUTE_DAY_MS } from '../../../actors/domain/route-counts.ts'
+import { type ChangeAt, ROUTE_DAY_MS, type RouteChange } from '../../../actors/domain/route-counts.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
-import { visibleText } from '../../lib/text/printable-text.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { isSoakingIn } from './stalled-waits.ts'
 import { isReverted, isUndo, lastChange } from './suspected-change.ts'
-
-/** A change of a group's values. */
-export interface RouteChange {
-  readonly revision: Revision
-  readonly job: string
-  /** The time since its commit. It is 0 for a candidate. */
-  readonly ageMs: number
-  /** Its failures are intended, or it was undone, or it is too old. */
-  readonly isExempt: boolean
-}
-
-/** Returns the last change up to a revision, or undefined if that revision was rolled back or is no longer retained. */
-export type ChangeAt = (revision: Revision) => RouteChange | undefined
 
 export function routeChanges(view: StateView, group: GroupContext, wallMs: number): ChangeAt {
   const known = new Map<Revision, RouteChange | undefined>()
@@ -52,18 +38,4 @@ function changeAt(
   const isOld = ageMs > ROUTE_DAY_MS && !isSoakingIn(view, group)
   const isExempt = isIntended || isOld || isUndo(view, change) || isReverted(view, group, last ?? {})
   return { revision, job, ageMs, isExempt }
-}
-
-/** Returns a sentence such as `POST /checkout has failed 14 times, without a success, since job X`. */
-export function brokenRouteText(
-  { route, since }: Pick<BrokenRoute, 'route' | 'since'>,
-  change: string,
-): string {
-  return `${visibleText(route)} has failed ${since.failed} times, without a success, since ${change}`
-}
-
-/** Names the process and its earlier counts. Only a node knows the path behind a hash. */
-export function routeHistoryText({ process, route, before }: Omit<BrokenRoute, 'state'>): string {
-  const hint = / #[0-9a-f]{8}$/.test(route) ? ". The log of the process's agents has its path" : ''
-  return `Before that, ${visibleText(process)} failed ${before.failed} of ${before.total} of these requests${hint}`
 }

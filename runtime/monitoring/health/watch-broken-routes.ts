@@ -5,11 +5,11 @@ import { openRoutes } from '../../../actors/group/broken-routes.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { keysText } from '../../core/leader/committed-values.ts'
-import { brokenRouteText, routeHistoryText } from '../../core/leader/route-changes.ts'
 import { stopCommand } from '../../core/leader/stop-command.ts'
 import { lastChange } from '../../core/leader/suspected-change.ts'
 import { groupBy } from '../../lib/collections/group-by.ts'
 import { visibleText } from '../../lib/text/printable-text.ts'
+import { brokenRouteText, routeHistoryText } from '../checks/requests/route-text.ts'
 import type { Anomaly } from './anomalies/anomaly.ts'
 
 /** Returns one alert for each change since which a route of the group is broken. */

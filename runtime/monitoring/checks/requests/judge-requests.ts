@@ -19,11 +19,11 @@ import {
 } from '../../../../actors/domain/request-counts.ts'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { RequestMemory, RequestResult } from '../../../../policies/vocabulary/request-record.ts'
-import { brokenRouteText, routeHistoryText } from '../../../core/leader/route-changes.ts'
 import { type CheckResult, type Finding, worstOf } from '../evaluate-checks.ts'
 import { judgeProcess, type ProcessFinding, type ProcessVerdict } from './judge-process.ts'
 import type { RouteVerdict } from './judge-routes.ts'
 import { evidenceOf, HALF_MINUTE, MINUTE, type ProcessEvidence } from './process-evidence.ts'
+import { brokenRouteText, routeHistoryText } from './route-text.ts'
 
 /** `unsupported` is an older agent. `silent` is a node that did not answer. */
 export type NodeAnswer = NodeRequests | 'unsupported' | 'silent'

@@ -10,11 +10,11 @@ import { type RequestCount, sumOfRequests } from '../../../../actors/domain/requ
 import type { Revision } from '../../../../actors/domain/revision.ts'
 import {
   type BrokenRoute,
+  type ChangeAt,
   ROUTE_DAY_MS,
   type RouteAnswers,
   type RouteReport,
 } from '../../../../actors/domain/route-counts.ts'
-import type { ChangeAt } from '../../../core/leader/route-changes.ts'
 
 const ANSWERS_BEFORE_MIN = 10
 const FAILED_BEFORE_SHARE_MAX = 0.1

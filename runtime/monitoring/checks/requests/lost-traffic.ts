@@ -19,7 +19,7 @@ import {
 
 /** Requests have stopped if they fall below this share of the earlier traffic. */
 const STOPPED_SHARE = 0.1
-/** The other nodes gain the traffic of an ejected node. Below this share of its earlier traffic, they have lost theirs. */
+/** The other nodes gain the traffic of an ejected node. Below this share of it, they have lost theirs too. */
 const ENDED_SHARE = 0.5
 /** A load balancer typically ejects a node after three failures. */
 const BURST = { z: PROOF.z, failures: 3 }

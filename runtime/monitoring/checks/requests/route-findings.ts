@@ -3,13 +3,13 @@ import {
   ASKED_ROUTES_MAX,
   type AskedRoute,
   type BrokenRoute,
+  type ChangeAt,
   routeId,
   type RouteKey,
   type RouteReport,
 } from '../../../../actors/domain/route-counts.ts'
 import { BROKEN_ROUTES_MAX, openRoutes } from '../../../../actors/group/broken-routes.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
-import type { ChangeAt } from '../../../core/leader/route-changes.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 import type { NodeAnswer } from './judge-requests.ts'
 import { judgeRoute, lastSuccessOf, type RouteVerdict } from './judge-routes.ts'
@@ -87,12 +87,21 @@ export class RouteFindings {
     const withState = (route: Omit<BrokenRoute, 'state'>): BrokenRoute => {
       const hasSucceeded = (poll?.successes.get(routeId(route)) ?? 0) >= route.revision
       const hasEnded = hasSucceeded || changeAt(route.revision)?.isExempt !== false
-      return { ...route, state: hasEnded ? 'ended' : isBlocking ? 'blocking' : 'open' }
+      const { revision, job, succeededOn, before, since } = route
+      return {
+        ...keyOf(route),
+        revision,
+        job,
+        succeededOn,
+        before,
+        since,
+        state: hasEnded ? 'ended' : isBlocking ? 'blocking' : 'open',
+      }
     }
     // A route that is already listed keeps its place, so that a wide outage is journaled once.
     const open = openRoutes(group).map(withState)
     const all = [
-      ...added.slice(0, BROKEN_ROUTES_MAX - open.length).map(({ isPending: _, ...one }) => withState(one)),
+      ...added.slice(0, BROKEN_ROUTES_MAX - open.length).map(withState),
       ...open,
       ...brokenRoutes.filter(({ state }) => state === 'ended'),
     ]

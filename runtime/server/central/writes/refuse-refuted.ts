@@ -1,6 +1,7 @@
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { setImmediate } from 'node:timers/promises'
 import { policyAddress } from '../../../../actors/domain/addresses.ts'
+import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../../core/manifest/manifest-document.ts'
@@ -34,8 +35,11 @@ export function policyWarnings(view: StateView, documents: readonly ManifestDocu
 }
 
 /** Only `apply` warns about these, because `validate --strict` must keep accepting such a policy. */
-function unwatchedOptions(policy: Pick<PolicyDocument, 'uses' | 'with'>): readonly string[] {
-  const { with: given = {} } = policy
+function unwatchedOptions(policy: {
+  readonly uses: string
+  readonly with?: PolicyOptions
+}): readonly string[] {
+  const given = policy.with ?? {}
   const { watchRequests } = { ...builtInPolicies.get(policy.uses)?.defaults, ...given }
   const unused = ['onRefusals', 'onBrokenRoute'].filter(name => name in given && watchRequests !== true)
   const next = given['then']
