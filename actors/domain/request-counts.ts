@@ -1,7 +1,6 @@
 // The request counts that agents keep, and by which central judges a wave.
 
 import type { Revision } from './revision.ts'
-import type { RouteCount, RouteReport } from './route-counts.ts'
 
 /** The length of one slot of a process's history. */
 export const REQUEST_SLOT_MS = 5_000
@@ -25,6 +24,38 @@ export interface FlagBaseline {
   readonly process: string
   readonly onset: Revision
   readonly count: RequestCount
+}
+
+/** A process names a route by one of these fields. Both together are a template below a prefix. */
+export interface RouteName {
+  /** A template such as `POST /carts/:id`, or a name that the program gave. It may leave the node. */
+  readonly route?: string
+  /** A path that may contain an ID or a token. Only its hash leaves the node. */
+  readonly path?: string
+}
+
+export type RouteCount = RouteName & RequestCount
+
+/** A route of one process name, as central knows it. */
+export interface RouteKey {
+  readonly process: string
+  readonly route: string
+}
+
+/** Answers on one revision, none of which succeeded. Ages count back from the report, so clocks need not agree. */
+export interface RouteAnswers extends RequestCount {
+  readonly revision: Revision
+  readonly firstAgeMs: number
+  readonly lastAgeMs: number
+}
+
+/** What one node knows about a route. */
+export interface RouteReport extends RouteKey {
+  readonly lastSuccess?: { readonly revision: Revision; readonly ageMs: number }
+  /** The day up to the last success. */
+  readonly before: RequestCount
+  /** The answers after the last success, oldest first. */
+  readonly since: readonly RouteAnswers[]
 }
 
 export interface RevisionCount extends RequestCount {

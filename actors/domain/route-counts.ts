@@ -1,6 +1,6 @@
-// The requests of single routes. A route is broken if it worked before a change, and has only failed since.
+// Limits and verdicts for single routes. A route is broken if it worked before a change, and has only failed since.
 
-import type { RequestCount } from './request-counts.ts'
+import type { RequestCount, RouteKey } from './request-counts.ts'
 import type { Revision } from './revision.ts'
 
 /** Maximum number of routes of one process, in one answer to its agent and in the agent's history. */
@@ -15,38 +15,6 @@ export const ROUTE_REVISIONS_MAX = 6
 export const ROUTE_DAY_MS = 86_400_000
 
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
-
-/** A process names a route by one of these fields. Both together are a template below a prefix. */
-export interface RouteName {
-  /** A template such as `POST /carts/:id`, or a name that the program gave. It may leave the node. */
-  readonly route?: string
-  /** A path that may contain an ID or a token. Only its hash leaves the node. */
-  readonly path?: string
-}
-
-export type RouteCount = RouteName & RequestCount
-
-/** A route of one process name, as central knows it. */
-export interface RouteKey {
-  readonly process: string
-  readonly route: string
-}
-
-/** Answers on one revision, none of which succeeded. Ages count back from the report, so clocks need not agree. */
-export interface RouteAnswers extends RequestCount {
-  readonly revision: Revision
-  readonly firstAgeMs: number
-  readonly lastAgeMs: number
-}
-
-/** What one node knows about a route. */
-export interface RouteReport extends RouteKey {
-  readonly lastSuccess?: { readonly revision: Revision; readonly ageMs: number }
-  /** The day up to the last success. */
-  readonly before: RequestCount
-  /** The answers after the last success, oldest first. */
-  readonly since: readonly RouteAnswers[]
-}
 
 /** Central asks for a route once some node suspects it, because a success on any other node clears it. */
 export interface AskedRoute extends RouteKey {

@@ -8,17 +8,16 @@
  * One node has too few requests for a verdict. Central pools them (`judge-routes.ts`). All times are monotonic.
  */
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
-import { type RequestCount, successesOf, sumOfRequests } from '../../actors/domain/request-counts.ts'
-import type { Revision } from '../../actors/domain/revision.ts'
 import {
-  methodOf,
-  ROUTE_DAY_MS,
-  ROUTE_REVISIONS_MAX,
+  type RequestCount,
   type RouteCount,
   type RouteName,
   type RouteReport,
-  ROUTES_MAX,
-} from '../../actors/domain/route-counts.ts'
+  successesOf,
+  sumOfRequests,
+} from '../../actors/domain/request-counts.ts'
+import type { Revision } from '../../actors/domain/revision.ts'
+import { methodOf, ROUTE_DAY_MS, ROUTE_REVISIONS_MAX, ROUTES_MAX } from '../../actors/domain/route-counts.ts'
 
 const PERIOD_MS = ROUTE_DAY_MS / 6
 const HASH_LENGTH = 8

@@ -1,13 +1,11 @@
-import { REQUEST_PROCESSES_MAX } from '../../actors/domain/request-counts.ts'
-import type { Revision } from '../../actors/domain/revision.ts'
 import {
-  ASKED_ROUTES_MAX,
-  type AskedRoute,
+  REQUEST_PROCESSES_MAX,
   type RouteCount,
-  routeId,
   type RouteKey,
   type RouteReport,
-} from '../../actors/domain/route-counts.ts'
+} from '../../actors/domain/request-counts.ts'
+import type { Revision } from '../../actors/domain/revision.ts'
+import { ASKED_ROUTES_MAX, type AskedRoute, routeId } from '../../actors/domain/route-counts.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { RouteHistory } from './route-history.ts'
 

@@ -1,7 +1,11 @@
 // Finds a program's request counters among its metrics.
 
-import { type RequestCount, sumOfRequests } from '../../actors/domain/request-counts.ts'
-import type { RouteCount, RouteName } from '../../actors/domain/route-counts.ts'
+import {
+  type RequestCount,
+  type RouteCount,
+  type RouteName,
+  sumOfRequests,
+} from '../../actors/domain/request-counts.ts'
 import { countOf, grpcOutcome, httpOutcome, type RequestOutcome } from '../sdk/request-outcome.ts'
 import { grpcRoute, pathRoute, templateRoute } from '../sdk/route-names.ts'
 import { increasesOf, readSamples, type Sample, type Samples } from './metric-samples.ts'

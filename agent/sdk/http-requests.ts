@@ -1,7 +1,7 @@
 import { channel } from 'node:diagnostics_channel'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
-import type { RouteName } from '../../actors/domain/route-counts.ts'
+import type { RouteName } from '../../actors/domain/request-counts.ts'
 import { PROBE_USER_AGENT } from './ignored-requests.ts'
 import type { RequestCounter, RequestSource } from './request-counter.ts'
 import { countOf, grpcOutcome, httpOutcome, type RequestOutcome } from './request-outcome.ts'

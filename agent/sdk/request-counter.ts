@@ -4,9 +4,11 @@ import {
   type RequestCount,
   requestCountOf,
   REQUESTS_PER_SLOT_MAX,
+  type RouteCount,
+  type RouteName,
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
-import { type RouteCount, type RouteName, ROUTES_MAX } from '../../actors/domain/route-counts.ts'
+import { ROUTES_MAX } from '../../actors/domain/route-counts.ts'
 import { COUNTED_REVISIONS_MAX } from '../socket/socket-limits.ts'
 
 /** Why an answer lacks the newest requests. Empty if it has them. */

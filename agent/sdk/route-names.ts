@@ -1,6 +1,7 @@
 // Names the route of a request. `docs/reference/socket-protocol.md` has the rules for every SDK.
 
-import { methodOf, ROUTE_LENGTH_MAX, type RouteName } from '../../actors/domain/route-counts.ts'
+import type { RouteName } from '../../actors/domain/request-counts.ts'
+import { methodOf, ROUTE_LENGTH_MAX } from '../../actors/domain/route-counts.ts'
 
 const SEGMENTS_MAX = 5
 /** A word, or a version such as `v2`. Any other segment may be an ID. */

@@ -14,8 +14,9 @@ import {
   type RequestCount,
   requestCountOf,
   REQUESTS_PER_SLOT_MAX,
+  type RouteCount,
 } from '../../actors/domain/request-counts.ts'
-import { ROUTE_LENGTH_MAX, type RouteCount, ROUTES_MAX } from '../../actors/domain/route-counts.ts'
+import { ROUTE_LENGTH_MAX, ROUTES_MAX } from '../../actors/domain/route-counts.ts'
 import type { ProgramStatus } from '../groups/group-service.ts'
 import { COUNTED_REVISIONS_MAX, REASON_LENGTH_MAX } from './socket-limits.ts'
 

@@ -5,13 +5,10 @@ import {
   REQUEST_SLOTS_MAX,
   type RequestCount,
   REQUESTS_PER_SLOT_MAX,
-} from '../../../actors/domain/request-counts.ts'
-import {
-  ASKED_ROUTES_MAX,
-  ROUTE_REVISIONS_MAX,
   type RouteKey,
   type RouteReport,
-} from '../../../actors/domain/route-counts.ts'
+} from '../../../actors/domain/request-counts.ts'
+import { ASKED_ROUTES_MAX, ROUTE_REVISIONS_MAX } from '../../../actors/domain/route-counts.ts'
 import { LINK_TEXT_LENGTH_MAX } from './message-bounds.ts'
 import { decodeCount, type MessageFields } from './message-fields.ts'
 import type { RequestsAnswer, RequestsQuery } from './protocol.ts'

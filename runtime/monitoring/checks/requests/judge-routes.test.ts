@@ -1,5 +1,6 @@
 import test from 'ava'
-import { ROUTE_DAY_MS, type RouteAnswers, type RouteReport } from '../../../../actors/domain/route-counts.ts'
+import type { RouteAnswers, RouteReport } from '../../../../actors/domain/request-counts.ts'
+import { ROUTE_DAY_MS } from '../../../../actors/domain/route-counts.ts'
 import { judgeRoute } from './judge-routes.ts'
 
 const answers = (revision: number, failed: number, more: Partial<RouteAnswers> = {}): RouteAnswers => ({

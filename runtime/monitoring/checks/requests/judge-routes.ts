@@ -6,15 +6,14 @@
  *     with the change                 no success, five failures, and more failures than refusals, over 30 s
  *     without the change              it has not begun to fail too
  */
-import { type RequestCount, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
-import type { Revision } from '../../../../actors/domain/revision.ts'
 import {
-  type BrokenRoute,
-  type ChangeAt,
-  ROUTE_DAY_MS,
+  type RequestCount,
   type RouteAnswers,
   type RouteReport,
-} from '../../../../actors/domain/route-counts.ts'
+  sumOfRequests,
+} from '../../../../actors/domain/request-counts.ts'
+import type { Revision } from '../../../../actors/domain/revision.ts'
+import { type BrokenRoute, type ChangeAt, ROUTE_DAY_MS } from '../../../../actors/domain/route-counts.ts'
 
 const ANSWERS_BEFORE_MIN = 10
 const FAILED_BEFORE_SHARE_MAX = 0.1

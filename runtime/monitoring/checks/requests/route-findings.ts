@@ -1,12 +1,11 @@
 import type { Revision } from '../../../../actors/domain/revision.ts'
+import type { RouteKey, RouteReport } from '../../../../actors/domain/request-counts.ts'
 import {
   ASKED_ROUTES_MAX,
   type AskedRoute,
   type BrokenRoute,
   type ChangeAt,
   routeId,
-  type RouteKey,
-  type RouteReport,
 } from '../../../../actors/domain/route-counts.ts'
 import { BROKEN_ROUTES_MAX, openRoutes } from '../../../../actors/group/broken-routes.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
