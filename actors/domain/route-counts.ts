@@ -14,6 +14,10 @@ export const ROUTE_REVISIONS_MAX = 6
 /** The time in which a route must have worked before a change, and for which the change is watched. */
 export const ROUTE_DAY_MS = 86_400_000
 
+/** Maximum number of segments that the path of a route retains. */
+export const PATH_SEGMENTS_MAX = 5
+
+const WORD = /^(?:[A-Za-z][A-Za-z_.-]{0,31}|v\d{1,2})$/
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
 
 /** Central asks for a route once some node suspects it, because a success on any other node clears it. */
@@ -42,6 +46,8 @@ export interface RouteChange {
   readonly ageMs: number
   /** Its failures are intended, or it was undone, or it is too old. */
   readonly isExempt: boolean
+  /** The revision that undid it. */
+  readonly revertedBy?: Revision | undefined
 }
 
 /** Returns the last change up to a revision, or undefined if that revision was rolled back or is no longer retained. */
@@ -50,6 +56,11 @@ export type ChangeAt = (revision: Revision) => RouteChange | undefined
 /** A client chooses the method, so an unknown one is not repeated. */
 export function methodOf(method = ''): string {
   return METHODS.has(method) ? method : 'OTHER'
+}
+
+/** Keeps a word, or a version such as `v2`. Any other segment may be an ID or a template's parameter. */
+export function maskedSegment(segment: string): string {
+  return WORD.test(segment) ? segment : '*'
 }
 
 /** A process name has no line break. */

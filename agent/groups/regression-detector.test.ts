@@ -103,3 +103,10 @@ test('a pod that has only served the failing change inherits a baseline, also af
   detector.inherit({ process: 'shop', onset: 2, count: { total: 200, failed: 1 } }, ruleAt(0, false))
   t.is(serve(40, 4), 2)
 })
+
+test('failures that begin a day after a change do not count against the next one', t => {
+  const { activate, serve } = start({ ageMs: DAY_MS })
+  t.is(serve(905, 4), 2)
+  activate(3)
+  t.is(serve(1_000, 4), 'clear')
+})

@@ -91,6 +91,12 @@ export class RegressionDetector {
   }
 
   follow({ revision, isExempt, cleared }: WatchedChange): void {
+    const worse = this.#flag ?? this.#streak
+    // These failures have another cause than the group's last change, so the next one is compared with them.
+    if (worse?.rule.isLate && revision !== this.#reference.revision) {
+      this.#reference = { ...this.#reference, recent: [worse.count] }
+      this.#clear()
+    }
     const before = this.#reference
     if (revision !== before.revision) {
       this.#previous = before

@@ -20,7 +20,7 @@ const OLDEST_RULE = { lastsMs: 15 * MINUTE_MS, margin: 0.25, failures: 250 }
 /** Returns the rule for failures that begin this long after the commit. */
 export function ruleAt(ageMs: number, refusals: boolean): RegressionRule {
   const { lastsMs, margin, failures } = RULES_BY_AGE.find(({ untilMs }) => ageMs < untilMs) ?? OLDEST_RULE
-  return { lastsMs, margin, failures, refusals }
+  return { lastsMs, margin, failures, refusals, ...(ageMs >= DAY_MS && { isLate: true }) }
 }
 
 /** Without a baseline, most requests must fail. Refusals then prove nothing, because they may be usual. */

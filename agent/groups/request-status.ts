@@ -18,13 +18,13 @@ export function withRequestStatus(
     if (known === undefined) return { ...one, requests: 'uncounted' }
     const requests = known.isIdle ? 'idle' : 'counted'
     if (known.flag === undefined) return { ...one, requests }
-    const { onset, baseline, beganAtMs } = known.flag
+    const { onset, baseline, beganAtMs, rule } = known.flag
     return {
       ...one,
       requests,
       failingSince: onset,
       ...(beganAtMs && { failingAtMs: beganAtMs }),
-      ...(baseline.total > 0 && { baseline }),
+      ...(baseline.total > 0 && !rule.isLate && { baseline }),
     }
   })
 }

@@ -88,6 +88,7 @@ export class RequestWatch {
     if (!wasOn) this.#regressions.start()
     this.#followCandidate()
     this.#followRestarts()
+    this.routes.follow(record.active?.revision)
     this.#regressions.follow()
     if (!wasOn) for (const registration of registrations.values()) this.#add(registration)
     else if (input.type === 'REGISTERED') this.#add(input.registration)

@@ -55,3 +55,30 @@ test('a history has a day of answers and six revisions, however long it runs', t
   const [report] = all(history)
   t.deepEqual([report?.before.total, report?.since.map(({ failed }) => failed)], [28, [1, 1, 1, 1, 1, 93]])
 })
+
+test('a failure before the router counts for the closest template', t => {
+  const history = new RouteHistory()
+  const names = [
+    { route: 'POST /{page}' },
+    { route: 'POST /checkout' },
+    { route: 'GET .../:id', path: 'GET /shops/*/orders' },
+  ]
+  for (const name of names) history.add({ ...name, ...OK }, 1, 0)
+  for (const path of ['POST /checkout', 'GET /shops/*/orders/ana', 'GET /checkout'])
+    history.add({ path, ...FAILED }, 2, 0)
+  t.deepEqual(
+    all(history).map(({ since }) => since.length),
+    [0, 1, 1, 1],
+  )
+})
+
+test('the success of a candidate that is rolled back does not clear a suspect', t => {
+  const history = new RouteHistory()
+  for (const [index, count] of [OK, FAILED, OK].entries())
+    history.add({ route: 'mail', ...count }, index + 1, 0)
+  history.rollBack(3)
+  t.like(history.reports(() => false, 0)[0], {
+    lastSuccess: { revision: 1 },
+    since: [{ revision: 2, failed: 1 }],
+  })
+})

@@ -17,7 +17,14 @@ import {
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
-import { methodOf, ROUTE_DAY_MS, ROUTE_REVISIONS_MAX, ROUTES_MAX } from '../../actors/domain/route-counts.ts'
+import {
+  maskedSegment,
+  methodOf,
+  PATH_SEGMENTS_MAX,
+  ROUTE_DAY_MS,
+  ROUTE_REVISIONS_MAX,
+  ROUTES_MAX,
+} from '../../actors/domain/route-counts.ts'
 
 const PERIOD_MS = ROUTE_DAY_MS / 6
 const HASH_LENGTH = 8
@@ -33,9 +40,13 @@ interface Route {
   /** What central may know. */
   readonly name: string
   readonly path: string | undefined
-  lastSuccess?: { readonly revision: Revision; readonly atMs: number }
+  /** The method and the segments that a path of this template would have. */
+  readonly pattern: readonly string[] | undefined
+  lastSuccess?: { readonly revision: Revision; readonly atMs: number } | undefined
   before: readonly { readonly period: number; readonly count: RequestCount }[]
   since: readonly Answers[]
+  /** The state before the first success on the revision of `lastSuccess`, which a rollback restores. */
+  previous?: Pick<Route, 'lastSuccess' | 'since'>
   answers: number
   usedMs: number
   isBroken: boolean
@@ -50,7 +61,7 @@ export class RouteHistory {
 
   add(count: RouteCount, revision: Revision, nowMs: number): void {
     const key = `${count.route ?? ''}\n${count.path ?? ''}`
-    const route = this.#routes.get(key) ?? this.#open(key, count, nowMs)
+    const route = this.#routes.get(key) ?? this.#templateFor(count) ?? this.#open(key, count, nowMs)
     if (route === undefined) return
     route.answers += count.total
     route.usedMs = nowMs
@@ -59,6 +70,8 @@ export class RouteHistory {
       route.since = withAnswers(route.since, { revision, count, firstMs: nowMs, lastMs: nowMs })
       return
     }
+    if (revision > (route.lastSuccess?.revision ?? 0))
+      route.previous = { lastSuccess: route.lastSuccess, since: route.since }
     // An instance may still run an older revision. Its answers say nothing about a newer one.
     const earlier = route.since.filter(one => !isLate && one.revision <= revision)
     route.since = route.since.filter(one => !earlier.includes(one))
@@ -79,8 +92,10 @@ export class RouteHistory {
 
   /** Discards the answers of a candidate that was rolled back. */
   rollBack(revision: Revision): void {
-    for (const route of this.#routes.values())
+    for (const route of this.#routes.values()) {
+      if (route.lastSuccess?.revision === revision) Object.assign(route, route.previous)
       route.since = route.since.filter(one => one.revision !== revision)
+    }
   }
 
   /** Records central's verdict. Returns the route's path if it has one, and the verdict is new. */
@@ -91,11 +106,31 @@ export class RouteHistory {
     return route.path
   }
 
+  /** A request that fails in a middleware has no template yet. It counts for the closest one that fits its path. */
+  #templateFor({ route: template, path, total, failed }: RouteCount): Route | undefined {
+    if (template !== undefined || path === undefined || failed < total) return undefined
+    const own = segmentsOf(path)
+    const literals = ({ pattern = [] }: Route): number => pattern.filter(one => one !== '*').length
+    return [...this.#routes.values()]
+      .filter(
+        ({ pattern }) =>
+          pattern?.length === own.length && pattern.every((one, at) => one === '*' || one === own[at]),
+      )
+      .sort((a, b) => literals(b) - literals(a))[0]
+  }
+
   /** A refusal opens no route, because a scanner causes any number of them. */
   #open(key: string, count: RouteCount, nowMs: number): Route | undefined {
     if (count.total === (count.refused ?? 0)) return undefined
     if (this.#routes.size >= ROUTES_MAX && !this.#evictFor(count, nowMs)) return undefined
-    const route = { name: nameOf(count), path: count.path, before: [], since: [], isBroken: false }
+    const route = {
+      name: nameOf(count),
+      path: count.path,
+      pattern: patternOf(count),
+      before: [],
+      since: [],
+      isBroken: false,
+    }
     this.#routes.set(key, { ...route, answers: 0, usedMs: nowMs })
     return this.#routes.get(key)
   }
@@ -116,6 +151,17 @@ export class RouteHistory {
 function nameOf({ route, path }: RouteName): string {
   if (path === undefined) return route ?? ''
   return `${route ?? methodOf(path.split(' ', 1)[0])} #${digestOf(path).slice(-HASH_LENGTH)}`
+}
+
+function patternOf({ route, path }: RouteName): readonly string[] | undefined {
+  if (route === undefined) return undefined
+  const [method = '', ...rest] = segmentsOf(route.replace(' ...', ' '))
+  const prefix = segmentsOf(path ?? '').slice(1)
+  return [method, ...[...prefix, ...rest].slice(0, PATH_SEGMENTS_MAX).map(maskedSegment)]
+}
+
+function segmentsOf(name: string): readonly string[] {
+  return name.split(/[ /]+/).filter(one => one !== '')
 }
 
 function isSuspect({ since, lastSuccess }: Route): boolean {

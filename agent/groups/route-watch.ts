@@ -3,11 +3,15 @@ import {
   type RouteCount,
   type RouteKey,
   type RouteReport,
+  successesOf,
 } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import { ASKED_ROUTES_MAX, type AskedRoute, routeId } from '../../actors/domain/route-counts.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { RouteHistory } from './route-history.ts'
+
+/** Work that began with the old values can end this long after an activation, and count under the new revision. */
+const HANDOVER_MS = 10_000
 
 export interface RouteAnswer {
   readonly routes: readonly RouteReport[]
@@ -20,9 +24,16 @@ export class RouteWatch {
   readonly #clock: Clock
   /** By process name. The one that counted last is last. */
   readonly #histories = new Map<string, RouteHistory>()
+  #active: { readonly revision: Revision | undefined; readonly sinceMs: number } | undefined
 
   constructor(clock: Clock) {
     this.#clock = clock
+  }
+
+  /** Called with the node's active revision, after each step of the group. */
+  follow(revision: Revision | undefined): void {
+    if (revision === this.#active?.revision) return
+    this.#active = { revision, sinceMs: this.#active === undefined ? -Infinity : this.#clock.monotonicMs() }
   }
 
   add(process: string, revision: Revision, routes: readonly RouteCount[]): void {
@@ -32,7 +43,8 @@ export class RouteWatch {
     const [oldest = ''] = this.#histories.keys()
     if (this.#histories.size > REQUEST_PROCESSES_MAX) this.#histories.delete(oldest)
     const nowMs = this.#clock.monotonicMs()
-    for (const one of routes) history.add(one, revision, nowMs)
+    const isHandover = revision === this.#active?.revision && nowMs - this.#active.sinceMs < HANDOVER_MS
+    for (const one of routes) if (!isHandover || successesOf(one) === 0) history.add(one, revision, nowMs)
   }
 
   rollBack(revision: Revision): void {

@@ -212,7 +212,7 @@ function routeNameOf(sample: Sample): RouteName {
   if (call !== '')
     return grpcRoute(`/${[label('grpc_service', 'rpc_service'), call].filter(Boolean).join('/')}`)
   const action = label('action') && label('controller') && `${label('controller')}#${label('action')}`
-  const template = label('http_route', 'path_template', 'view') || action
+  const template = label('http_route', 'view') || action
   if (template !== '') return templateRoute(method, template)
   const [path] = routesOf(sample)
   return path === undefined ? {} : pathRoute(method, path)

@@ -1,11 +1,13 @@
 // Names the route of a request. `docs/reference/socket-protocol.md` has the rules for every SDK.
 
 import type { RouteName } from '../../actors/domain/request-counts.ts'
-import { methodOf, ROUTE_LENGTH_MAX } from '../../actors/domain/route-counts.ts'
+import {
+  maskedSegment,
+  methodOf,
+  PATH_SEGMENTS_MAX,
+  ROUTE_LENGTH_MAX,
+} from '../../actors/domain/route-counts.ts'
 
-const SEGMENTS_MAX = 5
-/** A word, or a version such as `v2`. Any other segment may be an ID. */
-const WORD = /^(?:[A-Za-z][A-Za-z_.-]{0,31}|v\d{1,2})$/
 const GRPC_METHOD = /^\/[\w.]+\/\w+$/
 
 export function givenRoute(name: string): RouteName {
@@ -18,8 +20,8 @@ export function templateRoute(method: string | undefined, template: string): Rou
 
 /** Returns `POST /carts/*` for `/carts/17?page=2`. */
 export function pathRoute(method: string | undefined, url: string): RouteName {
-  const segments = segmentsOf(url).slice(0, SEGMENTS_MAX)
-  return { path: `${methodOf(method)} /${segments.map(one => (WORD.test(one) ? one : '*')).join('/')}` }
+  const segments = segmentsOf(url).slice(0, PATH_SEGMENTS_MAX)
+  return { path: `${methodOf(method)} /${segments.map(maskedSegment).join('/')}` }
 }
 
 /**

@@ -90,6 +90,8 @@ export interface StoredLease {
 
 /** What counts as clearly worse. See `groups/regression-rule.ts`. */
 export interface RegressionRule {
+  /** The change is over a day old, so it is no suspect. */
+  readonly isLate?: true
   readonly lastsMs: number
   /** The least rise of the failure rate, in addition to that of `isElevated`. */
   readonly margin: number

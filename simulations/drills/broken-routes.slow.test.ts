@@ -117,6 +117,34 @@ for (const remedy of ['an undo', 'a retry that ignores requests'])
   )
 
 scenario(
+  'a fix that is withdrawn does not release the soak',
+  { waves: [1, '100%'], bake: '5s', promote: 'manual', soak: '3m', onBrokenRoute: 'rollback' },
+  async (t, shop) => {
+    const { cluster, stage, write, job, alerts, setOutage } = shop
+    const id = await write({ key: 'wrong' }, 9)
+    await stage.request('a promotion', (control, caller) => control.rollout('shop', 'promote', caller))
+    setOutage(true)
+    await stage.wait(120)
+    const fix = await write({ other: 'right' }, 1)
+    const { traffic } =
+      [...cluster.processes.values()].find(({ snapshot }) => snapshot?.values['other']) ?? t.fail()
+    traffic.isRouteDown = false
+    await stage.wait(60)
+    setOutage(true)
+    await stage.request('an undo', (control, caller) => control.undoJob(fix, caller))
+    await stage.wait(300)
+    t.deepEqual([alerts().length, job(id).state], [1, 'paused'])
+  },
+)
+
+scenario('work that ends just after the activation is no success of the change', QUICK, async (t, shop) => {
+  await shop.write({ key: 'wrong' }, 7)
+  shop.setOutage(true)
+  await shop.stage.wait(90)
+  t.is(shop.alerts().length, 1)
+})
+
+scenario(
   'by default, a broken route stops neither a rollout nor a soak',
   { ...QUICK, bake: '2m', soak: '1m' },
   async (t, shop) => {

@@ -1,12 +1,13 @@
 // Finds the changes of other groups that came just before a failure. One service's change can break its clients.
 
-import { rolloutAddress } from '../../../actors/domain/addresses.ts'
+import { policyRunAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import type { GroupContext, GroupRevision } from '../../../actors/group/context.ts'
 import { groupBy } from '../../lib/collections/group-by.ts'
 import { isoTime } from '../../lib/text/iso-time.ts'
 import type { NearbyJob } from '../contract/suspects.ts'
 import { contextAt, liveContexts } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
+import { awaitsUser } from './awaits-user.ts'
 import type { GroupFailure } from './suspected-change.ts'
 
 const NEARBY_JOBS_MAX = 3
@@ -26,7 +27,7 @@ export function nearbyJobs(
     .filter(({ name }) => name !== failure.group)
     .flatMap(group =>
       changesSince(group, beganMs - BEFORE_MS).flatMap(change => {
-        const atMs = reachedMs(view, group, change, beganMs + CLOCK_SKEW_MS)
+        const atMs = reachedMs(view, group, change, beganMs)
         return atMs === undefined || own.includes(change.job)
           ? []
           : { job: change.job, group: group.name, atMs }
@@ -53,15 +54,19 @@ function changesSince({ revisions }: GroupContext, sinceMs: number): readonly Gr
   )
 }
 
-/** Returns the time of a change's commit, or else that of its start, if that is early enough. */
+/** Returns the time of a change's commit, or else that of its first wave. A paused rollout reaches no further node. */
 function reachedMs(
   view: StateView,
   { name }: GroupContext,
   change: GroupRevision,
-  untilMs: number,
+  beganMs: number,
 ): number | undefined {
+  const untilMs = beganMs + CLOCK_SKEW_MS
   if (change.outcome === 'committed' && change.atMs <= untilMs) return change.atMs
   const rollout = contextAt(view, rolloutAddress(name, change.revision))
-  const hasStarted = rollout !== undefined && (rollout.activate || change.outcome === 'committed')
-  return hasStarted && rollout.startedAtMs <= untilMs ? rollout.startedAtMs : undefined
+  if (rollout === undefined || (!rollout.activate && change.outcome === 'pending')) return undefined
+  const { startedAtMs, offeredAtMs = startedAtMs } = rollout
+  const run = view.get(policyRunAddress(name, change.revision))
+  const hasStalled = offeredAtMs < beganMs - BEFORE_MS && run !== undefined && awaitsUser(run)
+  return offeredAtMs > untilMs || hasStalled ? undefined : offeredAtMs
 }

@@ -5,7 +5,7 @@ import { type ChangeAt, ROUTE_DAY_MS, type RouteChange } from '../../../actors/d
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { isSoakingIn } from './stalled-waits.ts'
-import { isReverted, isUndo, lastChange } from './suspected-change.ts'
+import { isUndo, lastChange, revertedBy } from './suspected-change.ts'
 
 export function routeChanges(view: StateView, group: GroupContext, wallMs: number): ChangeAt {
   const known = new Map<Revision, RouteChange | undefined>()
@@ -36,6 +36,7 @@ function changeAt(
   const ageMs = isCandidate ? 0 : wallMs - change.atMs
   const isIntended = isUrgent ?? ignoresRequests ?? revision <= failuresAcceptedUpTo
   const isOld = ageMs > ROUTE_DAY_MS && !isSoakingIn(view, group)
-  const isExempt = isIntended || isOld || isUndo(view, change) || isReverted(view, group, last ?? {})
-  return { revision, job, ageMs, isExempt }
+  const undoneBy = revertedBy(view, group, last ?? {})
+  const isExempt = isIntended || isOld || isUndo(view, change) || undoneBy !== undefined
+  return { revision, job, ageMs, isExempt, revertedBy: undoneBy }
 }

@@ -61,13 +61,16 @@ export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): st
     idle === undefined || awaitsRestart(wait) || isInState(record, 'stalled', 'unchecked')
       ? ''
       : `. It continues when ${recovery} (for the cause, run konor describe group ${idle})`
+  const accept = flagged
+    ? `. If the failures are intended, run konor rollout retry ${flagged} --ignore-requests`
+    : ''
   const first = waitOf(view, group)?.job ?? job
   // `skip-wait` starts the oldest change, so it is wrong advice for any other.
   const skip =
     first === job
       ? `To skip the wait, run konor rollout skip-wait ${group}`
       : `You can skip the wait after job ${first} has started in ${group}`
-  return `paused because ${missingEvidence(view, record)}${repair}. ${skip}${undoAdvice(view, job, '. To stop the change, run')}`
+  return `paused because ${missingEvidence(view, record)}${repair}${accept}. ${skip}${undoAdvice(view, job, '. To stop the change, run')}`
 }
 
 function brokenRouteGroups(view: StateView, record: ActorRecord<'wait'>): readonly string[] {

@@ -65,21 +65,26 @@ export function isUndo(view: StateView, { kind, job }: GroupRevision): boolean {
 }
 
 /** Whether the group has committed an undo of the change, or values from before it. */
-export function isReverted(
+export function isReverted(view: StateView, group: GroupContext, change: Partial<SuspectedChange>): boolean {
+  return revertedBy(view, group, change) !== undefined
+}
+
+/** Returns the first revision for which `isReverted` holds. */
+export function revertedBy(
   view: StateView,
   { revisions }: GroupContext,
   { job, revision, otherJobs }: Partial<SuspectedChange>,
-): boolean {
-  if (revision === undefined) return false
+): Revision | undefined {
+  if (revision === undefined) return undefined
   const committed = revisions.filter(({ outcome }) => outcome === 'committed')
   const before = committed.find(one => one.revision < revision)
-  return committed.some(
+  return committed.findLast(
     one =>
       one.revision > revision &&
       (one.digest === before?.digest ||
         (one.restores ?? Infinity) < revision ||
         (otherJobs === undefined && contextAt(view, jobAddress(one.job))?.undoes === job)),
-  )
+  )?.revision
 }
 
 /** Returns the failure that the group's alert reports. An undo ends it at once, before the alert clears. */

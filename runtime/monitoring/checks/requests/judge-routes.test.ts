@@ -22,7 +22,7 @@ const node = (since: readonly RouteAnswers[], more: Partial<RouteReport> = {}): 
 const FAILING = node([answers(2, 5)])
 const AGO = { firstAgeMs: 50_000, lastAgeMs: 50_000 }
 
-// Revision 3 was rolled back, and revision 5 was urgent.
+// Revision 3 was rolled back, and revision 5 was urgent. Revision 9 undid revision 7.
 const CASES: Record<string, [readonly RouteReport[], number | 'pending' | undefined]> = {
   'failures that only add up across nodes': [[node([answers(2, 3)]), node([answers(2, 2)])], 2],
   'four failures': [[node([answers(2, 4)]), node([])], undefined],
@@ -49,13 +49,23 @@ const CASES: Record<string, [readonly RouteReport[], number | 'pending' | undefi
   'failures that continue on a later change': [[node([answers(2, 1), answers(4, 4)]), node([])], 2],
   'failures that begin on a later change': [[node([answers(4, 5)]), node([])], 4],
   'failures of a change that was rolled back': [[node([answers(3, 5)]), node([])], undefined],
+  'failures until an undo': [[node([answers(7, 1), answers(8, 5)]), node([])], undefined],
+  'failures of the change after an undo': [[node([answers(7, 5), answers(10, 5)]), node([])], 10],
   'failures that begin on an urgent change': [[node([answers(5, 1), answers(6, 5)]), node([])], undefined],
 }
 
 for (const [name, [reports, expected]] of Object.entries(CASES))
   test(`the verdict on ${name}`, t => {
     const verdict = judgeRoute(reports, revision =>
-      revision === 3 ? undefined : { revision, job: 'j', ageMs: 0, isExempt: revision === 5 },
+      revision === 3
+        ? undefined
+        : {
+            revision,
+            job: 'j',
+            ageMs: 0,
+            isExempt: [5, 7, 9].includes(revision),
+            ...(revision === 7 && { revertedBy: 9 }),
+          },
     )
     t.is(verdict?.isPending ? 'pending' : verdict?.revision, expected)
   })

@@ -40,6 +40,9 @@ export function judgeRoute(reports: readonly RouteReport[], changeAt: ChangeAt):
     .flatMap(({ revision, failed }) => (failed > 0 && changeAt(revision)) || [])
     .filter(({ revision }) => revision > succeededOn)
     .sort((a, b) => a.revision - b.revision)
+  // An undone change explains every failure until its undo, and excuses no later one.
+  const { revertedBy } = change ?? {}
+  if (revertedBy !== undefined) return judgeRoute(reports, at => (at < revertedBy ? undefined : changeAt(at)))
   if (reports[0] === undefined || change === undefined || change.isExempt) return undefined
   const [earlier, later] = [
     answers.filter(({ revision }) => revision < change.revision),

@@ -19,8 +19,6 @@ import {
 
 /** Requests have stopped if they fall below this share of the earlier traffic. */
 const STOPPED_SHARE = 0.1
-/** The other nodes gain the traffic of an ejected node. Below this share of it, they have lost theirs too. */
-const ENDED_SHARE = 0.5
 /** A load balancer typically ejects a node after three failures. */
 const BURST = { z: PROOF.z, failures: 3 }
 /** A pace is measured over the time in which this many successes are expected. */
@@ -39,7 +37,7 @@ export function haveStopped({ recent, baseline, elsewhere, isBursty, slotCount }
     const before = Math.min(...intervalsOf(whole, window).map(({ total }) => total))
     if (whole.length === 0 || before < JUDGED_REQUESTS_MIN) return false
     const others = elsewhere.slice(0, window).reduce((sum, total) => sum + total, 0)
-    const hasBurstEnded = isBursty && elsewhere.length > 0 && others < before * ENDED_SHARE
+    const hasBurstEnded = isBursty && elsewhere.length > 0 && others < before * STOPPED_SHARE
     return last(recent, window).total < before * STOPPED_SHARE && !hasBurstEnded
   })
 }

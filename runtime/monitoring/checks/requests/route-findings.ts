@@ -84,7 +84,10 @@ export class RouteFindings {
     )
     if (poll !== undefined) this.#polls.set(group.name, { ...poll, broken: added })
     const withState = (route: Omit<BrokenRoute, 'state'>): BrokenRoute => {
-      const hasSucceeded = (poll?.successes.get(routeId(route)) ?? 0) >= route.revision
+      const success = poll?.successes.get(routeId(route)) ?? 0
+      // A fix counts only once it has committed.
+      const isCommitted = group.revisions.some(one => one.revision === success && one.outcome === 'committed')
+      const hasSucceeded = success === route.revision || (success > route.revision && isCommitted)
       const hasEnded = hasSucceeded || changeAt(route.revision)?.isExempt !== false
       const { revision, job, succeededOn, before, since } = route
       return {
