@@ -46,6 +46,7 @@ type frame struct {
 	Bytes  []byte            `cbor:"bytes"`
 	Last   bool              `cbor:"last"`
 	Stop   bool              `cbor:"stop"`
+	Routes bool              `cbor:"routes"`
 }
 
 type request map[string]any

@@ -182,6 +182,9 @@ func (f *feed) step(ctx context.Context, conn *connection, tick <-chan time.Time
 		case event.Event == "stale", event.Event == "fresh":
 			f.core.setStale(event.Event == "stale")
 		case event.Event == "count":
+			if event.Routes {
+				f.countingRoutes.Store(true)
+			}
 			if counts := f.takeCounts(!event.Stop); !event.Stop {
 				f.tell(request{"op": "requests", "counts": counts})
 			}

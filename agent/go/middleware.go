@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 )
 
@@ -28,6 +29,8 @@ var (
 // is 500 or more, if the handler panics, or if the client leaves before the response starts. Another status of 300
 // or more is a refusal, except 304. A gRPC call counts by its gRPC status.
 //
+// Each request also counts under its route: the pattern of an [http.ServeMux], the gRPC method, or else its path.
+//
 // It skips probes, gRPC-Web, the usual health and metrics paths, and ignorePaths with the paths below them.
 func (c *Client) Middleware(next http.Handler, ignorePaths ...string) http.Handler {
 	trees := slices.Clone(probeTrees)
@@ -44,6 +47,11 @@ func (c *Client) Middleware(next http.Handler, ignorePaths ...string) http.Handl
 		}
 		if strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 			counted.origin = originGRPC
+		}
+		if c.transport.isCountingRoutes() {
+			if counted.route = routeAtStart(next, r, counted.origin); counted.route == (routeName{}) {
+				defer counted.countLateRoute(r, r.Method, sentPath(r))
+			}
 		}
 		// A hung handler may never return.
 		stop := context.AfterFunc(counted.ctx, counted.finishAbandoned)
@@ -62,6 +70,19 @@ func (c *Client) Middleware(next http.Handler, ignorePaths ...string) http.Handl
 	})
 }
 
+// routeAtStart returns the request's route, or nothing if a mux further in may still set the pattern.
+func routeAtStart(next http.Handler, r *http.Request, origin requestOrigin) routeName {
+	if origin == originGRPC {
+		return grpcRoute(r.URL.Path)
+	}
+	pattern := r.Pattern
+	if mux, isMux := next.(*http.ServeMux); isMux {
+		_, pattern = mux.Handler(r)
+	}
+	name, _ := patternRoute(r.Method, sentPath(r), pattern)
+	return name
+}
+
 func isIgnored(r *http.Request, trees []string) bool {
 	for _, tree := range trees {
 		if rest, found := strings.CutPrefix(r.URL.Path, tree); found && (rest == "" || rest[0] == '/') {
@@ -78,18 +99,35 @@ func isIgnored(r *http.Request, trees []string) bool {
 // countingWriter observes one response, and counts it once.
 type countingWriter struct {
 	http.ResponseWriter
-	ctx                   context.Context
-	transport             transport
-	revision              int64
-	origin                requestOrigin
-	status                atomic.Int64
-	hasStarted, isCounted atomic.Bool
+	ctx        context.Context
+	transport  transport
+	revision   int64
+	origin     requestOrigin
+	status     atomic.Int64
+	hasStarted atomic.Bool
+	// route is empty unless it was known at the start.
+	route  routeName
+	once   sync.Once
+	result requestResult
 }
 
 func (w *countingWriter) finish(result requestResult) {
-	if !w.isCounted.Swap(true) {
+	w.once.Do(func() {
+		w.result = result
 		w.transport.countRequest(w.revision, w.origin, result)
+		if w.route != (routeName{}) {
+			w.transport.countRoute(w.revision, w.route, result)
+		}
+	})
+}
+
+// countLateRoute runs after the handler, even if the client left earlier. A mux writes the pattern without a lock.
+func (w *countingWriter) countLateRoute(r *http.Request, method, path string) {
+	name, hasPattern := patternRoute(method, path, r.Pattern)
+	if !hasPattern {
+		name = pathRoute(method, path)
 	}
+	w.transport.countRoute(w.revision, name, w.result)
 }
 
 func (w *countingWriter) finishAbandoned() {

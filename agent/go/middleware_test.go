@@ -109,8 +109,8 @@ func TestMiddlewareCountsAGRPCCallOnceByItsStatus(t *testing.T) {
 	konor.transport = counting
 	counting.counts.takeCounts(true)
 	for _, trailer := range []string{"Grpc-Status", http.TrailerPrefix + "Grpc-Status"} {
-		for code, want := range map[string]requestCount{
-			"0": {1, 1, 0, 0}, "16": {1, 1, 0, 1}, "13": {1, 1, 1, 0}, "": {1, 1, 1, 0},
+		for code, want := range map[string]tally{
+			"0": {1, 0, 0}, "16": {1, 0, 1}, "13": {1, 1, 0}, "": {1, 1, 0},
 		} {
 			for _, countsItself := range []bool{false, true} {
 				r := httptest.NewRequest("POST", "/shop.Cart/Add", nil)
@@ -122,7 +122,7 @@ func TestMiddlewareCountsAGRPCCallOnceByItsStatus(t *testing.T) {
 						konor.CountRequest(want.Failed == 0)
 					}
 				})).ServeHTTP(httptest.NewRecorder(), r)
-				if got := counting.counts.takeCounts(true); !slices.Equal(got, []requestCount{want}) {
+				if got := counting.counts.takeCounts(true); len(got) != 1 || got[0].Revision != 1 || got[0].tally != want {
 					t.Errorf("%s %q, CountRequest %v: counted %v", trailer, code, countsItself, got)
 				}
 			}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"sync"
 )
 
@@ -65,6 +66,17 @@ func (t *TestClient) Requests() []bool {
 	t.recorder.mu.Lock()
 	defer t.recorder.mu.Unlock()
 	return slices.Clone(t.recorder.requests)
+}
+
+// Routes returns the same by route: a name from [Client.CountRoute], or one such as "GET /carts/{id}".
+func (t *TestClient) Routes() map[string][]bool {
+	t.recorder.mu.Lock()
+	defer t.recorder.mu.Unlock()
+	routes := map[string][]bool{}
+	for _, one := range t.recorder.routes {
+		routes[one.name] = append(routes[one.name], one.ok)
+	}
+	return routes
 }
 
 // Unhealthy returns the message of the last [Client.ReportHealth]. It is empty while the program is healthy.
@@ -141,6 +153,12 @@ type recorder struct {
 	measurements []Measurement
 	unhealthy    string
 	requests     []bool
+	routes       []recordedRoute
+}
+
+type recordedRoute struct {
+	name string
+	ok   bool
 }
 
 func (r *recorder) report(_ int64, metric string, value float64) {
@@ -163,6 +181,14 @@ func (r *recorder) countRequest(_ int64, _ requestOrigin, result requestResult) 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.requests = append(r.requests, result != requestFailed)
+}
+
+func (*recorder) isCountingRoutes() bool { return true }
+
+func (r *recorder) countRoute(_ int64, name routeName, result requestResult) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.routes = append(r.routes, recordedRoute{strings.TrimSpace(name.Route + " " + name.Path), result != requestFailed})
 }
 
 func (*recorder) flush() {}

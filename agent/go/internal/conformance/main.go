@@ -133,12 +133,17 @@ func respond(konor *konorkestra.Client, command, argument string) any {
 		konor.ReportHealth(problem)
 		return "done"
 	case "request":
-		konor.CountRequest(argument == "ok")
+		if word, route, hasRoute := strings.Cut(argument, " "); hasRoute {
+			konor.CountRoute(route, word == "ok")
+		} else {
+			konor.CountRequest(word == "ok")
+		}
 		return "done"
 	case "respond":
-		status, _ := strconv.Atoi(argument)
+		code, url, _ := strings.Cut(argument, " ")
+		status, _ := strconv.Atoi(code)
 		handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
-		konor.Middleware(handler).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil))
+		konor.Middleware(handler).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", cmp.Or(url, "/"), nil))
 		return "done"
 	case "add":
 		addValidator(konor, argument)
