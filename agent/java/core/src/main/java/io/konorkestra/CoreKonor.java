@@ -1,10 +1,14 @@
 package io.konorkestra;
 
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** The part of a client that is the same with and without an agent. */
 abstract class CoreKonor implements Konor {
   abstract ClientCore core();
+
+  /** Does not add to the process's total. Asks for the name only while routes are counted. */
+  abstract void countRoute(long revision, Supplier<RouteName> name, RequestResult result);
 
   @Override
   public Snapshot snapshot() {
@@ -37,5 +41,23 @@ abstract class CoreKonor implements Konor {
   @Override
   public Runnable onStale(Consumer<Boolean> listener) {
     return core().onStale(listener);
+  }
+
+  @Override
+  public void countRequest(boolean ok, String route) {
+    if (route == null || route.isEmpty()) countRequest(ok);
+    else countRoute(snapshot().revision(), () -> RouteName.given(route), RequestResult.of(ok));
+  }
+
+  @Override
+  public void countResponse(int status, long revision, String method, String path, String template) {
+    countResponse(status, revision);
+    countRoute(revision, () -> RouteName.ofHttp(method, path, template), RequestResult.ofHttp(status));
+  }
+
+  @Override
+  public void countGrpcCall(int code, long revision, String method) {
+    countGrpcCall(code, revision);
+    countRoute(revision, () -> RouteName.ofGrpc(method), RequestResult.ofGrpc(code));
   }
 }

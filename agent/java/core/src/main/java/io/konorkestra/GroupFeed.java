@@ -248,7 +248,7 @@ final class GroupFeed {
       // The client closed during a request. It must still send bye.
     }
     measurements.flush();
-    List<Map<String, Long>> counts = requests.take(false);
+    List<Map<String, Object>> counts = requests.take(false);
     if (!counts.isEmpty()) conversation.send("requests", Map.of("group", options.group(), "counts", counts));
     conversation.ask("bye", Map.of());
   }
@@ -285,6 +285,7 @@ final class GroupFeed {
       case "stale", "fresh" -> core.setStale(event.equals("stale"));
       case "restart" -> core.listeners().restarts.takeTurn();
       case "count" -> {
+        if (Boolean.TRUE.equals(push.get("routes"))) requests.startRoutes();
         if (Boolean.TRUE.equals(push.get("stop"))) requests.take(false);
         else conversation.send("requests", Map.of("group", options.group(), "counts", requests.take(true)));
       }

@@ -159,6 +159,17 @@ public interface Konor extends AutoCloseable {
   default void countRequest(boolean ok, long revision) {}
 
   /**
+   * Counts work such as an outgoing call as a route of its own, and not in the process's total.
+   *
+   * @param ok whether the work succeeded
+   * @param route a name such as {@code mail}. Central sees it, so it must contain no ID. If it is null or empty, the work
+   *     counts as a request.
+   */
+  default void countRequest(boolean ok, String route) {
+    if (route == null || route.isEmpty()) countRequest(ok);
+  }
+
+  /**
    * Counts an HTTP request by its status. 500 or more fails, and 3xx or 4xx is a refusal, except 304.
    *
    * @param status the HTTP status, or 500 for a request without a complete response
@@ -166,6 +177,20 @@ public interface Konor extends AutoCloseable {
    */
   default void countResponse(int status, long revision) {
     countRequest(RequestResult.ofHttp(status) != RequestResult.FAILED, revision);
+  }
+
+  /**
+   * Counts an HTTP request by its status, and also under its route.
+   *
+   * @param status the HTTP status, or 500 for a request without a complete response
+   * @param revision the {@link Snapshot#revision} at the start of the request
+   * @param method the HTTP method
+   * @param path the request's path, with or without a query. It names the route if the template is null or a catch-all
+   *     such as {@code /**}. Central sees only a hash of it.
+   * @param template the router's template, such as {@code /carts/{id}}, or null. Central sees it, so it must contain no ID.
+   */
+  default void countResponse(int status, long revision, String method, String path, String template) {
+    countResponse(status, revision);
   }
 
   /**
@@ -178,6 +203,17 @@ public interface Konor extends AutoCloseable {
    */
   default void countGrpcCall(int code, long revision) {
     countRequest(RequestResult.ofGrpc(code) != RequestResult.FAILED, revision);
+  }
+
+  /**
+   * Counts a gRPC call by its status, and also under its method.
+   *
+   * @param code the number of the status code
+   * @param revision the {@link Snapshot#revision} at the start of the call
+   * @param method the full name, such as {@code shop.Cart/Add}
+   */
+  default void countGrpcCall(int code, long revision, String method) {
+    countGrpcCall(code, revision);
   }
 
   /** Notifies the agent of a graceful shutdown, and releases the threads and the socket. Values stay readable. */

@@ -4,6 +4,10 @@ package io.konorkestra;
 enum RequestResult {
   SUCCEEDED, REFUSED, FAILED;
 
+  static RequestResult of(boolean ok) {
+    return ok ? SUCCEEDED : FAILED;
+  }
+
   static RequestResult ofHttp(int status) {
     if (status < 100 || status >= 500) return FAILED;
     return status < 300 || status == 304 ? SUCCEEDED : REFUSED;

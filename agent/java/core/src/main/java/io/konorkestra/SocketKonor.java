@@ -7,6 +7,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** A client that receives its values from the agent on this node. */
 final class SocketKonor extends CoreKonor {
@@ -114,7 +115,7 @@ final class SocketKonor extends CoreKonor {
 
   @Override
   public void countRequest(boolean ok, long revision) {
-    feed.requests.add(revision, RequestCounts.Origin.MANUAL, ok ? RequestResult.SUCCEEDED : RequestResult.FAILED);
+    feed.requests.add(revision, RequestCounts.Origin.MANUAL, RequestResult.of(ok));
   }
 
   @Override
@@ -125,6 +126,11 @@ final class SocketKonor extends CoreKonor {
   @Override
   public void countGrpcCall(int code, long revision) {
     feed.requests.add(revision, RequestCounts.Origin.GRPC, RequestResult.ofGrpc(code));
+  }
+
+  @Override
+  void countRoute(long revision, Supplier<RouteName> name, RequestResult result) {
+    if (feed.requests.isCountingRoutes()) feed.requests.addRoute(revision, name.get(), result);
   }
 
   @Override

@@ -3,11 +3,13 @@ package io.konorkestra;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 
 /** An in-memory client for tests. It needs no agent, and {@link #push} simulates a rollout. */
 public final class TestKonor extends CoreKonor {
@@ -42,6 +44,8 @@ public final class TestKonor extends CoreKonor {
   private volatile String unhealthy;
   private final List<Measurement> reported = new CopyOnWriteArrayList<>();
   private final List<RequestResult> requests = Collections.synchronizedList(new ArrayList<>());
+  /** Guarded by itself. */
+  private final Map<String, List<Boolean>> routes = new HashMap<>();
   private final ClientCore core =
       new ClientCore(GROUP, Duration.ZERO, CompletableFuture.completedStage(null), this::answer);
 
@@ -142,9 +146,29 @@ public final class TestKonor extends CoreKonor {
     return Collections.frequency(List.copyOf(requests), RequestResult.REFUSED);
   }
 
+  /**
+   * The outcomes by route, in the form of {@link #requests}.
+   *
+   * @return a copy. Its keys are names from {@link #countRequest(boolean, String)}, or such as {@code GET /carts/{id}}.
+   */
+  public Map<String, List<Boolean>> routes() {
+    Map<String, List<Boolean>> copy = new HashMap<>();
+    synchronized (routes) {
+      routes.forEach((name, outcomes) -> copy.put(name, List.copyOf(outcomes)));
+    }
+    return copy;
+  }
+
+  @Override
+  void countRoute(long revision, Supplier<RouteName> name, RequestResult result) {
+    synchronized (routes) {
+      routes.computeIfAbsent(name.get().text(), text -> new ArrayList<>()).add(result != RequestResult.FAILED);
+    }
+  }
+
   @Override
   public void countRequest(boolean ok, long revision) {
-    requests.add(ok ? RequestResult.SUCCEEDED : RequestResult.FAILED);
+    requests.add(RequestResult.of(ok));
   }
 
   @Override

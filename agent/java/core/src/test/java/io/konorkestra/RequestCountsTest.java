@@ -3,6 +3,9 @@ package io.konorkestra;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.konorkestra.RequestCounts.Origin;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -18,5 +21,42 @@ class RequestCountsTest {
     }
     counts.add(1, Origin.HTTP, RequestResult.FAILED);
     assertEquals(List.of(Map.of("revision", 1L, "total", 18L, "failed", 7L, "refused", 10L)), counts.take(true));
+  }
+
+  @Test
+  void aCatchAllTemplateGivesWayToThePath() {
+    for (String template : new String[] {null, "", "/", "/*", "/**", "/carts/**", "/{*rest}", "/{language}/{rest:.*}"})
+      assertEquals(new RouteName("GET /carts/*", true), RouteName.ofHttp("GET", "/carts/7?a=/b", template), template);
+    for (String template : List.of("/carts/{id}", "/carts/{*rest}", "/{kind}/{id}"))
+      assertEquals(new RouteName("OTHER " + template, false), RouteName.ofHttp("BREW", "/carts/7", template));
+    assertEquals(new RouteName("GET /", false), RouteName.ofHttp("GET", "/?a", "/"));
+  }
+
+  @Test
+  void namedWorkIsNotInTheTotal() {
+    try (TestKonor konor = new TestKonor(Map.of())) {
+      konor.countRequest(false, "mail");
+      konor.countRequest(true, "");
+      konor.countGrpcCall(13, 1, "shop.Cart/Add");
+      konor.countGrpcCall(0, 1, null);
+      konor.countResponse(200, 1, null, null, null);
+      assertEquals(List.of(true, false, true, true), konor.requests());
+      assertEquals(
+          Map.of("mail", List.of(false), "/shop.Cart/Add", List.of(false), "POST /", List.of(true), "OTHER /", List.of(true)),
+          konor.routes());
+    }
+  }
+
+  @Test
+  void anImplementationWithoutRoutesStillReceivesItsRequests() {
+    List<Object> counted = new ArrayList<>();
+    Konor konor = (Konor) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Konor.class},
+        (proxy, method, arguments) -> method.equals(Konor.class.getMethod("countRequest", boolean.class, long.class))
+            ? counted.add(arguments[0])
+            : InvocationHandler.invokeDefault(proxy, method, arguments));
+    konor.countResponse(500, 1, "GET", "/", null);
+    konor.countGrpcCall(0, 1, "shop.Cart/Add");
+    konor.countRequest(false, "mail");
+    assertEquals(List.of(false, true), counted);
   }
 }

@@ -90,11 +90,12 @@ public final class ConformanceClient {
         yield "done";
       }
       case "request" -> {
-        konor.countRequest(command[1].equals("ok"));
+        if (command.length > 2) konor.countRequest(command[1].equals("ok"), command[2]);
+        else konor.countRequest(command[1].equals("ok"));
         yield "done";
       }
       case "respond" -> {
-        konor.countResponse(Integer.parseInt(command[1]), now.revision());
+        konor.countResponse(Integer.parseInt(command[1]), now.revision(), "GET", command.length > 2 ? command[2] : "/", null);
         yield "done";
       }
       case "add" -> {

@@ -16,6 +16,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
+import org.springframework.web.servlet.handler.MappedInterceptor;
 
 /** Adds health, meters and request counting, if the application has Actuator, Micrometer or a web server. */
 @AutoConfiguration
@@ -66,6 +67,17 @@ public class KonorkestraAutoConfiguration {
     @Bean
     ServletRequestCounter konorkestraRequestCounter(Konor konor, Environment environment) {
       return new ServletRequestCounter(konor, new IgnoredRequests(environment));
+    }
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
+  @ConditionalOnClass(MappedInterceptor.class)
+  @ConditionalOnProperty(name = "konorkestra.count-requests", matchIfMissing = true)
+  static class MvcRoutes {
+    @Bean
+    MappedInterceptor konorkestraRouteTemplates() {
+      return new MappedInterceptor(null, new MvcTemplates());
     }
   }
 

@@ -46,7 +46,7 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
       throws ServletException, IOException {
     Exchange started = null;
     if (request.getDispatcherType() == DispatcherType.REQUEST && !isIgnored(request)) {
-      started = new Exchange(response, GrpcCalls.isGrpc(request.getContentType()));
+      started = new Exchange(request, response);
       request.setAttribute(ATTRIBUTE, started);
     }
     try {
@@ -59,11 +59,19 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
     if (started != null) started.finishWith(request);
   }
 
+  /** A request keeps its first template. An empty one stands for none. */
+  static void offerTemplate(HttpServletRequest request, String template) {
+    if (request.getAttribute(ATTRIBUTE) instanceof Exchange exchange && exchange.template == null) exchange.template = template;
+  }
+
   private boolean isIgnored(HttpServletRequest request) {
-    if (GrpcCalls.isGrpcWeb(request.getContentType())) return true;
+    return GrpcCalls.isGrpcWeb(request.getContentType()) || ignored.matches(pathOf(request), request.getHeader("User-Agent"));
+  }
+
+  private static String pathOf(HttpServletRequest request) {
     String uri = request.getRequestURI();
     String context = request.getContextPath();
-    return ignored.matches(uri.startsWith(context) ? uri.substring(context.length()) : uri, request.getHeader("User-Agent"));
+    return uri.startsWith(context) ? uri.substring(context.length()) : uri;
   }
 
   private final class Exchange implements AsyncListener {
@@ -71,9 +79,14 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
     private final AtomicBoolean isCounted = new AtomicBoolean();
     private final HttpServletResponse response;
     private final boolean isGrpc;
+    private final String method;
+    private final String path;
+    private volatile String template;
 
-    Exchange(HttpServletResponse response, boolean isGrpc) {
-      this.isGrpc = isGrpc;
+    Exchange(HttpServletRequest request, HttpServletResponse response) {
+      this.isGrpc = GrpcCalls.isGrpc(request.getContentType());
+      this.method = request.getMethod();
+      this.path = pathOf(request);
       this.response = response;
     }
 
@@ -89,8 +102,8 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
     void finish(boolean hasResponded) {
       if (isCounted.getAndSet(true)) return;
       int status = hasResponded ? response.getStatus() : 500;
-      if (isGrpc) konor.countGrpcCall(status < 500 ? grpcCode() : GRPC_UNKNOWN, revision);
-      else konor.countResponse(status, revision);
+      if (isGrpc) konor.countGrpcCall(status < 500 ? grpcCode() : GRPC_UNKNOWN, revision, path);
+      else konor.countResponse(status, revision, method, path, template);
     }
 
     /** A response without a gRPC status is a refusal: the client has left, or a filter has denied the call. */

@@ -5,24 +5,29 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.konorkestra.TestKonor;
 import jakarta.servlet.http.HttpServletResponse;
-import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.core.io.DefaultResourceLoader;
 import org.springframework.http.ResponseEntity;
+import org.springframework.web.HttpRequestHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.RestController;
 import org.springframework.web.context.request.async.DeferredResult;
+import org.springframework.web.servlet.ModelAndView;
+import org.springframework.web.servlet.handler.SimpleUrlHandlerMapping;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -48,6 +53,28 @@ class RequestCountingTest {
       else response.setTrailerFields(() -> Map.of("grpc-status", code));
     }
 
+    @GetMapping("/forward/{code}")
+    ModelAndView forward(@PathVariable("code") int code) {
+      return new ModelAndView("forward:/mvc/status/" + status(code).getStatusCode().value());
+    }
+
+    @GetMapping("/any/**")
+    String any() {
+      return "body";
+    }
+
+    @GetMapping("/hang/{id}")
+    Mono<String> hang() {
+      return Mono.<String>never().doOnSubscribe(subscription -> HANGING.release());
+    }
+
+    /** Spring reports the path as the pattern of a default handler. */
+    @Bean
+    SimpleUrlHandlerMapping fallback() {
+      HttpRequestHandler notFound = (request, response) -> response.sendError(404);
+      return new SimpleUrlHandlerMapping(Map.of("/*", notFound), 10);
+    }
+
     @GetMapping("/timeout")
     DeferredResult<String> timeout() {
       return new DeferredResult<>(1L);
@@ -64,6 +91,8 @@ class RequestCountingTest {
     }
   }
 
+  private static final Semaphore HANGING = new Semaphore(0);
+
   private final List<Boolean> expected = new ArrayList<>();
 
   @Test
@@ -75,6 +104,17 @@ class RequestCountingTest {
       assertCounts(context, false, "/grpc/header/13", "/grpc/trailer/14");
       assertCounts(context, true, "/grpc/trailer/0", "/grpc/header/16");
       assertEquals(4, context.getBean(TestKonor.class).refusedRequests());
+      assertRoute(context, "GET /timeout", false);
+      assertRoute(context, "POST /grpc/header/*", false, true);
+    }
+  }
+
+  @Test
+  void aForwardKeepsTheRouteBelowAServletPath() throws Exception {
+    try (ConfigurableApplicationContext context = start("--server.servlet.context-path=/shop", "--spring.mvc.servlet.path=/mvc")) {
+      assertCounts(context, true, "/mvc/forward/200");
+      assertCounts(context, false, "/mvc/forward/500", "/mvc/forward/0");
+      assertRoute(context, "GET /mvc/forward/{code}", true, false, false);
     }
   }
 
@@ -84,6 +124,23 @@ class RequestCountingTest {
         start("--spring.main.web-application-type=reactive", "--spring.webflux.base-path=/shop")) {
       get(context, "/grpc/header/13", "test");
       assertCommonCases(context);
+    }
+  }
+
+  /** Unlike Tomcat, Netty reports that the client of a hung request has left. */
+  @Test
+  void webFluxOnNettyCountsAnAbandonedRequestUnderItsRoute() throws Exception {
+    ClassLoader withoutTomcat = new ClassLoader(getClass().getClassLoader()) {
+      @Override
+      public Class<?> loadClass(String name) throws ClassNotFoundException {
+        if (name.startsWith("org.apache.catalina.")) throw new ClassNotFoundException(name);
+        return super.loadClass(name);
+      }
+    };
+    try (ConfigurableApplicationContext context = builder().resourceLoader(new DefaultResourceLoader(withoutTomcat))
+        .run("--spring.main.web-application-type=reactive", "--spring.webflux.base-path=/shop")) {
+      assertCounts(context, false, "/hang/7");
+      assertRoute(context, "GET /hang/{id}", false);
     }
   }
 
@@ -99,8 +156,19 @@ class RequestCountingTest {
     get(context, "/status/200", "kube-probe/1.34");
     // The status 0 makes the controller throw.
     assertCounts(context, false, "/status/500", "/status/0", "/async/503", "/async/0", "/broken-stream");
-    assertCounts(context, true, "/stream", "/status/200", "/async/200", "/status/text", "/internals", "/ping/a");
+    assertCounts(context, true, "/stream", "/status/200", "/async/200", "/status/text", "/internals", "/ping/7", "/any/7");
     assertEquals(3, context.getBean(TestKonor.class).refusedRequests());
+    assertRoute(context, "GET /status/{code}", false, false, true, true);
+    assertRoute(context, "GET /async/{code}", false, false, true);
+    assertRoute(context, "GET /broken-stream", false);
+    assertRoute(context, "GET /stream", true);
+    assertRoute(context, "GET /ping/*", true);
+    assertRoute(context, "GET /any/*", true);
+  }
+
+  private static void assertRoute(ConfigurableApplicationContext context, String name, Boolean... outcomes) {
+    Map<String, List<Boolean>> routes = context.getBean(TestKonor.class).routes();
+    assertEquals(List.of(outcomes), routes.get(name), name + " in " + routes);
   }
 
   private void assertCounts(ConfigurableApplicationContext context, boolean ok, String... paths) throws Exception {
@@ -108,27 +176,34 @@ class RequestCountingTest {
     for (String path : paths) {
       get(context, path, "test");
       expected.add(ok);
-      while (konor.requests().size() < expected.size() && !Thread.interrupted()) LockSupport.parkNanos(1_000_000);
+      // A request reaches its route after the total.
+      while (konor.routes().values().stream().mapToInt(List::size).sum() < expected.size() && !Thread.interrupted())
+        LockSupport.parkNanos(1_000_000);
       assertEquals(expected, konor.requests(), path);
     }
   }
 
-  /** Leaves the endless stream after its first byte. */
-  private static void get(ConfigurableApplicationContext context, String path, String userAgent) throws IOException {
+  /** Leaves the endless stream after its first byte, and a hung request once its handler runs. */
+  private static void get(ConfigurableApplicationContext context, String path, String userAgent) throws Exception {
     int port = context.getEnvironment().getRequiredProperty("local.server.port", Integer.class);
     try (Socket socket = new Socket("127.0.0.1", port)) {
       String head = "GET /shop" + path + " HTTP/1.1\r\nHost: shop\r\nConnection: close\r\nUser-Agent: " + userAgent
           + (path.startsWith("/grpc") ? "\r\nContent-Type: application/grpc" : "") + "\r\n\r\n";
       socket.setSoTimeout(60_000);
       socket.getOutputStream().write(head.getBytes(StandardCharsets.US_ASCII));
-      socket.getInputStream().readNBytes(path.equals("/stream") ? 1 : Integer.MAX_VALUE);
+      if (path.startsWith("/hang")) HANGING.acquire();
+      else socket.getInputStream().readNBytes(path.equals("/stream") ? 1 : Integer.MAX_VALUE);
     }
   }
 
   private static ConfigurableApplicationContext start(String... arguments) {
+    return builder().run(arguments);
+  }
+
+  private static SpringApplicationBuilder builder() {
     return new SpringApplicationBuilder(Application.class).properties(
         "spring.main.banner-mode=off", "logging.level.root=off", "konorkestra.test=true", "server.port=0",
         "server.address=127.0.0.1", "server.shutdown=immediate", "konorkestra.ignore-paths=/internal/,/",
-        "management.endpoints.web.base-path=/manage").run(arguments);
+        "management.endpoints.web.base-path=/manage");
   }
 }
