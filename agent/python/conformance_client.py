@@ -55,7 +55,7 @@ def take(konor: konorkestra.Konor | konorkestra.sync.Konor, process: str, change
     return order == "hang"
 
 
-def answer(konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argument: str = "") -> str:
+def answer(konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argument: str = "", more: str = "") -> str:
     snapshot = konor.snapshot
     if command == "get":
         return json.dumps(snapshot[argument], ensure_ascii=False) if argument in snapshot else "missing"
@@ -67,11 +67,11 @@ def answer(konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argu
         konor.report_health(argument == "ok", argument)
         return "done"
     if command == "request":
-        konor.count_request(argument == "ok")
+        konor.count_request(argument == "ok", route=more or None)
         return "done"
     if command == "respond":
         app = konorkestra.wsgi.Middleware(lambda _, start: start(f"{argument} Status", []) or [], konor)
-        app({"PATH_INFO": "/"}, lambda *_: None)
+        app({"REQUEST_METHOD": "GET", "PATH_INFO": more.partition("?")[0] or "/"}, lambda *_: None)
         return "done"
     if command == "add":
         if argument == "binding":

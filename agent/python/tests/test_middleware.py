@@ -41,6 +41,19 @@ class Counting(unittest.IsolatedAsyncioTestCase):
                 await asgi.Middleware(app, konor)({"type": "http", "path": path}, receive, mock.AsyncMock())
             self.assertEqual(konor.requests, outcomes, path)
 
+    def test_named_work_is_not_in_the_total(self) -> None:
+        konor = testing.client()
+        for route in ("mail", "", "\ud800" + "a" * 300):
+            konor.count_request(False, route=route)
+        self.assertEqual(konor.requests, [False])
+        self.assertEqual(konor.routes, {"mail": [False], "?" + "a" * 199: [False]})
+
+    async def test_a_template_that_cannot_be_read_leaves_the_path(self) -> None:
+        konor = testing.async_client()
+        scope = {"type": "http", "method": "BREW", "path": "/carts/7", "route": mock.Mock(spec=["endpoint"])}
+        await asgi.Middleware(mock.AsyncMock(), konor)(scope, mock.AsyncMock(), mock.AsyncMock())
+        self.assertEqual(konor.routes, {"OTHER /carts/*": [False]})
+
     async def test_asgi_passes_websockets_through(self) -> None:
         konor, app, receive, send = testing.async_client(), mock.AsyncMock(), mock.AsyncMock(), mock.AsyncMock()
         scope = {"type": "websocket", "path": "/"}

@@ -19,6 +19,7 @@ from ._health import unhealthy_reason
 from ._fork_safety import is_master_without_threads
 from ._lives import new_mark, watch_life, why_threads_sleep
 from ._requests import RequestCounts
+from ._route_names import RouteName, given_route
 from ._secrets import RESOLVE_S, UNRESOLVED, Secrets
 from ._snapshot import Change, Nothing, Snapshot, aged, now
 from ._threads import Bell, new_lock
@@ -210,9 +211,16 @@ class Client:
         if self._feed is not None and not self._closed:
             self._feed.report_health(unhealthy_reason(healthy, reason))
 
-    def count_request(self, ok: bool) -> None:
-        """Counts one request, for a policy that watches requests. Never raises, and never waits for the agent."""
-        if (revision := self._counted_revision()) is not None:
+    def count_request(self, ok: bool, *, route: str | None = None) -> None:
+        """
+        Counts one request, for a policy that watches requests. Never raises, and never waits for the agent. Work with a
+        `route`, such as "mail", counts only under that name. Central sees the name, so it must contain no ID.
+        """
+        if (revision := self._counted_revision()) is None:
+            return
+        if isinstance(route, str) and route:
+            self._count_route(revision, given_route(route), ok)
+        else:
             self._count_request(revision, ok)
 
     def _counted_revision(self) -> int | None:
@@ -223,6 +231,9 @@ class Client:
 
     def _count_request(self, revision: int, ok: bool, is_refused: bool = False) -> None:
         self._requests.add(revision, ok, is_refused)
+
+    def _count_route(self, revision: int, name: RouteName, ok: bool, is_refused: bool = False) -> None:
+        self._requests.add(revision, ok, is_refused, name)
 
     def remove(self, listener: Callable[..., Any]) -> None:
         """Ends what `on_prepare`, `on_change` or `on_stale` began."""
@@ -338,7 +349,7 @@ class Client:
         self._pid = os.getpid()
         self._here = b"\0"
         # The parent sends its own counts. The child counts from its first request, before it has connected.
-        self._requests = RequestCounts(self._requests.is_counting)
+        self._requests = RequestCounts(self._requests.is_counting, self._requests.is_counting_routes)
         self._feed.forget()
         self._snapshot = aged(self._snapshot, self._snapshot.stale_since or now())
         self._told_asleep = False

@@ -304,7 +304,8 @@ class Feed:
         elif name == "count" and event.get("stop") is True:
             self._requests.take(keep_counting=False)
         elif name == "count":
-            connection.send("requests", group=self._address.group, counts=self._requests.take(keep_counting=True))
+            counts = self._requests.take(keep_counting=True, start_routes=event.get("routes") is True)
+            connection.send("requests", group=self._address.group, counts=counts)
         elif name == "change":
             snapshot = self._resolved(self._snapshot_of(connection, event), "applied")
             # What hello told of was replaced before it was fetched: then this is the first that the program meets.

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 
 from ._client import Client, log
+from ._route_names import request_route
 
 ClientSource = Client | Callable[[], Client | None]
 
@@ -17,18 +18,34 @@ _TREES = ("/health", "/healthz", "/healthcheck", "/livez", "/readyz", "/metrics"
 class CountedRequest:
     """One request. Only the first `finish` counts."""
 
-    def __init__(self, konor: Client, revision: int) -> None:
+    def __init__(self, konor: Client, revision: int, method: str, path: str) -> None:
         self.status = 500
         """A request without a response fails."""
+        self.find_template: Callable[[], str] = str
+        """Called at the end, when the framework has routed the request."""
+        self._method = method
+        self._path = path
         self._konor = konor
         self._revision = revision
         self.is_counted = False
 
     def finish(self, *, has_raised: bool = False) -> None:
-        if not self.is_counted:
-            self.is_counted = True
-            ok = self.status < 500 and not has_raised
-            self._konor._count_request(self._revision, ok, is_refused=ok and self.status >= 300 and self.status != 304)
+        if self.is_counted:
+            return
+        self.is_counted = True
+        ok = self.status < 500 and not has_raised
+        is_refused = ok and self.status >= 300 and self.status != 304
+        self._konor._count_request(self._revision, ok, is_refused)
+        if self._konor._requests.is_counting_routes:
+            name = request_route(self._method, self._path, self._template())
+            self._konor._count_route(self._revision, name, ok, is_refused)
+
+    def _template(self) -> str:
+        try:
+            return self.find_template()
+        except Exception:
+            log.debug("a request counts under its path, because its template cannot be read", exc_info=True)
+            return ""
 
 
 class RequestCounter:
@@ -38,7 +55,7 @@ class RequestCounter:
         self._konor = konor
         self._has_warned = False
 
-    def start(self, path: str, user_agent: str, content_type: str) -> CountedRequest | None:
+    def start(self, method: str, path: str, user_agent: str, content_type: str) -> CountedRequest | None:
         """Returns None for a request that is not counted."""
         try:
             konor = self._konor if isinstance(self._konor, Client) else self._konor()
@@ -54,4 +71,4 @@ class RequestCounter:
         # A failed gRPC call has HTTP status 200 too.
         if content_type.startswith("application/grpc"):
             return None
-        return CountedRequest(konor, revision)
+        return CountedRequest(konor, revision, method, path)

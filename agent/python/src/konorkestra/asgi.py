@@ -8,6 +8,7 @@ from contextlib import suppress
 from typing import Any
 
 from ._http import ClientSource, CountedRequest, RequestCounter
+from ._templates import asgi_path, asgi_template
 
 __all__ = ["Middleware"]
 
@@ -25,6 +26,8 @@ class Middleware:
     A request fails if its status is 500 or more, if the application raises, or if the client leaves before the response
     starts. `konor` is a client, or a function that returns one. Probes, the usual health and metrics paths, and
     `ignore_paths` with the paths below them are skipped, and so is gRPC. Status 3xx or 4xx is a refusal, except 304.
+
+    Each request also counts under its route: the template of FastAPI, Starlette or Django, or else its path.
     """
 
     def __init__(
@@ -37,12 +40,12 @@ class Middleware:
         if scope["type"] != "http":
             return await self.app(scope, receive, send)
         headers = dict(scope.get("headers", ()))
-        path = scope["path"].removeprefix(scope.get("root_path", "").rstrip("/"))
         user_agent = headers.get(b"user-agent", b"").decode("latin-1")
         content_type = headers.get(b"content-type", b"").decode("latin-1")
-        request = self._counter.start(path, user_agent, content_type)
+        request = self._counter.start(scope.get("method", ""), asgi_path(scope), user_agent, content_type)
         if request is None:
             return await self.app(scope, receive, send)
+        request.find_template = lambda: asgi_template(scope)
         exchange = _Exchange(request, receive, send)
         # Reading ahead would make the server send "100 Continue".
         if b"expect" not in headers:

@@ -22,6 +22,7 @@ from ._core import Core, Host, Outcome
 from ._feed import Address
 from ._health import unhealthy_reason
 from ._measured import is_measurable
+from ._route_names import RouteName
 from ._snapshot import Snapshot, aged, now
 
 __all__ = ["AsyncTestKonor", "TestKonor", "async_client", "client"]
@@ -52,6 +53,8 @@ class TestKonor(sync.Konor):
         """The reason of the last `report_health(False, …)`, or None while the program is healthy."""
         self.requests: list[bool] = []
         """Whether each counted request succeeded or was refused, oldest first."""
+        self.routes: dict[str, list[bool]] = {}
+        """The same by route: a name from `count_request`, or one such as "GET /carts/{id}"."""
 
     def push(self, values: Mapping[str, Any]) -> str | None:
         """Validates the values like `prepare`, then replaces all values. Returns the rejection reason, or None."""
@@ -80,6 +83,9 @@ class TestKonor(sync.Konor):
     def _count_request(self, revision: int, ok: bool, is_refused: bool = False) -> None:
         self.requests.append(ok)
 
+    def _count_route(self, revision: int, name: RouteName, ok: bool, is_refused: bool = False) -> None:
+        self.routes.setdefault(" ".join(name).strip(), []).append(ok)
+
     def set_stale(self, stale: bool) -> None:
         """As when central goes away and comes back."""
         self._core.set_stale(now() if stale else None)
@@ -105,6 +111,8 @@ class AsyncTestKonor(_aio.Konor):
         """The reason of the last `report_health(False, …)`, or None while the program is healthy."""
         self.requests: list[bool] = []
         """Whether each counted request succeeded or was refused, oldest first."""
+        self.routes: dict[str, list[bool]] = {}
+        """The same by route: a name from `count_request`, or one such as "GET /carts/{id}"."""
         self._offering = asyncio.Lock()
 
     async def __aenter__(self) -> AsyncTestKonor:
@@ -144,6 +152,9 @@ class AsyncTestKonor(_aio.Konor):
     def _count_request(self, revision: int, ok: bool, is_refused: bool = False) -> None:
         self.requests.append(ok)
 
+    def _count_route(self, revision: int, name: RouteName, ok: bool, is_refused: bool = False) -> None:
+        self.routes.setdefault(" ".join(name).strip(), []).append(ok)
+
     def set_stale(self, stale: bool) -> None:
         """As when central goes away and comes back."""
         self._core.set_stale(now() if stale else None)
@@ -167,7 +178,7 @@ def _play(konor: Client, values: Mapping[str, Any]) -> list[Outcome]:
     konor._core = Core(konor._snapshot, 0, Host(outcomes.append, show, lambda: None))
     konor._core.meet(_next(konor._core, values), owed=False)
     konor._core.give_out()
-    konor._requests.is_counting = True
+    konor._requests.is_counting = konor._requests.is_counting_routes = True
     return outcomes
 
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterable, Iterator, Sized
 from typing import Any, cast
 
 from ._http import ClientSource, CountedRequest, RequestCounter
+from ._templates import watch_wsgi
 
 __all__ = ["Middleware"]
 
@@ -15,6 +16,8 @@ class Middleware:
     A request fails if its status is 500 or more, or if the application raises. `konor` is a client, or a function that
     returns one. Probes, the usual health and metrics paths, and `ignore_paths` with the paths below them are skipped.
     So is gRPC. Status 3xx or 4xx is a refusal, except 304.
+
+    Each request also counts under its route: the template of Flask or Django, or else its path.
     """
 
     def __init__(
@@ -24,11 +27,12 @@ class Middleware:
         self._counter = RequestCounter(konor, ignore_paths)
 
     def __call__(self, environ: dict[str, Any], start_response: Callable[..., Any]) -> Iterable[bytes]:
-        request = self._counter.start(
-            environ.get("PATH_INFO", ""), environ.get("HTTP_USER_AGENT", ""), environ.get("CONTENT_TYPE") or ""
-        )
+        method, path = environ.get("REQUEST_METHOD", ""), environ.get("PATH_INFO", "")
+        user_agent, content_type = environ.get("HTTP_USER_AGENT", ""), environ.get("CONTENT_TYPE") or ""
+        request = self._counter.start(method, path, user_agent, content_type)
         if request is None:
             return self.app(environ, start_response)
+        request.find_template = watch_wsgi(environ)
 
         def start(status: str, *args: Any, **kwargs: Any) -> Any:
             write = start_response(status, *args, **kwargs)
