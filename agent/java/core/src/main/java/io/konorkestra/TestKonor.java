@@ -44,7 +44,7 @@ public final class TestKonor extends CoreKonor {
   private volatile String unhealthy;
   private final List<Measurement> reported = new CopyOnWriteArrayList<>();
   private final List<RequestResult> requests = Collections.synchronizedList(new ArrayList<>());
-  /** Guarded by itself. */
+  /** Every access synchronizes on this map. */
   private final Map<String, List<Boolean>> routes = new HashMap<>();
   private final ClientCore core =
       new ClientCore(GROUP, Duration.ZERO, CompletableFuture.completedStage(null), this::answer);
