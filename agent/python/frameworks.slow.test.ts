@@ -22,6 +22,7 @@ const env = {
   PYTHONPATH: [resolve('agent/python/src'), packages].join(delimiter),
   // Later processes reuse the compiled frameworks, and the checkout stays clean.
   PYTHONPYCACHEPREFIX: join(packages, 'compiled'),
+  PYTHONDONTWRITEBYTECODE: '',
 }
 const run = promisify(execFile)
 let installed: Promise<unknown> | undefined

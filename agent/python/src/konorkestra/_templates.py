@@ -61,7 +61,9 @@ def _django_template(path: str) -> str:
     language: Any = nullcontext()
     # The patterns of `i18n_patterns` depend on the active language, which may be that of another request.
     if i18n.is_language_prefix_patterns_used(settings.ROOT_URLCONF)[0]:
-        language = translation.override(translation.get_language_from_path(path) or settings.LANGUAGE_CODE)
+        wanted = translation.get_language_from_path(path) or settings.LANGUAGE_CODE
+        if wanted != translation.get_language():
+            language = translation.override(wanted)
     with language:
         return _first_match(urls.get_resolver().url_patterns, path.removeprefix("/"), "/") or ""
 

@@ -47,7 +47,7 @@ async def async_status_for(outcome: str) -> int:
 
 
 def call_wsgi(app: Any, url: str, outcome: str) -> None:
-    environ = {"REQUEST_METHOD": "POST", "SCRIPT_NAME": "/root/9", "PATH_INFO": url, "QUERY_STRING": outcome}
+    environ = {"REQUEST_METHOD": "POST", "SCRIPT_NAME": "/site/9", "PATH_INFO": url, "QUERY_STRING": outcome}
     setup_testing_defaults(environ)
     with suppress(LookupError, SystemExit):
         list(app(environ, mock.Mock()))
@@ -65,7 +65,7 @@ async def call_asgi(app: Any, konor: testing.TestKonor, url: str, outcome: str) 
         return {"type": "http.disconnect"}
 
     scope = {"type": "http", "method": "POST", "headers": [], "query_string": outcome.encode()}
-    scope |= {"root_path": "/root/9", "path": f"/root/9{url}"}
+    scope |= {"root_path": "/site/9", "path": f"/site/9{url}"}
     before = len(konor.requests)
     call = asyncio.create_task(app(scope, receive, mock.AsyncMock()))
     # An abandoned request must count even if its handler never returns.
