@@ -61,12 +61,18 @@ import {
   type ObtainedImages,
   obtainImages,
   imageOf,
-  imagesToKeep,
   namesIn,
+  presentImages,
   PULL_SILENCE_MS,
   WORK_TIMEOUT_MS,
 } from './images.ts'
 import type { KontaSettings } from './settings.ts'
+import {
+  type RecoverOptions,
+  recoverImages,
+  removedImageProblem,
+  withoutSubstitute,
+} from './recorded-images.ts'
 import type { Release, Traits } from './state.ts'
 import { untilHealthy } from './until-healthy.ts'
 import { refreshed, serverPathOf, vanishedData, vanishedMounts, withInode } from './vanished-folders.ts'
@@ -80,6 +86,9 @@ export interface UpRequest extends OpenRequest {
   readonly before?: Partial<Pick<Release, 'images' | 'names'>>
   /** Reuses the images even if the release now names others. */
   readonly isExact?: boolean
+  readonly digests: RecoverOptions['digests']
+  /** The images of all the application's releases. */
+  readonly knownImages: readonly string[]
   /** Whether an earlier release exists. If so, this release fails as soon as Docker reports it unhealthy. */
   readonly canRollBack?: boolean
   readonly settings: Pick<
@@ -200,22 +209,24 @@ export class Compose {
     const names = namesIn(project, services)
     const renamed = isExact ? [] : servicesWithChangedImage(before, names)
     const hasOtherImages = renamed.length > 0
-    const kept = await imagesToKeep(before.images ?? {}, renamed)
+    const recorded = Object.entries(before.images ?? {}).filter(([name]) => !renamed.includes(name))
     const values = await this.#valuesOf(app, variablesOf(model), call)
     const given = await contentDigests(model, { folder, values, salt: this.#owner.instance })
-    const additions = { app, project, services, off, given, images: kept }
-    const override = await this.#override(additions)
-    const compose: RunCompose = (args, options) => call(['-f', override, ...args], options)
-    const withoutImage = Object.entries(services).filter(([name]) => kept[name] === undefined)
-    const imageFailure = await prepareImages(request, project, Object.fromEntries(withoutImage), compose)
-    if (imageFailure !== undefined) return imageFailure
+    const additions = { app, project, services, off, given }
+    const composeWith = async (more: Pick<Override, 'images' | 'storage'>): Promise<RunCompose> => {
+      const override = await this.#override({ ...additions, ...more })
+      return (args, options) => call(['-f', override, ...args], options)
+    }
+    const prepared = await this.#images(request, additions, Object.fromEntries(recorded), composeWith)
+    if ('problem' in prepared) return prepared
+    const { kept } = prepared
     const storage = await planStorage({ ...opened, images: kept })
     const declined = request.allowEmpty === true ? storage.inherited.map(({ old }) => old.source) : []
     const record = withDeclined({ ...opened.record, moves: storage.moves }, declined)
     if (declined.length > 0) await writeStorage(this.#owner.dataDir, app, record)
     const obstacle = obstacleOf(request, opened, storage)
     if (obstacle !== undefined) return obstacle
-    await this.#override({ ...additions, storage })
+    const compose = await composeWith({ images: kept, storage })
     const binds = storage.mounts.filter(({ kind, isWritable }) => kind === 'bind' && isWritable)
     const others = (record.pending ?? []).filter(old => binds.every(({ source }) => source !== old.source))
     await writeStorage(this.#owner.dataDir, app, {
@@ -266,6 +277,41 @@ export class Compose {
     } catch (thrown) {
       return { problem: (thrown as Error).message, cause: 'could-not-start', hasOtherImages }
     }
+  }
+
+  /**
+   * Provides an image for each service, and returns the recorded ones that it reuses. A repair may fall back to a tag's
+   * current image. A rollback may not, because that is usually the image that it must replace.
+   */
+  async #images(
+    request: UpRequest,
+    { project, services }: Pick<Override, 'project' | 'services'>,
+    recorded: Release['images'],
+    composeWith: (more: Pick<Override, 'images'>) => Promise<RunCompose>,
+  ): Promise<{ readonly kept: Release['images'] } | UpFailure> {
+    const { app, before, digests, knownImages, isPinned = false, isRollback = false, warn } = request
+    const onPulled = (id: string) => request.onImages({ images: [id], names: {} })
+    const removed = await recoverImages(recorded, { project, services, digests, onPulled })
+    const images = await presentImages(recorded)
+    const withoutImage = Object.fromEntries(Object.entries(services).filter(([name]) => !(name in images)))
+    const failure = await prepareImages(request, project, withoutImage, await composeWith({ images }))
+    if (removed.length === 0) return failure ?? { kept: images }
+    if (isPinned || isRollback) {
+      // The state has no record of a release that has just failed.
+      const failed = isRollback ? await listContainers(this.#owner, project) : []
+      const others = [...knownImages, ...failed.map(({ image }) => image)]
+      const suspects = removed.filter(({ isBuilt }) => !isBuilt || failure === undefined)
+      const lost = await withoutSubstitute(suspects, { project, services, names: before?.names, others })
+      if (lost !== undefined)
+        return { problem: removedImageProblem(app, lost, isPinned), cause: 'could-not-prepare' }
+    }
+    if (failure !== undefined) return failure
+    const kept = await presentImages(recorded)
+    for (const { service, isBuilt, problem } of removed.filter(one => !(one.service in kept)))
+      warn(
+        `the recorded image of ${service} is gone (${problem}), so it gets ${isBuilt ? 'a new build' : 'the current image of its tag'}`,
+      )
+    return { kept }
   }
 
   /** Restarts unhealthy containers and unpauses paused ones. Compose does neither. */

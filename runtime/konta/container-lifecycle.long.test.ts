@@ -1,12 +1,9 @@
-import { spawn, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { ExecutionContext } from 'ava'
-import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
-import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
-import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { runCommand } from '../lib/ports/node/run-command.ts'
 import { check, CHECKED, FAILED, oneApp, SERVICE, sh, SUCCESS } from './one-app.test.kit.ts'
+import { pushVersion, startRegistry, testWithRegistry } from './registry.test.kit.ts'
 import { docker, IMAGE, testWithDocker } from './server.test.kit.ts'
 
 testWithDocker('restarts a service that exited with 0, but not a completed job', async t => {
@@ -153,27 +150,12 @@ testWithDocker(
   },
 )
 
-const hasRegistry = spawnSync('docker-registry', ['--version']).status === 0
-const testWithRegistry = hasRegistry ? testWithDocker : testWithout('this test needs docker-registry')
-
 testWithRegistry(
   'rolls a newer image with the same tag out and back like a commit',
   async (t: ExecutionContext) => {
-    const { name, deploy, run, now, inside, home, konta, config, repository } = oneApp(t)
-    const address = `127.0.0.1:${await freePort()}`
-    const settings = { version: '0.1', storage: { inmemory: {} }, http: { addr: address } }
-    writeFileSync(join(home, 'registry.yaml'), JSON.stringify(settings))
-    const registry = spawn('docker-registry', ['serve', join(home, 'registry.yaml')], { stdio: 'ignore' })
-    t.teardown(() => registry.kill())
-    await pollUntil('the registry answers', () => fetch(`http://${address}/v2/`).then(Boolean, () => false))
-    const image = `${address}/${name}:1`
-    const push = (version: string): void => {
-      const id = docker('create', IMAGE)
-      docker('commit', '--change', `ENV VERSION=${version}`, id, image)
-      docker('rm', id)
-      docker('push', image)
-      docker('rmi', image)
-    }
+    const { name, deploy, run, now, inside, konta, config, repository } = oneApp(t)
+    const image = `${(await startRegistry(t)).address}/${name}:1`
+    const push = (version: string): void => pushVersion(image, version)
     const service = { ...SERVICE, image, healthcheck: check('[ $$VERSION != bad ]') }
     const versions = () => ['always', 'plain'].map(one => inside(one, 'echo $VERSION')).join(' ')
     push('one')

@@ -80,8 +80,9 @@ function pinned(app: string, before: AppState, to: string | undefined): Partial<
     throw new KonorError('KONOR_APPS_UNKNOWN', `${app} has no healthy release ${to ?? 'before this one'}`)
   const pin = { pin: found, envProblem: null, reason: `pinned to ${found.commit.slice(0, 12)}` }
   // The same content with different images also needs a restart.
-  const { images } = before.pin ?? before.good ?? found
-  const isOther = before.applied === found.content && !isDeepStrictEqual(images, found.images)
+  // The pinned release is not the running one if its rollback was refused.
+  const running = [before.pin, before.good].find(one => one?.content === before.applied)
+  const isOther = before.applied === found.content && !isDeepStrictEqual(running?.images, found.images)
   return { ...pin, state: 'pinned', ...(isOther ? { applied: null } : {}) }
 }
 

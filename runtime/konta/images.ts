@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import type { ComposeService } from './compose-model.ts'
 import { type CommandResult, reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
-import type { KontaState, Release } from './state.ts'
+import type { AppState, KontaState, Release } from './state.ts'
 import type { Log } from './settings.ts'
 
 /** A pull may take any time as long as Docker reports progress. A stalled pull would block all others. */
@@ -24,18 +24,16 @@ export function namesIn(project: string, services: Services): Readonly<Record<st
   return Object.fromEntries(names)
 }
 
-/**
- * Returns the IDs of a release's images that can be reused. Removed images are pulled or rebuilt on a best-effort
- * basis.
- */
-export async function imagesToKeep(
-  images: Release['images'],
-  others: readonly string[],
-): Promise<Release['images']> {
+/** Returns the IDs of the images of all releases that an application can run or roll back to. */
+export function imageIdsOf({ good, pin, history }: AppState): readonly string[] {
+  const releases = [good, pin, ...history.map(({ release }) => release)]
+  return releases.flatMap(release => Object.values(release?.images ?? {}))
+}
+
+/** Returns those of a release's images that are on this server. */
+export async function presentImages(images: Release['images']): Promise<Release['images']> {
   const found = await Promise.all(
-    Object.entries(images).map(async ([service, id]) =>
-      !others.includes(service) && (await imageOf(id)) !== '' ? [[service, id]] : [],
-    ),
+    Object.entries(images).map(async ([service, id]) => ((await imageOf(id)) !== '' ? [[service, id]] : [])),
   )
   return Object.fromEntries(found.flat())
 }
@@ -110,6 +108,11 @@ export async function imageOf(tag: string): Promise<string> {
   return (await runCommand('docker', ['image', 'inspect', '--format', '{{.Id}}', tag])).stdout.trim()
 }
 
+export function pullImage(name: string, platform: string | undefined): Promise<CommandResult> {
+  const args = ['pull', ...(platform === undefined ? [] : [`--platform=${platform}`]), '--', name]
+  return runCommand('docker', args, { timeoutMs: WORK_TIMEOUT_MS, silenceMs: PULL_SILENCE_MS })
+}
+
 export interface FollowTagsOptions {
   /** Also follows the tags of services without `pull_policy: always`. */
   readonly followTags: boolean
@@ -134,14 +137,10 @@ export async function newerImages(
       if (tag === undefined || runs === undefined) continue
       const { name, platform, isAlways } = tag
       if (!isAlways && !(followTags && (await isFromRegistry(runs)))) continue
-      const args = [...(platform === undefined ? [] : [`--platform=${platform}`]), '--', name]
       const before = await imageOf(name)
-      if (!pulled.has(args.join(' '))) {
-        pulled.add(args.join(' '))
-        const result = await runCommand('docker', ['pull', ...args], {
-          timeoutMs: WORK_TIMEOUT_MS,
-          silenceMs: PULL_SILENCE_MS,
-        })
+      if (!pulled.has(`${name} ${platform}`)) {
+        pulled.add(`${name} ${platform}`)
+        const result = await pullImage(name, platform)
         if (result.code !== 0) log(`${app}: cannot check for a newer ${name}: ${reasonOf(result)}`, 'warn')
       }
       const id = await imageOf(name)
@@ -168,12 +167,7 @@ export async function removeImages({
   imageNames = {},
   apps,
 }: KontaState): Promise<Required<Pick<KontaState, 'images' | 'imageNames'>>> {
-  const releases = Object.values(apps).flatMap(({ good, pin, history }) => [
-    good,
-    pin,
-    ...history.map(({ release }) => release),
-  ])
-  const needed = new Set(releases.flatMap(release => Object.values(release?.images ?? {})))
+  const needed = new Set(Object.values(apps).flatMap(imageIdsOf))
   const left: Record<string, string> = {}
   for (const [id, app] of Object.entries(images)) {
     const state = apps[app]?.state ?? 'healthy'

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { type Attachments, missingAttachment, outdatedNetwork, outdatedVolume } from './attachments.ts'
 import type { AppState, KontaState, Reason, Release } from './state.ts'
 
@@ -276,7 +277,9 @@ function stepForCurrent(
   const isDrift = isStarted || (before?.pin === null && before.applied === null)
   const why = before?.isRetried === true ? 'manual' : isDrift ? 'drift' : 'rollback'
   // If konta was interrupted, the images of a new .env may not have been tried yet.
-  const isExact = isStarted ? renewal === undefined : why === 'rollback'
+  // A retry tries them too, unless it continues a rollback.
+  const isRollingBack = before?.pin !== null && before?.state !== 'failed'
+  const isExact = isStarted ? renewal === undefined : why === 'rollback' || isRollingBack
   const still = isExact ? hold : held
   const more = { ...(still === '' ? {} : { held: still }), ...(running && { running }) }
   return { do: 'heal', app, release, why, isExact, reason: drift, ...more }
@@ -289,8 +292,21 @@ function releaseToRepair(
   containers: readonly Container[],
   options: PassOptions,
 ): Release | undefined {
-  const { good, history, applied } = before
-  const running = [good, ...history.map(({ release }) => release)].find(one => one?.content === applied)
+  const { good, pin, history, applied } = before
+  const releases = [good, ...history.map(({ release }) => release)]
+  const hasContainers = ({ images }: Release) =>
+    containers.every(one => one.app !== app || (images[one.service] ?? one.image) === one.image)
+  // A rollback that changes only images has cleared `applied`, so the containers identify the release.
+  const running =
+    applied === null
+      ? releases.find(
+          one =>
+            one &&
+            one.content === pin?.content &&
+            !isDeepStrictEqual(one.images, pin.images) &&
+            hasContainers(one),
+        )
+      : releases.find(one => one?.content === applied)
   if (!running || !options.heal || backoffUntil(before, running.content, options) !== undefined)
     return undefined
   return driftOf(app, running, containers) === undefined ? undefined : running

@@ -20,6 +20,7 @@ import { type HookRun, Hooks } from './hooks.ts'
 import { newerImages, removeImages } from './images.ts'
 import { primaryReason, sendNotifications, reasonOfStep } from './notifications.ts'
 import { planPass, type Step } from './plan-pass.ts'
+import { imageDigestsOf } from './recorded-images.ts'
 import { Releases } from './releases.ts'
 import { allMounts, type ObservedContainer } from './observed-containers.ts'
 import type { KontaSettings, Log } from './settings.ts'
@@ -245,6 +246,7 @@ async function executePlan(
     await run(pre).catch((thrown: Error) => handleFailedPreHook(request, planned, { apps: pre.apps, thrown }))
   }
   const { steps, isWhole, failed, newlyFailed, done } = await runSteps(tools, wanted)
+  await state.save({ imageDigests: await imageDigestsOf(state.now) })
   const names = steps.filter(changesContainers).map(({ app }) => app)
   const now = new Date().toISOString()
   if (isWhole) await state.save({ troubles: repositoryProblemsOf(fetched, state.now) })

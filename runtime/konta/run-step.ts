@@ -6,7 +6,7 @@ import { type Container, rejectedImages, type Step } from './plan-pass.ts'
 import type { Releases } from './releases.ts'
 import { completedServicesOf } from './observed-containers.ts'
 import type { Log } from './settings.ts'
-import type { ObtainedImages } from './images.ts'
+import { imageIdsOf, type ObtainedImages } from './images.ts'
 import { type Retry, type AppState, type Release, withEntry } from './state.ts'
 import type { StateStore } from './state-file.ts'
 
@@ -335,6 +335,8 @@ async function bringUp(
       folder,
       settings,
       before: release,
+      digests: state.now.imageDigests ?? {},
+      knownImages: imageIdsOf(state.appState(app)),
       ...how,
       onImages,
     })

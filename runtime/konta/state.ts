@@ -17,6 +17,8 @@ export interface KontaState {
   readonly images?: Readonly<Record<string, string>>
   /** The names that konta gave each image, by ID. Users may have added other names. */
   readonly imageNames?: Readonly<Record<string, readonly string[]>>
+  /** The registry digests of the releases' images, such as `example.com/web@sha256:…`, by ID. */
+  readonly imageDigests?: Readonly<Record<string, readonly string[]>>
   /** The repositories that are currently not synced, by name. */
   readonly troubles?: RepositoryProblems
   /** Each repository's hooks as of its last read, by name. They also run while it is unreadable. */

@@ -199,10 +199,10 @@ function declareControls(program: Command): void {
         if (notRead !== undefined && action !== 'rollback' && action !== 'resume') throw notRead
         const { pin = null, pausedAt, applied, reason } = (await readState(options.data)).apps[app] ?? {}
         if (pausedAt) return out(`${app} is paused; this takes effect after konta resume ${app}\n`)
-        if (pin !== null && applied && applied !== pin.content && report.failed.includes(app))
+        if (pin !== null && applied !== pin.content && report.failed.includes(app))
           throw new KonorError(
             'KONOR_APPS_FAILED',
-            `${app} keeps its release and retries the rollback until konta unpin ${app}: ${reason}`,
+            `${app} ${applied ? 'keeps its release' : 'does not run its pinned release'} and retries the rollback until konta unpin ${app}: ${reason}`,
           )
         out(
           pin === null
@@ -210,7 +210,7 @@ function declareControls(program: Command): void {
             : `${app} is pinned to ${pin.commit.slice(0, 12)} until konta unpin ${app}\n`,
         )
         if (report.failed.includes(app))
-          throw new KonorError('KONOR_APPS_FAILED', `${app} did not become healthy`)
+          throw new KonorError('KONOR_APPS_FAILED', `${app} did not become healthy: ${reason}`)
         return undefined
       })
   declareControl('rollback', 'roll back to a healthy release and pin it').option(
