@@ -55,6 +55,7 @@ import {
   REUSED,
   withExitCauses,
   withDefinitions,
+  withRestarts,
 } from './observed-containers.ts'
 import {
   servicesWithChangedImage,
@@ -139,7 +140,7 @@ export class Compose {
       const lost = vanished.get(one.app)?.find(old => one.mounts.some(({ source }) => source === old.source))
       return lost === undefined ? one : { ...one, vanishedFolder: serverPathOf(lost) }
     })
-    return withDefinitions(await withExitCauses(marked))
+    return withDefinitions(await withRestarts(await withExitCauses(marked)))
   }
 
   /** Records which folders have an application's data. `allowEmpty` accepts those that healthy containers mount. */

@@ -5,6 +5,7 @@ import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Container } from './plan-pass.ts'
 import { reasonOf, runCommand } from '../lib/ports/node/run-command.ts'
 import { driverDigest } from './attachments.ts'
+import { type Exit, STEADY_MS } from './crash-loops.ts'
 import { inspectNetworks, settingsOf } from './networks.ts'
 import { type Mount, volumeParts, volumeSource, withoutTag } from './storage-record.ts'
 import { inspectVolumes } from './volumes.ts'
@@ -71,6 +72,9 @@ export interface ObservedContainer extends Container {
   readonly folder: string | undefined
   readonly status: string
   readonly startedAt: string
+  /** How often Docker has restarted it since a user or Compose started it. */
+  readonly restartCount: number
+  readonly hasHealthCheck: boolean
   /** How long it has been running. Undefined if it is not running or has a health check. */
   readonly runsMs: number | undefined
   /** Its health check's `start_period` during its first start, otherwise 0. */
@@ -157,6 +161,37 @@ export async function withExitCauses(
   })
 }
 
+/** Adds the exits of the containers that Docker has restarted. */
+export async function withRestarts(
+  containers: readonly ObservedContainer[],
+): Promise<readonly ObservedContainer[]> {
+  const restarted = containers.filter(({ restartCount }) => restartCount > 0)
+  if (restarted.length === 0) return containers
+  const format = '{{.Actor.ID}},{{.TimeNano}},{{.Action}},{{index .Actor.Attributes "exitCode"}}'
+  const events = await eventsOf(restarted, ['start', 'health_status', 'die'], format)
+  return containers.map(one => {
+    if (!restarted.includes(one)) return one
+    const startedMs = Date.parse(one.startedAt)
+    // Earlier exits precede a start by a user, who may have caused them.
+    const exits = exitsOf(one, events).slice(-one.restartCount)
+    return { ...one, restarts: { id: one.id, startedMs, uptimeMs: Date.now() - startedMs, exits } }
+  })
+}
+
+function exitsOf({ id, hasHealthCheck }: ObservedContainer, events: readonly string[]): readonly Exit[] {
+  const exits: Exit[] = []
+  // A run whose start Docker has forgotten was not a short one.
+  let upFromMs = 0
+  for (const [container, time, action, code] of events.map(line => line.split(','))) {
+    if (container !== id) continue
+    const atMs = Math.floor(Number(time) / 1e6)
+    if (action === 'start') upFromMs = hasHealthCheck ? Infinity : atMs + STEADY_MS
+    if (action === 'health_status: healthy') upFromMs = atMs
+    if (action === 'die') exits.push({ atMs, code: Number(code), isEarly: atMs < upFromMs })
+  }
+  return exits
+}
+
 /** Returns the starts of a container before its latest one, as far as Docker remembers them. */
 export async function earlierStartsOf(container: ObservedContainer): Promise<readonly number[]> {
   const times = await eventsOf([container], ['start'], '{{.TimeNano}}')
@@ -224,6 +259,12 @@ function isStopped({ State, HostConfig }: Inspected): boolean {
   )
 }
 
+/** Whether a restarting container ended a steady run with 0, as a worker does. Docker delays its next start. */
+function isBetweenRuns({ State }: Inspected): boolean {
+  const ranMs = Date.parse(State.FinishedAt) - Date.parse(State.StartedAt)
+  return State.ExitCode === 0 && State.Health === undefined && ranMs >= STEADY_MS
+}
+
 async function creatorOf(
   { Config }: Inspected,
   { instance, dataDir }: Owner,
@@ -278,12 +319,16 @@ function containerOf(seen: Inspected, maker: ObservedContainer['maker'], isCut: 
     maker,
     folder: labels[`${PROJECT}.working_dir`],
     status: State.Status,
-    isHealthy: ['running', 'healthy', 'exited with 0'].includes(health),
+    isHealthy:
+      ['running', 'healthy', 'exited with 0'].includes(health) ||
+      (health === 'restarting' && isBetweenRuns(seen)),
     isStopped: health === 'exited with 0' && isStopped(seen),
     isCutOff: isCut,
     health,
     image: Image,
     startedAt: State.StartedAt,
+    restartCount: RestartCount,
+    hasHealthCheck: State.Health !== undefined,
     runsMs: health === 'running' ? Date.now() - Date.parse(State.StartedAt) : undefined,
     startMs: isStarting ? (Config.Healthcheck?.StartPeriod ?? 0) / 1e6 : 0,
   }

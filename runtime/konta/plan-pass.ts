@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Attachments, missingAttachment, outdatedNetwork, outdatedVolume } from './attachments.ts'
+import { crashLoopOf, type Exit } from './crash-loops.ts'
 import type { AppState, KontaState, Reason, Release } from './state.ts'
 
 /** An application as its repository declares it. */
@@ -30,9 +31,21 @@ export interface Container {
   readonly replacedFolder?: string
   /** A mount's source that no longer has the data that konta saw in it. */
   readonly vanishedFolder?: string
+  /** Set if Docker has restarted it. `exits` has those that Docker still remembers, oldest first. */
+  readonly restarts?: {
+    readonly id: string
+    readonly startedMs: number
+    readonly uptimeMs: number
+    readonly exits: readonly Exit[]
+  }
 }
 
-export type Step = { readonly app: string; readonly reason: string } & (
+export type Step = {
+  readonly app: string
+  readonly reason: string
+  /** A crash loop that the step does not end. Docker already restarts the container, so konta only reports it. */
+  readonly crashLoop?: string
+} & (
   | {
       readonly do: 'deploy'
       readonly release: Omit<Release, 'images'> & Partial<Pick<Release, 'images'>>
@@ -264,12 +277,15 @@ function stepForCurrent(
     ? (driftOf(app, release, containers) ?? renewal)
     : `${release.commit.slice(0, 12)} is not running yet`
   const hold = held || (before?.envProblem ?? '')
+  const crashLoop =
+    isStarted && renewal === undefined ? crashLoopOf(app, before.crashes, containers) : undefined
+  const loop = crashLoop === undefined ? {} : { crashLoop }
   if (drift === undefined) {
     if (hold !== '') return { do: 'block', app, reason: hold }
-    const reason = reportedDriftOf(app, release, containers) ?? ''
-    return { do: reason === '' ? 'keep' : 'tell', app, reason }
+    const reason = reportedDriftOf(app, release, containers) ?? crashLoop ?? ''
+    return { do: reason === '' ? 'keep' : 'tell', app, reason, ...loop }
   }
-  if (isStarted && !options.heal) return { do: 'tell', app, reason: drift }
+  if (isStarted && !options.heal) return { do: 'tell', app, reason: drift, ...loop }
   const wait = backoffUntil(before, release.content, options)
   const running = isStarted || !before ? undefined : releaseToRepair(app, before, containers, options)
   if (wait !== undefined && running === undefined)
@@ -282,7 +298,7 @@ function stepForCurrent(
   const isExact = isStarted ? renewal === undefined : why === 'rollback' || isRollingBack
   const still = isExact ? hold : held
   const more = { ...(still === '' ? {} : { held: still }), ...(running && { running }) }
-  return { do: 'heal', app, release, why, isExact, reason: drift, ...more }
+  return { do: 'heal', app, release, why, isExact, reason: drift, ...more, ...loop }
 }
 
 /** Returns the release that a rollback has yet to replace, if its repair is due. */

@@ -1,8 +1,10 @@
 import { realpath } from 'node:fs/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { withQueuedRequests } from './control-app.ts'
 import { storeInstance, readState, StateStore, withClaim } from './state-file.ts'
 import { Compose } from './compose.ts'
+import { withNewCrashes } from './crash-loops.ts'
 import { checkSteps } from './dry-run.ts'
 import { recordImages } from './run-step.ts'
 import { runSteps, changesContainers, type StepsResult } from './run-steps.ts'
@@ -135,6 +137,7 @@ async function pass(request: PassRequest): Promise<PassReport> {
     })
   }
   const { containers } = observed
+  await recordCrashes(state, containers)
   const isUpdated = checkedAt !== null && versionBefore !== version
   return {
     ...report,
@@ -207,6 +210,13 @@ async function observeContainers(
   return allowEmpty ? compose.containers() : containers
 }
 
+async function recordCrashes(state: StateStore, containers: readonly ObservedContainer[]): Promise<void> {
+  for (const [app, before] of Object.entries(state.now.apps)) {
+    const crashes = withNewCrashes(app, before.crashes, containers)
+    if (!isDeepStrictEqual(crashes, before.crashes)) await state.saveApp(app, { ...before, crashes })
+  }
+}
+
 function notify(
   { settings, dataDir, log }: PassRequest,
   { state, fetched: { unread, repositories } }: Pick<Planned, 'state' | 'fetched'>,
@@ -264,7 +274,9 @@ async function executePlan(
     if (failed.length === 0) await state.save(await removeImages(state.now))
   }
   await notify(request, planned, before, { steps, newlyFailed, done })
-  const blocked = steps.filter(step => step.do === 'block' || 'held' in step).map(({ app }) => app)
+  const blocked = steps
+    .filter(step => step.do === 'block' || 'held' in step || 'crashLoop' in step)
+    .map(({ app }) => app)
   if (isWhole) settle(request, fetched, state.now)
   return { steps, failed: [...new Set([...fetched.unread.keys(), ...failed, ...blocked])] }
 }

@@ -7,7 +7,7 @@ import type { Releases } from './releases.ts'
 import { completedServicesOf } from './observed-containers.ts'
 import type { Log } from './settings.ts'
 import { imageIdsOf, type ObtainedImages } from './images.ts'
-import { type Retry, type AppState, type Release, withEntry } from './state.ts'
+import { type Retry, type AppState, type Crashes, type Release, withEntry } from './state.ts'
 import type { StateStore } from './state-file.ts'
 
 export interface StepContext {
@@ -172,10 +172,16 @@ function stateAfterDeploy(before: AppState, { why, attempt, reason }: DeployStep
     again: null,
     healing: null,
     envProblem: null,
+    crashes: noCrashes(),
   } as const
   const entry = { at: new Date().toISOString(), commit: good.commit, why }
   const detail = attempt === undefined ? '' : reason
   return withEntry(after, { ...entry, outcome: 'healthy', detail, release: good })
+}
+
+/** A change may be the fix for a crash loop, also in a container that it leaves alone. Only later crashes count. */
+function noCrashes(): Crashes {
+  return { untilMs: Date.now(), times: {} }
 }
 
 /** Handles a failed deployment, as documented on `runStep`. */
@@ -238,6 +244,7 @@ async function heal(tools: StepContext, before: AppState, step: HealStep): Promi
     const after = {
       ...withCurrentReleaseUpdated(before, result),
       ...stateAfterHeal(before, step),
+      ...(step.why === 'rollback' || !isExact ? { crashes: noCrashes() } : {}),
       applied: release.content,
       healing: null,
     }
@@ -269,8 +276,9 @@ async function repairRunning(tools: StepContext, app: string, running: Release):
 }
 
 /** An application whose newest release does not run is not healthy, even if the previous release runs again. */
-function stateAfterHeal(before: AppState, { held }: HealStep): Pick<AppState, 'state' | 'reason'> {
-  if (held === undefined) return healthyState(before)
+function stateAfterHeal(before: AppState, { held, crashLoop }: HealStep): Pick<AppState, 'state' | 'reason'> {
+  if (held === undefined)
+    return crashLoop === undefined ? healthyState(before) : { state: 'drifted', reason: crashLoop }
   const { state, reason, applied, failed, again, envProblem } = before
   if (state === 'failed' && applied !== null) return { state, reason }
   return { state: failed !== null || again || envProblem ? 'failed' : 'blocked', reason: held }

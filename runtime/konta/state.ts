@@ -107,7 +107,16 @@ export interface AppState {
   readonly pausedAt?: string | null
   /** The ID of the last control request from central, for idempotency. */
   readonly steered?: string
+  readonly crashes?: Crashes
   readonly history: readonly HistoryEntry[]
+}
+
+/** The latest crashes of an application's containers. */
+export interface Crashes {
+  /** Exits up to this time are already included, or precede the current release. */
+  readonly untilMs: number
+  /** The times of the last consecutive crashes, by container ID. */
+  readonly times: Readonly<Record<string, readonly number[]>>
 }
 
 export interface Retry {

@@ -1,6 +1,7 @@
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { AppReport } from '../network/links/protocol.ts'
 import { Compose } from './compose.ts'
+import { crashLoopOf } from './crash-loops.ts'
 import { driftOf, reportedDriftOf } from './plan-pass.ts'
 import type { ObservedContainer } from './observed-containers.ts'
 import type { KontaSettings } from './settings.ts'
@@ -73,7 +74,7 @@ async function listContainers(
 /** Reflects changes since the last sync immediately. */
 function currentStateOf(
   name: string,
-  { state, reason, good, pin, applied, pausedAt }: AppState,
+  { state, reason, good, pin, applied, pausedAt, crashes }: AppState,
   { containers, problem }: ContainerListing,
   repositoryProblem: RepositoryProblem | undefined,
 ): Pick<AppReport, 'state' | 'reason'> {
@@ -83,7 +84,9 @@ function currentStateOf(
     problem ??
     (current === null
       ? undefined
-      : (driftOf(name, current, containers) ?? reportedDriftOf(name, current, containers)))
+      : (driftOf(name, current, containers) ??
+        reportedDriftOf(name, current, containers) ??
+        crashLoopOf(name, crashes, containers)))
   // The stored reason claims that the previous release runs again, which may no longer be true.
   if (state === 'failed' && applied !== null && drift !== undefined)
     return { state, reason: `${reason}; now ${drift}` }

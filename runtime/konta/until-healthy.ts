@@ -1,11 +1,10 @@
 import { setTimeout } from 'node:timers/promises'
 import { runCommand } from '../lib/ports/node/run-command.ts'
+import { STEADY_MS } from './crash-loops.ts'
 import { hasExitedCleanly, isOurService, type ObservedContainer } from './observed-containers.ts'
 import type { Release, Traits } from './state.ts'
 
 const POLL_MS = 500
-/** How long a service without a health check must stay up. Many broken services crash-loop within seconds. */
-const STEADY_MS = 5_000
 /**
  * Minimum time limit for Compose to stop and start containers. It is longer if a container waits for others to be
  * healthy.
