@@ -14,6 +14,10 @@ import { inspectVolumes } from './volumes.ts'
 export const REUSED = 'konta.reused'
 /** Docker's own networks have no aliases. */
 const BUILT_IN_NETWORKS = new Set(['bridge', 'host', 'none'])
+/** Docker's default for a health check's `interval`. */
+const DEFAULT_INTERVAL_MS = 30_000
+/** A deployment blocks all others, so it waits no longer than this for a health check to run. */
+const INTERVAL_MAX_MS = 3_600_000
 const PROJECT = 'com.docker.compose.project'
 
 interface Inspected {
@@ -32,7 +36,7 @@ interface Inspected {
     readonly Image?: string
     readonly Labels: Readonly<Record<string, string>> | null
     /** In nanoseconds. */
-    readonly Healthcheck?: { readonly StartPeriod?: number } | null
+    readonly Healthcheck?: { readonly StartPeriod?: number; readonly Interval?: number } | null
   }
   readonly HostConfig: {
     readonly NetworkMode?: string
@@ -77,7 +81,7 @@ export interface ObservedContainer extends Container {
   readonly hasHealthCheck: boolean
   /** How long it has been running. Undefined if it is not running or has a health check. */
   readonly runsMs: number | undefined
-  /** Its health check's `start_period` during its first start, otherwise 0. */
+  /** The time that it gets in addition to `health_timeout`. */
   readonly startMs: number
   /**
    * Whether it uses the network of a container that has since been restarted or removed. It then has no connectivity.
@@ -292,7 +296,6 @@ function containerOf(seen: Inspected, maker: ObservedContainer['maker'], isCut: 
   const labels = Config.Labels ?? {}
   const health = healthOf(seen, maker, isCut)
   const isRun = labels['com.docker.compose.oneoff'] === 'True'
-  const isStarting = health === 'starting' && RestartCount === 0
   const { [PROJECT]: project = '', 'com.docker.compose.service': service = '' } = labels
   const mounts = mountsOf(seen, service)
   const networks = Object.entries(seen.NetworkSettings?.Networks ?? {})
@@ -330,8 +333,16 @@ function containerOf(seen: Inspected, maker: ObservedContainer['maker'], isCut: 
     restartCount: RestartCount,
     hasHealthCheck: State.Health !== undefined,
     runsMs: health === 'running' ? Date.now() - Date.parse(State.StartedAt) : undefined,
-    startMs: isStarting ? (Config.Healthcheck?.StartPeriod ?? 0) / 1e6 : 0,
+    startMs: startMsOf(seen, health),
   }
+}
+
+/** Docker notices a ready service only at its next check. The `start_period` counts only for the first start. */
+function startMsOf({ Config, RestartCount = 0 }: Inspected, health: string): number {
+  if (health !== 'starting' && health !== 'unhealthy') return 0
+  const { StartPeriod = 0, Interval = 0 } = Config.Healthcheck ?? {}
+  const periodMs = health === 'starting' && RestartCount === 0 ? StartPeriod / 1e6 : 0
+  return periodMs + Math.min(Interval / 1e6 || DEFAULT_INTERVAL_MS, INTERVAL_MAX_MS)
 }
 
 function mountsOf({ Mounts, Config, HostConfig }: Inspected, service: string): readonly Mount[] {

@@ -35,6 +35,7 @@ export async function untilHealthy(
       return 'exited but should keep running (set restart: "no" for a one-off job)'
     return (one.runsMs ?? steadyMs) < steadyMs ? 'is restarting repeatedly' : undefined
   }
+  let graceMs = 0
   for (;;) {
     const own = (await listContainers()).filter(one => isOurService(one) && traits[one.service] !== undefined)
     const unhealthy = own.filter(one => problemOf(one) !== undefined)
@@ -55,8 +56,11 @@ export async function untilHealthy(
         done: own.filter(hasExitedCleanly).map(({ service }) => service),
       }
     const limitMs = timeoutMs + longestStartMs(own)
-    if (performance.now() - startedMs > limitMs)
-      return { problem: `${problem} after ${Math.round(limitMs / 1_000)} s` }
+    const elapsedMs = performance.now() - startedMs
+    // The limit drops when a slow container becomes healthy. Another one may have just been restarted.
+    graceMs = Math.max(graceMs, Math.min(limitMs, elapsedMs + 2 * steadyMs))
+    if (elapsedMs > graceMs)
+      return { problem: `${problem} after ${Math.round(Math.max(limitMs, graceMs) / 1_000)} s` }
     await setTimeout(POLL_MS)
   }
 }
@@ -73,6 +77,8 @@ export async function waitForStall(
 ): Promise<string | undefined> {
   let last = { mark: '', atMs: performance.now() }
   let seen: readonly ObservedContainer[] = []
+  // Each link of a `depends_on` chain may wait for a health check, so each one that passes is progress.
+  const passed = new Set<string>()
   const pollMs = Math.min(JOB_POLL_MS, jobTimeoutMs / 4)
   while (await setTimeout(pollMs, true, { signal: ended }).catch(() => false)) {
     // One failed poll must not shorten a job's limit. If Docker stays unreachable, Compose fails anyway.
@@ -82,7 +88,8 @@ export async function waitForStall(
         status === 'running' &&
         (kind === 'hook' || (kind === 'service' && traits[service]?.role === 'awaited')),
     )
-    const mark = (await Promise.all(jobs.map(lastLineOf))).join('\n')
+    for (const { id, health } of seen) if (health === 'healthy') passed.add(id)
+    const mark = [passed.size, ...(await Promise.all(jobs.map(lastLineOf)))].join('\n')
     if (mark !== last.mark) last = { mark, atMs: performance.now() }
     const [job] = jobs
     const limitMs =
