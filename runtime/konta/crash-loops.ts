@@ -4,7 +4,6 @@
 // like a running one. Only Docker's `die` events have the exit codes, and Docker retains few events. Each sync
 // therefore adds the new crashes to the state.
 
-import type { Container } from './plan-pass.ts'
 import type { Crashes } from './state.ts'
 
 /** How long a service without a health check must stay up. Many broken services crash-loop within seconds. */
@@ -24,6 +23,22 @@ export interface Exit {
    * for as long as that goes on.
    */
   readonly isEarly: boolean
+}
+
+/** The history of a container that Docker has restarted. */
+export interface Restarts {
+  /** The container's ID. */
+  readonly id: string
+  readonly startedMs: number
+  readonly uptimeMs: number
+  /** The exits that Docker still remembers, oldest first. */
+  readonly exits: readonly Exit[]
+}
+
+interface Container {
+  readonly app: string
+  readonly service: string
+  readonly restarts?: Restarts
 }
 
 /** Adds the new exits of an application's containers. An exit with 0 ends a series of crashes. */

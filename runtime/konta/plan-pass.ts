@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { type Attachments, missingAttachment, outdatedNetwork, outdatedVolume } from './attachments.ts'
-import { crashLoopOf, type Exit } from './crash-loops.ts'
+import { crashLoopOf, type Restarts } from './crash-loops.ts'
 import type { AppState, KontaState, Reason, Release } from './state.ts'
 
 /** An application as its repository declares it. */
@@ -31,13 +31,7 @@ export interface Container {
   readonly replacedFolder?: string
   /** A mount's source that no longer has the data that konta saw in it. */
   readonly vanishedFolder?: string
-  /** Set if Docker has restarted it. `exits` has those that Docker still remembers, oldest first. */
-  readonly restarts?: {
-    readonly id: string
-    readonly startedMs: number
-    readonly uptimeMs: number
-    readonly exits: readonly Exit[]
-  }
+  readonly restarts?: Restarts
 }
 
 export type Step = {

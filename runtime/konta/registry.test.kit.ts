@@ -20,7 +20,11 @@ export async function startRegistry(t: ExecutionContext) {
   const registry = spawn('docker-registry', ['serve', file], { stdio: 'ignore' })
   t.teardown(() => registry.kill())
   await pollUntil('the registry answers', () => fetch(`http://${address}/v2/`).then(Boolean, () => false))
-  return { address, stop: () => Promise.all([once(registry, 'exit'), registry.kill()]) }
+  const stop = async (): Promise<void> => {
+    registry.kill()
+    await once(registry, 'exit')
+  }
+  return { address, stop }
 }
 
 /** Creates a local image whose variable `VERSION` is `version`. */
