@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os'
 import { delimiter, join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import type { RouteCount } from '../../actors/domain/route-counts.ts'
+import type { RouteCount } from '../../actors/domain/request-counts.ts'
 import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { testNeeding } from '../../simulations/kit/go-tool.test.kit.ts'
