@@ -205,7 +205,7 @@ function originOf(url: string): string {
 
 /** Loads the parsers on demand, because they import the alert receivers and the health checks. */
 async function centralOptions(settings: Settings, reloads: Reloads) {
-  const { accessSettings, analyticsSettings, checkSettings, publicAddress, tlsSettings } =
+  const { accessSettings, analyticsSettings, checkSettings, corsOrigins, publicAddress, tlsSettings } =
     await import('../settings/central-settings.ts')
   const advertise = settings.text('advertise')
   const rateLimitPerSecond = settings.count('rate-limit')
@@ -224,6 +224,7 @@ async function centralOptions(settings: Settings, reloads: Reloads) {
     gossipPreset: settings.text('gossip-preset') as PresetName,
     insecureHttp: settings.isOn('insecure-http'),
     access: accessSettings(settings),
+    corsOrigins: corsOrigins(settings),
     analytics: analyticsSettings(settings, reloads),
     reloads,
     ...(swarm === undefined ? {} : { swarm }),

@@ -70,6 +70,24 @@ export function accessSettings(settings: Settings): AccessMode | undefined {
   return strict || operators !== null ? { strict, operators } : undefined
 }
 
+const CORS_ORIGINS_MAX = 100
+
+/** Returns the origins as browsers send them. */
+export function corsOrigins(settings: Settings): readonly string[] {
+  const given = settings.list('cors-origin')
+  if (given.length > CORS_ORIGINS_MAX)
+    throw usageError(`--cors-origin: at most ${CORS_ORIGINS_MAX} are allowed`)
+  return given.map(text => {
+    const url = URL.canParse(text) ? new URL(text) : undefined
+    if (url !== undefined && /^https?:\/\/[^*]+$/.test(url.origin) && url.href === `${url.origin}/`)
+      return url.origin
+    // The text may contain a password.
+    throw usageError(
+      '--cors-origin: expected an exact origin without a path or a wildcard, such as https://portal.example:8443',
+    )
+  })
+}
+
 const CLI_SECRET_LENGTH_MAX = 512
 const SCOPES = ['openid', 'profile', 'email']
 

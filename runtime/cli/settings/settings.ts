@@ -212,6 +212,12 @@ const CENTRAL_SETTINGS: readonly SettingDeclaration[] = [
     help: 'HOST or HOST:PORT that Namespaces may send change request notifications to. Repeatable. Default: any host.',
   },
   {
+    name: 'cors-origin',
+    type: 'list',
+    value: 'url',
+    help: 'Exact origin, such as https://portal.example, whose pages may call the API with a key or a bearer token. Repeatable. Default: none.',
+  },
+  {
     name: 'public-url',
     value: 'url',
     help: 'External URL of the inspector, such as https://konor.example or https://tools.example/konor. Notifications link to it, and central also serves requests under its path.',

@@ -57,6 +57,8 @@ export interface ApiOptions {
   readonly environment?: Environment
   /** The path of `--public-url`, if any, such as `/konor`. */
   readonly publicPath?: string
+  /** The origins whose pages may call the API, such as `https://portal.example`. */
+  readonly corsOrigins?: readonly string[]
   /** Authenticates users. If omitted, only API keys are accepted. */
   readonly identity?: IdentityProvider
   /** Receives the spans of writes and changes. If omitted, tracing is off. */

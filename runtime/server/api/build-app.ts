@@ -12,6 +12,7 @@ import type { ApiContext } from './api-context.ts'
 import { traceRequests } from './trace-requests.ts'
 import { auditRequests } from './audit-requests.ts'
 import { requireAuthentication } from './authenticate.ts'
+import { allowOrigins } from './cors.ts'
 import { withoutPrefix } from './path-prefix.ts'
 import { enforceReadConsistency } from './consistency.ts'
 import {
@@ -50,6 +51,7 @@ export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<Fast
   if (context.options.tracer !== undefined) traceRequests(app, context, context.options.tracer)
   auditRequests(app, context)
   secureHeaders(app, tls !== undefined)
+  allowOrigins(app, context.options.corsOrigins ?? [])
   await app.register(swagger, openApiOptions(context.control.health().version))
   countDenied(app, context)
   requireAuthentication(app, context)
