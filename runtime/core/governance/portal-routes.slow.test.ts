@@ -11,7 +11,7 @@ function checksIn({ body }: TestResponse): readonly string[] {
 }
 
 async function start(t: ExecutionContext) {
-  const { root, person, withNewKey } = await startTestCentral(t)
+  const { root, call, person, withNewKey } = await startTestCentral(t)
   const form = '{ properties: { size: { enum: [small, large] }, count: { type: integer }, peer: {} } }'
   const setUp = manifests(
     'Team a { members: [ana] }',
@@ -25,7 +25,7 @@ async function start(t: ExecutionContext) {
   )
   t.is((await root('POST', 'apply', setUp)).status, 202)
   const ci = await withNewKey({ name: 'ci', teams: ['a'], readOnly: true })
-  return { root, ci, ana: await person('ana'), ben: await person('ben', 'b') }
+  return { root, call, ci, ana: await person('ana'), ben: await person('ben', 'b') }
 }
 
 test('validation reports every violation, changes nothing and agrees with a real deploy', async t => {
@@ -109,4 +109,24 @@ test('a quota error names only the deployments that the caller may see, also for
     const { body } = await ci('POST', route, manifests('Deployment /org/a/two { uses: db }'))
     t.regex(body.detail, /db 2 of 2 \(\/org\/a\/one and 1 more\)/)
   }
+})
+
+test('metrics show the deployments and quotas of the Namespaces that the caller may see', async t => {
+  const { root, call } = await start(t)
+  await root('POST', 'deploy', db('/org/a/deep/one'))
+  const seriesFor = async (headers: Record<string, string>) =>
+    (await (await call('/metrics', { headers })).text()).match(/^konor_namespace_.* [1-9]\d*$/gm) ?? []
+  const all = (await seriesFor({})).map(line => line.replace(/,state="\w+"/, ''))
+  t.deepEqual(all, [
+    'konor_namespace_deployments{namespace="/org/a"} 1',
+    'konor_namespace_deployments{namespace="/zoo"} 1',
+    'konor_namespace_quota_limit{namespace="/b",of="db"} 5',
+    'konor_namespace_quota_limit{namespace="/org",of="db"} 9',
+    'konor_namespace_quota_limit{namespace="/org/a",of="db"} 2',
+    'konor_namespace_quota_used{namespace="/org",of="db"} 1',
+    'konor_namespace_quota_used{namespace="/org/a",of="db"} 1',
+  ])
+  const { key } = (await root('POST', 'keys', { name: 'monitor', teams: ['a'] })).body
+  const visible = (await seriesFor({ 'x-api-key': key })).map(line => /namespace="(.*?)"/.exec(line)?.[1])
+  t.deepEqual([...new Set(visible)], ['/org/a', '/b'])
 })

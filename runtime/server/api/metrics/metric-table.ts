@@ -113,6 +113,18 @@ export const GAUGES = table({
   konor_deployments: { help: 'Deployments, by state, including `drifted`.', labels: ['state'] },
   konor_deployments_drift_check_failing: { help: 'Deployments whose last drift check failed.', labels: [] },
   konor_deployments_unlooked: renamedTo('konor_deployments_drift_check_failing'),
+  konor_namespace_deployments: {
+    help: 'Deployments, by their nearest Namespace and their state, for up to 200 Namespaces in path order.',
+    labels: ['namespace', 'state'],
+  },
+  konor_namespace_quota_limit: {
+    help: "A Namespace's quota for `deployments` or for one offer, for up to 1,000 quotas in path order.",
+    labels: ['namespace', 'of'],
+  },
+  konor_namespace_quota_used: {
+    help: 'The use of that quota, including the Namespaces below.',
+    labels: ['namespace', 'of'],
+  },
   konor_event_loop_lag_seconds: {
     help: '99th percentile of the event loop delay since the previous scrape.',
     labels: [],

@@ -31,8 +31,8 @@ export function healthRoutes(app: FastifyInstance, { control, centrals }: ApiCon
 /** The media type of the Prometheus text format. Scrapers that prefer other formats also support it. */
 const PROMETHEUS_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
-/** Policies are the only resources that metrics name. */
-const SERIES_OF_POLICY = /^\w+\{(?:.*,)?policy="([^"]*)".*\n/gm
+/** Policies and Namespaces are the only resources that metrics name. No series names both. */
+const SERIES_OF_RESOURCE = /^\w+\{(?:.*,)?(policy|namespace)="([^"]*)".*\n/gm
 
 export function metricsRoutes(app: FastifyInstance, { control, metrics, streams }: ApiContext): void {
   const stop = metrics.onScrape(() => metrics.set('konor_event_streams', {}, streams.open))
@@ -45,9 +45,10 @@ export function metricsRoutes(app: FastifyInstance, { control, metrics, streams 
     produces: [RAW_TYPE],
     async handler(request, reply) {
       negotiate(request.headers.accept, [RAW_TYPE])
-      const isListed = listed(readerOf({ control }, request), 'policy')
-      const text = (await metrics.text()).replaceAll(SERIES_OF_POLICY, (line, policy: string) =>
-        isListed(policy) ? line : '',
+      const reader = readerOf({ control }, request)
+      const isListed = listed(reader, 'policy')
+      const text = (await metrics.text()).replaceAll(SERIES_OF_RESOURCE, (line, kind: string, name: string) =>
+        (kind === 'policy' ? isListed(name) : reader.may('viewer', name)) ? line : '',
       )
       return reply.type(PROMETHEUS_TYPE).send(text)
     },
