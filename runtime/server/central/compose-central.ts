@@ -1,3 +1,9 @@
+import { INLINE_EVALUATOR } from '../../core/manifest/evaluation.ts'
+import { overdueRotations } from './operations/overdue-rotations.ts'
+import { headRotations } from './reads/config-reads.ts'
+import { DecodedBlobs } from './reads/decoded-blobs.ts'
+import type { SchemaReading } from './reads/value-warnings.ts'
+import type { Leader } from '../../core/leader/leader.ts'
 import { optionsOfChain } from './link-host/desired-state.ts'
 import { watchRoutes } from '../../monitoring/checks/requests/watch-routes.ts'
 import { watchWaitingRollouts } from '../../monitoring/checks/requests/watch-waiting.ts'
@@ -114,6 +120,7 @@ export async function composeLeader(
     unwritableDisks,
     ...linkFaults(clock),
     links.clones,
+    overdueRotations(set => headRotations(schemaReading(leader, options), set), clock, logger),
     ...ofModules,
   ]
   const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))
@@ -129,6 +136,11 @@ export async function composeLeader(
     ...appsControl(appsRegistry, { leader }, (node, message) => links.send(node, message)),
   }
   return { ...parts, control }
+}
+
+/** Each call has its own cache, so that the alert keeps no values in memory. */
+function schemaReading(leader: Leader, { evaluator = INLINE_EVALUATOR }: ComposeOptions): SchemaReading {
+  return { view: leader.view, evaluator, blobs: new DecodedBlobs(digest => leader.getBlob(digest)) }
 }
 
 function tokenMintOf(

@@ -100,6 +100,7 @@ const KINDS: Readonly<Record<string, KindText>> = {
   },
   'old-backup': { title: 'backup is overdue' },
   'other-versions': { title: 'agent versions differ from central', advice: 'Upgrade the agents.' },
+  'overdue-rotation': { title: 'value is overdue for rotation', advice: 'Set a new value.' },
   'broken-route': {
     title: 'a route fails since a change',
     advice: 'If the failures are intended, run konor rollout retry GROUP --ignore-requests.',

@@ -25,7 +25,15 @@ import type { DecodedBlobs } from './decoded-blobs.ts'
 import { notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import { versionsChanging, withChanges } from './path-changes.ts'
-import { violationWarnings, type SchemaReading, valueWarnings, type Warnings } from './value-warnings.ts'
+import {
+  type ChangedAtMs,
+  type Rotation,
+  rotationsOf,
+  violationWarnings,
+  type SchemaReading,
+  valueWarnings,
+  type Warnings,
+} from './value-warnings.ts'
 import { versionEffectsOf } from './overridden-versions.ts'
 import { requestField } from './published-request.ts'
 import { plusField } from '../../../core/leader/committed-values.ts'
@@ -148,10 +156,29 @@ async function warningsAt(
 ): Promise<Warnings> {
   const schema = schemaFor(reading.view, set.path)?.schema
   if (schema === undefined || !hasAnnotations(schema)) return {}
+  return valueWarnings(reading, set.path, entries, await changeTimesOf(blobs, set, entry), nowMs)
+}
+
+async function changeTimesOf(
+  blobs: DecodedBlobs,
+  set: ConfigSetContext,
+  entry: VersionEntry,
+): Promise<ChangedAtMs> {
   const versions = await blobs.get(entry.versions)
-  const changedAtMs = (key: string): number =>
-    Date.parse(lastChangeOf(set, Number(versions[key] ?? entry.version)).updatedAt)
-  return valueWarnings(reading, set.path, entries, changedAtMs, nowMs)
+  return key => Date.parse(lastChangeOf(set, Number(versions[key] ?? entry.version)).updatedAt)
+}
+
+/** Returns when each declared value of a ConfigSet is due for rotation. */
+export async function headRotations(
+  reading: SchemaReading,
+  set: ConfigSetContext,
+): Promise<readonly Rotation[]> {
+  const { blobs } = reading
+  const [entries, changedAtMs] = await Promise.all([
+    blobs.get(set.head.digest),
+    changeTimesOf(blobs, set, set.head),
+  ])
+  return rotationsOf(reading, set.path, entries, changedAtMs)
 }
 
 /** Returns the versions that groups run instead of the head, newest first. */

@@ -2,7 +2,7 @@ import { type SchemaAt, schemaFor } from '../../../core/governance/schemas.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Evaluator, Task, TaskKind, TaskOutput } from '../../../core/manifest/evaluation.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
-import { hasAnnotations } from '../../../core/manifest/schema-annotations.ts'
+import { type EntryAnnotations, hasAnnotations } from '../../../core/manifest/schema-annotations.ts'
 import { entryOf } from '../../../core/manifest/value-schema.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
@@ -44,17 +44,13 @@ const cachedViolations: Cache<'misfits'> = new WeakMap()
 
 /** Warns about entries that are overdue for rotation, or stored as plaintext although the schema requires sealing. */
 export async function valueWarnings(
-  { view, evaluator }: SchemaReading,
+  reading: SchemaReading,
   path: string,
   entries: Entries,
   changedAtMs: ChangedAtMs,
   nowMs: number,
 ): Promise<Warnings> {
-  const schema = schemaFor(view, path)?.schema
-  if (schema === undefined || !hasAnnotations(schema)) return {}
-  const task = { kind: 'notes', input: { schema, keys: Object.keys(entries) } } as const
-  const notes = await evaluateOnce(evaluator, cachedAnnotations, { path, entries }, task)
-  if ('exceeded' in notes) return {}
+  const notes = await annotationsOf(reading, path, entries)
   const found = Object.entries(entries).flatMap(([key, value], index) => {
     const { isEncrypted, rotationDays } = notes[index] ?? {}
     const days = Math.floor((nowMs - changedAtMs(key)) / DAY_MS)
@@ -71,6 +67,39 @@ export async function valueWarnings(
     return texts.length === 0 ? [] : [[key, texts.join('; ')] as const]
   })
   return Object.fromEntries(found)
+}
+
+/** A key that its schema wants rotated every `days`, and the wall time at which that is due. */
+export interface Rotation {
+  readonly key: string
+  readonly days: number
+  readonly dueMs: number
+}
+
+export async function rotationsOf(
+  reading: SchemaReading,
+  path: string,
+  entries: Entries,
+  changedAtMs: ChangedAtMs,
+): Promise<readonly Rotation[]> {
+  const notes = await annotationsOf(reading, path, entries)
+  return Object.keys(entries).flatMap((key, index) => {
+    const days = notes[index]?.rotationDays
+    return days === undefined ? [] : { key, days, dueMs: changedAtMs(key) + days * DAY_MS }
+  })
+}
+
+/** Returns the annotations in the order of the entries. The list is empty if the schema has none. */
+async function annotationsOf(
+  { view, evaluator }: SchemaReading,
+  path: string,
+  entries: Entries,
+): Promise<readonly EntryAnnotations[]> {
+  const schema = schemaFor(view, path)?.schema
+  if (schema === undefined || !hasAnnotations(schema)) return []
+  const task = { kind: 'notes', input: { schema, keys: Object.keys(entries) } } as const
+  const notes = await evaluateOnce(evaluator, cachedAnnotations, { path, entries }, task)
+  return 'exceeded' in notes ? [] : notes
 }
 
 /**
