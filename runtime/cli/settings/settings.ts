@@ -107,7 +107,7 @@ const CENTRAL_SETTINGS: readonly SettingDeclaration[] = [
     name: 'http',
     value: 'host:port',
     fallback: '127.0.0.1:7600',
-    help: 'Listen address for the API and the inspector.',
+    help: 'Listen address for the API and the web UI.',
   },
   {
     name: 'link',
@@ -164,7 +164,7 @@ const CENTRAL_SETTINGS: readonly SettingDeclaration[] = [
   {
     name: 'label',
     value: 'name[=color]',
-    help: 'Environment name and color that the inspector displays, such as production=crimson or staging=#2a6f97.',
+    help: 'Environment name and color that the web UI displays, such as production=crimson or staging=#2a6f97.',
   },
   {
     name: 'rate-limit',
@@ -220,7 +220,7 @@ const CENTRAL_SETTINGS: readonly SettingDeclaration[] = [
   {
     name: 'public-url',
     value: 'url',
-    help: 'External URL of the inspector, such as https://konor.example or https://tools.example/konor. Notifications link to it, and central also serves requests under its path.',
+    help: 'External URL of the web UI, such as https://konor.example or https://tools.example/konor. Notifications link to it, and central also serves requests under its path.',
   },
   ...IDENTITY_SETTINGS,
   ...CHECK_SETTINGS,

@@ -8,7 +8,9 @@ test('large manifests are parsed one at a time, and rejected when the queue is f
   const large = [{ file: 'large.yaml', text: '#'.repeat(300_000) }]
   const waiting = Array.from({ length: READS_WAITING_MAX + 1 }, () => read(large))
   await t.throwsAsync(read(large), { code: 'KONOR_ENGINE_QUEUE_FULL' })
-  t.deepEqual(await read([{ file: 'small.yaml', text: '' }]).catch(() => []), [], 'small ones do not wait')
+  const text =
+    '{ apiVersion: konorkestra/v1, kind: ConfigSet, metadata: { path: /a }, spec: { entries: {} } }'
+  t.like(await read([{ file: 'small.yaml', text }]), [{ kind: 'ConfigSet' }], 'small ones do not wait')
   for (const reading of waiting) {
     await Promise.resolve()
     t.is(begun.length, 1)
