@@ -1,0 +1,85 @@
+// Runs an earlier release's end-to-end and SDK tests, unchanged, against this checkout's programs and libraries.
+// Arguments after the commit select runs, as in `.ci/test-full.mjs`.
+//
+//   source .ci/tools.sh && npm run build && node .ci/test-release.mjs COMMIT [--resume] [--failed] [PREFIX…]
+import { execFileSync } from 'node:child_process'
+import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, relative, resolve } from 'node:path'
+import { avaCommand, runQueue } from './run-queue.mjs'
+import { openRunRecord } from './run-record.mjs'
+import { testFiles } from './test-files.mjs'
+
+/** The release's tests of public behavior, relative to `build`. */
+const PUBLIC = [
+  /^simulations\/end-to-end\//,
+  /^agent\/(conformance|go|openfeature|python|sdk)\//,
+  /^runtime\/(client|go)\//,
+  /^runtime\/cli\/(end-to-end|.*\.long)\.test/,
+]
+
+/** This checkout provides these folders and files, except for the paths that match `OF_RELEASE`. */
+const LIBRARIES = ['agent/go', 'agent/java', 'agent/python', 'runtime/go']
+const PROGRAMS = ['build', '.ci', 'docs/install']
+
+/** Tests, their support files, and the programs that a user wrote. */
+const OF_RELEASE = [
+  /\.test\.|_test\.go$|\/(tests?|testdata|examples)(\/|$)/,
+  /^agent\/(go\/internal\/conformance|python\/\w+_client\.py)/,
+  /^build\/(docs|simulations\/(browser|crash|end-to-end|kit))(\/|$)/,
+]
+
+const isOfRelease = path => OF_RELEASE.some(pattern => pattern.test(path))
+const run = (cwd, program, ...args) => execFileSync(program, args, { cwd, stdio: 'inherit' })
+
+/** Builds the release once. */
+function buildRelease(commit, folder) {
+  if (existsSync(folder)) return
+  const partial = `${folder}.partial`
+  rmSync(partial, { recursive: true, force: true })
+  mkdirSync(partial)
+  run('.', 'git', 'clone', '--quiet', '--no-checkout', '.', partial)
+  run(partial, 'git', 'checkout', '--quiet', commit)
+  run(partial, 'npm', 'ci', '--no-audit', '--no-fund')
+  renameSync(partial, folder)
+}
+
+/** A JavaScript module that has moved stays, so that a test which imports it for its set-up still runs. */
+function replaceProduct(folder) {
+  for (const library of LIBRARIES)
+    for (const name of readdirSync(join(folder, library), { recursive: true })) {
+      const path = `${library}/${name}`
+      if (/\.(go|java|py)$/.test(path) && !isOfRelease(path)) rmSync(join(folder, path))
+    }
+  const filter = source => {
+    const path = relative('.', source)
+    return !isOfRelease(path) && !path.endsWith('/target')
+  }
+  for (const path of [...LIBRARIES, ...PROGRAMS])
+    cpSync(path, join(folder, path), { recursive: true, filter })
+}
+
+const [release, ...selection] = process.argv.slice(2)
+if (release === undefined) {
+  console.error('Usage: npm run test:release -- COMMIT [--resume] [--failed] [PREFIX…]')
+  process.exit(2)
+}
+const commit = execFileSync('git', ['rev-parse', '--verify', `${release}^{commit}`], {
+  encoding: 'utf8',
+}).trim()
+const folder = join(tmpdir(), `konor-release-${commit}`)
+const record = openRunRecord(resolve('test-release.log'), selection)
+buildRelease(commit, folder)
+replaceProduct(folder)
+process.chdir(folder)
+
+const runs = testFiles('build')
+  .filter(file => PUBLIC.some(pattern => pattern.test(file)))
+  .map(file => ({ name: file, command: avaCommand(file, ['--timeout=20m']) }))
+// The Spring starter ends an inspection after 20 s, so its tests run alone.
+const java = { name: 'agent/java', command: ['mvn', '-B', '-q', '-fae', '-f', 'agent/java', 'clean', 'test'] }
+await runQueue(record.select([java]), 1, record.add)
+await runQueue(record.select(runs), 3, record.add)
+const { text, hasPassed } = record.summary()
+console.log(text)
+process.exitCode = hasPassed ? 0 : 1
