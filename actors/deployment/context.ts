@@ -106,7 +106,8 @@ export interface Assignment {
 
 export interface DeploymentTask {
   readonly id: string
-  readonly do: 'plan' | 'apply'
+  /** `watch` waits for the merge of a pushed branch, and changes nothing. */
+  readonly do: 'plan' | 'apply' | 'watch'
   /** The runner may have received the task. Until then, the task has no side effects. */
   readonly isAssigned: boolean
   /** The caller that aborted the task while it may have been running. */
@@ -127,6 +128,9 @@ export interface PlannedOutputs {
   /** A digest of the referenced outputs, by the path of their deployment. */
   readonly inputs?: Readonly<Record<string, Digest>>
 }
+
+/** How many notes a `StoredEnginePlan` has. The plan's blob has all of them. */
+export const NOTES_KEPT_MAX = 10
 
 export interface StoredEnginePlan {
   readonly task: string
@@ -159,9 +163,9 @@ export interface DeploymentProblem {
  * The state of one deployment and its current operation.
  *
  * Invariants:
- * - `order` is set in `planning`, `paused` and `applying`, optional in `unknown`, and null in `idle`.
+ * - `order` is set in `planning`, `paused`, `applying` and `merging`, optional in `unknown`, and null in `idle`.
  * - `next` is set only in `applying`. In other states, a newer operation replaces the older one immediately.
- * - `task` is set only in `planning` and `applying`. An `apply` task applies `plan` on the runner that created it.
+ * - `task` is set only in `planning`, `applying` and `merging`. An `apply` task applies `plan` on its runner.
  * - `doubts` is non-empty if and only if the state is `unknown`. Only a user clears it.
  * - While `touched` is null, no real resources exist and any runner qualifies.
  */
@@ -222,6 +226,18 @@ export interface DeploymentContext {
   readonly unlooked?: { readonly sinceMs: number; readonly why: string } | null
   /** Set if the offer has `deliver`. */
   readonly delivery?: Delivery
+  /** The plan that a runner took with it while it waited for a merge. Its approvals cover the next plan. */
+  readonly lostPlan?: StoredEnginePlan | null
+}
+
+/** Returns whether the operation waits for the merge of its branch. Its task then occupies no runner. */
+export function awaitsMerge({ task }: Pick<DeploymentContext, 'task'>): boolean {
+  return task?.do === 'watch'
+}
+
+/** Returns whether a runner works on the deployment, or is about to. */
+export function needsRunner(context: DeploymentContext | undefined): boolean {
+  return context !== undefined && context.task !== null && !awaitsMerge(context)
 }
 
 /** The outputs that a deployment last published. */
@@ -251,6 +267,9 @@ export type DeploymentEvent =
   | { readonly type: 'PUSHED' }
   | { readonly type: 'OUTPUTS_MISSING'; readonly keys: readonly string[] }
   | { readonly type: 'DELIVERED'; readonly delivery: Delivery }
+  /** The apply has pushed `deliver.branch`, and needs its merge to continue. */
+  | { readonly type: 'PROPOSED' }
+  | { readonly type: 'MERGED' }
   | { readonly type: 'PLANNED'; readonly plan: StoredEnginePlan }
   /** `refused` explains why the outputs could not become a ConfigSet version. */
   | { readonly type: 'DONE'; readonly outputs: PublishedOutputs; readonly refused: string | null }

@@ -46,6 +46,7 @@ export const deploymentInstructions = {
   announcePlanning: (context: Context) => announce(context, 'planning'),
   announcePaused: (context: Context) => announce(context, 'paused'),
   announceApplying: (context: Context) => announce(context, 'applying'),
+  announceMerging: (context: Context) => announce(context, 'merging'),
   announceUnknown: (context: Context) => announce(context, 'unknown'),
 }
 

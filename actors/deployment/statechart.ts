@@ -1,11 +1,13 @@
 import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
-import { changesText, diagnosticText } from '../domain/engine-plan.ts'
+import { changesText, diagnosticText, isDestructive } from '../domain/engine-plan.ts'
 import {
+  awaitsMerge,
   type DeploymentOperation,
   type DeploymentContext,
   type DeploymentEvent,
   type StoredEnginePlan,
   type DeploymentTask,
+  NOTES_KEPT_MAX,
   sponsorsOf,
   totalChanges,
   type DeploymentProblem,
@@ -51,6 +53,8 @@ const ON_FAILURE = [
   { guard: 'isStatePush', target: 'choosing', actions: ['reportPushFailed', 'clearOperation'] },
   { target: 'choosing', actions: ['recordFailure', 'reportProblem', 'clearOperation'] },
 ] as const
+
+const ON_LOST_PLAN = { target: 'choosing', actions: 'keepLostPlan' } as const
 
 /**
  * Runs the operations of one deployment: plan on a runner, approval gate, then apply of exactly that plan. An
@@ -114,12 +118,17 @@ export const deploymentStatechart = defineStatechart<Context>()({
           ASSIGN: { actions: 'assignRunner' },
           PLANNED: [
             {
+              guard: 'isCoveredByLostPlan',
+              target: 'applying',
+              actions: ['inheritApprovals', 'dropLostPlan'],
+            },
+            {
               guard: 'isDrift',
               target: 'choosing',
               actions: ['recordDriftCheck', 'reportProblem', 'clearOperation'],
             },
-            { guard: 'requiresApproval', target: 'paused', actions: 'setPlan' },
-            { target: 'applying', actions: 'setPlan' },
+            { guard: 'requiresApproval', target: 'paused', actions: ['setPlan', 'dropLostPlan'] },
+            { target: 'applying', actions: ['setPlan', 'dropLostPlan'] },
           ],
           FAILED: ON_FAILURE,
         },
@@ -182,6 +191,15 @@ export const deploymentStatechart = defineStatechart<Context>()({
             },
             ...ON_FAILURE,
           ],
+          PROPOSED: [
+            {
+              guard: 'isAborted',
+              target: 'choosing',
+              actions: ['recordAbortedProposal', 'reportProblem', 'clearOperation'],
+            },
+            { guard: 'hasNextOperation', target: 'choosing' },
+            { target: 'merging' },
+          ],
           PUSHED: {
             target: 'choosing',
             actions: ['installPushedState', 'reportSucceeded', 'clearOperation'],
@@ -210,6 +228,17 @@ export const deploymentStatechart = defineStatechart<Context>()({
           ],
         },
       },
+      merging: {
+        description: 'The apply has pushed a branch. After its merge, the same plan is applied again.',
+        entry: ['createWatchTask', 'announceMerging'],
+        on: {
+          ...BEFORE_APPLY,
+          MERGED: { target: 'applying' },
+          FAILED: { target: 'choosing', actions: ['recordFailure', 'reportProblem', 'clearOperation'] },
+          ASSIGN: { ...ON_LOST_PLAN, description: 'Another runner takes over.' },
+          CUT_OFF: { ...ON_LOST_PLAN, description: 'The runner no longer has the plan.' },
+        },
+      },
       unknown: {
         description: 'A user must check whether the changes in `doubts` were applied.',
         entry: 'announceUnknown',
@@ -230,6 +259,8 @@ export const deploymentStatechart = defineStatechart<Context>()({
     ...driftCheckGuards,
     requiresApproval: (_, { plan: { counts, needed, notes = [] } }: Event<'PLANNED'>) =>
       counts.replace + counts.destroy + needed > 0 || notes.some(note => note.needsApproval),
+    isCoveredByLostPlan,
+    hasNextOperation: ({ next }) => next !== null,
     isStatePush: ({ order }) => order?.to === 'push',
     areOutputsRejected: (_, { refused }: Event<'DONE'>) => refused !== null,
     isOtherRunner: ({ runner }, { node }: Event<'ASSIGN'>) => runner?.node !== node,
@@ -257,14 +288,21 @@ export const deploymentStatechart = defineStatechart<Context>()({
       ...(context.next?.to === 'change' && replacedState(context, context.next)),
     }),
     clearOperation: () => ({ order: null }),
-    abandonOperation: ({ trouble, touched, order, isDeleting }, { by, at }: Event<'ABORT'>) => ({
+    abandonOperation: (context, { by, at }: Event<'ABORT'>) => ({
       order: null,
       plan: null,
-      isDeleting: order?.to === 'push' && isDeleting,
-      trouble: trouble ?? (touched === null ? failure(storedText(at).abortedBeforeApply(by)) : null),
+      isDeleting: context.order?.to === 'push' && context.isDeleting,
+      trouble: problemAfterAbort(context, by, storedText(at)),
     }),
     createPlanTask: context => ({ ...newTask(context, 'plan'), plan: null }),
     createApplyTask: context => newTask(context, 'apply'),
+    createWatchTask: context => newTask(context, 'watch'),
+    keepLostPlan: ({ plan }) => ({ lostPlan: plan }),
+    dropLostPlan: ({ lostPlan }) => (lostPlan ? { lostPlan: null } : {}),
+    inheritApprovals: ({ lostPlan }, { plan }: Event<'PLANNED'>) => ({
+      plan: { ...plan, approvals: lostPlan?.approvals ?? [] },
+      task: null,
+    }),
     assignRunner: (
       { runner, lease, task, order, touched, plan },
       { node, groups, offer }: Event<'ASSIGN'>,
@@ -327,6 +365,9 @@ export const deploymentStatechart = defineStatechart<Context>()({
     recordStoppedApply: ({ task, plan }, { at }: Stamped) => ({
       trouble: stopped(task, plan, storedText(at)),
     }),
+    recordAbortedProposal: ({ task, delivery }, { at }: Stamped) => ({
+      trouble: leftOpen(task?.abortedBy ?? '', delivery?.proposal?.branch ?? '', storedText(at)),
+    }),
     recordInterruption: ({ cuts }, { unknown, at }: Event<'CUT_OFF'>) => ({
       cuts: cuts + 1,
       doubts: unknown,
@@ -369,7 +410,36 @@ function mergeJobs(
 /** The ID includes the job, because a restored journal reuses task numbers. */
 function newTask({ path, order, tasks }: Context, what: DeploymentTask['do']): Partial<Context> {
   const id = `${order?.jobs[0]}.${tasks + 1}${path}`
-  return { tasks: tasks + 1, task: { id, do: what, isAssigned: false, abortedBy: null, isLost: false } }
+  // A watch continues on the runner of its apply.
+  const isAssigned = what === 'watch'
+  return { tasks: tasks + 1, task: { id, do: what, isAssigned, abortedBy: null, isLost: false } }
+}
+
+/** Returns whether a new plan for the same operation has nothing that needs approval beyond the lost plan. */
+function isCoveredByLostPlan({ lostPlan, order, touched }: Context, { plan }: Event<'PLANNED'>): boolean {
+  if (!lostPlan || order?.jobs[0] !== touched?.jobs[0] || order?.inputs !== touched?.inputs) return false
+  const risksOf = ({ changes, notes = [] }: StoredEnginePlan): readonly string[] =>
+    [...changes.filter(isDestructive), ...notes.filter(note => note.needsApproval)].map(one =>
+      digestOf(one as unknown as CborValue),
+    )
+  // The context has only the first changes and notes of a large plan.
+  const isListed =
+    plan.changes.filter(isDestructive).length === plan.counts.replace + plan.counts.destroy &&
+    (plan.notes ?? []).filter(note => note.needsApproval).length < NOTES_KEPT_MAX
+  const approved = risksOf(lostPlan)
+  return isListed && plan.needed <= lostPlan.needed && risksOf(plan).every(risk => approved.includes(risk))
+}
+
+/** A pushed branch outlives its operation, and someone may still merge it. */
+function problemAfterAbort(context: Context, by: string, text: StoredText): DeploymentProblem | null {
+  const { trouble, touched, delivery } = context
+  if (delivery?.proposal !== undefined && (trouble === null || awaitsMerge(context)))
+    return leftOpen(by, delivery.proposal.branch, text)
+  return trouble ?? (touched === null ? failure(text.abortedBeforeApply(by)) : null)
+}
+
+function leftOpen(by: string, branch: string, text: StoredText): DeploymentProblem {
+  return { ...failure(text.abortedBeforeMerge(by, branch)), is: 'stopped' }
 }
 
 function failure(reason: string): DeploymentProblem {

@@ -7,8 +7,23 @@ export type DeliveryOptions = {
   readonly git: string
   /** The folder under that source's `path`. It contains `{name}`. */
   readonly path: string
+  /** The runner pushes this branch instead of the source's, and waits for its merge. It contains `{name}`. */
+  readonly branch?: string
+  /** A template for the commit message. */
+  readonly message?: string
   readonly argocd?: boolean | ArgoOptions
 }
+
+export const MESSAGE_PLACEHOLDERS = [
+  'action',
+  'path',
+  'name',
+  'namespace',
+  'job',
+  'message',
+  'changes',
+] as const
+export const PLACEHOLDER = /\{([^{}]*)\}/g
 
 export type ArgoOptions = {
   /** The namespace of the Application. */
@@ -28,6 +43,15 @@ export interface Delivery {
   readonly commit?: string
   /** Absent if no Application was observed. */
   readonly argocd?: ArgoStatus
+  /** Set from the push of `deliver.branch` until an apply finds its files on `branch`, or withdraws it. */
+  readonly proposal?: Proposal
+}
+
+/** A pushed branch that needs a merge. */
+export interface Proposal {
+  readonly branch: string
+  /** Why the runner currently cannot check for the merge. */
+  readonly problem?: string
 }
 
 /** The status of an Application, as reported by Argo CD. */

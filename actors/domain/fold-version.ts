@@ -191,6 +191,7 @@ export const SINCE = {
   // A report can have the baseline of a flag, which the group then keeps.
 
   // Version 30. A group lists its broken routes, which can stall a soak. A report can date a flag.
+  // A deployment can wait for the merge of a branch.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -9,6 +9,7 @@ export interface OutputNames {
     | 'conflict'
     | 'drifted'
     | 'failed'
+    | 'merging'
     | 'paused'
     | 'planning'
     | 'ready'

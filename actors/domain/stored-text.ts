@@ -21,6 +21,8 @@ const CURRENT = {
   newerOperation: (by: string) => `a newer change by ${by}`,
   abortedBeforeApply: (by: string) => `aborted by ${by} before any resource was created`,
   abortedDuringApply: (by: string) => `aborted by ${by} during the apply`,
+  abortedBeforeMerge: (by: string, branch: string) =>
+    `aborted by ${by} after the push of branch ${branch}: close its pull request if it is still open`,
   applyKilled: (times: number) => `the apply was killed ${times} times`,
   applyInterrupted: 'the apply was interrupted',
   runnerLost: 'the runner was lost during the apply',

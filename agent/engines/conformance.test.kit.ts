@@ -156,6 +156,8 @@ export function runnerOf(
     }).run()
     return reports.at(-1) ?? { log: [] }
   }
+  const runSaved = (what: Task['do'], id: string) =>
+    run({ ...planned, id, do: what, planTask: planned.id, files: {} })
   return {
     world,
     files,
@@ -178,7 +180,10 @@ export function runnerOf(
       }
       return run(planned)
     },
-    apply: () => run({ ...planned, id: `apply ${planned.id}`, do: 'apply', planTask: planned.id, files: {} }),
+    apply: () => runSaved('apply', `apply ${planned.id}`),
+    watch: () => runSaved('watch', `watch ${reports.length}`),
+    /** Applies the same plan in a new task, as after a merge. */
+    applyAgain: () => runSaved('apply', `apply ${reports.length}`),
   }
 }
 

@@ -45,6 +45,16 @@ export interface Engine {
   readonly valuesInAddress?: RegExp
   /** For an engine that commits to Git: the last status that its plan or apply observed. Makes no remote call. */
   delivery?(engineContext: EngineContext): Promise<Delivery | undefined>
+  /** For an engine whose apply can push a branch, and then needs its merge. */
+  readonly merges?: {
+    /** Returns whether the apply exited to wait for a merge. */
+    isAwaited(engineContext: EngineContext, code: number): boolean
+    /**
+     * Resolves after the merge, and rejects if there will be none. Calls `onCheck` after each check, with the error if
+     * the repository was unreadable.
+     */
+    wait(engineContext: EngineContext, onCheck: (problem?: string) => void): Promise<void>
+  }
 }
 
 /** Creates an engine from this machine's programs at agent startup. */

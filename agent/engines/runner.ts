@@ -39,6 +39,10 @@ interface ActiveTask {
   sentState?: string | undefined
 }
 
+function isStoppedWatch({ task, stop }: ActiveTask): boolean {
+  return task.do === 'watch' && stop.signal.aborted
+}
+
 /** The part of an agent that plans and applies deployments for central. It runs one task at a time per deployment. */
 export class Runner {
   readonly #options: RunnerOptions
@@ -63,9 +67,14 @@ export class Runner {
     for (const active of this.#tasksByDir.values()) {
       active.sentState = undefined
       // Central has abandoned the previews of the previous link, and a different central would not know them.
-      if (active.task.do === 'preview') active.stop.abort()
+      // It sends a watch again if that is still needed.
+      if (active.task.do === 'preview' || active.task.do === 'watch') active.stop.abort()
     }
-    const features = ['flags', ...TERRAFORM_BINARIES.filter(name => findOnPath(name) !== undefined)] as const
+    const features = [
+      'flags',
+      'deliver-templates',
+      ...TERRAFORM_BINARIES.filter(name => findOnPath(name) !== undefined),
+    ] as const
     link.send('engines', () =>
       encodeRunnerMessage({
         t: 'engines',
@@ -100,8 +109,8 @@ export class Runner {
   #accept(task: Task): void {
     const name = task.do === 'preview' ? `${PREVIEW}${digestOf(task.id).slice(0, 26)}` : WorkDir.nameOf(task)
     const before = this.#tasksByDir.get(name)
-    if (before?.task.id === task.id) return this.#send(before)
-    if (before?.task.do === 'plan') before.stop.abort()
+    if (before?.task.id === task.id && !isStoppedWatch(before)) return this.#send(before)
+    if (before?.task.do === 'plan' || before?.task.do === 'watch') before.stop.abort()
     const active: ActiveTask = {
       task: { id: task.id, path: task.path, do: task.do },
       stop: new AbortController(),
@@ -110,9 +119,9 @@ export class Runner {
     this.#tasksByDir.set(name, active)
     const work = () => this.#work(name, task, active)
     // Drift checks bypass the limiter. Central limits and preempts them, and one that is slow to stop must not hold a
-    // slot.
+    // slot. A watch may last for days.
     active.ended = Promise.resolve(before?.ended ?? this.#swept)
-      .then(() => (task.isLook ? work() : this.#slots.run(work)))
+      .then(() => (task.isLook || task.do === 'watch' ? work() : this.#slots.run(work)))
       .catch((err: unknown) =>
         this.#options.logger.error({ err, path: task.path }, 'task failed unexpectedly'),
       )
@@ -127,7 +136,7 @@ export class Runner {
     const about = { path: task.path, task: task.id, engine: task.engine }
     const report = (last: Report): void => {
       // A plan that was aborted by agent shutdown has not failed.
-      if (this.#isStopping && task.do !== 'apply') return
+      if ((this.#isStopping && task.do !== 'apply') || isStoppedWatch(active)) return
       active.last = last
       this.#send(active)
     }

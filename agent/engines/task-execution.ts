@@ -84,6 +84,11 @@ export class TaskExecution {
 
   async run(): Promise<void> {
     const { task, report } = this.#options
+    if (task.do === 'watch')
+      return report({
+        log: [],
+        result: await this.#awaitMerge().catch((thrown: unknown) => this.#failed(thrown)),
+      })
     const result = await (task.do === 'apply'
       ? this.#apply().catch((thrown: Error) => this.#unknown(thrown.message))
       : this.#plan().catch((thrown: unknown) => this.#failed(thrown)))
@@ -167,9 +172,31 @@ export class TaskExecution {
     if (!task.isDestroy)
       await this.#copyKeptFiles().catch((thrown: Error) => this.#appendLog([`warning: ${thrown.message}`]))
     const ended = { log: this.#log, delivery: this.#delivery, result: toStored(result) }
-    await workDir.saveRecord({ lease, applied: { task: task.id, ...ended } })
+    await workDir.saveRecord({
+      lease,
+      ...(result.is === 'proposed' && { planned }),
+      applied: { task: task.id, ...ended },
+    })
     await this.#cleanUp(result)
     return result
+  }
+
+  async #awaitMerge(): Promise<TaskResult> {
+    const { task, engine, workDir, stop, report } = this.#options
+    const { lease, planned, applied } = await workDir.record()
+    const delivery = applied?.delivery
+    if (lease !== task.lease || planned?.task !== task.planTask || !engine.merges || !delivery?.proposal)
+      return { is: 'cut-off', unknown: [] }
+    const { branch } = delivery.proposal
+    let hasProblem: boolean | undefined
+    await engine.merges.wait(workDir.engineContext(stop), problem => {
+      // Central records each report, and the text of an error can differ each time.
+      if (hasProblem === (problem !== undefined)) return
+      hasProblem = problem !== undefined
+      const [shown] = this.#redacted(problem === undefined ? [] : [{ problem }])
+      report({ log: [], delivery: { ...delivery, proposal: { branch, ...shown } } })
+    })
+    return { is: 'merged' }
   }
 
   /** Runs after the result is recorded. A crash can interrupt it, so a repeated task runs it again. */
@@ -200,6 +227,7 @@ export class TaskExecution {
     if (end.is === 'not-started') return { is: 'cut-off', unknown: [] }
     if (end.is === 'lost') return { is: 'cut-off', unknown: this.#redacted(plan.changes) }
     if (succeeded) return this.#done(engineContext)
+    if (end.is === 'exited' && engine.merges?.isAwaited(engineContext, end.code)) return { is: 'proposed' }
     if (end.is === 'exited' && engine.isCleanExit(end.code, lines))
       throw new EngineFailure(engine.diagnostics(engineContext, lines, end.code))
     this.#appendLog([`${task.engine} was stopped before it finished`])

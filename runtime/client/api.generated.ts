@@ -313,8 +313,10 @@ export interface Deployment {
     readonly url: string
     readonly branch: string
     readonly folder: string
-    /** omitted before the first push */
+    /** omitted until a commit is on `branch` */
     readonly commit?: string
+    /** the branch whose merge into `branch` the deployment waits for */
+    readonly unmergedBranch?: string
     readonly argocd?: {
       /** NAMESPACE/NAME */
       readonly application: string
@@ -1149,6 +1151,10 @@ export interface Offer {
       readonly git: string
       /** a directory such as staging/{name}, where no component starts with a dot */
       readonly path: string
+      /** a branch such as konor/{name}, which the runner pushes for a merge into the source's branch */
+      readonly branch?: string
+      /** a template for the commit message, such as "chore({name}): {action} {path}" */
+      readonly message?: string
       /** whether to create and monitor an Argo CD Application */
       readonly argocd?: boolean | {
         /** the namespace of the Argo CD Application, such as argocd */

@@ -21,6 +21,8 @@ import {
 } from '../../agent/kube-sync/bound-cluster.test.kit.ts'
 import { referencesIn } from '../../agent/kube-sync/references.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
+import { NAME, startDelivery } from './deliver.test.kit.ts'
+import { DB } from './platform.test.kit.ts'
 
 const GUIDE = new URL('../../../docs/guides/operate/kubernetes-workloads.md', import.meta.url)
 const { argo, withArgo, aloneWithArgo } = argoTests(test, CONTROLLERS)
@@ -47,6 +49,37 @@ aloneWithArgo(
     t.is(await sizeOf('migrate'), 'v1')
     await deliver(objects('v2'), { isRepair: true })
     t.is(await sizeOf('migrate'), 'v2')
+  },
+)
+
+withArgo(
+  'a delivery through a protected branch becomes ready after a merge, and a deletion waits too',
+  async t => {
+    const deliver = { branch: 'konor/{name}', message: 'chore({name}): {message}' }
+    const { repository, konor, waitsFor, inState, remove, isGone } = await startDelivery(t, true, deliver)
+    const branch = `konor/${NAME}`
+    const hasApplication = async () => (await argo.call('GET', `${APPLICATIONS}/${NAME}`)) !== undefined
+    repository.protect()
+    await konor(['deploy', 'web', DB, 'size=small', '--message', 'SHOP-7 $(id) {job}'])
+    t.like(await waitsFor(/^the merge of branch/), {
+      state: 'changing',
+      delivery: { unmergedBranch: branch },
+    })
+    t.is(repository.git('log', '-1', '--format=%s', branch), `chore(${NAME}): SHOP-7 $(id) {job}`)
+    t.false(await hasApplication())
+    const commit = repository.merge(branch)
+    const argocd = { sync: 'Synced', health: 'Healthy', revision: commit }
+    t.like(await inState('ready'), { outputs: { size: 'small' }, delivery: { commit, argocd } })
+
+    await remove()
+    t.like(await waitsFor(/^the merge of branch/), { state: 'deleting' })
+    t.true(await hasApplication())
+    repository.merge(branch, 'commit')
+    await isGone()
+    t.deepEqual(
+      [await hasApplication(), repository.files(), repository.branches()],
+      [false, ['README.md'], ['main']],
+    )
   },
 )
 

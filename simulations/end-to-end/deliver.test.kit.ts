@@ -1,4 +1,5 @@
 import type { ExecutionContext } from 'ava'
+import type { DeliveryOptions } from '../../actors/domain/delivery.ts'
 import { teamRepository } from '../../agent/engines/deliver/repository.test.kit.ts'
 import { namesOf } from '../../agent/engines/kubernetes/objects.ts'
 import { DB, startPlatform } from './platform.test.kit.ts'
@@ -25,14 +26,19 @@ data: { a: aHVudGVyMg== }
 }
 
 /** Starts a real central and runner, the offer `web` that delivers a chart, and its target repository. */
-export async function startDelivery(t: ExecutionContext, argocd = true) {
+export async function startDelivery(t: ExecutionContext, argocd = true, more: Partial<DeliveryOptions> = {}) {
   const platform = await startPlatform(t, 'helm')
   const { apply, ask, until, deployment, rolloutAction: steer, inState } = platform
   const repository = teamRepository(t)
   await apply('Source', { name: 'team' }, { url: repository.url, target: true })
   const outputs = argocd ? { outputs: { size: 'ConfigMap/{name}#size' } } : {}
   const engines = [
-    { helm: 'web', runners: 'runners', deliver: { git: 'team', path: 'staging/{name}', argocd }, ...outputs },
+    {
+      helm: 'web',
+      runners: 'runners',
+      deliver: { git: 'team', path: 'staging/{name}', argocd, ...more },
+      ...outputs,
+    },
   ]
   await apply(
     'Offer',

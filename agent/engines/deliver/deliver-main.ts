@@ -13,4 +13,4 @@ const author = {
   email: process.env['GIT_AUTHOR_EMAIL'] || 'konorkestra@localhost',
 }
 const work = mapPaths(saved as SavedDelivery, resolve)
-process.exitCode = (await new DeliveryRun(work, { ...around, author }).run()) ? 0 : 1
+process.exitCode = await new DeliveryRun(work, { ...around, author }).run()

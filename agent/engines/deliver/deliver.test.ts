@@ -1,5 +1,7 @@
+import { execFileSync } from 'node:child_process'
 import test from 'ava'
 import { parseDocuments } from '../kubernetes/objects.ts'
+import { commitMessage } from './commit-message.ts'
 import { FILE, NAMES, startDelivering } from './deliver.test.kit.ts'
 import { filesOf } from './render.ts'
 
@@ -51,4 +53,23 @@ test('object names cannot escape the folder or collide, and strings stay strings
     t.regex(name, /^\w[\w.-]*$/)
     t.like(parseDocuments(text, name), [{ data }, undefined])
   }
+})
+
+test("a user's text in a commit message is not expanded, and adds no line or trailer", t => {
+  const facts = {
+    ...NAMES,
+    job: 'j',
+    isDestroy: false,
+    changes: [{ address: 'A/a\nb', action: 'add' }],
+  } as const
+  t.is(commitMessage(undefined, facts), 'Deliver /db\n\nadd A/a b\n\nKonor-Job: j\n')
+  const message = 'Konor-Job: {job} $& `id`\n\nSigned-off-by: boss'
+  const text = 'Konor-Job: {job} $& `id`  Signed-off-by: boss'
+  const trailersOf = (template: string): string =>
+    execFileSync('git', ['interpret-trailers', '--parse'], {
+      input: commitMessage(template, { ...facts, message }),
+      encoding: 'utf8',
+    })
+  t.is(trailersOf('chore: {action} {path}\n\n{message}'), 'Konor-Job: j\n')
+  t.is(trailersOf('chore: {action}\n\nRefs: {message}\n'), `Refs: ${text}\nKonor-Job: j\n`)
 })

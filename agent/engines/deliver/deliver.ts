@@ -1,12 +1,8 @@
 import { randomInt } from 'node:crypto'
 import { setTimeout } from 'node:timers/promises'
+import type { Delivery } from '../../../actors/domain/delivery.ts'
 import type { Diagnostic } from '../../../actors/domain/engine-plan.ts'
-import {
-  type Author,
-  type BranchFolder,
-  type FolderSnapshot,
-  idOfText,
-} from '../../../runtime/lib/git/branch-folder.ts'
+import { type Author, type FolderSnapshot } from '../../../runtime/lib/git/branch-folder.ts'
 import { EngineFailure } from '../engine.ts'
 import type { ApplyProcess } from '../kubernetes/apply-process.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
@@ -27,6 +23,7 @@ import {
   whyUnsynced,
 } from './application.ts'
 import { Argo } from './argo.ts'
+import { MERGE_EXIT_CODE, propose, type PushOptions, withdraw } from './proposal.ts'
 import { readPermitted } from './preflight.ts'
 import {
   type ArgoWork,
@@ -37,8 +34,7 @@ import {
   type SavedDelivery,
   writeJson,
   branchOf,
-  conflictAt,
-  describeEdit,
+  textsToWrite,
 } from './saved-delivery.ts'
 
 /**
@@ -58,12 +54,6 @@ const PUSHES_MAX = 40
 const PUSHES_ON_ONE_HEAD_MAX = 2
 const PAUSE_MS_MAX = 500
 
-interface PushOptions {
-  readonly stop: AbortSignal
-  readonly author: Author
-  readonly log: (text: string) => void
-}
-
 /** Executes exactly one saved delivery. It is crash-safe: the next plan can detect any partial progress. */
 export class DeliveryRun {
   readonly #work: SavedDelivery
@@ -73,6 +63,7 @@ export class DeliveryRun {
   #commit: string | undefined
   /** A failed Job expires too, which makes the Application healthy again. */
   #wasDegraded = false
+  #needsMerge = false
 
   constructor(work: SavedDelivery, context: DeliverContext) {
     this.#work = work
@@ -81,9 +72,9 @@ export class DeliveryRun {
     this.#waiting = new ApplyProgress(work.timeoutMs, context.stop, context.print)
   }
 
-  /** Returns false on failure. */
-  run(): Promise<boolean> {
-    return this.#waiting.reported(async () => {
+  /** Returns the exit code. */
+  async run(): Promise<number> {
+    const isSuccess = await this.#waiting.reported(async () => {
       try {
         await this.#execute()
       } catch (thrown) {
@@ -92,17 +83,21 @@ export class DeliveryRun {
         throw thrown instanceof EngineFailure ? failure(...thrown.diagnostics, ...ended) : thrown
       }
     })
+    if (!isSuccess) return 1
+    return this.#needsMerge ? MERGE_EXIT_CODE : 0
   }
 
   async #execute(): Promise<void> {
-    const { conflicts, isDestroy, argo, owner, stateFile, home, noted } = this.#work
+    const { conflicts, isDestroy, argo, owner, stateFile, home, noted, proposalBranch } = this.#work
     if (conflicts.length > 0) throw failure(...conflicts)
     // The plan may have awaited approval for days.
     refuseForeign(owner, (await readPermitted(this.#cluster, argo?.claimed ?? [])).found)
     const before = await readJson<DeliveryState>(stateFile)
     this.#commit = before?.commit
     const application = argo && new Argo(this.#cluster, owner, argo)
-    // Argo CD may need the files to delete the objects.
+    this.#needsMerge = proposalBranch !== undefined && (await this.#propose(proposalBranch, before))
+    if (this.#needsMerge) return
+    // Argo CD may need the files to delete the objects. After a merged removal, its pinned commit still has them.
     if (isDestroy && application) await this.#remove(application)
     await this.#push(before)
     const commit = this.#commit
@@ -116,22 +111,44 @@ export class DeliveryRun {
     await writeJson(stateFile, { home, commit, files: Object.fromEntries(retained) } satisfies DeliveryState)
   }
 
+  /** Pushes the files that the source's branch lacks to `name`. Returns false if it lacks none. */
+  async #propose(name: string, before: DeliveryState | undefined): Promise<boolean> {
+    const { stateFile, home } = this.#work
+    const state = { ...before, home, files: this.#filesInDoubt(before) }
+    const record = (proposal: DeliveryState['proposal']) =>
+      writeJson(stateFile, { ...state, proposal } satisfies DeliveryState)
+    const proposal = await propose(this.#work, name, before?.proposal, { ...this.#pushOptions(), record })
+    if (proposal === undefined) return false
+    const seen = await readJson<Delivery>(this.#work.seenFile)
+    await recordObserved(this.#work, this.#commit, seen?.argocd, proposal)
+    return true
+  }
+
+  #filesInDoubt(before: DeliveryState | undefined): DeliveryState['files'] {
+    const both = Object.entries(this.#work.noted).map(([name, file]) => {
+      const ids = [...new Set([...(before?.files[name]?.ids ?? [null]), ...file.ids])]
+      return [name, { ...file, ids }] as const
+    })
+    return Object.fromEntries(both)
+  }
+
+  #pushOptions(): PushOptions {
+    return { ...this.#context, log: text => this.#waiting.log(text) }
+  }
+
   async #push(before: DeliveryState | undefined): Promise<void> {
     const { stateFile, home, noted, files, commit, argo } = this.#work
+    if (before?.proposal) await withdraw(this.#work, before.proposal, this.#pushOptions())
     const progress =
       argo?.isSyncNeeded === true || before?.isUnfinished ? ({ isUnfinished: true } as const) : {}
     if (commit === undefined && Object.keys(files).length > 0) {
-      const both = Object.entries(noted).map(([name, file]) => {
-        const ids = [...new Set([...(before?.files[name]?.ids ?? [null]), ...file.ids])]
-        return [name, { ...file, ids }] as const
-      })
       await writeJson(stateFile, {
         home,
         commit: before?.commit,
-        files: Object.fromEntries(both),
+        files: this.#filesInDoubt(before),
         ...progress,
       } satisfies DeliveryState)
-      this.#commit = await pushFiles(this.#work, { ...this.#context, log: text => this.#waiting.log(text) })
+      this.#commit = await pushFiles(this.#work, this.#pushOptions())
     } else this.#commit = commit ?? this.#commit
     await writeJson(stateFile, {
       home,
@@ -139,7 +156,7 @@ export class DeliveryRun {
       files: noted,
       ...progress,
     } satisfies DeliveryState)
-    if (this.#commit !== before?.commit || this.#work.isDestroy)
+    if (this.#commit !== before?.commit || this.#work.isDestroy || before?.proposal)
       await recordObserved(this.#work, this.#commit)
   }
 
@@ -281,6 +298,8 @@ async function pushFiles(
     const at = await branch.fetchHead()
     const texts = await textsToWrite(work, branch, at)
     if (texts.size === 0) return branch.deepen(at).then(async () => (await branch.lastChange(at))?.commit)
+    if (work.proposalBranch !== undefined)
+      throw failure({ summary: `the files in ${folder} changed again just after the merge` })
     const onThisHead = lost.filter(({ head }) => head === at.head)
     if (onThisHead.length >= PUSHES_ON_ONE_HEAD_MAX || lost.length >= PUSHES_MAX) throw lost.at(-1)?.thrown
     if (lost.length > 0 && onThisHead.length === 0 && at.head !== undefined)
@@ -294,22 +313,4 @@ async function pushFiles(
     }
     await setTimeout(randomInt(PAUSE_MS_MAX), undefined, { signal: stop })
   }
-}
-
-/** A plan may have awaited approval for days. Any change to the folder since then is a conflict. */
-async function textsToWrite(work: SavedDelivery, branch: BranchFolder, at: FolderSnapshot) {
-  const texts = new Map<string, string | null>()
-  const edited: string[] = []
-  for (const name of new Set([...Object.keys(work.files), ...(work.isDestroy ? [] : at.files.keys())])) {
-    const { seen = null, text = null } = work.files[name] ?? {}
-    const now = at.files.get(name)?.id ?? null
-    if (now === (text === null ? null : idOfText(at, text))) continue
-    if (now === seen) texts.set(name, text)
-    else edited.push(name)
-  }
-  if (edited.length === 0) return texts
-  await branch.deepen(at)
-  const conflicts = []
-  for (const name of edited) conflicts.push(conflictAt(work, name, await describeEdit(branch, at, name)))
-  throw failure(...conflicts)
 }

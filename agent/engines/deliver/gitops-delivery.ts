@@ -8,6 +8,7 @@ import { failure } from '../kubernetes/objects.ts'
 import { inspectCluster } from '../kubernetes/saved-apply.ts'
 import { type ArgoRule, refuseDisallowed } from './argo-allow.ts'
 import { planDelivery } from './plan.ts'
+import { MERGE_EXIT_CODE, waitForMerge } from './proposal.ts'
 import type { Render } from './render.ts'
 import { readJson, observedFileOf, type SavedDelivery, workFileOf } from './saved-delivery.ts'
 
@@ -51,5 +52,9 @@ export function withGitOpsDelivery(
       return outputs
     },
     delivery: engineContext => readJson<Delivery>(observedFileOf(engineContext)),
+    merges: {
+      isAwaited: ({ options }, code) => options.deliver?.branch !== undefined && code === MERGE_EXIT_CODE,
+      wait: waitForMerge,
+    },
   }
 }

@@ -24,6 +24,7 @@ import { resolveAwaitedObjects } from '../kubernetes/readiness.ts'
 import { inspectCluster } from '../kubernetes/saved-apply.ts'
 import { type Application, applicationOf, ARGO_NAMESPACE_DEFAULT, observedStatusOf } from './application.ts'
 import { annotatedForArgo, EARLIER_ANNOTATORS } from './argo-annotations.ts'
+import { commitMessage } from './commit-message.ts'
 import { isSuspended, withHealthDetails } from './health.ts'
 import { syncNotesOf } from './hooks.ts'
 import { type ArgoPlan, planApplication, planRemoval } from './plan-application.ts'
@@ -45,7 +46,6 @@ import {
 } from './saved-delivery.ts'
 
 const TIMEOUT_DEFAULT = '10m'
-const COMMIT_CHANGES_MAX = 50
 
 export interface Tools {
   readonly kubectl: string
@@ -67,6 +67,7 @@ export async function planDelivery(
   const state = await readJson<DeliveryState>(stateFile)
   const home = resolveDeliveryLocation(engineContext, deliver, target, isDestroy, state)
   const names = namesOf(path, home.namespace)
+  const proposalBranch = proposalBranchOf(deliver, names, target)
   const location: DeliveryLocation = {
     delivery: { source: deliver.git, url: target.url, branch: target.branch, folder: home.folder },
     copyFolder: join(engineContext.cache, 'copy.git'),
@@ -109,6 +110,7 @@ export async function planDelivery(
     location,
     commit,
     live && owns(owner, live) ? observedStatusOf(live, commit, Date.now()) : undefined,
+    state?.proposal,
   )
   const work: SavedDelivery = {
     ...location,
@@ -118,7 +120,8 @@ export async function planDelivery(
       : await resolveAwaited(cluster, engineContext, objects, names)),
     kubectl: tools.kubectl,
     timeoutMs,
-    message: messageOf(`${isDestroy ? 'Remove' : 'Deliver'} ${path}`, inGit.changes, job),
+    message: commitMessage(deliver.message, { ...names, ...target, path, isDestroy, changes: inGit.changes }),
+    proposalBranch,
     conflicts: [...inGit.conflicts, ...(argo?.conflicts ?? [])],
     stateFile,
     owner,
@@ -135,7 +138,12 @@ export async function planDelivery(
   const shown = await toEnginePlan(cluster, work, changes, argo?.waits ?? [])
   // A kill may have occurred between the push and its record in the state.
   const isEmpty =
-    shown.isEmpty && inGit.isRecorded && commit === state?.commit && !state?.isUnfinished && !isDestroy
+    shown.isEmpty &&
+    inGit.isRecorded &&
+    commit === state?.commit &&
+    !state?.isUnfinished &&
+    !state?.proposal &&
+    !isDestroy
   const notes = [...keptNotes, ...argoNotes]
   return { ...shown, isEmpty, notes, ...(!isDestroy && { outputNames: Object.keys(options.outputs ?? {}) }) }
 }
@@ -214,12 +222,11 @@ function resolveDeliveryLocation(
   isDestroy: boolean,
   state: DeliveryState | undefined,
 ): DeliveryState['home'] {
-  const { name, namespace } = namesOf(path, options.namespace)
-  const own = deliver.path.replaceAll('{name}', name).replaceAll('{namespace}', namespace)
+  const names = namesOf(path, options.namespace)
   const argo = argoOf(deliver)
   const home: DeliveryState['home'] = {
-    folder: [...pathSegments(target.path), own].join('/'),
-    namespace,
+    folder: [...pathSegments(target.path), withNames(deliver.path, names)].join('/'),
+    namespace: names.namespace,
     ...(argo && {
       argoNamespace: argo.namespace ?? ARGO_NAMESPACE_DEFAULT,
       destination: argo.destination ?? '',
@@ -241,6 +248,19 @@ function resolveDeliveryLocation(
       })
   }
   return home
+}
+
+function withNames(template: string, { name, namespace }: Names): string {
+  return template.replaceAll('{name}', name).replaceAll('{namespace}', namespace)
+}
+
+function proposalBranchOf(deliver: DeliveryOptions, names: Names, target: Target): string | undefined {
+  if (deliver.branch === undefined) return undefined
+  const branch = withNames(deliver.branch, names)
+  if (!`${branch}/`.startsWith(`${target.branch}/`)) return branch
+  throw failure({
+    summary: `deliver.branch ${branch} collides with the branch ${target.branch} of source ${deliver.git}: choose another name`,
+  })
 }
 
 /** Resolves the offer's `ready` and `outputs`. Without them, no cluster is contacted. */
@@ -276,7 +296,8 @@ async function toEnginePlan(
   const now = await inspectCluster(cluster, changes.length === 0 ? work : { ...work, awaited: [] })
   const waits = changes.length === 0 ? now.waits.map(({ address, why }) => `wait for ${address}: ${why}`) : []
   const lines = [...changes.flatMap(changeLines), ...transientWaits, ...waits]
-  const title = `in ${folder} on ${branch} of ${source}${work.argo ? '' : ' (files only)'}:`
+  const via = work.proposalBranch === undefined ? '' : `, through a merge of ${work.proposalBranch}`
+  const title = `in ${folder} on ${branch} of ${source}${via}${work.argo ? '' : ' (files only)'}:`
   return {
     changes: changes.map(({ address, action, why }) => ({ address, action, ...(why && { why }) })),
     isEmpty: lines.length === 0,
@@ -284,12 +305,4 @@ async function toEnginePlan(
     secrets: now.secrets,
     makesSecrets: false,
   } satisfies EnginePlan
-}
-
-function messageOf(subject: string, changes: readonly ShownChange[], job: string): string {
-  const lines = changes.slice(0, COMMIT_CHANGES_MAX).map(({ action, address }) => `${action} ${address}`)
-  const more = changes.length > lines.length ? [`and ${changes.length - lines.length} more`] : []
-  // An object name may be user input, and must not inject a line into the commit message.
-  const body = [...lines, ...more].map(line => line.replaceAll(/\p{Cc}/gu, ' '))
-  return [subject, '', ...body, '', `Konor-Job: ${job}`, ''].join('\n')
 }

@@ -26,7 +26,7 @@ export function teamRepository(t: TeardownContext) {
       writeFileSync(join(clone, name), text)
     }
     gitIn(clone, 'add', '--all')
-    gitIn(clone, 'commit', '--message=by hand')
+    gitIn(clone, 'commit', '--message=chore(ana): by hand')
     gitIn(clone, 'push', url, `HEAD:refs/heads/${branch}`)
     return git('rev-parse', branch)
   }
@@ -50,6 +50,31 @@ export function teamRepository(t: TeardownContext) {
     files: (): readonly string[] => git('ls-tree', '-r', '--name-only', 'main').split('\n'),
     /** Returns the author of each commit, oldest first. */
     authors: (): readonly string[] => git('log', '--reverse', '--format=%an', 'main').split('\n'),
+    /** Rejects every push to `main`, and every commit whose subject does not start with `chore(SCOPE): `. */
+    protect(): void {
+      hook(
+        'pre-receive',
+        `while read old new ref; do
+  [ $ref = refs/heads/main ] && { echo 'main is protected'; exit 1; }
+  case $new in 0000000*) continue ;; esac
+  git log --format=%s $new --not --all | grep -v '^chore(.*): ' && { echo 'wrong format'; exit 1; }
+done; true`,
+      )
+    },
+    /** Merges as a Git host does, on the server. */
+    merge(branch: string, how: 'squash' | 'commit' = 'squash'): string {
+      const tree = git('merge-tree', '--write-tree', 'main', branch)
+      const parents = ['-p', 'main', ...(how === 'commit' ? ['-p', branch] : [])]
+      git('update-ref', 'refs/heads/main', git('commit-tree', tree, ...parents, '-m', `merge ${branch}`))
+      return git('rev-parse', 'main')
+    },
+    /** Adds a commit by Ana to an existing branch. */
+    editOn(branch: string, files: Readonly<Record<string, string>>): string {
+      gitIn(clone, 'fetch', url, branch)
+      gitIn(clone, 'reset', '--hard', 'FETCH_HEAD')
+      return commit(files, branch)
+    },
+    branches: (): readonly string[] => git('for-each-ref', '--format=%(refname:short)').split('\n'),
     /** Makes a commit by Ana land during the next push. */
     editInNextPush(files: Readonly<Record<string, string>>): string {
       const made = edit(files, 'coming')

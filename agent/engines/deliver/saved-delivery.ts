@@ -1,11 +1,11 @@
 import { join } from 'node:path'
 import type { ArgoStatus, Delivery } from '../../../actors/domain/delivery.ts'
 import type { Diagnostic } from '../../../actors/domain/engine-plan.ts'
-import { BranchFolder, type FolderSnapshot } from '../../../runtime/lib/git/branch-folder.ts'
+import { BranchFolder, type FolderSnapshot, idOfText } from '../../../runtime/lib/git/branch-folder.ts'
 import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
 import { readIfExists } from '../engine-process.ts'
 import type { EngineContext } from '../engine.ts'
-import type { KubeObject } from '../kubernetes/objects.ts'
+import { failure, type KubeObject } from '../kubernetes/objects.ts'
 import type { SavedApply as ClusterWork } from '../kubernetes/saved-apply.ts'
 import type { FieldPath } from './foreign-fields.ts'
 
@@ -22,6 +22,20 @@ export interface DeliveryState {
   readonly files: Readonly<Record<string, RecordedFile>>
   /** The Application was not ready since its last sync, so a Job that is gone may have failed. */
   readonly isUnfinished?: true
+  /** Recorded before the push of `deliver.branch`, and until that branch is merged or withdrawn. */
+  readonly proposal?: RecordedProposal | undefined
+}
+
+export interface RecordedProposal {
+  readonly branch: string
+  /** Absent while the push is in doubt. */
+  readonly pushed?: {
+    readonly commit: string
+    readonly job: string
+    /** The files that the commit changes, and the digest of their texts. */
+    readonly names: readonly string[]
+    readonly digest: string
+  }
 }
 
 /** A file is recorded before it is pushed (write-ahead), and until its object is deleted. */
@@ -35,7 +49,7 @@ export interface RecordedFile {
 
 /** The locations that a plan and its apply use. */
 export interface DeliveryLocation {
-  readonly delivery: Omit<Delivery, 'commit' | 'argocd'>
+  readonly delivery: Omit<Delivery, 'commit' | 'argocd' | 'proposal'>
   readonly copyFolder: string
   readonly seenFile: string
 }
@@ -86,6 +100,8 @@ export interface SavedDelivery
   readonly isDestroy: boolean
   readonly home: DeliveryState['home']
   readonly message: string
+  /** The expanded `deliver.branch`. */
+  readonly proposalBranch?: string | undefined
   /** Conflicts that fail the apply before it changes anything. */
   readonly conflicts: readonly Diagnostic[]
   readonly argo?: ArgoWork | undefined
@@ -119,8 +135,10 @@ export function recordObserved(
   { seenFile, delivery }: DeliveryLocation,
   commit?: string,
   argocd?: ArgoStatus,
+  recorded?: RecordedProposal,
 ): Promise<void> {
-  return writeJson(seenFile, { ...delivery, commit, argocd })
+  const proposal = recorded?.pushed && { branch: recorded.branch }
+  return writeJson(seenFile, { ...delivery, commit, argocd, proposal })
 }
 
 export function branchOf({ copyFolder, delivery }: DeliveryLocation, stop: AbortSignal): BranchFolder {
@@ -150,4 +168,22 @@ export function conflictAt({ delivery }: DeliveryLocation, name: string, edit: s
 
 export function shortCommit(commit: string): string {
   return commit.slice(0, 12)
+}
+
+/** A plan may have awaited approval for days. Any change to the folder since then is a conflict. */
+export async function textsToWrite(work: SavedDelivery, branch: BranchFolder, at: FolderSnapshot) {
+  const texts = new Map<string, string | null>()
+  const edited: string[] = []
+  for (const name of new Set([...Object.keys(work.files), ...(work.isDestroy ? [] : at.files.keys())])) {
+    const { seen = null, text = null } = work.files[name] ?? {}
+    const now = at.files.get(name)?.id ?? null
+    if (now === (text === null ? null : idOfText(at, text))) continue
+    if (now === seen) texts.set(name, text)
+    else edited.push(name)
+  }
+  if (edited.length === 0) return texts
+  await branch.deepen(at)
+  const conflicts = []
+  for (const name of edited) conflicts.push(conflictAt(work, name, await describeEdit(branch, at, name)))
+  throw failure(...conflicts)
 }

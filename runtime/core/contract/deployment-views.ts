@@ -58,7 +58,8 @@ export interface OfferView extends Infer<typeof offerSchema> {}
 const delivery = object(
   { source: text(), url: text(), branch: text(), folder: text() },
   {
-    commit: text('omitted before the first push'),
+    commit: text('omitted until a commit is on `branch`'),
+    unmergedBranch: text('the branch whose merge into `branch` the deployment waits for'),
     argocd: object(
       { application: text('NAMESPACE/NAME'), sync: text(), health: text(), seenAt: time },
       { revision: text('the commit that `sync` refers to'), message: text('why the sync is not complete') },

@@ -8,6 +8,7 @@ export const FOLDER_FILES_MAX = 1_000
 /** Larger files are not read. */
 const TEXT_BYTES_MAX = 2 * 1024 * 1024
 const REF = 'refs/konor/branch'
+const OTHER_REF = 'refs/konor/other'
 const FILE = '100644'
 
 /** The folder's `*.yaml` files at one commit. */
@@ -101,8 +102,41 @@ export class BranchFolder {
     )
   }
 
-  /** Pushes one commit on top of `head` that sets these files to these texts. A null text deletes the file. */
-  async push(
+  /** Returns the head of a branch according to the remote, without a fetch. */
+  async headOf(branch = this.#remote.branch): Promise<string | undefined> {
+    await this.#copy.prepare()
+    return this.#copy.newestIfAny(branch)
+  }
+
+  /** Returns whether another branch, whose head is `tip`, has unmerged changes outside the folder. */
+  async hasOtherWork(at: FolderSnapshot, branch: string, tip: string): Promise<boolean> {
+    if (at.head === undefined) return true
+    await this.deepen(at)
+    await this.#copy.fetch(this.#remote.url, `refs/heads/${branch}`, OTHER_REF, HISTORY_COMMITS_MAX)
+    const base = await this.#copy.run(['merge-base', at.head, tip])
+    if (base.code !== 0) return true
+    const changedSince = async (commit: string): Promise<readonly string[]> =>
+      (await this.#copy.read(['diff-tree', '-r', '-z', '--name-only', commit, tip])).split('\0').slice(0, -1)
+    // After a squash merge or a rebase, only the content shows that a change is merged.
+    const differing = new Set(await changedSince(at.head))
+    const changed = await changedSince(base.stdout.trim())
+    return changed.some(path => differing.has(path) && !path.startsWith(`${this.#folder}/`))
+  }
+
+  /** Sets another branch to `commit`, or deletes it for null. Fails unless its head is `tip`. */
+  replace(branch: string, commit: string | null, tip: string | undefined): Promise<void> {
+    return this.#copy.replace(branch, commit, tip)
+  }
+
+  /** Pushes the result of `commit` to the branch. */
+  async push(...args: Parameters<BranchFolder['commit']>): Promise<string> {
+    const commit = await this.commit(...args)
+    await this.#copy.push(commit)
+    return commit
+  }
+
+  /** Creates one commit on top of `head` that sets these files to these texts. A null text deletes the file. */
+  async commit(
     { head }: FolderSnapshot,
     texts: ReadonlyMap<string, string | null>,
     message: string,
@@ -128,9 +162,7 @@ export class BranchFolder {
       GIT_COMMITTER_EMAIL: by.email,
     }
     const parent = head === undefined ? [] : ['-p', head]
-    const commit = (await copy.read(['commit-tree', tree, ...parent], { env, input: message })).trim()
-    await copy.push(commit)
-    return commit
+    return (await copy.read(['commit-tree', tree, ...parent], { env, input: message })).trim()
   }
 
   async #list(tree: string) {

@@ -139,6 +139,14 @@ export class GitMirror {
     await this.remote(url, ['push', '--no-verify', '--', url, `${commit}:refs/heads/${branch}`])
   }
 
+  /** Sets another branch to `commit`, or deletes it for null. Fails unless that branch is at `expected`, or missing. */
+  async replace(branch: string, commit: string | null, expected: string | undefined): Promise<void> {
+    const { url } = this.#settings
+    const ref = `refs/heads/${branch}`
+    const lease = `--force-with-lease=${ref}:${expected ?? ''}`
+    await this.remote(url, ['push', '--no-verify', lease, '--', url, `${commit ?? ''}:${ref}`])
+  }
+
   /** Returns the branch head according to the remote. */
   async newest(): Promise<string> {
     const commit = await this.newestIfAny()
@@ -150,8 +158,8 @@ export class GitMirror {
     return sourceError(`${masked(this.#settings.url)} has no branch ${this.#settings.branch}`)
   }
 
-  async newestIfAny(): Promise<string | undefined> {
-    const { url, branch } = this.#settings
+  async newestIfAny(branch = this.#settings.branch): Promise<string | undefined> {
+    const { url } = this.#settings
     const args = ['ls-remote', ...this.#uploadPack(url), '--', url, `refs/heads/${branch}`]
     return /^([0-9a-f]{40,64})\t/.exec(await this.remote(url, args))?.[1]
   }

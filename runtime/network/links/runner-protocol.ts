@@ -49,10 +49,10 @@ const TEXT_LENGTH_MAX = 2_048
 const TIME_MS_MAX = 8.64e15
 
 /**
- * `flags` means that the runner supports `Task.flags` and `Task.kept`. The others are programs installed on the
- * runner.
+ * `flags` means that the runner supports `Task.flags` and `Task.kept`. `deliver-templates` stands for `deliver.branch`,
+ * `deliver.message` and `watch` tasks. The others are programs installed on the runner.
  */
-export const RUNNER_FEATURES = ['flags', ...TERRAFORM_BINARIES] as const
+export const RUNNER_FEATURES = ['flags', 'deliver-templates', ...TERRAFORM_BINARIES] as const
 export type RunnerFeature = (typeof RUNNER_FEATURES)[number]
 
 export interface Task {
@@ -64,11 +64,11 @@ export interface Task {
    * Increases when the deployment moves to another runner. A runner's local state is valid only under the same lease.
    */
   readonly lease: number
-  /** `preview` plans on a copy and has no side effects. */
-  readonly do: 'plan' | 'apply' | 'preview'
+  /** `preview` plans on a copy and has no side effects. `watch` waits for the merge of a pushed branch. */
+  readonly do: 'plan' | 'apply' | 'preview' | 'watch'
   /** Marks a `preview` as a drift check, which yields to other tasks. Older runners treat it as a normal preview. */
   readonly isLook?: true
-  /** For `apply`, the task that created the plan. */
+  /** For `apply` and `watch`, the task that created the plan. */
   readonly planTask: string | null
   readonly isDestroy: boolean
   /** No deployment of the offer has been applied. Its module may have been run manually so far. */
@@ -111,6 +111,8 @@ export interface Target {
   readonly isRepair: boolean
   /** An upgrade or a changed output triggered the operation, not a user. */
   readonly isAutomatic?: true
+  /** The job's `--message`, if the offer has `deliver.message`. */
+  readonly message?: string
 }
 
 export interface PlanResult {
@@ -132,6 +134,9 @@ export type TaskResult =
   | PlanResult
   /** The plan was applied, even if empty. `outputs` is a CBOR map whose sensitive values are sealed. */
   | { readonly is: 'done'; readonly outputs: Uint8Array }
+  /** The apply has pushed `deliver.branch`. The runner keeps the plan, to apply it again after the merge. */
+  | { readonly is: 'proposed' }
+  | { readonly is: 'merged' }
   | { readonly is: 'failed'; readonly diagnostics: readonly Diagnostic[] }
   /**
    * The apply was interrupted. The changes in `unknown` may or may not have happened. The state reflects all others.
@@ -205,7 +210,7 @@ export function decodeFromRunner(bytes: Uint8Array): FromRunner | undefined {
 }
 
 function decodeResult(fields: MessageFields): TaskResult {
-  const is = fields.oneOf('is', ['planned', 'done', 'failed', 'cut-off'])
+  const is = fields.oneOf('is', ['planned', 'done', 'proposed', 'merged', 'failed', 'cut-off'])
   switch (is) {
     case 'planned':
       return {
@@ -229,6 +234,9 @@ function decodeResult(fields: MessageFields): TaskResult {
       }
     case 'done':
       return { is, outputs: fields.bytes('outputs', OUTPUTS_BYTES_MAX) }
+    case 'proposed':
+    case 'merged':
+      return { is }
     case 'failed':
       return { is, diagnostics: fields.maps('diagnostics', DIAGNOSTICS_MAX, decodeDiagnostic) }
     case 'cut-off':
@@ -272,6 +280,12 @@ function decodeDelivery(fields: MessageFields): Delivery {
     folder: text('folder'),
     ...textsOf(fields, ['commit']),
     ...(fields.has('argocd') && { argocd: fields.map('argocd', decodeArgo) }),
+    ...(fields.has('proposal') && {
+      proposal: fields.map('proposal', proposal => ({
+        branch: proposal.text('branch', TEXT_LENGTH_MAX),
+        ...textsOf(proposal, ['problem']),
+      })),
+    }),
   }
 }
 

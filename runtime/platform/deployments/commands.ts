@@ -1,4 +1,8 @@
-import type { DeploymentContext, DeploymentEvent } from '../../../actors/deployment/context.ts'
+import {
+  awaitsMerge,
+  type DeploymentContext,
+  type DeploymentEvent,
+} from '../../../actors/deployment/context.ts'
 import { addressNamed } from '../../../actors/domain/address.ts'
 import { CLUSTER, jobAddress, deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import type { LogPart } from '../../../actors/job/context.ts'
@@ -51,7 +55,7 @@ export function stackFactsCommand(applyDeclare: CommandHandler<DeclareBody>): Co
       on: stack.runner?.node ?? '',
       digest: log ?? null,
     }
-    const logged = log === undefined ? [] : (stack.order?.jobs ?? [])
+    const logged = log === undefined || awaitsMerge(stack) ? [] : (stack.order?.jobs ?? [])
     const audit = outputs?.audit ?? commitAudit(stack, events)
     return {
       ...(audit && { audit }),

@@ -1,7 +1,8 @@
-import type {
-  OutputReference,
-  DeploymentOperation,
-  DeploymentContext,
+import {
+  awaitsMerge,
+  type OutputReference,
+  type DeploymentOperation,
+  type DeploymentContext,
 } from '../../../actors/deployment/context.ts'
 import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
@@ -87,18 +88,27 @@ export function dependencyWaitOf(
   return undefined
 }
 
-/** A change that awaits approval or failed in its plan has not changed the outputs, so dependents may proceed. */
+/**
+ * A change that awaits approval or a merge, or failed in its plan, has not changed the outputs, so dependents may
+ * proceed.
+ */
 function readinessOf(
   needed: DeploymentContext | undefined,
   { via }: OutputReference,
   { jobs }: DeploymentOperation,
 ) {
   if (needed === undefined || needed.applied === null) return 'unmade'
-  const { task, order, declared, applied, touched } = needed
+  const { task, order, declared, applied, touched, trouble } = needed
+  // An earlier apply that did not finish would have left a problem.
+  const isOnlyProposed = awaitsMerge(needed) && (trouble === null || trouble.is === 'drifted')
   // A deletion that has not started is waiting for this dependent.
-  if (task !== null && (order?.to !== 'destroy' || (task.do === 'apply' && task.isAssigned)))
+  if (
+    task !== null &&
+    !isOnlyProposed &&
+    (order?.to !== 'destroy' || (task.do === 'apply' && task.isAssigned))
+  )
     return 'changing'
-  if (touched?.inputs !== applied.inputs) return 'half-made'
+  if (touched?.inputs !== applied.inputs && !isOnlyProposed) return 'half-made'
   const isChangeLeft = declared.digest !== applied.digest
   if (isChangeLeft && jobs.includes(needed.job)) return order === null ? 'left' : 'changing'
   // A share takes effect only after its operation is applied, but a revocation takes effect immediately.

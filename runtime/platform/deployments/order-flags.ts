@@ -148,5 +148,10 @@ export function featuresFor(
   stack: DeploymentContext | undefined,
 ): readonly RunnerFeature[] {
   const isNew = Boolean(flags ?? state ?? stack?.hasAdopted ?? stack?.kept)
-  return [...(isNew ? ['flags' as const] : []), ...(options?.binary ? [options.binary] : [])]
+  const hasTemplates = (options?.deliver?.branch ?? options?.deliver?.message) !== undefined
+  return [
+    ...(isNew ? ['flags' as const] : []),
+    ...(hasTemplates ? ['deliver-templates' as const] : []),
+    ...(options?.binary ? [options.binary] : []),
+  ]
 }

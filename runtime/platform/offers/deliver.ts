@@ -1,11 +1,12 @@
 import { type EngineChoice, engineOf } from '../../../actors/deployment/offer.ts'
-import { argoOf } from '../../../actors/domain/delivery.ts'
+import { argoOf, MESSAGE_PLACEHOLDERS, PLACEHOLDER } from '../../../actors/domain/delivery.ts'
 import { closed, type Schema, text } from '../../core/manifest/json-schema.ts'
 import type { Problem } from '../../core/manifest/problems.ts'
 import { nameSchema } from '../../core/manifest/schemas.ts'
 
 /** No folder may start with a dot, which excludes `..`, `.git` and `.github`. */
 const FOLDER = '([A-Za-z0-9_]|\\{name(space)?\\})([A-Za-z0-9_.-]|\\{name(space)?\\})*'
+const MESSAGE_LENGTH_MAX = 2_000
 const patternString = (pattern: string, description: string) => ({
   ...text(description),
   pattern,
@@ -33,6 +34,14 @@ export const deliverSchema: Schema = closed(
     ),
   },
   {
+    branch: patternString(
+      `^${FOLDER}(/${FOLDER})*$`,
+      "a branch such as konor/{name}, which the runner pushes for a merge into the source's branch",
+    ),
+    message: {
+      ...text('a template for the commit message, such as "chore({name}): {action} {path}"'),
+      maxLength: MESSAGE_LENGTH_MAX,
+    },
     argocd: {
       anyOf: [{ type: 'boolean' }, argoOptions],
       description: 'whether to create and monitor an Argo CD Application',
@@ -56,6 +65,8 @@ export function deliverProblems(choice: EngineChoice, pointer: string): readonly
     'deliver/path':
       !deliver.path.includes('{name}') &&
       'expected a path that contains {name}, so that each deployment has its own directory',
+    'deliver/branch': deliver.branch !== undefined && branchFault(deliver.branch),
+    'deliver/message': deliver.message !== undefined && messageFault(deliver.message),
     'deliver/argocd/destination':
       /:\/\/.*[@?]/.test(argo?.destination ?? '') &&
       'expected a URL without a user, password or query, because the URL is stored unencrypted',
@@ -67,4 +78,22 @@ export function deliverProblems(choice: EngineChoice, pointer: string): readonly
   return Object.entries(faults).flatMap(([field, message]) =>
     message === false ? [] : [{ pointer: `${pointer}/${field}`, message }],
   )
+}
+
+function branchFault(branch: string): string | false {
+  if (!branch.includes('{name}'))
+    return 'expected a branch that contains {name}, so that each deployment has its own branch'
+  return (
+    /\.\.|\.$|\.lock(\/|$)/.test(branch) &&
+    'expected a valid Git branch name: it cannot contain two dots in a row, or end with a dot or .lock'
+  )
+}
+
+function messageFault(template: string): string | false {
+  const known = MESSAGE_PLACEHOLDERS.map(name => `{${name}}`)
+  const unknown = template.match(PLACEHOLDER)?.find(found => !known.includes(found))
+  if (unknown !== undefined)
+    return `unknown placeholder ${JSON.stringify(unknown)}: expected one of ${known.join(', ')}`
+  if (/[^\P{Cc}\n]/u.test(template)) return 'expected text without control characters, except line feeds'
+  return !/^ *\S/.test(template) && 'expected a subject in the first line'
 }

@@ -1,4 +1,8 @@
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
+import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { countChanges } from '../../../../actors/domain/engine-plan.ts'
+import { orderForDriftCheck } from '../drift-schedule.ts'
+import { deploymentConditions } from './deployment-conditions.ts'
 import { manifest, output, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
 import { startFakeUpgrades } from './fake-upgrades.test.kit.ts'
 
@@ -28,6 +32,17 @@ test("an offer cannot deliver outside its folder, from the runner's files, or to
   )
   t.regex(await refusal(TEAM.replace('"target"', '"tokenFile":"/t","target"')), /is not allowed for a target/)
   t.regex(await refusal(offer({}) + web()), /source team, which does not exist/)
+  const invalid = [
+    [{ branch: 'main' }, /contains \{name\}/],
+    [{ branch: '-f/{name}' }, /deliver\/branch/],
+    [{ branch: 'a..{name}' }, /valid Git branch name/],
+    [{ branch: 'a.lock/{name}' }, /valid Git branch name/],
+    [{ message: 'chore: {ticket}' }, /unknown placeholder .*\{ticket\}.*one of \{action\}/],
+    [{ message: '\n{path}' }, /a subject in the first line/],
+    [{ message: 'a\rb' }, /without control characters/],
+  ] as const
+  for (const [field, error] of invalid)
+    t.regex(await refusal(TEAM + offer({ deliver: { ...DELIVER, ...field } })), error)
   const argocd = { destination: 'https://ana:hunter2@prod.example' }
   t.regex(await refusal(TEAM + offer({ deliver: { ...DELIVER, argocd } })), /^(?!.*hunter2).*without a user/)
 })
@@ -75,4 +90,82 @@ test("a delivery target is marked automatic for an upgrade, but not for a user's
     applies.map(({ target }) => target?.isAutomatic),
     [undefined, true],
   )
+})
+
+test('a runner that would ignore `branch` or `message` gets no such task', async t => {
+  for (const field of [{ branch: 'konor/{name}' }, { message: 'chore: {path}' }]) {
+    const { apply, tasks, condition } = await startFakePlatform(t, undefined, ['kubernetes'], true)
+    await apply(TEAM + offer({ deliver: { ...DELIVER, ...field } }) + web())
+    t.deepEqual(tasks, [])
+    t.regex(condition('/web')?.waitsFor ?? '', /must be newer than version 0\.6\.0/)
+  }
+})
+
+/** Creates `/web`. Each later plan's first apply pushes a branch. */
+async function startProposing(t: ExecutionContext) {
+  const platform = await startFakePlatform(t, undefined, ['kubernetes', 'script'], true)
+  const { runner, world, apply, failOver, tasks, core } = platform
+  runner.features = ['deliver-templates']
+  failOver()
+  await apply(TEAM + offer({ deliver: { ...DELIVER, branch: 'konor/{name}' } }) + web({ size: 1 }))
+  const applied = world.get('/web') ?? {}
+  const delivery = { source: 'team', url: '', branch: 'main', folder: '', proposal: { branch: 'konor/web' } }
+  const proposed = new Set<string | null>()
+  runner.amend = ({ path, do: what, planTask }) => {
+    if (path !== '/web' || what !== 'apply' || proposed.has(planTask)) return {}
+    proposed.add(planTask)
+    world.set('/web', applied)
+    return { result: { is: 'proposed' }, delivery }
+  }
+  tasks.length = 0
+  return {
+    ...platform,
+    steps: () => tasks.flatMap(task => (task.path === '/web' ? task.do : [])).join(' '),
+    alerts: () =>
+      deploymentConditions(core.clock).flatMap(one => one.evaluate(core.leader.view)?.map(() => one.kind)),
+  }
+}
+
+test('the wait for a merge outlasts a failover and a week, and delays only dependents of the same job', async t => {
+  const { core, apply, settle, failOver, endWatch, condition, stack, world, steps, alerts } =
+    await startProposing(t)
+  const dependent = (path: string) => deploymentAt(path, { of: output('/web#size') })
+  await apply(web({ size: 1, count: 2 }) + dependent('/together'))
+  await apply(dependent('/later') + web({ size: 1, count: 2 }).replace('/web', '/other'))
+  failOver()
+  core.clock.advanceBy(7 * 86_400_000)
+  await settle()
+  const waitsFor = 'the merge of branch konor/web into main of source team'
+  t.deepEqual(condition('/web'), { state: 'changing', waitsFor, needsPerson: true })
+  t.deepEqual(alerts(), ['waiting-deployment'])
+  t.deepEqual(
+    ['/together', '/later', '/other'].map(path => world.has(path)),
+    [false, true, true],
+  )
+  t.true(condition('/together')?.needsPerson)
+  t.is(orderForDriftCheck(stack('/web') as DeploymentContext), null)
+  await endWatch('/web', { is: 'merged' })
+  t.is(steps(), 'plan apply watch watch apply')
+  t.deepEqual([condition('/web')?.state, world.has('/together'), alerts()], ['committed', true, []])
+})
+
+test('the same order joins the wait, a newer one replaces it, and an abort names the branch', async t => {
+  const { apply, control, condition, steps, stops, tasks } = await startProposing(t)
+  for (const count of [2, 2, 3]) await apply(web({ size: 1, count }))
+  t.is(steps(), 'plan apply watch plan apply watch')
+  await control('abort', '/web')
+  t.deepEqual(stops.at(-1), tasks.at(-1)?.id)
+  t.regex(condition('/web')?.waitsFor ?? '', /aborted by .* branch konor\/web: close its pull request/)
+})
+
+test('a plan that replaces a lost one keeps its approval, unless it destroys more', async t => {
+  const { apply, control, condition, endWatch, runner } = await startProposing(t)
+  await apply(web({ size: 2 }))
+  await control('promote', '/web')
+  await endWatch('/web', { is: 'cut-off', unknown: [] })
+  t.regex(condition('/web')?.waitsFor ?? '', /^the merge/)
+  const changes = [{ address: 'volume', action: 'destroy' }] as const
+  runner.amend = () => ({ result: { is: 'planned', counts: countChanges(changes), changes, text: '' } })
+  await endWatch('/web', { is: 'cut-off', unknown: [] })
+  t.regex(condition('/web')?.waitsFor ?? '', /^approval .* destroy volume/)
 })

@@ -1,5 +1,5 @@
 import type { DeploymentOperation } from '../../../../actors/deployment/context.ts'
-import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
+import { deploymentStateAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import type { Delivery } from '../../../../actors/domain/delivery.ts'
@@ -25,7 +25,19 @@ export function targetField(
   const { url, branch = BRANCH_DEFAULT, path = '' } = source.spec as unknown as SourceSpec
   const isRepair = to === 'repair' && what !== 'preview'
   const isAutomatic = to === 'change' && (isUpgrade === true || follows !== undefined)
-  return { target: { url, branch, path, job: jobs[0] ?? '', isRepair, ...(isAutomatic && { isAutomatic }) } }
+  const [job = ''] = jobs
+  const message = options?.deliver?.message && contextAt(view, jobAddress(job))?.message
+  return {
+    target: {
+      url,
+      branch,
+      path,
+      job,
+      isRepair,
+      ...(isAutomatic && { isAutomatic }),
+      ...(message && { message }),
+    },
+  }
 }
 
 /**

@@ -1,3 +1,4 @@
+import { awaitsMerge } from '../../../../actors/deployment/context.ts'
 import { addressNamed } from '../../../../actors/domain/address.ts'
 import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import { driftCheckFailure } from '../drift-schedule.ts'
@@ -21,6 +22,7 @@ const waiting: Condition = {
   evaluate: evaluateNeed((record, view) => {
     if (isInState(record, 'paused')) return 'has a plan that waits for approval'
     const { path, order, task } = contextOf(record)
+    if (awaitsMerge({ task })) return 'has a branch that waits for its merge'
     if (order === null || order.isForgetting || task?.isAssigned !== false) return undefined
     return runnerAccess(view, path, order).to === 'none' ? 'has no runner group that may run it' : undefined
   }),

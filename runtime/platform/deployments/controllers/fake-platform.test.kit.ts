@@ -84,7 +84,7 @@ export async function startFakePlatform(
         task: task.id,
         path: task.path,
         log: [],
-        result,
+        ...(task.do !== 'watch' && { result }),
         ...deliveryOf(task),
         ...runner.amend?.(task, result),
       } as const
@@ -149,6 +149,12 @@ export async function startFakePlatform(
     dispatcher: () => dispatcher,
     unlink: () => dispatcher.onDisconnect('r1', link),
     settle,
+    /** A watch has no result until a test reports one. */
+    endWatch(path: string, result: TaskResult): Promise<void> {
+      const task = tasks.findLast(one => one.path === path)?.id ?? ''
+      dispatcher.onMessage('r1', link, encodeRunnerMessage({ t: 'progress', task, path, log: [], result }))
+      return settle()
+    },
     /** Holds the runner's reports for a path until the returned function is called. */
     stall(path: string): () => Promise<void> {
       const ends: (() => void)[] = []

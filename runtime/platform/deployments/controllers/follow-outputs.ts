@@ -1,4 +1,4 @@
-import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { type DeploymentContext, needsRunner } from '../../../../actors/deployment/context.ts'
 import { hasKind } from '../../../../actors/domain/address.ts'
 import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
@@ -91,7 +91,10 @@ export class OutputFollower {
     const { leader, clock, random } = this.#options
     for (const paths of this.#following.values())
       for (const path of paths)
-        if (!this.#driftChecks.has(path) && !contextAt(leader.view, deploymentStateAddress(path))?.task)
+        if (
+          !this.#driftChecks.has(path) &&
+          !needsRunner(contextAt(leader.view, deploymentStateAddress(path)))
+        )
           paths.delete(path)
     for (const path of this.#due) {
       if (this.#isStopped) return

@@ -3,6 +3,7 @@
 import {
   type DeploymentOperation,
   type DeploymentContext,
+  NOTES_KEPT_MAX,
   type PlannedOutputs,
   type StoredEnginePlan,
   totalChanges,
@@ -30,7 +31,6 @@ import { outputNotes } from './output-notes.ts'
 
 /** The `stack` actor stores the first changes and notes of a plan. The plan's blob has all of them. */
 export const CHANGES_KEPT_MAX = 50
-const NOTES_KEPT_MAX = 10
 const NAMES_SHOWN_MAX = 10
 
 interface Review {

@@ -1,6 +1,7 @@
 import { systemInput, declarationOf } from '../../../core/leader/input-of.ts'
 import { specOfSelector } from '../../../core/leader/selection.ts'
 import {
+  awaitsMerge,
   type PublishedOutputs,
   type DeploymentOperation,
   type DeploymentContext,
@@ -211,7 +212,10 @@ function factOf(
   result: TaskResult,
 ): Fact {
   const isPlan = stack.task?.do === 'plan'
-  if (result.is === 'done' && !isPlan) return completionFact(preparation, request, stack, result.outputs)
+  const isApply = stack.task?.do === 'apply'
+  if (result.is === 'proposed' && isApply) return { event: { type: 'PROPOSED' } }
+  if (result.is === 'merged' && awaitsMerge(stack)) return { event: { type: 'MERGED' } }
+  if (result.is === 'done' && isApply) return completionFact(preparation, request, stack, result.outputs)
   if (result.is === 'failed') {
     const diagnostics = withUndeliveredOutputs(preparation.view, stack, result.diagnostics)
     return { event: { type: 'FAILED', diagnostics } }

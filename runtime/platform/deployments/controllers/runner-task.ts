@@ -35,16 +35,17 @@ export function buildRunnerTask(leader: SealingLeader, request: TaskRequest): Pr
 function build(preparation: Preparation, request: TaskRequest): Task {
   const { view, seals, blob } = preparation
   const { id, do: what, path, order, stack } = request
+  const hasSavedPlan = what === 'apply' || what === 'watch'
   const keysOf = (scope: string) => seals.keysOf(scope).map(({ id: keyId, key }) => ({ id: keyId, key }))
   const outputKey = keysOf(path).at(-1)
   if (outputKey === undefined) throw new TypeError('the keyring is empty')
   const decryptCopy = (copy: SealedCopy | null | undefined): string | null =>
-    !copy || what === 'apply'
+    !copy || hasSavedPlan
       ? null
       : Buffer.from(
           request.state?.digest === copy.digest ? request.state.bytes : blob(copy.digest),
         ).toString()
-  const offer = what === 'apply' ? undefined : (request.offer ?? decodeOffer(blob(order.offer.digest)))
+  const offer = hasSavedPlan ? undefined : (request.offer ?? decodeOffer(blob(order.offer.digest)))
   const { values, secrets } =
     request.isDriftCheck && stack
       ? appliedValues(preparation, order, stack)
@@ -59,7 +60,7 @@ function build(preparation: Preparation, request: TaskRequest): Task {
     born: stack?.born ?? id,
     lease: stack?.lease ?? 0,
     do: what,
-    planTask: what === 'apply' ? (stack?.plan?.task ?? null) : null,
+    planTask: hasSavedPlan ? (stack?.plan?.task ?? null) : null,
     isDestroy: order.to === 'destroy',
     ...(isOfferUnused && { isOfferUnused }),
     engine: order.engine,

@@ -1,3 +1,4 @@
+import { awaitsMerge } from '../../../../actors/deployment/context.ts'
 import { isPaused } from '../../../../actors/upgrade/statechart.ts'
 import { type Address, hasKind, pathAfterKind } from '../../../../actors/domain/address.ts'
 import {
@@ -260,6 +261,7 @@ function withinBounds(
     if (
       task !== null &&
       order !== null &&
+      !awaitsMerge(one.stack) &&
       (task.isAssigned || dependencyWaitOf(view, path, order) === undefined)
     )
       add(one)
@@ -271,7 +273,7 @@ function withinBounds(
     if (one.due === 'back' && order !== null) return true
     if ((working.get(runner?.node) ?? 0) >= FOLLOWING_MAX || (order === null && freeSlots-- <= 0))
       return false
-    if (task === null) add(one)
+    if (task === null || awaitsMerge(one.stack)) add(one)
     return true
   })
 }

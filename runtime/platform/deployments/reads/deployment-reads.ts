@@ -1,7 +1,7 @@
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { planText } from '../../../../actors/deployment/statechart.ts'
 import { healthyStatus } from '../../../../actors/deployment/instructions.ts'
-import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { awaitsMerge, type DeploymentContext } from '../../../../actors/deployment/context.ts'
 import { engineOf, type OfferSpec } from '../../../../actors/deployment/offer.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/domain/address.ts'
 import { CLUSTER, jobAddress, deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
@@ -221,7 +221,7 @@ function needsManualAction(view: StateView, first: DependencyWait): boolean {
   const awaited = new Set(othersIn(first))
   for (const path of awaited) {
     const { task = null, order = null } = contextAt(view, deploymentStateAddress(path)) ?? {}
-    if (task === null || order === null || task.isLost) return true
+    if (task === null || order === null || task.isLost || awaitsMerge({ task })) return true
     const hold = task.isAssigned ? undefined : dependencyWaitOf(view, path, order)
     for (const other of hold ? othersIn(hold) : []) awaited.add(other)
   }
@@ -398,10 +398,16 @@ function orderChanges({ order, applied }: DeploymentContext): string {
   return shown.length === 0 ? '' : `. Requested settings: ${shown.join(', ')}`
 }
 
-function deliveryField({ delivery, touched, declared }: DeploymentContext): Pick<DeploymentView, 'delivery'> {
+function deliveryField({
+  delivery,
+  touched,
+  declared,
+  task,
+}: DeploymentContext): Pick<DeploymentView, 'delivery'> {
   const { deliver } = (touched ?? declared).options ?? {}
   if (delivery === undefined || deliver === undefined) return {}
-  const { argocd, ...place } = delivery
+  const { argocd, proposal, ...rest } = delivery
+  const place = { ...rest, ...(proposal && awaitsMerge({ task }) && { unmergedBranch: proposal.branch }) }
   if (argocd === undefined) {
     const isUnwatched = isOnlyCommitted(deliver) && place.commit !== undefined
     return { delivery: { ...place, ...(isUnwatched && { unwatched: UNWATCHED }) } }

@@ -1,4 +1,4 @@
-import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { awaitsMerge, type DeploymentContext } from '../../../../actors/deployment/context.ts'
 import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import { mayRun, runnerAccess } from '../runner-access.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
@@ -9,6 +9,7 @@ import { featuresFor } from '../order-flags.ts'
 
 const FEATURE_TEXTS: Readonly<Record<RunnerFeature, string>> = {
   flags: '. The agent must be version 0.3.0 or later',
+  'deliver-templates': '. The agent must be newer than version 0.6.0',
   tofu: ". The offer needs tofu on the agent's PATH",
   terraform: ". The offer needs terraform on the agent's PATH",
 }
@@ -19,7 +20,7 @@ export function runnerWait(
   stack: DeploymentContext,
 ): { readonly text: string; readonly needsPerson: boolean } {
   const { path, order, runner } = stack
-  const usual = { text: runnerText(view, stack), needsPerson: false }
+  const usual = { text: runnerText(view, stack), needsPerson: awaitsMerge(stack) }
   if (order === null || order.isForgetting) return usual
   const access = runnerAccess(view, path, order)
   if (access.to === 'none') return { text: `a runner group: ${access.why}`, needsPerson: true }
@@ -42,7 +43,11 @@ function runnerText(view: StateView, stack: DeploymentContext): string {
   if (task?.isAssigned === true) {
     const doing = task.abortedBy === null ? task.do : 'stop'
     const status = liveness === 'alive' ? '' : ` (the node is ${liveness === 'left' ? 'stopped' : liveness})`
-    return `${engine} on ${runner?.node} to ${doing}${status}`
+    if (!awaitsMerge(stack)) return `${engine} on ${runner?.node} to ${doing}${status}`
+    const { proposal, branch, source } = stack.delivery ?? {}
+    const problem = status || (proposal?.problem && `: ${proposal.problem}`)
+    const blind = problem ? `. ${runner?.node} cannot check for the merge${problem}` : ''
+    return `the merge of branch ${proposal?.branch} into ${branch} of source ${source}${blind}`
   }
   const needs =
     order === null

@@ -1,4 +1,9 @@
-import type { DeploymentOperation, DeploymentContext } from '../../../../actors/deployment/context.ts'
+import {
+  awaitsMerge,
+  type DeploymentOperation,
+  type DeploymentContext,
+  needsRunner,
+} from '../../../../actors/deployment/context.ts'
 import type { UpgradeStepContext } from '../../../../actors/upgrade-step/statechart.ts'
 import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
 import { deploymentStateAddress, upgradeStepAddress } from '../../../../actors/domain/addresses.ts'
@@ -82,13 +87,13 @@ export function isLeftFailed(stack: DeploymentContext, turn: ActorRecord<'turn'>
 }
 
 /**
- * Returns true if the deployment waits for approval, is `unknown`, or depends on a deployment that cannot recover
- * automatically.
+ * Returns true if the deployment waits for approval or a merge, is `unknown`, or depends on a deployment that cannot
+ * recover automatically.
  */
 function waitsForUser(view: StateView, first: DeploymentContext): boolean {
   for (let stack: DeploymentContext | undefined = first; stack?.order;) {
     const { path, order, task }: DeploymentContext = stack
-    if (task === null || task.isLost) return true
+    if (task === null || task.isLost || awaitsMerge(stack)) return true
     const hold: DependencyWait | undefined = task.isAssigned ? undefined : dependencyWaitOf(view, path, order)
     if (hold?.is !== 'changing') return hold !== undefined
     stack = contextAt(view, deploymentStateAddress(hold.path))
@@ -116,13 +121,14 @@ function beforeOrder(
   if (kept !== undefined) return kept
   if (hasUnknownApplyResult(record)) return leftOut('the result of its last apply is unknown')
   // An engine is running another operation. Wait for it to finish.
-  if (stack.task !== null || isLeftFailed(stack, earlier)) return { is: 'waiting' }
+  if (needsRunner(stack) || isLeftFailed(stack, earlier)) return { is: 'waiting' }
   if (trouble !== null)
     return leftOut(`its state is ${trouble.is}, and an upgrade does not repair deployments`)
   if (applied === null) return leftOut('it is not created yet')
   // This upgrade supersedes an earlier upgrade's plan that still waits for approval.
   const isOfUpgrade = earlier !== undefined && order?.jobs[0] === contextOf(earlier).job
-  if (order !== null && !isOfUpgrade) return leftOut('another plan for it is waiting for approval')
+  if (order !== null && !isOfUpgrade)
+    return leftOut(`another plan for it is waiting for ${awaitsMerge(stack) ? 'a merge' : 'approval'}`)
   return hasUnappliedChange(stack) ? leftOut(ABORTED_CHANGE) : { is: 'waiting', due: 'up' }
 }
 
