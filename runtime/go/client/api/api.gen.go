@@ -3456,10 +3456,13 @@ type Deployment struct {
 		} `json:"argocd,omitempty"`
 		Branch string `json:"branch"`
 
-		// Commit omitted before the first push
+		// Commit omitted until a commit is on `branch`
 		Commit *string `json:"commit,omitempty"`
 		Folder string  `json:"folder"`
 		Source string  `json:"source"`
+
+		// UnmergedBranch the branch whose merge into `branch` the deployment waits for
+		UnmergedBranch *string `json:"unmergedBranch,omitempty"`
 
 		// Unwatched set when Argo CD is not used, to explain that the cluster state is not monitored
 		Unwatched *string `json:"unwatched,omitempty"`
@@ -4707,7 +4710,20 @@ type Group struct {
 		CommittedAt *time.Time `json:"committedAt,omitempty"`
 
 		// Job the last job that changed the values before the failure
-		Job       *string  `json:"job,omitempty"`
+		Job *string `json:"job,omitempty"`
+
+		// NearbyJobs up to three jobs that reached other groups in the ten minutes before the failure
+		NearbyJobs []struct {
+			// AgeMs its age in the summary
+			AgeMs int64 `json:"ageMs"`
+
+			// Group another group that the job reached
+			Group string `json:"group"`
+			Job   string `json:"job"`
+
+			// ReachedAt ISO 8601, UTC
+			ReachedAt time.Time `json:"reachedAt"`
+		} `json:"nearbyJobs,omitempty"`
 		OtherJobs []string `json:"otherJobs,omitempty"`
 		Revision  *int64   `json:"revision,omitempty"`
 
@@ -5061,6 +5077,27 @@ type Job struct {
 	// FinishedAt ISO 8601, UTC
 	FinishedAt *time.Time `json:"finishedAt,omitempty"`
 	Groups     []struct {
+		// BrokenRoutes the routes that worked before this change, and only failed with it
+		BrokenRoutes []struct {
+			// Before its answers in the day before the change
+			Before struct {
+				Failed int64 `json:"failed"`
+				Total  int64 `json:"total"`
+			} `json:"before"`
+
+			// Ended it has succeeded, or the change was undone, accepted or is over a day old
+			Ended   bool   `json:"ended"`
+			Process string `json:"process"`
+
+			// Route a template, a name that the program gave, or a method with the hash of a path
+			Route string `json:"route"`
+
+			// Since its answers with the change, until central found it broken
+			Since struct {
+				Failed int64 `json:"failed"`
+				Total  int64 `json:"total"`
+			} `json:"since"`
+		} `json:"brokenRoutes,omitempty"`
 		Cause *Cause `json:"cause,omitempty"`
 
 		// Delivery which nodes have the values of an undo, a rollback or an urgent change now. Omitted in lists, and once a later change replaces a value
@@ -5638,8 +5675,14 @@ type Offer struct {
 			// Argocd whether to create and monitor an Argo CD Application
 			Argocd *Offer_Engines_Deliver_Argocd `json:"argocd,omitempty"`
 
+			// Branch a branch such as konor/{name}, which the runner pushes for a merge into the source's branch
+			Branch *string `json:"branch,omitempty"`
+
 			// Git the name of the Source for the target Git repository
 			Git string `json:"git"`
+
+			// Message a template for the commit message, such as "chore({name}): {action} {path}"
+			Message *string `json:"message,omitempty"`
 
 			// Path a directory such as staging/{name}, where no component starts with a dot
 			Path string `json:"path"`
