@@ -253,8 +253,8 @@ function majorityFailure(
   const nearby = nearbyJobs(view, failure, beganMs, wallMs)
   if (nearby.length > 0) return { ...failure, nearbyJobs: nearby }
   // Failed requests long after any change are a matter for the service's own monitoring.
-  const isUnrelated =
-    all.every(({ is }) => is === 'flagged') && beganMs - Date.parse(failure.committedAt ?? '') > DAY_MS
+  const isOld = group.previous === null || beganMs - Date.parse(failure.committedAt ?? '') > DAY_MS
+  const isUnrelated = isOld && all.every(({ is }) => is === 'flagged')
   return isUnrelated && !isSoakingIn(view, group) && !hasAlert(view, group) ? undefined : failure
 }
 

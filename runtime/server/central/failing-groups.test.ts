@@ -204,6 +204,23 @@ test('an alert lists the jobs of other groups from the ten minutes before the fa
   )
 })
 
+test('failed requests on first values raise an alert only with a nearby job', async t => {
+  const { core, sendHeartbeats, reads } = await startAnalytics()
+  t.teardown(() => core.stop())
+  const isRaisedAfter = async (failingAtMs: number) => {
+    const app = { process: 'app', instance: '1', revision: 1, sinceMs: 0, state: 'running' } as const
+    for (const node of ALL) core.programs.set(node, [{ ...app, failingSince: 1, failingAtMs }])
+    await core.applied('web', 1, ...ALL)
+    await sendHeartbeats(6, ALL)
+    return reads.alerts({ limit: 9 }, { kind: 'failing-group', state: 'raised' }).items.length > 0
+  }
+  await core.quiet()
+  t.false(await isRaisedAfter(core.clock.wallMs()))
+  await core.apply(declare('one', 'eventual', '/prices', 'prices'))
+  await sendHeartbeats(1, ALL)
+  t.true(await isRaisedAfter(core.clock.wallMs()))
+})
+
 for (const hasNeighbor of [true, false])
   test(`a day after its change, failed requests raise ${hasNeighbor ? 'an alert with' : 'none without'} a nearby job`, async t => {
     const { core, report, pass, alert } = await setup(t)

@@ -26,17 +26,19 @@ export function afterCommitOf(
     ) ||
     isReverted(view, group, lastChange(view, group, onset) ?? {})
   const baselines = baselinesSince(group, change.revision).filter(({ onset }) => !isCleared(onset))
+  const isSoaking = isSoakingIn(view, group)
+  // A group's first values cannot be worse than before. They count as old, because a nearby job can still break them.
+  const isFirst = previous === null
   return {
     revision: change.revision,
-    committedAtMs: Math.floor(change.atMs),
+    committedAtMs: isFirst ? 0 : Math.floor(change.atMs),
     exempt: [
-      // A group's first values cannot be worse than before.
-      ...(previous === null || isIntended(change) ? [change.revision] : []),
+      ...((isFirst && isSoaking) || isIntended(change) ? [change.revision] : []),
       ...(candidate !== null && isIntended(candidate) ? [candidate.revision] : []),
     ],
     cleared: flaggedOnsets(group).filter(isCleared).slice(0, AFTER_COMMIT_REVISIONS_MAX),
     ...(baselines.length > 0 && { baselines }),
-    ...(isSoakingIn(view, group) && { soaking: true }),
+    ...(isSoaking && { soaking: true }),
     ...(chain.some(({ onRefusals }) => onRefusals === 'rollback') && { refusals: true }),
   }
 }
