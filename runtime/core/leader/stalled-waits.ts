@@ -1,5 +1,6 @@
 // Describes a wait that lacks evidence. Views and alerts use the same words.
 
+import { configSetAddress } from '../../../actors/domain/address.ts'
 import { waitAddress } from '../../../actors/domain/addresses.ts'
 import { blockingRoute } from '../../../actors/group/broken-routes.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
@@ -9,17 +10,9 @@ import type { StateView } from '../kernel/kernel-state.ts'
 import { waitOf } from './commands/waits.ts'
 import { keysText } from './committed-values.ts'
 import { failsRequests } from '../../../actors/group/request-flags.ts'
+import { heldPaths, jobDeliveringHead } from './prepare/versions/baseline.ts'
 import { groupNamed } from './state-queries.ts'
 import { undoAdvice } from './output-jobs.ts'
-
-/** Whether a wait lacks evidence, and only a repair upstream or `skip-wait` lets it continue. */
-export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
-  return (
-    isInState(record, 'untested') ||
-    isInState(record, 'stalled', 'paused') ||
-    isInState(record, 'stalled', 'unchecked')
-  )
-}
 
 /** Whether another group waits for a change to soak in this one. */
 export function isSoakingIn(view: StateView, { name, watchers = [] }: GroupContext): boolean {
@@ -57,13 +50,15 @@ export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): st
   const [flagged] = [...brokenRouteGroups(view, record), ...flaggedGroups(view, record)]
   const idle = flagged ?? idleGroups(wait)[0]
   const recovery = flagged === undefined ? 'half of the nodes do' : 'new requests succeed there'
+  // A group's description does not list routes.
+  const cause =
+    brokenRouteGroups(view, record).length > 0 ? 'konor get alerts' : `konor describe group ${idle}`
   const repair =
     idle === undefined || awaitsRestart(wait) || isInState(record, 'stalled', 'unchecked')
       ? ''
-      : `. It continues when ${recovery} (for the cause, run konor describe group ${idle})`
-  const accept = flagged
-    ? `. If the failures are intended, run konor rollout retry ${flagged} --ignore-requests`
-    : ''
+      : `. It continues when ${recovery} (for the cause, run ${cause})`
+  const accept =
+    flagged === undefined ? '' : `. If the failures are intended, run ${acceptance(view, flagged)}`
   const first = waitOf(view, group)?.job ?? job
   // `skip-wait` starts the oldest change, so it is wrong advice for any other.
   const skip =
@@ -71,6 +66,18 @@ export function pausedWaitText(view: StateView, record: ActorRecord<'wait'>): st
       ? `To skip the wait, run konor rollout skip-wait ${group}`
       : `You can skip the wait after job ${first} has started in ${group}`
   return `paused because ${missingEvidence(view, record)}${repair}${accept}. ${skip}${undoAdvice(view, job, '. To stop the change, run')}`
+}
+
+/** A retry would also deliver the group's stopped changes. */
+function acceptance(view: StateView, name: string): string {
+  const group = groupNamed(view, name)
+  const stopped = (group === undefined ? [] : heldPaths(view, group))
+    .filter(({ path }) => jobDeliveringHead(view, path, name) === undefined)
+    .flatMap(({ path }) => contextAt(view, configSetAddress(path))?.head.job ?? [])
+  const undos = [...new Set(stopped)].map(
+    job => `konor job undo ${job} to discard that stopped change, then `,
+  )
+  return `${undos.join('')}konor rollout retry ${name} --ignore-requests`
 }
 
 function brokenRouteGroups(view: StateView, record: ActorRecord<'wait'>): readonly string[] {

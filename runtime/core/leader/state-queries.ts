@@ -4,7 +4,14 @@ import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import type { OfferSpec } from '../../../actors/deployment/offer.ts'
 import { CLUSTER, groupAddress, policyAddress } from '../../../actors/domain/addresses.ts'
 import { referencedPolicies } from '../../../policies/resolve-policy.ts'
-import { contextOf, isDone, liveContextAt, contextAt, isInState } from '../kernel/actor-record.ts'
+import {
+  type ActorRecord,
+  contextOf,
+  isDone,
+  liveContextAt,
+  contextAt,
+  isInState,
+} from '../kernel/actor-record.ts'
 import type { ActorIndex, StateView, Total } from '../kernel/kernel-state.ts'
 import type { Freeze } from '../../../actors/cluster/statechart.ts'
 import { planBytesOf } from '../planner/plan.ts'
@@ -125,4 +132,13 @@ function indexOfGroups(
 export function declaredDocument(view: StateView, kind: string, name: string): DocumentContext | undefined {
   const record = view.get(documentAddress(kind, name))
   return record === undefined || isInState(record, 'deleted') ? undefined : contextOf(record)
+}
+
+/** Whether a wait lacks evidence, and only a repair upstream or `skip-wait` lets it continue. */
+export function isWaitPaused(record: ActorRecord<'wait'>): boolean {
+  return (
+    isInState(record, 'untested') ||
+    isInState(record, 'stalled', 'paused') ||
+    isInState(record, 'stalled', 'unchecked')
+  )
 }

@@ -124,3 +124,28 @@ test('only a group that watches requests lists its processes, and a preview warn
     )
   }
 })
+
+test("first values count as old, so another group's change can still be named", async t => {
+  const { terms } = await setup(t)
+  t.like(terms(), { revision: 1, committedAtMs: 0 })
+  t.deepEqual(terms()?.exempt, [])
+})
+
+test('the advice to accept failures does not deliver a change that was rolled back', async t => {
+  const { pipeline, core, report } = await setup(t)
+  const job = await pipeline.soaking()
+  await report({ failingSince: 2 })
+  const stopped = await pipeline.set('/staging', { other: 1 })
+  await pipeline.writes.rollout('staging', 'abort', ADMIN)
+  await report({ failingSince: 2 })
+  await pipeline.wait(20 * MINUTE)
+  t.regex(
+    pipeline.view(job).reason ?? '',
+    RegExp(`run konor job undo ${stopped} .* then konor rollout retry`),
+  )
+  await pipeline.undo(stopped)
+  await report({ failingSince: 2 })
+  await pipeline.writes.retryIgnoringRequests('staging', ADMIN)
+  t.not(core.group('staging').failuresAcceptedUpTo, undefined)
+  t.is((await pipeline.values('staging')).other, undefined)
+})

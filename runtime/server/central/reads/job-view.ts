@@ -16,7 +16,7 @@ import {
 } from '../../../../actors/domain/addresses.ts'
 import type { GroupOutcome, JobState, JobView, StepView } from '../../../core/contract/views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
-import { groupNamed } from '../../../core/leader/state-queries.ts'
+import { groupNamed, isWaitPaused } from '../../../core/leader/state-queries.ts'
 import {
   type ActorRecord,
   contextAt,
@@ -34,7 +34,6 @@ import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { ModuleStep } from '../../../core/leader/module.ts'
 import { carrierText, holderBefore, waitReason, waitRecordOf } from './wait-view.ts'
 import { successorOf } from '../../../core/leader/prepare/versions/baseline.ts'
-import { isWaitPaused } from '../../../core/leader/stalled-waits.ts'
 import { undoOf } from '../../../core/leader/prepare/undo/prepare-undo.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause, parseRejections } from '../../../core/leader/parse-cause.ts'

@@ -7,9 +7,9 @@ import { blockedText, waitOf } from '../../../core/leader/commands/waits.ts'
 import { lockAddress, waitAddress } from '../../../../actors/domain/addresses.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { contextAt, contextOf, type ActorRecord, isInState } from '../../../core/kernel/actor-record.ts'
-import { isWaitPaused, missingEvidence, pausedWaitText } from '../../../core/leader/stalled-waits.ts'
+import { missingEvidence, pausedWaitText } from '../../../core/leader/stalled-waits.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
-import { groupNamed } from '../../../core/leader/state-queries.ts'
+import { groupNamed, isWaitPaused } from '../../../core/leader/state-queries.ts'
 import { passingAdvice } from './stalled-rollout.ts'
 
 /** Returns a job's wait for a group's upstream groups, if it has one. The default is the oldest waiting job. */

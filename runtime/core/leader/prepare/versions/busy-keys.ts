@@ -26,8 +26,7 @@ import { waitRecordsOf } from '../../commands/waits.ts'
 import { pinnedEntries, sameAt, valueIn } from '../../committed-values.ts'
 import { changeOfJob, names, pathsOfJob, versionsAt } from '../../job-scope.ts'
 import type { Preparation } from '../../preparation.ts'
-import { isWaitPaused } from '../../stalled-waits.ts'
-import { freezeOf } from '../../state-queries.ts'
+import { freezeOf, isWaitPaused } from '../../state-queries.ts'
 
 /** Maximum number of replacements in a row before further writes by the same callers queue. */
 export const REPLACEMENTS_MAX = 3
