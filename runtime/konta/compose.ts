@@ -73,6 +73,7 @@ import {
   recoverImages,
   removedImageProblem,
   withoutSubstitute,
+  withRejectedTag,
 } from './recorded-images.ts'
 import type { Release, Traits } from './state.ts'
 import { untilHealthy } from './until-healthy.ts'
@@ -90,6 +91,8 @@ export interface UpRequest extends OpenRequest {
   readonly digests: RecoverOptions['digests']
   /** The images of all the application's releases. */
   readonly knownImages: readonly string[]
+  /** The newer images that did not become healthy. */
+  readonly rejected: readonly string[]
   /** Whether an earlier release exists. If so, this release fails as soon as Docker reports it unhealthy. */
   readonly canRollBack?: boolean
   readonly settings: Pick<
@@ -282,7 +285,7 @@ export class Compose {
 
   /**
    * Provides an image for each service, and returns the recorded ones that it reuses. A repair may fall back to a tag's
-   * current image. A rollback may not, because that is usually the image that it must replace.
+   * current image, unless that was rejected. A rollback may not, because it usually has to replace that image.
    */
   async #images(
     request: UpRequest,
@@ -307,6 +310,8 @@ export class Compose {
         return { problem: removedImageProblem(app, lost, isPinned), cause: 'could-not-prepare' }
     }
     if (failure !== undefined) return failure
+    const unfit = request.isRestore && (await withRejectedTag(removed, services, request.rejected))
+    if (unfit) return { problem: removedImageProblem(app, unfit, isPinned), cause: 'could-not-prepare' }
     const kept = await presentImages(recorded)
     for (const { service, isBuilt, problem } of removed.filter(one => !(one.service in kept)))
       warn(

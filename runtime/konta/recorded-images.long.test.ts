@@ -124,6 +124,30 @@ testWithRegistry(
   },
 )
 
+testWithRegistry(
+  'a repair does not replace a pruned image with one that was rejected',
+  async (t: ExecutionContext) => {
+    const app = versionedApp(t)
+    const image = `${(await startRegistry(t)).address}/${app.name}:latest`
+    const healthcheck = check('[ $$VERSION = good ]')
+    pushVersion(image, 'good')
+    await app.deploy({ services: { web: { ...CHECKED, image, healthcheck, pull_policy: 'always' } } })
+    const [good, archive] = [app.image(), join(app.home, 'good.tar')]
+    pushVersion(image, 'bad')
+    await app.run(FAILED)
+    docker('save', '-o', archive, good)
+    docker('rm', '-f', `${app.name}-web-1`)
+    docker('rmi', '-f', good)
+    await app.forgetDigests()
+    await app.run(FAILED)
+    t.is(docker('ps', '-aq', '--filter', `name=${app.name}-web`), '')
+    t.regex((await app.now()).reason, /no longer on this server .* did not become healthy/)
+    docker('load', '-i', archive)
+    await app.run(FAILED)
+    t.is(app.version(), 'good')
+  },
+)
+
 testWithDocker('a retried rollback does not run the image that the .env selects', async t => {
   const app = versionedApp(t)
   const folder = join(app.data, 'shared', app.name)

@@ -111,6 +111,20 @@ export async function withoutSubstitute(
   return undefined
 }
 
+/** Returns the first removed image whose tag now supplies one of the `rejected` images. */
+export async function withRejectedTag(
+  removed: readonly RemovedImage[],
+  services: RecoverOptions['services'],
+  rejected: readonly string[],
+): Promise<RemovedImage | undefined> {
+  for (const one of removed) {
+    const tag = services[one.service]?.image
+    if (tag !== undefined && rejected.includes(await imageOf(tag)))
+      return { ...one, problem: `${one.problem}, and the current image of its tag did not become healthy` }
+  }
+  return undefined
+}
+
 export function removedImageProblem(
   app: string,
   { service, id, problem }: RemovedImage,

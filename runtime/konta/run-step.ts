@@ -345,6 +345,7 @@ async function bringUp(
       before: release,
       digests: state.now.imageDigests ?? {},
       knownImages: imageIdsOf(state.appState(app)),
+      rejected: rejectedImages(state.appState(app)),
       ...how,
       onImages,
     })
