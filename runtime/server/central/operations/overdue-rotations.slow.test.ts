@@ -36,6 +36,13 @@ test('an overdue value raises an alert without a read, and a new value clears it
   t.is(alert.summary, '/app has values that are overdue for rotation: password (every 90 days)')
   t.notRegex(JSON.stringify(alert), /hidden-marker/)
 
+  // An alert keeps its first summary, which must not name a value that has been rotated.
+  aheadMs = 366 * DAY_MS
   await root('PUT', 'config/app/password', { value: 'another' })
+  await pollUntil('it names only the token', async () =>
+    (await active())[0]?.summary.endsWith('rotation: token (every 365 days)'),
+  )
+
+  await root('PUT', 'config/app/token', { value: 'another' })
   await pollUntil('no alert', async () => (await active()).length === 0)
 })

@@ -1,7 +1,8 @@
 import { configSetAddress } from '../../../../actors/domain/address.ts'
+import { alertAddress } from '../../../../actors/domain/addresses.ts'
 import type { ConfigSetContext } from '../../../../actors/configset/statechart.ts'
 import { schemaFor } from '../../../core/governance/schemas.ts'
-import { liveContexts } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isInState, liveContexts } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { hasAnnotations } from '../../../core/manifest/schema-annotations.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
@@ -10,6 +11,7 @@ import { formatNames } from '../../../lib/text/format-names.ts'
 import type { Condition, Finding } from '../../../monitoring/health/watch-conditions.ts'
 import type { Rotation } from '../reads/value-warnings.ts'
 
+const KIND = 'overdue-rotation'
 const NAMED_KEYS_MAX = 5
 
 interface Known {
@@ -42,8 +44,8 @@ export function overdueRotations(
     known = next
   }
   return {
-    kind: 'overdue-rotation',
-    clearReason: 'the values were rotated or removed, or their schema has changed',
+    kind: KIND,
+    clearReason: 'a named value was rotated or removed, or its schema has changed',
     evaluate(view) {
       if (!isReading) {
         isReading = true
@@ -52,19 +54,32 @@ export function overdueRotations(
           .finally(() => (isReading = false))
       }
       return (
-        known && [...known].flatMap(([path, { rotations }]) => findingOf(path, rotations, clock.wallMs()))
+        known &&
+        [...known].flatMap(([path, { rotations }]) => findingOf(view, path, rotations, clock.wallMs()))
       )
     },
   }
 }
 
-function findingOf(path: string, rotations: readonly Rotation[], wallMs: number): Finding | [] {
+function findingOf(
+  view: StateView,
+  path: string,
+  rotations: readonly Rotation[],
+  wallMs: number,
+): Finding | [] {
   const overdue = rotations.filter(({ dueMs }) => dueMs <= wallMs)
-  if (overdue.length === 0) return []
+  const isRotated = (named: string) => overdue.every(({ key }) => key !== named)
+  // An alert keeps its first summary. It therefore clears, and the next evaluation names the remaining keys.
+  if (overdue.length === 0 || alertedKeys(view, path).some(isRotated)) return []
   const names = overdue.map(({ key, days }) => `${key} (every ${days} days)`)
   return {
     subject: configSetAddress(path),
     summary: `${path} has values that are overdue for rotation: ${formatNames(names, NAMED_KEYS_MAX)}`,
     evidence: { path, keys: overdue.slice(0, NAMED_KEYS_MAX).map(({ key }) => key) },
   }
+}
+
+function alertedKeys(view: StateView, path: string): readonly string[] {
+  const alert = view.get(alertAddress(KIND, configSetAddress(path)))
+  return alert && isInState(alert, 'raised') ? (contextOf(alert).evidence['keys'] as readonly string[]) : []
 }
