@@ -1,6 +1,7 @@
 import test from 'ava'
 import { TASKS_AT_ONCE_MAX } from '../../agent/engines/runner.ts'
 import type { DeploymentView } from '../../runtime/core/contract/deployment-views.ts'
+import type { NeedsView } from '../../runtime/core/contract/overview-views.ts'
 import { findOnPath } from '../../agent/engines/engine-process.ts'
 import { testWithout } from '../kit/test-with.test.kit.ts'
 import { NAME, startDelivery } from './deliver.test.kit.ts'
@@ -34,6 +35,11 @@ withHelm('the wait for a merge outlasts restarts and its runner, and an abort ne
 
   await order('large')
   await waitsFor(/^the merge of branch/)
+  await until(
+    'the overview lists the wait',
+    () => ask<NeedsView>('GET', 'needs'),
+    ({ items }) => items.some(({ cases }) => cases.some(({ reason }) => /waits for its merge/.test(reason))),
+  )
   await second.stop()
   await waitsFor(/r2 cannot check for the merge \(the node is stopped\)/)
   t.like(await ended(await rolloutAction('abort')), { state: 'cancelled' })

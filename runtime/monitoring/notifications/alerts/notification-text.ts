@@ -145,6 +145,10 @@ const KINDS: Readonly<Record<string, KindText>> = {
     advice:
       'Run konor describe deployment PATH to see the error. Check the runners of NAME and their credentials.',
   },
+  'unmerged-deployment': {
+    title: 'GitOps delivery waits for a merge',
+    advice: 'Open a pull request for its branch, and merge it.',
+  },
   'unwritable-disk': {
     title: 'agent cannot write to its disk',
     advice: 'Free some space on the node, or repair its disk. The agent then catches up automatically.',

@@ -1,7 +1,9 @@
 import test, { type ExecutionContext } from 'ava'
 import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
 import { countChanges } from '../../../../actors/domain/engine-plan.ts'
+import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { orderForDriftCheck } from '../drift-schedule.ts'
+import { upgradeWrites } from '../writes/upgrade-writes.ts'
 import { deploymentConditions } from './deployment-conditions.ts'
 import { manifest, output, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
 import { startFakeUpgrades } from './fake-upgrades.test.kit.ts'
@@ -137,7 +139,7 @@ test('the wait for a merge outlasts a failover and a week, and delays only depen
   await settle()
   const waitsFor = 'the merge of branch konor/web into main of source team'
   t.deepEqual(condition('/web'), { state: 'changing', waitsFor, needsPerson: true })
-  t.deepEqual(alerts(), ['waiting-deployment'])
+  t.deepEqual(alerts(), ['unmerged-deployment'])
   t.deepEqual(
     ['/together', '/later', '/other'].map(path => world.has(path)),
     [false, true, true],
@@ -156,6 +158,64 @@ test('the same order joins the wait, a newer one replaces it, and an abort names
   await control('abort', '/web')
   t.deepEqual(stops.at(-1), tasks.at(-1)?.id)
   t.regex(condition('/web')?.waitsFor ?? '', /aborted by .* branch konor\/web: close its pull request/)
+})
+
+test('the wait for a merge has its own alert, which follows that of an approval', async t => {
+  const { apply, control, alerts } = await startProposing(t)
+  await apply(web({ size: 2 }))
+  t.deepEqual(alerts(), ['waiting-deployment'])
+  await control('promote', '/web')
+  t.deepEqual(alerts(), ['unmerged-deployment'])
+})
+
+test('an upgrade waits for merges without a time limit, and a newer version or an undo replaces them', async t => {
+  const platform = await startFakeUpgrades(t, { waves: [1, '100%'], failureBudget: 0 })
+  const { runner, failOver, apply, pass, endWatch, core, upgradeReads, tasks, on } = platform
+  runner.features = ['deliver-templates']
+  failOver()
+  const engines = [{ kubernetes: 'k', runners: 'runners', deliver: { ...DELIVER, branch: 'konor/{name}' } }]
+  const version = (release: number) =>
+    manifest(
+      'Offer',
+      { name: 'web' },
+      {
+        form: { properties: { release: { default: release } } },
+        engines,
+        files: { 'k/a.yaml': '' },
+        upgrade: { policy: 'waves' },
+      },
+    )
+  const paths = ['/a', '/b']
+  await apply(
+    TEAM + version(1) + paths.map(path => manifest('Deployment', { path }, { uses: 'web' })).join(''),
+  )
+  const delivery = { source: 'team', url: '', branch: 'main', folder: '', proposal: { branch: 'konor/x' } }
+  const proposed = new Set<string | null>()
+  runner.amend = ({ do: what, planTask }) =>
+    what !== 'apply' || proposed.has(planTask) || !proposed.add(planTask)
+      ? {}
+      : { result: { is: 'proposed' }, delivery }
+  const waiting = () => paths.filter(path => tasks.findLast(one => one.path === path)?.do === 'watch')
+  const reason = () => upgradeReads.upgrade('web').reason
+
+  for (const release of [2, 3]) {
+    await apply(version(release))
+    await pass(7 * 24)
+  }
+  t.regex(reason(), /^wave 1 of 2 is waiting for approvals of its deployments, or for their merges/)
+  const [first = '', ...others] = waiting()
+  t.deepEqual(others, [])
+  await endWatch(first, { is: 'merged' })
+  await pass(2)
+  t.deepEqual([on(3, paths), waiting().length], [[first], 1])
+
+  await upgradeWrites(core).controlUpgrade('web', 'undo', ROOT)
+  await platform.settle()
+  await pass(1)
+  t.regex(reason(), /The rollback is waiting for approval or a merge/)
+  for (const path of waiting()) await endWatch(path, { is: 'merged' })
+  await pass(1)
+  t.deepEqual([upgradeReads.upgrade('web').state, on(1, paths)], ['undone', paths])
 })
 
 test('a plan that replaces a lost one keeps its approval, unless it destroys more', async t => {

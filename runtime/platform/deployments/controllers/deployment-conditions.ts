@@ -22,10 +22,17 @@ const waiting: Condition = {
   evaluate: evaluateNeed((record, view) => {
     if (isInState(record, 'paused')) return 'has a plan that waits for approval'
     const { path, order, task } = contextOf(record)
-    if (awaitsMerge({ task })) return 'has a branch that waits for its merge'
     if (order === null || order.isForgetting || task?.isAssigned !== false) return undefined
     return runnerAccess(view, path, order).to === 'none' ? 'has no runner group that may run it' : undefined
   }),
+}
+
+const unmerged: Condition = {
+  kind: 'unmerged-deployment',
+  clearReason: 'the branch was merged, or the operation failed, or was aborted or replaced',
+  evaluate: evaluateNeed(record =>
+    awaitsMerge(contextOf(record)) ? 'has a branch that waits for its merge' : undefined,
+  ),
 }
 
 const failed: Condition = {
@@ -93,7 +100,7 @@ export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Con
       }))
     },
   }
-  return [waiting, failed, drifted, conflicting, rolledBack, checksFailing]
+  return [waiting, unmerged, failed, drifted, conflicting, rolledBack, checksFailing]
 }
 
 function evaluateProblemState(is: 'drifted' | 'conflict', description: string): Condition['evaluate'] {

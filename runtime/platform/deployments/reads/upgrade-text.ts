@@ -111,7 +111,7 @@ export function upgradeText(
         : `all outdated deployments became ready with version ${to.version}, except those that are being deleted or that their teams excluded`,
     committed: `version ${to.version} is committed to Git for all outdated deployments, except those that their teams excluded. Central has not verified that it runs in a cluster`,
     incomplete: `the upgrade finished, but some deployments failed or were skipped. To upgrade the eligible ones, run ${command('retry')}`,
-    returning: `${back?.reason}. The rollback is ${isRollbackAtGate ? 'waiting for approval' : 'in progress'}`,
+    returning: `${back?.reason}. The rollback is ${isRollbackAtGate ? 'waiting for approval or a merge' : 'in progress'}`,
     undone: `${back?.reason}. The upgrade was rolled back, and ${fresh}. To try again, run ${command('retry')}`,
     stranded: `${back?.reason}. Some deployments could not be rolled back, and ${fresh}. To retry the rollback, run ${command('undo')}`,
   }
@@ -151,7 +151,9 @@ function rollingText(
   // The tally does not yet reflect a plan that has just passed its gate.
   const isCounted = tally !== null && tally.held <= counts['at-gate']
   if (isCounted && tally.held > 0 && tally.upgraded + tally.failed + tally.held === tally.reached)
-    return needsAction(`${which} is waiting for approvals of its deployments. ${without}`)
+    return needsAction(
+      `${which} is waiting for approvals of its deployments, or for their merges. ${without}`,
+    )
   if (isCounted && hold === TIMED_OUT)
     return needsAction(
       `${which} exceeded its policy's time limit and continues when an operation finishes. ${without}`,
