@@ -40,7 +40,11 @@ export function unknownFieldsIn(message: string): readonly string[] {
 
 /** Redacts an error about a Secret, which may quote data that is not yet known to the redactor. */
 export function withoutSecretData(message: string): string {
-  if (!/\bSecret\b/.test(message)) return message
+  return /\bSecret\b/.test(message) ? withoutValues(message) : message
+}
+
+/** Redacts the values that an error quotes. The fields and the reasons stay. */
+export function withoutValues(message: string): string {
   return message
     .replaceAll(
       /(Invalid value: |with patch |got )(?:"(?:[^"\\]|\\.)*"|[&{[].*|map\[.*|\S+)/g,

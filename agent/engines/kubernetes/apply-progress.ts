@@ -64,8 +64,12 @@ export class ApplyProgress {
       const detail = `timed out after ${this.#timeoutMs / 1_000} s`
       if (this.leftMs() < 0)
         throw failure(...waits.map(({ address, why }) => ({ address, summary: why, detail })))
-      await setTimeout(pauseMs, undefined, { signal: this.#stop })
+      await this.pause(pauseMs)
     }
+  }
+
+  pause(durationMs: number): Promise<void> {
+    return setTimeout(durationMs, undefined, { signal: this.#stop })
   }
 
   reportWaits(waits: readonly Wait[]): void {

@@ -1,6 +1,7 @@
 import type { ApplyLine } from './cluster-engine.ts'
 import { Cluster, MANAGED_FIELDS, commandFailure, type RunCommand } from './cluster.ts'
 import { conflictsOf, refuseForeign, type Step } from './compare.ts'
+import { makeClaimsOutliveResources } from './composites.ts'
 import {
   blockingConflicts,
   claimSharedFields,
@@ -9,7 +10,8 @@ import {
 } from './field-managers.ts'
 import { HelmApply } from './helm-apply.ts'
 import { addressOf, failure, idOf, type KubeObject, refOf } from './objects.ts'
-import { type AwaitedObject, notReadyReason, type Wait } from './readiness.ts'
+import { digestsOf } from './outputs.ts'
+import { type AwaitedObject, deletionWait, notReadyReason, type Wait } from './readiness.ts'
 import { type Conflict, conflictsIn, conflictsText } from './api-errors.ts'
 import { expansionPatch } from './volume-claims.ts'
 import { ApplyProgress } from './apply-progress.ts'
@@ -22,6 +24,9 @@ import {
   type SavedApply,
   writeState,
 } from './saved-apply.ts'
+
+/** The time for Crossplane to run a composition again after the status of a composed resource has changed. */
+const RECOMPOSE_MS = 5_000
 
 /** Fields of an object that the apply takes from other field managers. */
 interface Takeover {
@@ -37,6 +42,8 @@ export class ApplyRun {
   readonly #waiting: ApplyProgress
   /** As in the plan, but with the actual names of objects whose names Helm generates. */
   #awaited: readonly AwaitedObject[]
+  /** The digests of the outputs at the last poll. */
+  #outputs: Readonly<Record<string, string>> = {}
 
   constructor(work: SavedApply, run: RunCommand, stop: AbortSignal, print: (line: ApplyLine) => void) {
     this.#work = work
@@ -72,8 +79,22 @@ export class ApplyRun {
     await this.#claimFields()
     // Wait until replacements are ready before deleting the old objects.
     await this.#waiting.until(() => this.#pendingWaits())
+    await this.#awaitRecomposition()
     await this.#remove(stepsOf(work, 'destroy'))
-    await writeState(work, { ...record, objects: this.#objects() })
+    await writeState(work, { ...record, objects: this.#objects(), outputs: this.#outputs })
+  }
+
+  /**
+   * An updated composite stays Ready, and gets new connection details only after its resources report them. No status
+   * shows that step. A later change of the outputs is drift.
+   */
+  async #awaitRecomposition(): Promise<void> {
+    const { awaited, sources, steps } = this.#work
+    const isNew = steps.some(({ action }) => action === 'add' || action === 'replace')
+    if (isNew || sources.length === 0 || !awaited.some(({ isComposite }) => isComposite)) return
+    this.#waiting.log('waiting for Crossplane to update the outputs')
+    await this.#waiting.pause(RECOMPOSE_MS)
+    await this.#waiting.until(() => this.#pendingWaits())
   }
 
   #helmApply(helm: HelmWork): HelmApply {
@@ -218,23 +239,28 @@ export class ApplyRun {
     for (const { object } of steps) this.#waiting.log(`destroy ${this.#address(object)}`)
     const remaining = await remainingObjects()
     if (remaining.length === 0) return
+    await makeClaimsOutliveResources(this.#cluster, remaining)
     const orphaning = new Set(steps.filter(one => one.keepsDependents).map(({ uid }) => uid))
     for (const cascade of ['orphan', 'foreground']) {
       const some = remaining.filter(one => orphaning.has(one.metadata.uid) === (cascade === 'orphan'))
       const args = ['delete', `--cascade=${cascade}`, '--wait=false', '--ignore-not-found']
       if (some.length > 0) await this.#cluster.execOrThrow(args, some.map(refOf))
     }
-    await this.#waiting.until(async () =>
-      (await remainingObjects()).map(one => ({
-        address: this.#address(one),
-        why: `it still exists${one.metadata.finalizers ? `, blocked by the finalizers ${one.metadata.finalizers.join(', ')}` : ''}`,
-      })),
-    )
+    await this.#waiting.until(async () => {
+      const waits = []
+      for (const one of await remainingObjects())
+        waits.push(await deletionWait(this.#cluster, one, this.#work.owner.home))
+      return waits
+    })
   }
 
   async #pendingWaits(): Promise<readonly Wait[]> {
-    const { waits, secrets } = await inspectCluster(this.#cluster, { ...this.#work, awaited: this.#awaited })
+    const { waits, secrets, outputs } = await inspectCluster(this.#cluster, {
+      ...this.#work,
+      awaited: this.#awaited,
+    })
     this.#waiting.secrets.add(secrets)
+    this.#outputs = digestsOf(outputs)
     return waits
   }
 

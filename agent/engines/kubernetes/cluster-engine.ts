@@ -19,7 +19,7 @@ import {
   refOf,
   secretsIn,
 } from './objects.ts'
-import { checkSources, sourcesOf } from './outputs.ts'
+import { checkSources, digestsOf, sourcesOf } from './outputs.ts'
 import { inspectCluster, readState, type ClusterState, type SavedApply } from './saved-apply.ts'
 
 const APPLY_PROGRAM = fileURLToPath(new URL('./apply-main.js', import.meta.url))
@@ -110,7 +110,7 @@ export function clusterEngine(
           sources: isDestroy ? [] : await sourcesOf(cluster, outputs, objects, names),
         }
         await writeFile(workFile(engineContext), JSON.stringify(work), { mode: 0o600 })
-        const made = await toEnginePlan(cluster, work, planned, secretsIn(known))
+        const made = await toEnginePlan(cluster, work, planned, state, secretsIn(known))
         return { ...made, isEmpty: made.isEmpty && (isDestroy || isRecorded(work, state)) }
       } catch (thrown) {
         throw thrown instanceof EngineFailure ? redactFailure(thrown, secretsIn(known)) : thrown
@@ -177,6 +177,7 @@ async function toEnginePlan(
   cluster: Cluster,
   work: SavedApply,
   planned: Planned,
+  { outputs: recorded = {} }: ClusterState,
   secrets: readonly string[],
 ) {
   const { home } = work.owner
@@ -208,13 +209,22 @@ async function toEnginePlan(
       text: `API server warning: ${text}`,
     })),
   ]
-  const all = [...lines, ...waits.map(({ address, why }) => `wait for ${address}: ${why}`)]
+  const unrecorded = Object.entries(digestsOf(now.outputs)).flatMap(([name, digest]) =>
+    recorded[name] === digest ? [] : name,
+  )
+  const outdatedOutputs = unrecorded.filter(name => Object.hasOwn(recorded, name))
+  const all = [
+    ...lines,
+    ...outdatedOutputs.map(name => `output.${name} has changed since the last apply`),
+    ...waits.map(({ address, why }) => `wait for ${address}: ${why}`),
+  ]
   return {
     changes: changes.map(({ address, action, why }) => ({ address, action, ...(why && { why }) })),
-    isEmpty: changes.length === 0 && waits.length === 0,
+    isEmpty: changes.length === 0 && waits.length === 0 && unrecorded.length === 0,
     text: all.length === 0 ? '' : [`in the namespace ${home}:`, ...all].join('\n'),
     notes,
     outputNames: work.sources.map(({ name }) => name),
+    outdatedOutputs,
     secrets: [...new Set([...secrets, ...now.secrets])],
     makesSecrets: false,
   } satisfies EnginePlan

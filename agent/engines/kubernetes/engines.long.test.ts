@@ -279,3 +279,65 @@ withCluster('crossplane: a composed Deployment must roll out, and an update warn
   t.regex(JSON.stringify(await plan({ note: 'new' }, having([], { timeout: '1s' }))), /may replace or delete/)
   t.regex(await summarize(apply()), /^Deployment\/web: /)
 })
+
+withCluster(
+  'crossplane: an unsynced composite is reported before its resources, with the cause from its events',
+  async t => {
+    const { world, plan, apply, having } = await start(t, 'crossplane')
+    await plan()
+    await apply()
+    const ref = { apiVersion: 'test.example/v1', kind: 'Part' }
+    const add = async (name: string, spec: object, message: string) => {
+      await api.call('POST', `${world.own}/parts`, { ...ref, metadata: { name }, spec })
+      const status = { conditions: [{ type: 'Synced', status: 'False', message }] }
+      return api.call<KubeObject>('PATCH', `${world.own}/parts/${name}/status`, { status })
+    }
+    await add('disk', {}, 'an earlier error')
+    const inner = await add('inner', { resourceRefs: [{ ...ref, name: 'disk' }] }, 'Unsynced resources: user')
+    await api.call('POST', `${world.core}/events`, {
+      metadata: { name: 'rejected' },
+      involvedObject: { ...ref, name: 'inner', namespace: world.namespace, uid: inner?.metadata.uid },
+      type: 'Warning',
+      message: 'User "a" is invalid: spec.key: Invalid value: "hush-hush": too short',
+    })
+    await api.call('PATCH', `${world.own}/databases/${NAME}`, {
+      spec: { resourceRefs: [{ ...ref, name: 'inner' }] },
+    })
+    await plan({}, having([], { timeout: '1s' }))
+    t.regex(
+      await summarize(apply()),
+      /^Part\/inner: .*Unsynced.*spec\.key: Invalid value: \(sensitive\): too short/,
+    )
+  },
+)
+
+withCluster(
+  "crossplane: a claim's deletion asks Crossplane to wait, and names the remaining resource",
+  async t => {
+    const { world, plan, apply, having } = await start(t, 'crossplane')
+    await plan()
+    await apply()
+    const [ref, claim] = [{ apiVersion: 'test.example/v1', kind: 'Part' }, `${world.own}/databases/${NAME}`]
+    await api.call('POST', `${world.own}/parts`, { ...ref, metadata: { name: 'disk' } })
+    await api.call('PATCH', claim, {
+      spec: { compositeDeletePolicy: 'Background', resourceRef: { ...ref, name: 'disk' } },
+    })
+    world.set('hold')
+    await plan({}, { ...having([], { timeout: '1s' }), isDestroy: true })
+    t.regex(await summarize(apply()), /^Part\/disk: it still exists/)
+    t.like(await api.call('GET', claim), { spec: { compositeDeletePolicy: 'Foreground' } })
+  },
+)
+
+withCluster('helm: an output that a controller has changed is outdated until the next apply', async t => {
+  const { world, plan, apply, lastPlan, reports } = await start(t, 'helm')
+  await plan()
+  await apply()
+  await api.call('PATCH', `${world.core}/secrets/${NAME}-app`, { stringData: { password: 'second-hush' } })
+  t.is(await summarize(plan()), '')
+  t.deepEqual(lastPlan()?.outdatedOutputs, ['password'])
+  t.is(await summarize(apply()), 'done')
+  await plan()
+  t.true(lastPlan()?.isEmpty)
+  t.notRegex(JSON.stringify(reports), /second-hush/)
+})

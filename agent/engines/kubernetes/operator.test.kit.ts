@@ -67,10 +67,11 @@ export async function startOperator(t: TeardownContext, api: KubernetesApi, log:
       { type: 'Synced', status: 'True' },
       { type: 'Ready', status: isReady ? 'True' : 'False', message },
       { type: 'Stalled', status: isFailing ? 'True' : 'False', message },
-    ]
-    const next = { conditions, host: `${spec?.['size']}.db.example`, observedGeneration }
+    ].map(one => ({ ...one, observedGeneration }))
+    // Like Crossplane, the operator reports the generation only in its conditions.
+    const next = { conditions, host: `${spec?.['size']}.db.example` }
     const isNew =
-      status?.['observedGeneration'] !== observedGeneration ||
+      status?.conditions?.[0]?.observedGeneration !== observedGeneration ||
       conditions.some((one, index) => one.status !== status?.conditions?.[index]?.status)
     if (isNew) await api.call('PATCH', `${at}/status`, { status: next })
   }

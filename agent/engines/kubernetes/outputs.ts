@@ -1,4 +1,5 @@
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 import type { Output } from '../engine.ts'
 import type { Cluster, LiveObjects } from './cluster.ts'
@@ -121,4 +122,11 @@ export function outputsOf(sources: readonly OutputSource[], live: LiveObjects, h
       }
   }
   return { outputs, waits }
+}
+
+/** The state records these digests, so that a later plan detects an output that a controller has changed. */
+export function digestsOf(outputs: Readonly<Record<string, Output>>): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    Object.entries(outputs).map(([name, { value }]) => [name, digestOf(JSON.stringify(value))]),
+  )
 }

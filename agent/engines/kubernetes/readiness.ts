@@ -1,4 +1,5 @@
 import type { Cluster, LiveObjects } from './cluster.ts'
+import { composedResourcesOf, lastRejectionOf } from './composites.ts'
 import {
   addressOf,
   type Condition,
@@ -10,9 +11,6 @@ import {
   ttlOf,
 } from './objects.ts'
 import { claimsOf, pendingExpansion } from './volume-claims.ts'
-
-/** Maximum nesting depth of Crossplane composite resources to follow. */
-const COMPOSITE_DEPTH_MAX = 5
 
 /** An object that must become ready, with the conditions that must be true. */
 export interface AwaitedObject {
@@ -71,10 +69,9 @@ export async function pendingWaits(
       found === undefined ? { why: 'it does not exist', isAbsent: true } : notReadyReason(found, conditions)
     const parts = found !== undefined && isComposite === true ? await composedResourcesOf(cluster, found) : []
     const child =
-      firstBehind(parts, home) ??
-      firstUnmetCondition(parts, 'Synced', home) ??
+      (found && isComposite === true ? await firstUnsynced(cluster, [found, ...parts], home) : undefined) ??
       firstNotReady(parts, home) ??
-      (own && firstUnmetCondition(parts, 'Ready', home))
+      (own && innermostUnready(parts, home))
     const wait = child ?? (own && { address: addressOf(object, home), ...own })
     if (wait !== undefined) waits.push(wait)
     else if (found !== undefined)
@@ -84,6 +81,18 @@ export async function pendingWaits(
       }
   }
   return waits
+}
+
+/** Returns what delays the deletion of an object. For a composite, that is its innermost remaining resource. */
+export async function deletionWait(cluster: Cluster, object: KubeObject, home: string): Promise<Wait> {
+  const blocker = (await composedResourcesOf(cluster, object).catch(() => [])).at(-1) ?? object
+  const { finalizers } = blocker.metadata
+  const unsynced = unmetCondition(blocker, 'Synced')
+  const blocked = finalizers ? `, blocked by the finalizers ${finalizers.join(', ')}` : ''
+  return {
+    address: addressOf(blocker, home),
+    why: `it still exists${blocked}${unsynced ? `: ${conditionText(unsynced)}` : ''}`,
+  }
 }
 
 /**
@@ -137,6 +146,8 @@ function whyStillRollingOut(object: KubeObject): string | undefined {
     const strategy = Object(spec['updateStrategy'])
     const isManualUpdate = strategy.type === 'OnDelete' || strategy.rollingUpdate?.partition > 0
     if (updated < wanted && !isManualUpdate) return `${updated} of ${wanted} pods are up to date`
+    const unavailable = count('unavailableReplicas')
+    if (all > wanted && unavailable > 0) return `${unavailable} of ${all} pods are not available`
     if (all > wanted) return `${all - wanted} old pods still exist`
     return ready < wanted ? `${ready} of ${wanted} pods are available` : undefined
   }
@@ -164,47 +175,25 @@ function whyStillRollingOut(object: KubeObject): string | undefined {
 }
 
 /**
- * Returns the composed resources of a composite, in order. Nested resources come before their parent because their
- * status is more specific.
+ * A composite is Ready as soon as it has written its parts, so each provider must also have synced its part's change.
+ * A composite precedes its parts, because their status describes an earlier change while it is not synced.
  */
-async function composedResourcesOf(
+async function firstUnsynced(
   cluster: Cluster,
-  { spec = {}, metadata }: KubeObject,
-  depth = 1,
-): Promise<KubeObject[]> {
-  // Crossplane 2 stores the references under `crossplane`, and Crossplane 1 directly in `spec`. A claim has a single
-  // reference.
-  const named: unknown =
-    Object(spec['crossplane']).resourceRefs ?? spec['resourceRefs'] ?? spec['resourceRef']
-  const refs: KubeObject[] = []
-  for (const { apiVersion, kind, name, namespace = metadata.namespace } of [named ?? []].flat().map(Object)) {
-    const known = apiVersion && name ? await cluster.kindOf(kind, groupOf({ apiVersion })) : undefined
-    if (known !== undefined)
-      refs.push({
-        apiVersion,
-        kind,
-        metadata: { name, namespace: known.isNamespaced ? namespace : undefined },
-      })
+  objects: readonly KubeObject[],
+  home: string,
+): Promise<Wait | undefined> {
+  for (const object of objects) {
+    const address = addressOf(object, home)
+    const synced = conditionsOf(object).find(({ type }) => type === 'Synced')
+    if (isBehind(object, synced?.observedGeneration ?? object.status?.['observedGeneration']))
+      return { address, why: behindText(object) }
+    if (synced === undefined || synced.status === 'True') continue
+    const lacksCause = /^Unsynced resources|check events/.test(synced.message ?? '')
+    const rejection = lacksCause ? await lastRejectionOf(cluster, object) : undefined
+    return { address, why: conditionText(synced) + (rejection ? `; its last warning is: ${rejection}` : '') }
   }
-  const parts = []
-  for (const part of (await cluster.get(refs)).values())
-    parts.push(
-      ...(depth < COMPOSITE_DEPTH_MAX ? await composedResourcesOf(cluster, part, depth + 1) : []),
-      part,
-    )
-  return parts
-}
-
-/**
- * A composite is Ready as soon as it has written its parts, so each provider must also have observed its part's
- * change.
- */
-function firstBehind(parts: readonly KubeObject[], home: string): Wait | undefined {
-  const part = parts.find(one => {
-    const synced = conditionsOf(one).find(({ type }) => type === 'Synced')
-    return isBehind(one, synced?.observedGeneration ?? one.status?.['observedGeneration'])
-  })
-  return part && { address: addressOf(part, home), why: behindText(part) }
+  return undefined
 }
 
 /** A composite stays Ready while the old pods of a composed Deployment are available. */
@@ -217,13 +206,18 @@ function firstNotReady(parts: readonly KubeObject[], home: string): Wait | undef
   return undefined
 }
 
-/** Skips a part that lacks the condition, such as a Secret. */
-function firstUnmetCondition(parts: readonly KubeObject[], type: string, home: string): Wait | undefined {
-  for (const part of parts) {
-    const found = conditionsOf(part).find(one => one.type === type && one.status !== 'True')
+/** The status of a nested resource is more specific than that of its composite. */
+function innermostUnready(parts: readonly KubeObject[], home: string): Wait | undefined {
+  for (const part of parts.toReversed()) {
+    const found = unmetCondition(part, 'Ready')
     if (found !== undefined) return { address: addressOf(part, home), why: conditionText(found) }
   }
   return undefined
+}
+
+/** Returns undefined for an object that lacks the condition, such as a Secret. */
+function unmetCondition(object: KubeObject, type: string): Condition | undefined {
+  return conditionsOf(object).find(one => one.type === type && one.status !== 'True')
 }
 
 function conditionsOf({ status }: KubeObject): readonly Condition[] {

@@ -70,6 +70,8 @@ export interface ClusterState {
   readonly inputs?: string
   /** The objects of the last apply, without Secrets and CRDs. */
   readonly applied?: readonly KubeObject[]
+  /** The digest of each output of the last apply. */
+  readonly outputs?: Readonly<Record<string, string>>
 }
 
 export function stepsOf({ steps }: SavedApply, action: Step['action']): readonly Step[] {
