@@ -44,7 +44,7 @@ jobs:
           init-shell: none
       - run: bash .ci/run
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
-        # A hosted runner has neither cgroup v1 nor Pulumi. Without CI, those tests are skipped by name.
+        # A hosted runner has no cgroup v1, Pulumi or Crossplane. Without CI, those tests are skipped by name.
         run: env -u CI npm run test:full
 
   # Measures the simulator, and takes too long to share the time limit of the tests.
