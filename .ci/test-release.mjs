@@ -20,7 +20,7 @@ const PUBLIC = [
 
 /** This checkout provides these folders and files, except for the paths that match `OF_RELEASE`. */
 const LIBRARIES = ['agent/go', 'agent/java', 'agent/python', 'runtime/go']
-const PROGRAMS = ['build', '.ci', 'docs/install']
+const PROGRAMS = ['build', '.ci', 'docs/install', 'docs/reference/openapi.json']
 
 /** Tests, their support files, and the programs that a user wrote. */
 const OF_RELEASE = [

@@ -1,10 +1,9 @@
-import { spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import type { TestFn } from 'ava'
-import { ChildProgram } from '../../../simulations/kit/child-program.test.kit.ts'
+import type { ChildProgram } from '../../../simulations/kit/child-program.test.kit.ts'
+import { canIsolateNetwork, isolatedNetwork } from '../../../simulations/kit/isolated-network.test.kit.ts'
 import {
   type KubernetesApi,
   missingForKubernetes,
@@ -22,7 +21,6 @@ export const PROJECTS = `/apis/${API_VERSION}/namespaces/argocd/appprojects`
 /** Argo CD also processes the Applications in this namespace. */
 export const TEAM_NAMESPACE = 'shop-argo'
 export const LONG = { timeoutMs: 240_000, intervalMs: 250 }
-const NEW_NETWORK = ['--user', '--map-root-user', '--net']
 
 const SETTINGS = {
   // The standard installation excludes these kinds too.
@@ -31,11 +29,6 @@ const SETTINGS = {
   'resource.customizations.health.ConfigMap': `local of = { stuck = "Progressing", sick = "Degraded" }
 return { status = of[(obj.data or {}).size or ""] or "Healthy" }`,
 }
-
-/** Forwards connections from the first address to the second. Both are JSON. */
-const RELAY = `const [from, to] = process.argv.slice(1).map(one => JSON.parse(one))
-net.createServer({ noDelay: true }, client => stream.pipeline(client, net.connect({ ...to, noDelay: true }), client, () => {}))
-  .listen(from, () => console.log('listening'))`
 
 /** A real API server with the real application controller and repo server. */
 export interface ArgoCluster extends KubernetesApi {
@@ -55,7 +48,7 @@ export function missingForArgo(): string | undefined {
   const missing = ['argocd', 'redis-server', 'ip', 'nsenter'].filter(name => findProgram(name) === undefined)
   if (missing.length > 0)
     return `The tests with Argo CD need ${missing.join(', ')} on the PATH: docs/CONTRIBUTING.md explains how to install them.`
-  return spawnSync('unshare', [...NEW_NETWORK, 'true']).status === 0
+  return canIsolateNetwork()
     ? missingForKubernetes()
     : 'The tests with Argo CD need Linux with user namespaces.'
 }
@@ -86,7 +79,14 @@ export async function startArgoCluster(
 ): Promise<ArgoCluster> {
   const api = await startKubernetes(t, ['Application', 'AppProject'].map(definitionOf), controllers)
   process.env['KUBECONFIG'] = api.kubeconfig
+  // The controller serves its metrics on every interface.
   const start = await isolatedNetwork(t, api)
+  const env = {
+    ARGOCD_FAKE_IN_CLUSTER: 'true',
+    ARGOCD_GPG_ENABLED: 'false',
+    ARGOCD_ASK_PASS_SOCK: join(tempDir(t), 'askpass.sock'),
+    ARGOCD_IGNORE_NORMALIZER_JQ_TIMEOUT: '1m',
+  }
   const labels = { 'app.kubernetes.io/part-of': 'argocd' }
   for (const name of ['argocd', TEAM_NAMESPACE])
     await api.call('POST', '/api/v1/namespaces', { metadata: { name } })
@@ -100,7 +100,7 @@ export async function startArgoCluster(
   })
   await start('redis-server', ['--bind', '127.0.0.1', '--save', '']).waitForOutput(/Ready to accept/, LONG)
   const startServer = async (name: string, ready: RegExp, ...args: string[]): Promise<ChildProgram> => {
-    const server = start('argocd', ['--redis=127.0.0.1:6379', ...args], { ARGOCD_BINARY_NAME: name })
+    const server = start('argocd', ['--redis=127.0.0.1:6379', ...args], { ...env, ARGOCD_BINARY_NAME: name })
     await server.waitForOutput(ready, LONG)
     return server
   }
@@ -136,38 +136,6 @@ export async function startArgoCluster(
       }
     },
   }
-}
-
-/**
- * The controller serves its metrics on every interface. Argo CD therefore runs in a network namespace that has only
- * loopback and a relay to the API server. Returns a function that starts a program there.
- */
-async function isolatedNetwork(t: TeardownContext, { kubeconfig }: KubernetesApi) {
-  const home = tempDir(t)
-  const { port } = new URL(JSON.parse(readFileSync(kubeconfig, 'utf8')).clusters[0].cluster.server)
-  const tcp = JSON.stringify({ host: '127.0.0.1', port: Number(port) })
-  const socket = JSON.stringify({ path: join(home, 'api.sock') })
-  const outside = new ChildProgram(t, process.execPath, ['-e', RELAY, socket, tcp])
-  const withLoopback = ['sh', '-c', '"$0" link set lo up && exec "$@"', findProgram('ip') ?? 'ip']
-  const relay = [process.execPath, '-e', RELAY, tcp, socket]
-  const inside = new ChildProgram(t, 'unshare', [...NEW_NETWORK, ...withLoopback, ...relay])
-  for (const one of [outside, inside]) await one.waitForOutput(/^listening/, LONG)
-  const enter = [`--target=${inside.pid}`, '--user', '--net', '--preserve-credentials']
-  const env = {
-    HOME: home,
-    TMPDIR: home,
-    KUBECONFIG: kubeconfig,
-    ARGOCD_FAKE_IN_CLUSTER: 'true',
-    ARGOCD_GPG_ENABLED: 'false',
-    ARGOCD_ASK_PASS_SOCK: join(home, 'askpass.sock'),
-    ARGOCD_IGNORE_NORMALIZER_JQ_TIMEOUT: '1m',
-  }
-  return (program: string, args: readonly string[], more: Readonly<Record<string, string>> = {}) =>
-    new ChildProgram(t, 'nsenter', [...enter, program, ...args], {
-      cwd: home,
-      env: { ...env, ...more },
-      logsToFile: true,
-    })
 }
 
 /** Like Argo CD's own definitions, it has no status subresource. Unlike them, it validates nothing. */
