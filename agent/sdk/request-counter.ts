@@ -4,7 +4,6 @@ import {
   type RequestCount,
   requestCountOf,
   REQUESTS_PER_SLOT_MAX,
-  type RouteCount,
   type RouteName,
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
@@ -17,7 +16,12 @@ export type CountGap = Omit<CountedRequests, 'counts'>
 /** `manual` is a call of `countRequest`, and `grpc` a call that the SDK observed. */
 type Origin = 'http' | 'grpc' | 'manual'
 
-type Counts = Record<Origin, RequestCount> & { readonly routes: Map<string, RouteCount> }
+interface CountedRoute {
+  readonly name: RouteName
+  count: RequestCount
+}
+
+type Counts = Record<Origin, RequestCount> & { readonly routes: Map<string, CountedRoute> }
 
 /** A crawler's paths must leave room for templates, and its refusals for the paths of real routes. */
 const ROOM = { template: ROUTES_MAX, path: 192, refusedPath: 64 }
@@ -60,12 +64,10 @@ export class RequestCounter {
     const known = routes.get(key)
     const room =
       path === undefined ? ROOM.template : count.total === count.refused ? ROOM.refusedPath : ROOM.path
-    if (known !== undefined || routes.size < room)
-      routes.set(key, {
-        ...(route && { route }),
-        ...(path && { path }),
-        ...sumOfRequests([known ?? NO_REQUESTS, count]),
-      })
+    const sum = sumOfRequests([known?.count ?? NO_REQUESTS, count])
+    if (known !== undefined) known.count = sum
+    else if (routes.size < room)
+      routes.set(key, { name: { ...(route && { route }), ...(path && { path }) }, count: sum })
   }
 
   #countsOf(revision: number): Counts {
@@ -85,7 +87,9 @@ export class RequestCounter {
     const counts = [...this.#counts].map(([revision, { routes, ...origins }]) => ({
       revision,
       ...merge(origins),
-      ...(routes.size > 0 && { routes: [...routes.values()] }),
+      ...(routes.size > 0 && {
+        routes: [...routes.values()].map(({ name, count }) => ({ ...name, ...count })),
+      }),
     }))
     send({ counts, ...gap })
     this.#counts.clear()

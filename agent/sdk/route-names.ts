@@ -20,8 +20,9 @@ export function templateRoute(method: string | undefined, template: string): Rou
 
 /** Returns `POST /carts/*` for `/carts/17?page=2`. */
 export function pathRoute(method: string | undefined, url: string): RouteName {
-  const segments = segmentsOf(url).slice(0, PATH_SEGMENTS_MAX)
-  return { path: `${methodOf(method)} /${segments.map(maskedSegment).join('/')}` }
+  let path = ''
+  for (const segment of segmentsOf(url, PATH_SEGMENTS_MAX)) path += `/${maskedSegment(segment)}`
+  return { path: `${methodOf(method)} ${path || '/'}` }
 }
 
 /**
@@ -41,6 +42,16 @@ export function grpcRoute(path: string): RouteName {
   return GRPC_METHOD.test(path) ? givenRoute(path) : pathRoute('POST', path)
 }
 
-function segmentsOf(url: string): readonly string[] {
-  return (url.split('?', 1)[0] ?? '').split('/').filter(one => one !== '')
+/** Runs for each request, so it avoids `split`, which takes several times as long. */
+function segmentsOf(url: string, countMax = Infinity): readonly string[] {
+  const query = url.indexOf('?')
+  const length = query < 0 ? url.length : query
+  const segments = []
+  for (let start = 0; start < length && segments.length < countMax;) {
+    const slash = url.indexOf('/', start)
+    const end = slash < 0 ? length : Math.min(slash, length)
+    if (end > start) segments.push(url.slice(start, end))
+    start = end + 1
+  }
+  return segments
 }
