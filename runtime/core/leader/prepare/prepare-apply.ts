@@ -40,6 +40,7 @@ import { refuseBadOrder } from './delivery/group-order.ts'
 import { refuseChangedSpec } from './versions/declared-spec.ts'
 import { prunedManifests, prunedSets, refuseEditedPrune } from './manifests/pruned-sets.ts'
 import { declareInput } from '../input-of.ts'
+import { misspelledKeyWarnings } from './checks/misspelled-keys.ts'
 import { validateValues } from './checks/validate-values.ts'
 import { runAtOnce, type Sliced } from '../../kernel/slices.ts'
 import { refuseInvalidFlags } from './checks/refuse-invalid-flags.ts'
@@ -322,6 +323,9 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): rea
     ),
     ...gateWarnings(preparation, principal, refusals, steps.order),
     ...queueWarnings(view, job),
+    ...(job.immediate === 'urgent'
+      ? misspelledKeyWarnings(compiled.explanations, readerOf(view, principal))
+      : []),
     ...pauseWarnings(preparation, principal, steps.groups),
     ...(isUndo ? [] : weakerPolicyWarnings(preparation, principal, declared, compiled)),
     ...unmatchedWaveWarnings(view, principal, inWaves),
