@@ -43,6 +43,12 @@ test('an overdue value raises an alert without a read, and a new value clears it
     (await active())[0]?.summary.endsWith('rotation: token (every 365 days)'),
   )
 
-  await root('PUT', 'config/app/token', { value: 'another' })
+  const { body: rotation } = await root('PUT', 'config/app/token', { value: 'another' })
   await pollUntil('no alert', async () => (await active()).length === 0)
+
+  // The undo restores the old token, which keeps its age.
+  await root('PUT', 'config/app/limit', { value: 3 })
+  t.is((await root('POST', `jobs/${rotation.id}/undo`, {})).status, 202)
+  t.regex((await root('GET', 'config/app/token')).body.warning, /^is 366 days old/)
+  await pollUntil('the alert returns', async () => (await active())[0]?.summary.includes('token'))
 })

@@ -26,11 +26,11 @@ import { notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import { versionsChanging, withChanges } from './path-changes.ts'
 import {
-  type ChangedAtMs,
   type Rotation,
   rotationsOf,
   violationWarnings,
   type SchemaReading,
+  type SetAtMs,
   valueWarnings,
   type Warnings,
 } from './value-warnings.ts'
@@ -38,6 +38,9 @@ import { versionEffectsOf } from './overridden-versions.ts'
 import { requestField } from './published-request.ts'
 import { plusField } from '../../../core/leader/committed-values.ts'
 import { keysEditedSince } from '../../../core/leader/prepare/manifests/manifest-records.ts'
+
+/** How many of a key's earlier values are compared with its current one, to find that value's age. */
+const EARLIER_VALUES_MAX = 4
 
 /** Maximum versions per page of changes. The entries of each version must be read. */
 const CHANGES_PAGE_MAX = 20
@@ -64,10 +67,9 @@ export function createConfigReads(
       if (value === undefined) throw notFound('key', `${key} in ${path}`, `checked version ${entry.version}`)
       const changedAt = Object.hasOwn(versions, key) ? Number(versions[key]) : entry.version
       const changed = lastChangeOf(set, changedAt)
-      const atMs = Date.parse(changed.updatedAt)
       const reading = { view: leader.view, evaluator, blobs, seals }
       const violations = version === undefined ? await violationWarnings(reading, path, entries) : {}
-      const notes = await valueWarnings(reading, path, entries, () => atMs, wallMs())
+      const notes = await warningsAt(reading, blobs, set, entry, entries, wallMs())
       const { [key]: warning = violations[key] } = notes
       const warned = warning === undefined ? {} : { warning }
       const view = { path, key, value, version: changedAt, ...changed, ...warned }
@@ -156,16 +158,25 @@ async function warningsAt(
 ): Promise<Warnings> {
   const schema = schemaFor(reading.view, set.path)?.schema
   if (schema === undefined || !hasAnnotations(schema)) return {}
-  return valueWarnings(reading, set.path, entries, await changeTimesOf(blobs, set, entry), nowMs)
+  return valueWarnings(reading, set.path, entries, await setTimesOf(blobs, set, entry), nowMs)
 }
 
-async function changeTimesOf(
-  blobs: DecodedBlobs,
-  set: ConfigSetContext,
-  entry: VersionEntry,
-): Promise<ChangedAtMs> {
-  const versions = await blobs.get(entry.versions)
-  return key => Date.parse(lastChangeOf(set, Number(versions[key] ?? entry.version)).updatedAt)
+/** A value that returns, as through an undo, keeps its age while its earlier version is retained. */
+async function setTimesOf(blobs: DecodedBlobs, set: ConfigSetContext, entry: VersionEntry): Promise<SetAtMs> {
+  const read = (one: VersionEntry) => Promise.all([blobs.get(one.digest), blobs.get(one.versions)])
+  const [values, versions] = await read(entry)
+  return async key => {
+    let first = Number(versions[key] ?? entry.version)
+    for (let step = 0, changedAt = first; step < EARLIER_VALUES_MAX; step++) {
+      const previous = set.versions.find(one => one.version === changedAt - 1 && !one.deleted)
+      // A write may evict that version during this read.
+      const [earlier, changes] = (previous && (await read(previous).catch(() => undefined))) ?? [{}, {}]
+      if (!Object.hasOwn(earlier, key)) break
+      changedAt = Number(changes[key])
+      if (sameValue(earlier[key] ?? null, values[key] ?? null)) first = changedAt
+    }
+    return Date.parse(lastChangeOf(set, first).updatedAt)
+  }
 }
 
 /** Returns when each declared value of a ConfigSet is due for rotation. */
@@ -174,11 +185,8 @@ export async function headRotations(
   set: ConfigSetContext,
 ): Promise<readonly Rotation[]> {
   const { blobs } = reading
-  const [entries, changedAtMs] = await Promise.all([
-    blobs.get(set.head.digest),
-    changeTimesOf(blobs, set, set.head),
-  ])
-  return rotationsOf(reading, set.path, entries, changedAtMs)
+  const [entries, setAtMs] = await Promise.all([blobs.get(set.head.digest), setTimesOf(blobs, set, set.head)])
+  return rotationsOf(reading, set.path, entries, setAtMs)
 }
 
 /** Returns the versions that groups run instead of the head, newest first. */

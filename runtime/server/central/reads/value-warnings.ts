@@ -24,8 +24,8 @@ const DAY_MS = 24 * 60 * 60 * 1_000
 /** Schema warnings by key. */
 export type Warnings = Readonly<Record<string, string>>
 
-/** Returns the wall clock time of the version that last changed a key. */
-export type ChangedAtMs = (key: string) => number
+/** Returns the wall clock time from which the age of a key's value counts. */
+export type SetAtMs = (key: string) => Promise<number>
 
 export interface SchemaReading {
   readonly view: StateView
@@ -47,21 +47,22 @@ export async function valueWarnings(
   reading: SchemaReading,
   path: string,
   entries: Entries,
-  changedAtMs: ChangedAtMs,
+  setAtMs: SetAtMs,
   nowMs: number,
 ): Promise<Warnings> {
   const notes = await annotationsOf(reading, path, entries)
+  const rotations = new Map((await rotationsOf(reading, path, entries, setAtMs)).map(one => [one.key, one]))
   const found = Object.entries(entries).flatMap(([key, value], index) => {
-    const { isEncrypted, rotationDays } = notes[index] ?? {}
-    const days = Math.floor((nowMs - changedAtMs(key)) / DAY_MS)
+    const { days, dueMs } = rotations.get(key) ?? { days: 0, dueMs: Infinity }
+    const ageDays = days + Math.floor((nowMs - dueMs) / DAY_MS)
     const texts = [
-      ...(isEncrypted && !isSealed(value)
+      ...(notes[index]?.isEncrypted && !isSealed(value)
         ? [
             'was stored as plaintext before its schema required sealing: change the value, because the old one remains in the history',
           ]
         : []),
-      ...(rotationDays !== undefined && days >= rotationDays
-        ? [`is ${days} days old, but its schema requires rotation every ${rotationDays} days`]
+      ...(dueMs <= nowMs
+        ? [`is ${ageDays} days old, but its schema requires rotation every ${days} days`]
         : []),
     ]
     return texts.length === 0 ? [] : [[key, texts.join('; ')] as const]
@@ -80,13 +81,15 @@ export async function rotationsOf(
   reading: SchemaReading,
   path: string,
   entries: Entries,
-  changedAtMs: ChangedAtMs,
+  setAtMs: SetAtMs,
 ): Promise<readonly Rotation[]> {
   const notes = await annotationsOf(reading, path, entries)
-  return Object.keys(entries).flatMap((key, index) => {
+  const rotations = []
+  for (const [index, key] of Object.keys(entries).entries()) {
     const days = notes[index]?.rotationDays
-    return days === undefined ? [] : { key, days, dueMs: changedAtMs(key) + days * DAY_MS }
-  })
+    if (days !== undefined) rotations.push({ key, days, dueMs: (await setAtMs(key)) + days * DAY_MS })
+  }
+  return rotations
 }
 
 /** Returns the annotations in the order of the entries. The list is empty if the schema has none. */
