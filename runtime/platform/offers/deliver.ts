@@ -83,6 +83,7 @@ export function deliverProblems(choice: EngineChoice, pointer: string): readonly
 function branchFault(branch: string): string | false {
   if (!branch.includes('{name}'))
     return 'expected a branch that contains {name}, so that each deployment has its own branch'
+  if (branch.startsWith('refs/')) return 'expected the name of a branch without refs/, such as konor/{name}'
   return (
     /\.\.|\.$|\.lock(\/|$)/.test(branch) &&
     'expected a valid Git branch name: it cannot contain two dots in a row, or end with a dot or .lock'
@@ -94,6 +95,8 @@ function messageFault(template: string): string | false {
   const unknown = template.match(PLACEHOLDER)?.find(found => !known.includes(found))
   if (unknown !== undefined)
     return `unknown placeholder ${JSON.stringify(unknown)}: expected one of ${known.join(', ')}`
+  if (/[{}]/.test(template.replaceAll(PLACEHOLDER, '')))
+    return 'expected single braces only around a placeholder, as in {name}'
   if (/[^\P{Cc}\n]/u.test(template)) return 'expected text without control characters, except line feeds'
   return !/^ *\S/.test(template) && 'expected a subject in the first line'
 }

@@ -40,6 +40,9 @@ test("an offer cannot deliver outside its folder, from the runner's files, or to
     [{ branch: 'a..{name}' }, /valid Git branch name/],
     [{ branch: 'a.lock/{name}' }, /valid Git branch name/],
     [{ message: 'chore: {ticket}' }, /unknown placeholder .*\{ticket\}.*one of \{action\}/],
+    [{ branch: 'refs/heads/{name}' }, /without refs\//],
+    [{ message: 'chore: {{name}}' }, /braces only around a placeholder/],
+    [{ message: 'chore: {message' }, /braces only around a placeholder/],
     [{ message: '\n{path}' }, /a subject in the first line/],
     [{ message: 'a\rb' }, /without control characters/],
   ] as const
