@@ -256,7 +256,6 @@ async function executePlan(
     await run(pre).catch((thrown: Error) => handleFailedPreHook(request, planned, { apps: pre.apps, thrown }))
   }
   const { steps, isWhole, failed, newlyFailed, done } = await runSteps(tools, wanted)
-  await state.save({ imageDigests: await imageDigestsOf(state.now) })
   const names = steps.filter(changesContainers).map(({ app }) => app)
   const now = new Date().toISOString()
   if (isWhole) await state.save({ troubles: repositoryProblemsOf(fetched, state.now) })
@@ -267,6 +266,7 @@ async function executePlan(
       checkedAt: now,
     })
   await releases.switchCurrent(state.now)
+  await state.save({ imageDigests: await imageDigestsOf(state.now) })
   if (names.length > 0) {
     await state.save({ last_deploy_time: now })
     await releases.collect(state.now, await allMounts())
