@@ -21,6 +21,8 @@ const PUBLIC = [
 /** This checkout provides these folders and files, except for the paths that match `OF_RELEASE`. */
 const LIBRARIES = ['agent/go', 'agent/java', 'agent/python', 'runtime/go']
 const PROGRAMS = ['build', '.ci', 'docs/install', 'docs/reference/openapi.json']
+/** Images, packages and the single file are bundled from these, and not from `build`. */
+const SOURCES = ['actors', 'agent', 'policies', 'runtime', 'simulations']
 
 /** Tests, their support files, and the programs that a user wrote. */
 const OF_RELEASE = [
@@ -55,8 +57,7 @@ function replaceProduct(folder) {
     const path = relative('.', source)
     return !isOfRelease(path) && !path.endsWith('/target')
   }
-  for (const path of [...LIBRARIES, ...PROGRAMS])
-    cpSync(path, join(folder, path), { recursive: true, filter })
+  for (const path of [...SOURCES, ...PROGRAMS]) cpSync(path, join(folder, path), { recursive: true, filter })
 }
 
 const [release, ...selection] = process.argv.slice(2)
