@@ -68,7 +68,13 @@ test('the only request of a quiet pod counts, although it failed during the warm
 
 test('requests from before the first scrape, and pods with other values, are no evidence', async t => {
   const pods = [{ traffic: (ageS: number) => [10 * ageS, 900] as const }, { traffic: good, isCurrent: false }]
-  t.like(await poll(42, pods), { count: { total: 400, failed: 0 }, heldUntilS: -1 })
+  t.like(await poll(42, pods), { count: { total: 400, failed: 0 } })
+})
+
+test('a bake waits for the first counts of the updated pods, but not for those of each further pod', async t => {
+  const pods = [2, 20].map(startS => ({ startS, traffic: good }))
+  t.like(await poll(40, pods), { heldUntilS: 10 })
+  t.like(await poll(40, [{ traffic: () => undefined }]), { heldUntilS: 29 })
 })
 
 test('a large Deployment is sampled, and a hung pod delays no answer', async t => {

@@ -37,6 +37,8 @@ interface WatchedPod {
   readonly warmMs: number
   /** Exists from its first scrape, while it is in the sample. */
   reader?: PodReader | undefined
+  /** Set after its second scrape, which is the first with new requests. */
+  isCounted?: boolean
   /** The last requests of its warm-up, if some of them failed. */
   held?: RequestReading | undefined
 }
@@ -86,13 +88,17 @@ export class PodRequests {
         () => (this.#dueMs = nowMs + SCRAPE_AFTER_MS),
       )
     }
-    const isWarming = sample.some(({ watched }) => watched.held && watched.revision === counter.revision())
-    return isWarming ? { deferred: true } : {}
+    const current = sample.flatMap(({ watched }) => (watched.revision === counter.revision() ? watched : []))
+    // A short bake could otherwise end before the first counts of the updated pods.
+    const isEarly = current.length > 0 && current.every(one => !one.isCounted && nowMs < one.warmMs)
+    return isEarly || current.some(({ held }) => held) ? { deferred: true } : {}
   }
 
   async #read(watched: WatchedPod, settings: CanarySettings, counter: RequestCounter): Promise<void> {
+    const wasScraped = watched.reader !== undefined
     const reader = (watched.reader ??= new PodReader(settings, this.#scrape))
     const reading = await reader.read(watched.pod)
+    watched.isCounted ||= wasScraped
     // A first scrape has all requests since the pod's start.
     const isFresh = typeof reading !== 'string' && !reading.isFirst && Boolean(reading.count?.total)
     const last = isFresh ? reading : watched.held
