@@ -12,10 +12,8 @@ const TEMPORARY = ['/tmp', '/var/tmp']
 const TMPFS = 0x01021994
 /** A folder with more entries is not searched for its oldest one. */
 const ENTRIES_MAX = 1_000
-/** File systems use a coarser clock than Docker. */
-const CLOCK_TICK_MS = 20
-/** Docker reports a start after the program has begun. */
-const EVENT_DELAY_MS = 100
+/** Docker records a start after the program has begun: in its events, and on older engines also in the container. */
+const START_DELAY_MS = 100
 /** An earlier run may have used the recorded folder, so only a file that soon follows its start counts as its own. */
 const FIRST_WRITE_MS = 60_000
 
@@ -105,13 +103,12 @@ async function standInOf(
   const oldest = folder === undefined || folder.id === inode ? undefined : await oldestEntryOf(path)
   if (folder === undefined || oldest === undefined) return undefined
   if (oldest.id === standIn) return standIn
-  const precedes = (startMs: number, toleranceMs: number) =>
-    folder.bornMs <= startMs && startMs <= oldest.bornMs + toleranceMs
+  const precedes = (startMs: number) => folder.bornMs <= startMs && startMs <= oldest.bornMs + START_DELAY_MS
   for (const one of containers) {
     if (one.replacedFolder === source || one.mounts.every(held => held.source !== source)) continue
-    if (one.status === 'running' && precedes(Date.parse(one.startedAt), CLOCK_TICK_MS)) return oldest.id
+    if (one.status === 'running' && precedes(Date.parse(one.startedAt))) return oldest.id
     for (const startMs of await earlierStartsOf(one))
-      if (precedes(startMs, EVENT_DELAY_MS) && oldest.bornMs - startMs <= FIRST_WRITE_MS) return oldest.id
+      if (precedes(startMs) && oldest.bornMs - startMs <= FIRST_WRITE_MS) return oldest.id
   }
   return undefined
 }
