@@ -20,7 +20,7 @@ import { isoTime } from '../../../lib/text/iso-time.ts'
 import { approvalsIn, namespacesOf } from '../../../core/governance/namespaces.ts'
 import { schemaFor } from '../../../core/governance/schemas.ts'
 import { hasAnnotations } from '../../../core/manifest/schema-annotations.ts'
-import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
 import { notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
@@ -164,13 +164,18 @@ async function warningsAt(
 /** A value that returns, as through an undo, keeps its age while its earlier version is retained. */
 async function setTimesOf(blobs: DecodedBlobs, set: ConfigSetContext, entry: VersionEntry): Promise<SetAtMs> {
   const read = (one: VersionEntry) => Promise.all([blobs.get(one.digest), blobs.get(one.versions)])
+  // A write may evict an earlier version during this read.
+  const readUnlessEvicted = (one: VersionEntry) =>
+    read(one).catch((error: unknown) => {
+      if (isKonorError(error, 'KONOR_JOURNAL_CORRUPT')) return undefined
+      throw error
+    })
   const [values, versions] = await read(entry)
   return async key => {
     let first = Number(versions[key] ?? entry.version)
     for (let step = 0, changedAt = first; step < EARLIER_VALUES_MAX; step++) {
       const previous = set.versions.find(one => one.version === changedAt - 1 && !one.deleted)
-      // A write may evict that version during this read.
-      const [earlier, changes] = (previous && (await read(previous).catch(() => undefined))) ?? [{}, {}]
+      const [earlier, changes] = (previous && (await readUnlessEvicted(previous))) ?? [{}, {}]
       if (!Object.hasOwn(earlier, key)) break
       changedAt = Number(changes[key])
       if (sameValue(earlier[key] ?? null, values[key] ?? null)) first = changedAt
