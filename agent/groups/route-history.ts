@@ -72,7 +72,7 @@ export class RouteHistory {
     }
     if (revision > (route.lastSuccess?.revision ?? 0))
       route.previous = { lastSuccess: route.lastSuccess, since: route.since }
-    // An instance may still run an older revision. Its answers say nothing about a newer one.
+    // An instance may still run an older revision. Its answers are no evidence for a newer one.
     const earlier = route.since.filter(one => !isLate && one.revision <= revision)
     route.since = route.since.filter(one => !earlier.includes(one))
     // A known outage must not leave the route unprotected, because a retry may bring the same value again.
