@@ -86,10 +86,15 @@ testWithNats('a backup under writes restores a cluster that lost all NATS data',
   for (const other of cluster.centrals) if (other !== central) await cluster.restart(other)
   flags.push('--take-over')
   await cluster.restart(central)
+  // A takeover first commits the content that the nodes run, under a new number.
+  await untilAgentsFollow(central, lostRevision)
+  const isRestored = async () => (await control.effective('web'))['count'] !== count
+  await pollUntil('the restored content replaces the adopted content', isRestored, LONG)
   await untilAgentsFollow(central, lostRevision)
   const restored = await control.effective('web')
   t.true(restored['large'] === LARGE)
-  t.true(Number(restored['count']) >= VERSIONS && Number(restored['count']) < count)
+  const kept = Number(restored['count'])
+  t.true(kept >= VERSIONS && kept < count, `the restored count is ${kept}, after ${count} writes`)
 
   for (const _ of cluster.centrals) await write()
   await untilAgentsFollow(central, lostRevision)
