@@ -96,6 +96,9 @@ withPods("the guide's example restarts one pod at a time, and stops a bad value 
       while kill -0 $! 2>/dev/null; do ${readyPods}; echo; sleep 0.5; done`)
     const fewest = Math.min(...watched.trimEnd().split('\n').map(Number))
     await until(`[ "$(${readyPods})" = 3 ]`)
+    // The start times and the events show whether a second pod restarted, or only failed a probe.
+    if (fewest < 2)
+      t.log(await shell('kubectl logs -l app=shop-run -c shop --timestamps --prefix; kubectl get events'))
     return { state: (await json<JobView>(`konor job show ${id}`)).state, fewest }
   }
   const rollbackReason = async () =>

@@ -80,6 +80,7 @@ spec:
           readinessProbe:
             exec: { command: [test, -e, /tmp/ok] }
             periodSeconds: 2
+            timeoutSeconds: 5 # with the default of 1, one slow probe on a busy node takes a healthy pod out
             failureThreshold: 1
           env: [{ name: KONOR_SOCKET, value: /run/konor/konor.sock }]
           securityContext: *restricted
