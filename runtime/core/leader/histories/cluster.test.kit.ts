@@ -19,7 +19,7 @@ import {
   SCHEMA_KEYS,
   type Values,
 } from './draw-history.test.kit.ts'
-import { type Delivery, type Evidence, type FinalState } from './evidence.test.kit.ts'
+import { type Delivery, type Evidence, type FinalState, isUrgent } from './evidence.test.kit.ts'
 
 /** A bake takes one step. A soak takes up to eight, because it counts one slice for each step. */
 const STEP_MS = 5_000
@@ -158,7 +158,11 @@ export class Cluster {
     for (const { is, group, revision } of this.#unread.splice(0)) {
       const values = await this.#valuesOf(revision, group.paths)
       const before = evidence.commits(group.name, Infinity).at(-1)?.values ?? values
-      evidence.deliveries.push({ at: evidence.tick(), is, group, job: revision.job, values, before })
+      const request = evidence.requestOf(revision.job)
+      // An urgent change is offered and committed in one record if every node is offline.
+      const isAtOnce = is === 'restores' && revision.kind === 'apply' && request && isUrgent(request)
+      for (const one of isAtOnce ? (['offers', 'commits'] as const) : [is])
+        evidence.deliveries.push({ at: evidence.tick(), is: one, group, job: revision.job, values, before })
     }
     for (const request of evidence.requests) {
       if (request.job === undefined || request.end !== undefined) continue

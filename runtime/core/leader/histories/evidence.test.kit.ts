@@ -213,6 +213,12 @@ export class Evidence {
     return this.commits(group, until).some(({ values }) => values[key] === value)
   }
 
+  /** Whether a group committed an urgent value while all of its nodes were offline. */
+  isUntested({ at, group, writer }: Delivery & { readonly writer: Request }): boolean {
+    const offline = this.during('offline', at, at).map(subjectOf)
+    return isUrgent(writer) && group.nodes.every(node => offline.includes(node))
+  }
+
   /** Lists each written value that is new to the group or node of a delivery. */
   arrivals(...kinds: readonly Delivery['is'][]) {
     return this.events(...kinds).flatMap(delivery =>

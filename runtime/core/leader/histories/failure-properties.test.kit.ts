@@ -1,5 +1,5 @@
 // A valid request may fail only through an event that concerns its job, or the job that took it over.
-import { keysOf, SCHEMA_KEYS, type Values } from './draw-history.test.kit.ts'
+import { BASE, keysOf, pathOf, SCHEMA_KEYS, type Values } from './draw-history.test.kit.ts'
 import {
   changedKeys,
   type Delivery,
@@ -46,6 +46,7 @@ function valuesOf({ family }: Job): Values {
 
 const EXCUSES = [
   isRejected,
+  meetsUntestedValue,
   isCanceled,
   isStopped,
   isUndone,
@@ -80,6 +81,20 @@ function isRejected(evidence: Evidence, { owner, family, until }: Job): boolean 
       evidence.hadCommitted(group.name, key, value, at) || family.some(one => has(one.repeats, key, value))
     return family.some(one => has(one.changes, key, value)) || (job === owner.job && isInherited)
   })
+}
+
+/** Upstream nodes rejected the job's shared value together with an urgent value that none of them could test. */
+function meetsUntestedValue(evidence: Evidence, job: Job): boolean {
+  const untested = evidence.arrivals('commits').filter(one => evidence.isUntested(one))
+  return evidence
+    .arrivals('rejects')
+    .some(
+      ({ at, group, value, values }) =>
+        at < job.until &&
+        untested.some(one => one.group === group && one.value === value && evidence.isBad(value, group)) &&
+        evidence.history.groups.some(({ after }) => after === group.name) &&
+        Object.entries(valuesOf(job)).some(([key, own]) => pathOf(key) === BASE && has(values, key, own)),
+    )
 }
 
 /** A user canceled the job, or aborted the job whose batch was rolling out its values. */

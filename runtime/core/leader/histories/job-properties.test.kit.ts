@@ -16,7 +16,7 @@ export function* jobsEnd({ requests, crash }: Evidence): Iterable<string> {
     if (one.job !== undefined && one.end === undefined) yield `${nameOf(one)} never ends`
 }
 
-/** A returning node may reject a committed revision, but only one that another node ran or a user resumed. */
+/** A returning node may reject a committed revision only if it was resumed, ran on another node, or had to stay untested. */
 function followingNodes(evidence: Evidence) {
   const isReleased = ({ at, group, job }: Delivery): boolean => {
     const from = evidence.latest(group.name, at)?.at ?? 0
@@ -29,7 +29,7 @@ function followingNodes(evidence: Evidence) {
   }
   const bad = evidence
     .arrivals('commits')
-    .filter(one => evidence.isBad(one.value, one.group) && isReleased(one))
+    .filter(one => evidence.isBad(one.value, one.group) && (isReleased(one) || evidence.isUntested(one)))
   return (evidence.final?.nodes ?? []).filter(({ name }) => {
     const last = evidence.events('runs', 'rejects').findLast(({ node }) => node === name)
     return !bad.some(({ group, key, value }) => group === last?.group && last.values[key] === value)
