@@ -10,8 +10,8 @@ const BINDING = {
   canary: { deployment: 'web', forMs: 1_000, scrape: '80' },
 }
 
-/** The successes and failures of a pod of that age, or undefined if it hangs. */
-type Traffic = (ageS: number) => readonly [number, number] | undefined
+/** The successes and failures of a pod of that age, its scrape's problem, or undefined if it hangs. */
+type Traffic = (ageS: number) => readonly [number, number] | string | undefined
 
 interface Pod {
   readonly startS?: number
@@ -26,7 +26,9 @@ async function poll(seconds: number, pods: readonly Pod[]) {
   const scrape = async ({ hostname }: URL) => {
     scraped.add(hostname)
     const { traffic, startS = 0 } = pods[Number(hostname.split('.')[3])] as Pod
-    const [good, bad] = traffic(second - startS) ?? (await new Promise<never>(() => {}))
+    const answer = traffic(second - startS) ?? (await new Promise<never>(() => {}))
+    if (typeof answer === 'string') return answer
+    const [good, bad] = answer
     return Buffer.from(`http_requests_total{code="200"} ${good}\nhttp_requests_total{code="500"} ${bad}`)
   }
   const requests = new PodRequests(scrape, Object({ monotonicMs: () => 1_000 * second }))
@@ -75,6 +77,11 @@ test('a bake waits for the first counts of the updated pods, but not for those o
   const pods = [2, 20].map(startS => ({ startS, traffic: good }))
   t.like(await poll(40, pods), { heldUntilS: 10 })
   t.like(await poll(40, [{ traffic: () => undefined }]), { heldUntilS: 29 })
+})
+
+test('a failed scrape does not end the wait for the first counts', async t => {
+  const traffic = (ageS: number) => (ageS < 3 ? 'refused' : good(ageS))
+  t.like(await poll(40, [{ startS: 5, traffic }]), { heldUntilS: 15 })
 })
 
 test('a large Deployment is sampled, and a hung pod delays no answer', async t => {

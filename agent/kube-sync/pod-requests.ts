@@ -37,7 +37,7 @@ interface WatchedPod {
   readonly warmMs: number
   /** Exists from its first scrape, while it is in the sample. */
   reader?: PodReader | undefined
-  /** Set after its second scrape, which is the first with new requests. */
+  /** Set after its second successful scrape, which is the first with new requests. */
   isCounted?: boolean
   /** The last requests of its warm-up, if some of them failed. */
   held?: RequestReading | undefined
@@ -95,13 +95,12 @@ export class PodRequests {
   }
 
   async #read(watched: WatchedPod, settings: CanarySettings, counter: RequestCounter): Promise<void> {
-    const wasScraped = watched.reader !== undefined
     const reader = (watched.reader ??= new PodReader(settings, this.#scrape))
     const reading = await reader.read(watched.pod)
-    watched.isCounted ||= wasScraped
     // A first scrape has all requests since the pod's start.
-    const isFresh = typeof reading !== 'string' && !reading.isFirst && Boolean(reading.count?.total)
-    const last = isFresh ? reading : watched.held
+    const hasCounts = typeof reading !== 'string' && !reading.isFirst
+    watched.isCounted ||= hasCounts
+    const last = hasCounts && reading.count?.total ? reading : watched.held
     if (last?.count === undefined) return
     watched.held = last.count.failed > 0 && this.#clock.monotonicMs() < watched.warmMs ? last : undefined
     if (watched.held !== undefined) return
