@@ -51,4 +51,8 @@ test('an overdue value raises an alert without a read, and a new value clears it
   t.is((await root('POST', `jobs/${rotation.id}/undo`, {})).status, 202)
   t.regex((await root('GET', 'config/app/token')).body.warning, /^is 366 days old/)
   await pollUntil('the alert returns', async () => (await active())[0]?.summary.includes('token'))
+
+  const { body: removal } = await root('DELETE', 'config/app/token')
+  t.is((await root('POST', `jobs/${removal.id}/undo`, {})).status, 202)
+  t.regex((await root('GET', 'config/app/token')).body.warning, /^is 366 days old/)
 })

@@ -176,9 +176,10 @@ async function setTimesOf(blobs: DecodedBlobs, set: ConfigSetContext, entry: Ver
     for (let step = 0, changedAt = first; step < EARLIER_VALUES_MAX; step++) {
       const previous = set.versions.find(one => one.version === changedAt - 1 && !one.deleted)
       const [earlier, changes] = (previous && (await readUnlessEvicted(previous))) ?? [{}, {}]
-      if (!Object.hasOwn(earlier, key)) break
-      changedAt = Number(changes[key])
-      if (sameValue(earlier[key] ?? null, values[key] ?? null)) first = changedAt
+      // A removal may have been undone, so the search continues before it.
+      const hadKey = Object.hasOwn(earlier, key)
+      changedAt = hadKey ? Number(changes[key]) : changedAt - 1
+      if (hadKey && sameValue(earlier[key] ?? null, values[key] ?? null)) first = changedAt
     }
     return Date.parse(lastChangeOf(set, first).updatedAt)
   }
