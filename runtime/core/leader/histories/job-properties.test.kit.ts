@@ -16,7 +16,7 @@ export function* jobsEnd({ requests, crash }: Evidence): Iterable<string> {
     if (one.job !== undefined && one.end === undefined) yield `${nameOf(one)} never ends`
 }
 
-/** A returning node may reject a committed revision only if it was resumed, ran on another node, or had to stay untested. */
+/** A returning node may reject a committed revision only if it was resumed, ran elsewhere, or could not be tested. */
 function followingNodes(evidence: Evidence) {
   const isReleased = ({ at, group, job }: Delivery): boolean => {
     const from = evidence.latest(group.name, at)?.at ?? 0
