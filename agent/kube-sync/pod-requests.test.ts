@@ -70,7 +70,8 @@ test('the only request of a quiet pod counts, although it failed during the warm
 
 test('requests from before the first scrape, and pods with other values, are no evidence', async t => {
   const pods = [{ traffic: (ageS: number) => [10 * ageS, 900] as const }, { traffic: good, isCurrent: false }]
-  t.like(await poll(42, pods), { count: { total: 400, failed: 0 } })
+  // The bake waits only for the second scrape.
+  t.like(await poll(42, pods), { count: { total: 400, failed: 0 }, heldUntilS: 5 })
 })
 
 test('a bake waits for the first counts of the updated pods, but not for those of each further pod', async t => {
