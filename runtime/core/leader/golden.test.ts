@@ -1,14 +1,9 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { existsSync, writeFileSync } from 'node:fs'
 import { recordLivingFleet } from './scenarios/living-fleet.test.kit.ts'
 import { recordLostNodes } from './scenarios/lost-nodes.test.kit.ts'
 import test from 'ava'
-import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
-import { customStatechartNamed } from '../../../policies/kit/policy-statechart.ts'
-import { createStatechartRegistry } from '../kernel/machine.ts'
-import { Kernel } from '../kernel/kernel.ts'
-import { decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 import type { ManifestDocument } from '../manifest/manifest-document.ts'
 import { ADMIN, declare, SYSTEM, TestCore } from './core.test.kit.ts'
@@ -29,104 +24,15 @@ import {
 import { runUpgradeScenario } from '../../platform/deployments/controllers/fake-upgrades.test.kit.ts'
 import { recordStacks } from './stack-scenario.test.kit.ts'
 import { type ClusterAction, PRELUDE, ScenarioRunner } from './scenario.test.kit.ts'
-import { REGISTRY } from '../../modules.ts'
+import { goldenPath, QUICK_VERSIONS, replaysIdentically } from './golden-journal.test.kit.ts'
 
-// One golden journal per fold version. Each line is a record with base64 payload and outputs, and the last line is the
-// state hash. `KONOR_ACCEPT=1` writes the file for a new version. It must never change afterwards.
-const FOLDER = join('runtime', 'core', 'kernel', 'golden')
-/** The oldest fold version in any journal. */
-const FIRST_VERSION = 2
-
-interface Line {
-  readonly seq: number
-  readonly timeline: number
-  readonly epoch: number
-  readonly timeMs: number
-  readonly wallMs: number
-  readonly payload: string
-  readonly outputs: string
-}
-
-for (let version = FIRST_VERSION; version <= FOLD_VERSION; version++) {
+for (const version of QUICK_VERSIONS)
   test(`the golden journal of fold version ${version} replays identically`, async t => {
-    const path = join(FOLDER, `fold-${version}.jsonl`)
-    if (process.env['KONOR_ACCEPT'] === '1' && !existsSync(path)) writeFileSync(path, await generateJournal())
-    t.true(existsSync(path))
-    const lines = readFileSync(path, 'utf8').trimEnd().split('\n')
-    const { stateHash } = JSON.parse(lines.pop() ?? '{}') as { stateHash: Digest }
-    const kernel = new Kernel(
-      createStatechartRegistry(REGISTRY.statecharts, { statechartNamed: customStatechartNamed }),
-      REGISTRY.handlers,
-    )
-    // The transition cache must agree with XState.
-    const uncached = new Kernel(
-      createStatechartRegistry(REGISTRY.statecharts, {
-        shortcuts: false,
-        statechartNamed: customStatechartNamed,
-      }),
-      REGISTRY.handlers,
-    )
-    const types = new Set<string>()
-    for (const line of lines) {
-      const record = JSON.parse(line) as Line
-      const outputs = Buffer.from(record.outputs, 'base64')
-      const foldable = { ...record, payload: Buffer.from(record.payload, 'base64'), outputs }
-      kernel.replay(foldable)
-      uncached.replay(foldable)
-      for (const { type } of decodeOutputs(outputs)) types.add(type)
-    }
-    t.is(digestOfBytes(encodeState(kernel.state)), stateHash)
-    t.is(digestOfBytes(encodeState(uncached.state)), stateHash)
-    const since3 = version < 3 ? [] : EVENTS_SINCE_3
-    const since8 = version < 8 ? [] : EVENTS_SINCE_8
-    const since4 = version < 4 ? [] : EVENTS_SINCE_4
-    for (const type of [
-      ...EXPECTED_EVENTS,
-      ...since3,
-      ...since4,
-      ...(version < 5 ? [] : EVENTS_SINCE_5),
-      ...since8,
-      ...(version < 15 ? [] : ['rollout.soaking', 'rollout.stopped']),
-    ])
-      t.true(types.has(type), `the scenario never reached ${type}`)
+    const path = goldenPath(version)
+    if (process.env['KONOR_ACCEPT'] === '1' && version === FOLD_VERSION && !existsSync(path))
+      writeFileSync(path, await generateJournal())
+    replaysIdentically(t, version)
   })
-}
-
-/** Events that the scenario must produce, so that it has enough coverage. */
-const EXPECTED_EVENTS = [
-  'cluster.frozen',
-  'configset.deleted',
-  'group.committed',
-  'group.deleted',
-  'job.ended',
-  'node.removed',
-  'rollout.paused',
-  'rollout.undone',
-  'subscription.rejected',
-  'token.revoked',
-]
-
-const EVENTS_SINCE_3 = [
-  'key.created',
-  'node.undrained',
-  'team.declared',
-  'subscription.absent',
-  'subscription.returned',
-]
-
-const EVENTS_SINCE_4 = [
-  'policy.notified',
-  'request.stale',
-  'request.published',
-  'namespace.declared',
-  'person.met',
-]
-
-const EVENTS_SINCE_8 = ['ready', 'paused', 'unknown', 'stopped', 'drifted', 'failed', 'deleted'].map(
-  what => `deployment.${what}`,
-)
-
-const EVENTS_SINCE_5 = ['cluster.key-rotated']
 
 /** Records partial rollouts under every policy that supports them. */
 async function recordSince4(core: TestCore): Promise<void> {
