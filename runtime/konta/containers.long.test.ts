@@ -11,6 +11,24 @@ const TO_DO = 1
 const FAILED = 8
 const BUSY = 4
 
+testWithDocker('a commit is deployed, an unchanged one is skipped, and a bad one is rolled back', async t => {
+  const { app, write, commit, konta, containers, served, status } = kontaServer(t)
+  const [good, bad] = [app('good'), app('bad')]
+  for (const name of [good, bad]) write(name)
+  commit()
+  t.is((await konta('run')).code, FINE)
+  const before = containers(good)
+  t.is((await konta('run')).code, FINE)
+  t.is(containers(good), before)
+
+  write(bad, { site: 'ill' })
+  commit()
+  t.is((await konta('run')).code, FAILED)
+  t.is(containers(good), before)
+  t.is(served(bad), 'ok')
+  t.is((await status(bad)).state, 'failed')
+})
+
 testWithDocker('touches only what changed, and a second sync does nothing', async t => {
   const { app, write, commit, konta, containers, served, status, hook, hooked } = kontaServer(t)
   const [one, two] = [app('one'), app('two')]

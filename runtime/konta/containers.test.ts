@@ -5,7 +5,6 @@ import process from 'node:process'
 import test from 'ava'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { runCommand } from '../lib/ports/node/run-command.ts'
-import { kontaServer, missing, testWithDocker } from './server.test.kit.ts'
 
 test('if Docker is unreachable, nothing changes and the error names the requirement', async t => {
   const home = tempDir(t)
@@ -31,26 +30,3 @@ test('if Docker is unreachable, nothing changes and the error names the requirem
   t.regex(stderr, /KONOR_APPS_ENGINE.*docker is not responding[^]*`docker compose version` work for the user/)
   t.false(existsSync(join(data, 'current')))
 })
-
-// More tests with real containers are in `containers.long.test.ts`. Machines without Docker run only the test above.
-if (missing === undefined)
-  testWithDocker(
-    'a commit is deployed, an unchanged one is skipped, and a bad one is rolled back',
-    async t => {
-      const { app, write, commit, konta, containers, served, status } = kontaServer(t)
-      const [good, bad] = [app('good'), app('bad')]
-      for (const name of [good, bad]) write(name)
-      commit()
-      t.is((await konta('run')).code, 0)
-      const before = containers(good)
-      t.is((await konta('run')).code, 0)
-      t.is(containers(good), before)
-
-      write(bad, { site: 'ill' })
-      commit()
-      t.is((await konta('run')).code, 8)
-      t.is(containers(good), before)
-      t.is(served(bad), 'ok')
-      t.is((await status(bad)).state, 'failed')
-    },
-  )

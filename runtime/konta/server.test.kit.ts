@@ -12,7 +12,7 @@ export const IMAGE = 'konta-test:1'
 const BUSYBOX = ['/bin/busybox', '/usr/bin/busybox'].find(existsSync)
 
 /** Why real containers cannot run on this machine. */
-export const missing = await whatIsMissing()
+const missing = await whatIsMissing()
 
 /** Declares tests that use real containers. */
 export const testWithDocker =

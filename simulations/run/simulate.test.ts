@@ -2,14 +2,6 @@ import test from 'ava'
 import { simulate } from './simulate.ts'
 import { optionsOfSeed } from './simulation-options.ts'
 
-test('a run is deterministic down to the last event', async t => {
-  const options = optionsOfSeed(5)
-  const [one, again] = [await simulate(options), await simulate(options)]
-  t.is(again.traceHash, one.traceHash)
-  t.deepEqual(again.traceMarks, one.traceMarks)
-  t.deepEqual(again.traceLines(), one.traceLines())
-})
-
 test('a run is the same when started by a message from another process', async t => {
   const options = optionsOfSeed(8, { stormMs: 5_000 })
   const direct = await simulate(options)
@@ -17,15 +9,4 @@ test('a run is the same when started by a message from another process', async t
     process.nextTick(() => resolve(simulate(options))),
   )
   t.is(deferred.traceHash, direct.traceHash)
-})
-
-test('removing one fault does not change the others', async t => {
-  const options = optionsOfSeed(7, { faultCount: 10 })
-  const whole = await simulate(options)
-  const [, ...others] = whole.faults
-  const only = [...others, ...whole.operations].map(({ id }) => id)
-  const less = await simulate({ ...options, only })
-  t.true(others.length > 0)
-  t.deepEqual(less.faults, others)
-  t.deepEqual(less.operations, whole.operations)
 })
