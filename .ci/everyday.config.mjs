@@ -1,7 +1,8 @@
 // AVA's configuration for the quick tier, or for the tier in `KONOR_TIER`. Most files share a process with their
-// neighbours. `npx ava FILE` does not share processes.
+// neighbours. `npx ava FILE` does not share processes. `KONOR_TIER_SHARD=2/4` selects every fourth process.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
+import { shardFilter } from './run-record.mjs'
 import { testFiles, tierOf } from './test-files.mjs'
 
 /** Hooks, the environment and replaced modules would affect every test in a process. */
@@ -48,14 +49,22 @@ export default function everyday({ projectDir }) {
     '',
     FILES_PER_PROCESS[tier],
   )
+  const isInShard = shardFilter(process.env.KONOR_TIER_SHARD ?? '1/1')
+  const importers = shared
+    .filter((_group, index) => isInShard(index))
+    .map(group => writeImporter(build, tier, group))
   return {
     concurrency: 4,
-    files: [...shared.map(group => writeImporter(build, tier, group)), ...alone].map(name => `build/${name}`),
+    files: [...importers, ...alone.filter((_name, index) => isInShard(index))].map(name => `build/${name}`),
     sortTestFiles: (one, other) => rankOf(one) - rankOf(other) || (one < other ? -1 : 1),
     // Skip the extra CA certificates, which more than double Node's startup time. Tests use only loopback.
     environmentVariables: { NODE_EXTRA_CA_CERTS: '' },
     nodeArguments: SHORT_LIVED,
-    require: ['./.ci/no-source-maps.mjs'],
+    require: [
+      './.ci/no-source-maps.mjs',
+      './.ci/isolate-settings.mjs',
+      ...(tier === 'quick' ? ['./.ci/isolate-home.mjs'] : []),
+    ],
     timeout: '3m',
     workerThreads: false,
   }

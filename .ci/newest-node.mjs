@@ -1,22 +1,23 @@
 // Runs the demo as a new user would: from the packed tarball, outside the checkout, with the latest Node and npm and
 // their default settings. Then kills it and checks for leftovers.
 //
-//   node .ci/newest-node.mjs PACKED
+//   node .ci/newest-node.mjs
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join, resolve } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const DEMO_LIMIT_MS = 120_000
 const CLEAN_UP_LIMIT_MS = 30_000
 
-const packed = resolve(process.argv[2])
 const root = mkdtempSync(join(tmpdir(), 'konor-newest-'))
 const [tools, home, temporary] = ['tools', 'home', 'tmp'].map(name => join(root, name))
 for (const folder of [tools, home, temporary]) mkdirSync(folder)
 try {
+  const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', root]
+  const packed = join(root, npm(process.env, '.', ...pack).trim())
   const node = `node-${process.platform}-${process.arch}`
   npm(process.env, tools, 'install', '--prefix', tools, `node@npm:${node}@latest`, 'npm@latest')
   const bins = [join(tools, 'node_modules', 'node', 'bin'), join(tools, 'node_modules', '.bin')]

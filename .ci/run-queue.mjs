@@ -2,29 +2,43 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { availableParallelism, constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
 
+/** Tests of real programs wait for a part of their time, so one more run than cores keeps all cores busy. */
+export const PROGRAMS_AT_ONCE = Math.min(availableParallelism() + 1, 8)
+
+/** The running children, each with the folder of its output. */
+const running = new Map()
+
+// An interrupted run gets no result, so `--resume` starts it again.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+  process.on(signal, () => {
+    for (const [child, folder] of running) {
+      child.kill('SIGTERM')
+      rmSync(folder, { recursive: true })
+    }
+    console.log('Interrupted. Add --resume to continue.')
+    process.exit(128 + constants.signals[signal])
+  })
+
 /**
- * Starts the runs in order, `atOnce` at a time. Returns the names of those that failed.
+ * Starts the runs in order, `atOnce` at a time.
  *
  * @param {readonly { name: string, command: readonly string[] }[]} runs
  * @param {number} atOnce
- * @param {(name: string, hasPassed: boolean) => void} [onResult]
- * @returns {Promise<string[]>}
+ * @param {(name: string, hasPassed: boolean, output: string) => void} onResult
+ * @returns {Promise<void>}
  */
 export async function runQueue(runs, atOnce, onResult) {
   const queue = [...runs]
-  const failed = []
   const work = async () => {
     for (let run = queue.shift(); run !== undefined; run = queue.shift()) {
-      const hasPassed = await passes(run)
-      if (!hasPassed) failed.push(run.name)
-      onResult?.(run.name, hasPassed)
+      const { hasPassed, output } = await execute(run)
+      onResult(run.name, hasPassed, output)
     }
   }
   await Promise.all(Array.from({ length: atOnce }, work))
-  return failed
 }
 
 /** Returns the command that runs one file, given relative to `build`. */
@@ -52,15 +66,19 @@ export function computingCommand(file, niceness) {
   return ['nice', '-n', String(niceness), ...avaCommand(file, COMPUTING_FLAGS)]
 }
 
-async function passes({ name, command: [program, ...args] }) {
+async function execute({ name, command: [program, ...args] }) {
   // Use a file, because a process leaked by a broken test would hold a pipe open.
   const folder = mkdtempSync(join(tmpdir(), 'konor-test-log-'))
   const log = join(folder, 'log')
-  const [output, begunMs] = [openSync(log, 'w'), performance.now()]
-  const [code] = await once(spawn(program, args, { stdio: ['ignore', output, output] }), 'exit')
-  closeSync(output)
+  const [file, begunMs] = [openSync(log, 'w'), performance.now()]
+  const child = spawn(program, args, { stdio: ['ignore', file, file] })
+  running.set(child, folder)
+  const [code] = await once(child, 'exit')
+  running.delete(child)
+  closeSync(file)
   const seconds = Math.round((performance.now() - begunMs) / 1_000)
-  console.log(`== ${name} ${code === 0 ? 'passed' : 'FAILED'} in ${seconds} s\n${readFileSync(log, 'utf8')}`)
+  const output = readFileSync(log, 'utf8')
+  console.log(`== ${name} ${code === 0 ? 'passed' : 'FAILED'} in ${seconds} s\n${output}`)
   rmSync(folder, { recursive: true })
-  return code === 0
+  return { hasPassed: code === 0, output }
 }

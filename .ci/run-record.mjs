@@ -1,42 +1,83 @@
-// Records the result of each run of the full suite, so that a later command can continue it.
+// Records the result of each run of a suite, so that a later command can continue it.
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 
+const OPTIONS = { resume: { type: 'boolean' }, failed: { type: 'boolean' }, shard: { type: 'string' } }
+
 /**
- * `--resume` selects the runs without a result, and `--failed` those that failed. Other arguments are prefixes of
- * names. Only a command without arguments discards the earlier results.
+ * Parses a shard such as `2/4`, and returns a function that tests whether a list index belongs to it.
+ *
+ * @param {string} shard
+ * @returns {(index: number) => boolean}
+ */
+export function shardFilter(shard) {
+  const [, number, count] = /^([1-9]\d?)\/([1-9]\d?)$/.exec(shard)?.map(Number) ?? []
+  if (number === undefined || number > count)
+    throw new Error(`The shard "${shard}" is invalid: use NUMBER/COUNT, such as 2/4, with at most 99 shards`)
+  return index => index % count === number - 1
+}
+
+/**
+ * Parses a suite's arguments. Exits with 2 if they are invalid.
+ *
+ * @param {string[]} args
+ */
+function parseSelection(args) {
+  try {
+    const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true })
+    return { ...values, prefixes: positionals, isInShard: shardFilter(values.shard ?? '1/1') }
+  } catch (error) {
+    console.error(`${error.message}\nArguments: [--resume] [--failed] [--shard NUMBER/COUNT] [PREFIX…]`)
+    return process.exit(2)
+  }
+}
+
+/**
+ * `--resume` selects the runs without a result, `--failed` those that failed, and `--shard 2/4` every fourth run. Other
+ * arguments are prefixes of names. Without `--resume` and `--failed`, the selected runs lose their earlier results.
  *
  * @param {string} file One line per result. The last line of a run counts.
  * @param {string[]} args
  */
 export function openRunRecord(file, args) {
-  const options = { resume: { type: 'boolean' }, failed: { type: 'boolean' } }
-  const { values, positionals: prefixes } = parseArgs({ args, options, allowPositionals: true })
+  const { resume, failed, prefixes, isInShard } = parseSelection(args)
   if (args.length === 0 || !existsSync(file)) writeFileSync(file, '')
-  const lines = readFileSync(file, 'utf8').matchAll(/^(passed|failed) (.+)\n/gm)
+  const lines = readFileSync(file, 'utf8').matchAll(/^(passed|failed|pending) (.+)\n/gm)
   const results = new Map([...lines].map(([, result, name]) => [name, result]))
-  const wanted = [...(values.resume ? [undefined] : []), ...(values.failed ? ['failed'] : [])]
-  const names = []
+  const resultOf = name => results.get(name) ?? 'pending'
+  const setResult = (name, result) => {
+    results.set(name, result)
+    appendFileSync(file, `${result} ${name}\n`)
+  }
+  const wanted = [...(resume ? ['pending'] : []), ...(failed ? ['failed'] : [])]
+  /** The runs that match a prefix, in all shards. */
+  const matching = []
+  const names = () => matching.filter((_name, index) => isInShard(index))
   return {
-    /** @type {<Run extends { name: string }>(runs: readonly Run[]) => Run[]} */
+    /**
+     * Select all runs before the first starts, so that an interruption leaves no outdated result.
+     *
+     * @type {<Run extends { name: string }>(runs: readonly Run[]) => Run[]}
+     */
     select: runs => {
-      const named = runs.filter(
-        ({ name }) => prefixes.length === 0 || prefixes.some(one => name.startsWith(one)),
-      )
-      names.push(...named.map(({ name }) => name))
-      return named.filter(({ name }) => wanted.length === 0 || wanted.includes(results.get(name)))
+      for (const { name } of runs)
+        if (prefixes.length === 0 || prefixes.some(one => name.startsWith(one))) matching.push(name)
+      const named = runs.filter(({ name }) => names().includes(name))
+      if (wanted.length > 0) return named.filter(({ name }) => wanted.includes(resultOf(name)))
+      for (const { name } of named) if (results.has(name)) setResult(name, 'pending')
+      return named
     },
     /** @type {(name: string, hasPassed: boolean) => void} */
-    add: (name, hasPassed) => {
-      results.set(name, hasPassed ? 'passed' : 'failed')
-      appendFileSync(file, `${results.get(name)} ${name}\n`)
-    },
+    add: (name, hasPassed) => setResult(name, hasPassed ? 'passed' : 'failed'),
+    /** Returns the names of the runs that have a result, including the earlier ones. */
+    finished: () => names().filter(name => resultOf(name) !== 'pending'),
     /** Includes the earlier results. A run without a result has not passed. */
     summary: () => {
-      if (names.length === 0) return { text: 'No run has such a name.', hasPassed: false }
-      const open = names.filter(name => results.get(name) !== 'passed')
-      const problems = open.map(name => `${results.has(name) ? 'FAILED' : 'NOT RUN'}: ${name}\n`)
-      const text = `${problems.join('')}${names.length - open.length} of ${names.length} runs passed.`
+      const unknown = prefixes.find(one => !matching.some(name => name.startsWith(one)))
+      if (unknown !== undefined) return { text: `No run's name begins with ${unknown}.`, hasPassed: false }
+      const open = names().filter(name => resultOf(name) !== 'passed')
+      const problems = open.map(name => `${resultOf(name) === 'failed' ? 'FAILED' : 'NOT RUN'}: ${name}\n`)
+      const text = `${problems.join('')}${names().length - open.length} of ${names().length} runs passed.`
       return { text, hasPassed: open.length === 0 }
     },
   }

@@ -1,8 +1,9 @@
 // Runs every test at its full size, and the end-to-end tests again on NATS JetStream. With arguments, only the runs
 // whose names begin with one of them start.
 //
-//   source .ci/tools.sh && npm run build && node .ci/test-full.mjs [--resume] [--failed] [PREFIX…]
-import { avaCommand, computingCommand, runQueue } from './run-queue.mjs'
+//   source .ci/tools.sh && npm run build && node .ci/test-full.mjs [--resume] [--failed] [--shard 2/4] [PREFIX…]
+import { availableParallelism } from 'node:os'
+import { avaCommand, computingCommand, PROGRAMS_AT_ONCE, runQueue } from './run-queue.mjs'
 import { openRunRecord } from './run-record.mjs'
 import { jetStreamFiles, testFiles, tierOf } from './test-files.mjs'
 
@@ -21,6 +22,9 @@ const CONNECTING = /two-teams\.laws/
 
 /** These files wait for most of their time, so they run beside all others. */
 const WAITING = /^simulations\/(crash|gossip-lab)\//
+
+/** A simulation can need 12 GB, so at most two run at once. */
+const COMPUTING_AT_ONCE = availableParallelism() > 2 ? 2 : 1
 
 const long = testFiles('build').filter(file => tierOf('build', file) === 'long')
 const computing = [...new Set(COMPUTING.flatMap(pattern => long.filter(file => pattern.test(file))))].filter(
@@ -44,15 +48,20 @@ const shortTier = tier => ({
 })
 
 const record = openRunRecord('test-full.log', process.argv.slice(2))
-const run = (runs, atOnce) => runQueue(record.select(runs), atOnce, record.add)
+const programRuns = record.select([...jetStreamFiles('build').map(onJetStream), ...programs.map(alone)])
+const shortRuns = record.select(['quick', 'slow'].map(shortTier))
 
 /** The short tests come last, because CI already runs them for each push. */
 async function runInForeground() {
-  await run([...jetStreamFiles('build').map(onJetStream), ...programs.map(alone)], 3)
-  await run(['quick', 'slow'].map(shortTier), 1)
+  await runQueue(programRuns, PROGRAMS_AT_ONCE, record.add)
+  await runQueue(shortRuns, 1, record.add)
 }
 
-await Promise.all([runInForeground(), run(waiting.map(alone), 1), run(computing.map(inBackground), 2)])
+await Promise.all([
+  runInForeground(),
+  runQueue(record.select(waiting.map(alone)), 1, record.add),
+  runQueue(record.select(computing.map(inBackground)), COMPUTING_AT_ONCE, record.add),
+])
 const { text, hasPassed } = record.summary()
 console.log(text)
 process.exitCode = hasPassed ? 0 : 1

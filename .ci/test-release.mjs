@@ -6,7 +6,7 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, relative, resolve } from 'node:path'
-import { avaCommand, runQueue } from './run-queue.mjs'
+import { avaCommand, PROGRAMS_AT_ONCE, runQueue } from './run-queue.mjs'
 import { openRunRecord } from './run-record.mjs'
 import { testFiles } from './test-files.mjs'
 
@@ -79,8 +79,9 @@ const runs = testFiles('build')
   .map(file => ({ name: file, command: avaCommand(file, ['--timeout=20m']) }))
 // The Spring starter ends an inspection after 20 s, so its tests run alone.
 const java = { name: 'agent/java', command: ['mvn', '-B', '-q', '-fae', '-f', 'agent/java', 'clean', 'test'] }
-await runQueue(record.select([java]), 1, record.add)
-await runQueue(record.select(runs), 3, record.add)
+const [javaRuns, otherRuns] = [[java], runs].map(record.select)
+await runQueue(javaRuns, 1, record.add)
+await runQueue(otherRuns, PROGRAMS_AT_ONCE, record.add)
 const { text, hasPassed } = record.summary()
 console.log(text)
 process.exitCode = hasPassed ? 0 : 1

@@ -16,8 +16,12 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  # A push or pull request runs .ci/run. The nightly and the manual run add every long test.
+  # A push or pull request runs .ci/run. The nightly and the manual run use the full suite, which has those tests too.
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1/4, 2/4, 3/4, 4/4]
     runs-on: ubuntu-24.04
     timeout-minutes: ${{ (github.event_name == 'push' || github.event_name == 'pull_request') && 45 || 240 }}
     # The tests install Debian's packages, and create namespaces and mounts.
@@ -32,7 +36,7 @@ jobs:
         with:
           persist-credentials: false
       - run: |
-          git config --global --add safe.directory "$PWD"
+          chown -R root: .
           apt-get -qq update
           apt-get -qq install --yes --no-install-recommends default-jdk-headless maven python3-venv
       - uses: actions/setup-go@v5
@@ -42,10 +46,27 @@ jobs:
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: bash .ci/run
+      - if: github.event_name == 'push' || github.event_name == 'pull_request'
+        run: bash .ci/run --shard ${{ matrix.shard }}
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         # A hosted runner has no cgroup v1, Pulumi or Crossplane. Without CI, those tests are skipped by name.
-        run: env -u CI npm run test:full
+        run: |
+          bash .ci/run --shard ${{ matrix.shard }} java lint newest-node || status=1
+          env -u CI npm run test:full -- --shard ${{ matrix.shard }}
+          exit "${status:-0}"
+
+  quick-on-node-26:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 26
+      - run: npm install --no-audit --no-fund
+      - run: npm test
 
   # Measures the simulator, and takes too long to share the time limit of the tests.
   mutate:

@@ -24,3 +24,24 @@ test('the full suite repeats failed runs, resumes the rest, and passes only when
   openRunRecord(file, [])
   t.deepEqual(pass('--resume'), [['good', 'bad', 'interrupted'], true])
 })
+
+test('the shards together have each run once, and an interrupted shard keeps no earlier result', async t => {
+  const { openRunRecord } = await import(pathToFileURL('.ci/run-record.mjs').href)
+  const file = join(tempDir(t), 'results')
+  const select = (...args: string[]) => {
+    const record = openRunRecord(file, args)
+    return RUNS.flatMap(run => record.select([run]) as typeof RUNS).map(({ name }) => name)
+  }
+  t.deepEqual([select('--shard=1/2'), select('--shard=2/2')], [['good', 'interrupted'], ['bad']])
+  const whole = openRunRecord(file, [])
+  for (const { name } of RUNS) whole.add(name, true)
+  select('--shard=2/2')
+  t.deepEqual(select('--resume'), ['bad'])
+})
+
+test('a misspelled name fails the suite, also beside a correct one', async t => {
+  const { openRunRecord } = await import(pathToFileURL('.ci/run-record.mjs').href)
+  const record = openRunRecord(join(tempDir(t), 'results'), ['good', 'bda'])
+  for (const { name } of record.select(RUNS)) record.add(name, true)
+  t.deepEqual(record.summary(), { text: "No run's name begins with bda.", hasPassed: false })
+})

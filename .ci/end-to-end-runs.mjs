@@ -1,10 +1,5 @@
 // The last tier of CI: at least one test per feature against the real program. `npm run test:full` runs the rest.
-//
-//   source .ci/tools.sh && npm run build && node .ci/end-to-end.mjs [FEATURE…]
-import { avaCommand, computingCommand, runQueue } from './run-queue.mjs'
-
-/** Most of these tests wait for other programs, so three keep two cores busy. */
-const AT_ONCE = 3
+import { avaCommand, computingCommand } from './run-queue.mjs'
 
 /**
  * Feature, test file without `.long.test.ts`, and title patterns. Without a pattern the whole file runs. The slowest
@@ -16,7 +11,6 @@ const TESTS = [
   ['environments', 'simulations/end-to-end/manual-path'],
   ['go', 'runtime/go/modules'],
   ['go', 'agent/go/modules'],
-  ['simulator', 'simulations/run/simulate-sweep'],
   ['helm', 'agent/engines/kubernetes/helm'],
   [
     'helm',
@@ -47,6 +41,7 @@ const TESTS = [
   [
     'konta',
     'runtime/konta/containers',
+    'a commit is deployed*',
     'touches only what changed*',
     'an unhealthy release is rolled back once*',
   ],
@@ -85,27 +80,12 @@ const TESTS = [
   ['secrets', 'runtime/cli/services/vault-services'],
 ]
 
-const requested = process.argv.slice(2)
-const unknown = requested.find(name => !TESTS.some(([feature]) => feature === name))
-if (unknown !== undefined) {
-  console.error(
-    `Unknown feature ${unknown}. Choose from: ${[...new Set(TESTS.map(([one]) => one))].join(' ')}`,
-  )
-  process.exit(2)
+export const PROGRAM_RUNS = TESTS.map(([feature, file, ...titles]) => ({
+  name: `end-to-end/${feature}: ${file}`,
+  command: avaCommand(`${file}.long.test.js`, ['--timeout=10m', ...titles.map(one => `--match=${one}`)]),
+}))
+
+export const SIMULATOR_RUN = {
+  name: 'end-to-end/simulator',
+  command: computingCommand('simulations/run/simulate-sweep.long.test.js', 5),
 }
-const chosen = TESTS.filter(([feature]) => requested.length === 0 || requested.includes(feature))
-const programs = chosen
-  .filter(([feature]) => feature !== 'simulator')
-  .map(([feature, file, ...titles]) => ({
-    name: `${feature}: ${file}`,
-    command: avaCommand(`${file}.long.test.js`, ['--timeout=10m', ...titles.map(one => `--match=${one}`)]),
-  }))
-// The simulator never waits, so it runs beside the others and uses the CPU time that they leave.
-const simulations = chosen
-  .filter(([feature]) => feature === 'simulator')
-  .map(([feature, file]) => ({
-    name: `${feature}: ${file}`,
-    command: computingCommand(`${file}.long.test.js`, 5),
-  }))
-const failed = await Promise.all([runQueue(programs, AT_ONCE), runQueue(simulations, 1)])
-if (failed.flat().length > 0) process.exitCode = 1

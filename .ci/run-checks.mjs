@@ -1,0 +1,72 @@
+// The runs of `.ci/run`, in their order. A failed run does not stop later ones. The arguments are those of `.ci/run`.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { PROGRAM_RUNS, SIMULATOR_RUN } from './end-to-end-runs.mjs'
+import { PROGRAMS_AT_ONCE, runQueue } from './run-queue.mjs'
+import { openRunRecord } from './run-record.mjs'
+
+/** The results, and the last output of each run. */
+const LOGS = '.ci/logs'
+
+/** This limit only ends a run that hangs. `timeout` also passes an interruption on to all processes of the run. */
+const TIME_LIMIT = ['timeout', '--kill-after=30s', '40m']
+
+const SLOW_PARTS = 8
+
+mkdirSync(LOGS, { recursive: true })
+const record = openRunRecord(`${LOGS}/results.log`, process.argv.slice(2))
+const logOf = name => `${LOGS}/${name.replaceAll(/\W+/g, '-')}.log`
+
+/** Selects the runs now, and returns the function that starts them. */
+function queue(atOnce, runs) {
+  const selected = record.select(runs).map(run => ({ ...run, command: [...TIME_LIMIT, ...run.command] }))
+  return () =>
+    runQueue(selected, atOnce, (name, hasPassed, output) => {
+      writeFileSync(logOf(name), output)
+      record.add(name, hasPassed)
+    })
+}
+
+const slowParts = Array.from({ length: SLOW_PARTS }, (_none, index) => ({
+  name: `slow/${index + 1}`,
+  command: [
+    'env',
+    'KONOR_TIER=slow',
+    `KONOR_TIER_SHARD=${index + 1}/${SLOW_PARTS}`,
+    'node_modules/.bin/ava',
+    '--config=.ci/everyday.config.mjs',
+    '--concurrency=2',
+  ],
+}))
+
+/** The queues of one stage run side by side. */
+const STAGES = [
+  // The Spring starter ends an inspection after 20 s, so its tests must not compete with a tier for the cores.
+  [
+    queue(2, [
+      { name: 'java', command: ['.ci/test-java'] },
+      { name: 'lint/format', command: ['npm', 'run', '--silent', 'format:check'] },
+      { name: 'lint/typescript', command: ['npm', 'run', '--silent', 'lint'] },
+      { name: 'newest-node', command: ['node', '.ci/newest-node.mjs'] },
+    ]),
+  ],
+  [queue(1, [{ name: 'quick', command: ['.ci/as-ordinary-user', 'npm', 'test'] }])],
+  [queue(2, slowParts)],
+  [
+    queue(PROGRAMS_AT_ONCE, PROGRAM_RUNS),
+    // These never wait, so they use the CPU time that the tests of programs leave.
+    queue(2, [SIMULATOR_RUN, { name: 'lint/languages', command: ['bash', '.ci/lint-languages'] }]),
+  ],
+]
+for (const stage of STAGES) await Promise.all(stage.map(start => start()))
+
+const { text, hasPassed } = record.summary()
+console.log(text)
+const finished = record.finished()
+process.exitCode = hasPassed ? 0 : 1
+// The closing line counts AVA's tests, and fails without any. A selection of other runs ends with the summary.
+if (finished.some(name => /^(quick|slow|end-to-end)/.test(name))) {
+  writeFileSync(logOf('all'), finished.map(name => readFileSync(logOf(name), 'utf8')).join('\n'))
+  const closing = ['.ci/closing-line.mjs', logOf('all'), `${process.exitCode}`]
+  process.exitCode = spawnSync(process.execPath, closing, { stdio: 'inherit' }).status ?? 1
+}
