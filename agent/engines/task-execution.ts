@@ -468,7 +468,8 @@ function redactItems<Item extends object>(
 
 /**
  * A data source can change an output without changing a resource. Only previews and drift checks count that as a
- * change, so that a repeated deploy still delivers the output.
+ * change, so that a repeated deploy still delivers the output. Central recognizes these addresses, and relies on them
+ * never appearing together with a resource.
  */
 function withOutputDrift(plan: EnginePlan): EnginePlan {
   const { changes, outdatedOutputs = [] } = plan

@@ -8,6 +8,7 @@ import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { contextAt, contextOf } from '../../core/kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../../core/kernel/kernel-state.ts'
+import { blockingProblemOf } from './output-drift.ts'
 
 // The dependency graph of deployments. It is derived from the `stack` actors and never stored, so the displayed graph
 // is the enforced one. It is acyclic, because central rejects an operation that would close a cycle.
@@ -148,12 +149,15 @@ export function isOutdated(view: StateView, { applied }: DeploymentContext): boo
 }
 
 /**
- * Returns whether the deployment should be updated for changed outputs. Only a ready deployment is, and once per
- * change.
+ * Returns whether the deployment should be updated for changed outputs. Only an idle deployment without a blocking
+ * problem is, and once per change.
  */
 export function shouldFollowOutputs(view: StateView, stack: DeploymentContext): boolean {
-  const { order, trouble, doubts, declared, applied } = stack
+  const { order, doubts, declared, applied } = stack
   const isReady =
-    order === null && trouble === null && doubts.length === 0 && declared.digest === applied?.digest
+    order === null &&
+    blockingProblemOf(stack) === null &&
+    doubts.length === 0 &&
+    declared.digest === applied?.digest
   return isReady && isOutdated(view, stack) && declared.follows !== currentOutputsDigest(view, declared)
 }

@@ -6,6 +6,7 @@ import type { DeploymentSpec, DeploymentContext } from '../../../actors/deployme
 import { isPathHidden } from '../../core/governance/reader.ts'
 import { contextOf, contextAt } from '../../core/kernel/actor-record.ts'
 import { hasDependents } from './dependencies.ts'
+import { blockingProblemOf } from './output-drift.ts'
 import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import { fallbackFor } from './orders.ts'
 import { declaredDocument } from '../../core/leader/state-queries.ts'
@@ -44,7 +45,12 @@ export function deploymentWarnings(
   )
   const fixed = plainDocumentsOfKind(documents, 'deployment').flatMap(({ name: path }) => {
     const stack = contextAt(view, deploymentStateAddress(path))
-    if (stack?.trouble?.is !== 'drifted' || isPathHidden(view, shownTo, path)) return []
+    if (
+      stack === undefined ||
+      blockingProblemOf(stack)?.is !== 'drifted' ||
+      isPathHidden(view, shownTo, path)
+    )
+      return []
     const inGit =
       stack.delivery === undefined
         ? ''

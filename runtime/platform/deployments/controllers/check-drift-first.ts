@@ -1,6 +1,7 @@
 import { type DeploymentContext, totalChanges } from '../../../../actors/deployment/context.ts'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
+import { isOutputDrift } from '../output-drift.ts'
 import { type DriftCheckResult, recordDriftCheck } from './record-drift-check.ts'
 
 export interface DriftChecker {
@@ -10,7 +11,8 @@ export interface DriftChecker {
 
 /**
  * Runs a drift check before an automatic change, which would also revert manual edits. Returns whether the change may
- * proceed. Returns false after drift, or if no runner has responded yet.
+ * proceed. Returns false if a resource has drifted, or if no runner has responded yet. Changed outputs alone need no
+ * record, because the change delivers them.
  *
  * A failed check does not block the change, which may be the fix. The deployment and the next plan show the failure.
  */
@@ -23,7 +25,8 @@ export async function checkDriftFirst(
     return { is: 'failed', diagnostics: [{ summary: thrown.message }] }
   })
   if (typeof result === 'string') return false
-  const isDrifted = result.is === 'planned' && totalChanges(result.counts) > 0
+  const isDrifted =
+    result.is === 'planned' && totalChanges(result.counts) > 0 && !isOutputDrift(stack, result.changes)
   if (isDrifted || result.is !== 'planned' || stack.unlooked) await recordDriftCheck(leader, stack, result)
   return !isDrifted
 }

@@ -34,8 +34,8 @@ interface FollowerOptions extends DriftChecker {
  * Updates a deployment when an output that it references changes. The plan passes the approval gate like any other.
  * Due work derives from the state, so a new leader resumes it.
  *
- * The plan would also revert manual changes. Each deployment therefore gets a drift check first, and a drifted one
- * waits for a user.
+ * The plan would also revert manual changes. Each deployment therefore gets a drift check first, and waits for a user
+ * if a resource has drifted.
  */
 export class OutputFollower {
   readonly #options: FollowerOptions

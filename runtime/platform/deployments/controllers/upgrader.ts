@@ -34,6 +34,7 @@ import { checkDriftFirst, type DriftChecker } from './check-drift-first.ts'
 import type { UpgradeContext } from '../../../../actors/upgrade/context.ts'
 import type { UpgradeStepContext } from '../../../../actors/upgrade-step/statechart.ts'
 import type { OfferPin } from '../../../../actors/domain/offer-pin.ts'
+import { blockingProblemOf } from '../output-drift.ts'
 import { orderAtVersion } from '../orders.ts'
 import { refuseDenied } from '../../rules/rules.ts'
 import { prepareOrder } from '../writes/deployment-writes.ts'
@@ -88,7 +89,7 @@ class UpgradeDriftGuard {
     for (const [one, atMs] of this.#clearAtMs)
       if (clock.monotonicMs() - atMs > FRESH_MS) this.#clearAtMs.delete(one)
     const isExempt = driftCheckIntervalMs(leader.view, declared.spec.uses) === undefined
-    if (isExempt || stack.trouble !== null || orderForDriftCheck(stack) === null) return true
+    if (isExempt || blockingProblemOf(stack) !== null || orderForDriftCheck(stack) === null) return true
     if (this.#clearAtMs.delete(path)) return true
     if (!this.#checking.has(path)) void this.#check(stack)
     return false

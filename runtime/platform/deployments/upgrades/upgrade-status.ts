@@ -19,6 +19,7 @@ import {
 import type { ActorIndex, StateView } from '../../../core/kernel/kernel-state.ts'
 import { type DependencyWait, dependencyWaitOf } from '../dependencies.ts'
 import { hasUnknownApplyResult } from '../commands.ts'
+import { blockingProblemOf } from '../output-drift.ts'
 
 // Derives each deployment's status in an offer upgrade from its `stack` and `turn` actors. This status decides both
 // which operations start and what users see.
@@ -114,7 +115,8 @@ function beforeOrder(
   earlier?: ActorRecord<'turn'>,
 ): DerivedStatus {
   const stack = contextOf(record)
-  const { declared, applied, order, trouble } = stack
+  const { declared, applied, order } = stack
+  const trouble = blockingProblemOf(stack)
   if (Math.min(declared.offer.version, (applied ?? declared).offer.version) >= version)
     return { is: 'current' }
   const kept = optOutStatus(stack)
@@ -178,7 +180,7 @@ function rollbackStatus(
 
 /** Returns why a rollback would change more than the offer version, or undefined if it would not. */
 export function rollbackBlocker(stack: DeploymentContext, turn: UpgradeStepContext): string | undefined {
-  const { trouble } = stack
+  const trouble = blockingProblemOf(stack)
   const isOfUpgrade = stack.job === turn.job && trouble?.is === 'failed'
   if (trouble !== null && !isOfUpgrade && stack.order === null)
     return `its state is ${trouble.is}, and a rollback does not repair deployments`
