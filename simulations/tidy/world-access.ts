@@ -55,6 +55,7 @@ export const ADAPTERS: Readonly<Record<string, string>> = {
   'runtime/monitoring/checks/probes/run-program.ts': 'starts the programs that the operator allows as checks',
   'runtime/cli': 'command-line programs',
   'runtime/core/drawing/lay-out-in-process.ts': 'loads the statechart layout program',
+  'runtime/core/manifest/time-limit.ts': 'measures the CPU time of rules and schemas',
   'runtime/lib/git': 'copies of Git repositories on a disk',
   'runtime/network/gossip/udp/gossip-address.ts': 'parses IP addresses',
   'runtime/network/gossip/udp/node-sockets.ts': 'the sockets and the event loop of a gossip member',

@@ -137,6 +137,6 @@ function formViolations({ spec }: PlainDocument, all: Documents): readonly Issue
 }
 
 function konorError(thrown: unknown): KonorError {
-  if (thrown instanceof KonorError) return thrown
+  if (thrown instanceof KonorError && !thrown.spec.retryable) return thrown
   throw thrown
 }

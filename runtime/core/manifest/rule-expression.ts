@@ -2,7 +2,7 @@ import { createRequire } from 'node:module'
 import type * as Cel from '@marcbachmann/cel-js'
 import type { ChangeCounts, ResourceChange } from '../../../actors/domain/engine-plan.ts'
 import { didYouMean } from './nearest-name.ts'
-import { withinTime } from './value-schema.ts'
+import { withinTime } from './time-limit.ts'
 import type { PlanNote } from '../../../actors/domain/engine-plan.ts'
 
 /** Time limit for all rules on one operation. */
@@ -78,6 +78,8 @@ export function evaluateRules(expressions: readonly string[], facts: RuleFacts):
   const variables = celValue(facts) as Cel.Context
   const answers: RuleResult[] = []
   withinTime(RULES_MS_MAX, () => {
+    // A starved attempt may have left answers.
+    answers.length = 0
     for (const made of all) answers.push('fault' in made ? made : evaluateRule(made.run, variables))
   })
   return answers.length === all.length

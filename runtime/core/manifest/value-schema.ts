@@ -1,4 +1,3 @@
-import { createContext, Script } from 'node:vm'
 import type { ValidateFunction } from 'ajv/dist/2020.js'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { problemsOf } from './schema-messages.ts'
@@ -18,6 +17,7 @@ import {
   referredBy,
   ROTATION_DAYS,
 } from './schema-annotations.ts'
+import { withinTime } from './time-limit.ts'
 import { validatorOf } from './value-validator.ts'
 import { editDistance, didYouMean } from './nearest-name.ts'
 import { eachSchema, isOneResource, isSchema } from './schema-parts.ts'
@@ -140,25 +140,6 @@ function runValidator(validate: ValidateFunction, entries: Entries): boolean | s
   } catch (thrown) {
     if ((thrown as Error).name !== 'RangeError') throw thrown
     return CIRCULAR_SCHEMA
-  }
-}
-
-const context = createContext({ work: undefined })
-const script = new Script('work()')
-
-/**
- * Runs `work` and returns undefined if it exceeds `timeoutMs`. This is the only way to interrupt an untrusted regular
- * expression, which blocks this thread until it finishes.
- */
-export function withinTime<Result>(timeoutMs: number, work: () => Result): Result | undefined {
-  context['work'] = work
-  try {
-    return script.runInContext(context, { timeout: timeoutMs }) as Result
-  } catch (thrown) {
-    if ((thrown as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return undefined
-    throw thrown
-  } finally {
-    context['work'] = undefined
   }
 }
 

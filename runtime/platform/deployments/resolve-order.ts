@@ -9,6 +9,7 @@ import { deploymentStateAddress } from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { isStarved } from '../../core/manifest/time-limit.ts'
 import { contextAt } from '../../core/kernel/actor-record.ts'
 import {
   isReference,
@@ -144,7 +145,8 @@ function rejectInvalidSecrets(
 ): void {
   try {
     rejectInvalidValues(evaluate, spec.uses, form, opened, { accepted })
-  } catch {
+  } catch (thrown) {
+    if (isStarved(thrown)) throw thrown
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
       `the sealed value of ${sealedNeeds.map(referenceTo).join(', ')} is not valid for the form of ${spec.uses}`,

@@ -17,7 +17,8 @@ import { pointerOf } from '../../core/manifest/json-pointer.ts'
 import type { Entries } from '../../core/manifest/manifest-document.ts'
 import type { Problem } from '../../core/manifest/problems.ts'
 import type { Evaluate } from '../../core/manifest/evaluation.ts'
-import { CHECK_MS_MAX, isUnchecked, uncheckedProblem, withinTime } from '../../core/manifest/value-schema.ts'
+import { withinTime } from '../../core/manifest/time-limit.ts'
+import { CHECK_MS_MAX, isUnchecked, uncheckedProblem } from '../../core/manifest/value-schema.ts'
 
 const FORMS_KEPT_MAX = 256
 
@@ -74,7 +75,8 @@ export function acceptedValues(
 }
 
 function nestedProblems(form: Entries, values: Entries, accepted: readonly Entries[]): readonly Problem[] {
-  const unknown = withinTime(CHECK_MS_MAX, () => unknownNestedFields(form, values))
+  // This runs on central's main thread, so retries must be short.
+  const unknown = withinTime(CHECK_MS_MAX, () => unknownNestedFields(form, values), 2 * CHECK_MS_MAX)
   if (unknown === undefined) return [uncheckedProblem('a pattern in the form is too slow')]
   return unknown
     .filter(field => !accepted.some(earlier => hasSameField(earlier, field)))

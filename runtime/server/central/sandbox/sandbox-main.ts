@@ -4,15 +4,15 @@ import process from 'node:process'
 import { Worker } from 'node:worker_threads'
 import { evaluateInline, type Task } from '../../../core/manifest/evaluation.ts'
 import type { Schema } from '../../../core/manifest/json-schema.ts'
-import { withinTime } from '../../../core/manifest/value-schema.ts'
-import { type SandboxMessage, type SandboxRequest, tooSlow } from './sandbox-limits.ts'
+import { isStarved, processTimes, usedMs } from '../../../core/manifest/time-limit.ts'
+import { type SandboxMessage, type SandboxRequest, tooSlow, type WatchedTask } from './sandbox-limits.ts'
 
 const SCHEMAS_KEPT_MAX = 64
 
 /** Validators are cached by the identity of their schema, so equal schemas must be the same object. */
 const schemas = new Map<string, Schema>()
-/** 1 while a task runs. The watchdog sleeps otherwise. */
 const isBusy = new Int32Array(new SharedArrayBuffer(4))
+const timesMs = new Float64Array(new SharedArrayBuffer(3 * Float64Array.BYTES_PER_ELEMENT))
 
 function withKnownSchema(task: Task): Task {
   if (!('schema' in task.input)) return task
@@ -23,31 +23,36 @@ function withKnownSchema(task: Task): Task {
   return { ...task, input: { ...task.input, schema } }
 }
 
-function answer({ task, limitMs }: SandboxRequest) {
-  Atomics.store(isBusy, 0, 1)
-  Atomics.notify(isBusy, 0)
+function evaluate(task: Task): { output: unknown } | { stopped: string } | { starved: true } {
   try {
-    const output = withinTime(limitMs, () => evaluateInline(withKnownSchema(task)))
-    return output === undefined ? { stopped: tooSlow(limitMs) } : { output }
+    return { output: evaluateInline(withKnownSchema(task)) }
   } catch (thrown) {
+    if (isStarved(thrown)) return { starved: true }
     // The message of the error may quote a secret value.
     return { stopped: `evaluation failed with ${(thrown as Error).name}` }
-  } finally {
-    Atomics.store(isBusy, 0, 0)
   }
+}
+
+function answer({ task, limitMs }: SandboxRequest): SandboxMessage {
+  const start = processTimes()
+  timesMs.set([start.cpuMs, start.monotonicMs, limitMs])
+  Atomics.store(isBusy, 0, 1)
+  Atomics.notify(isBusy, 0)
+  const result = evaluate(task)
+  Atomics.store(isBusy, 0, 0)
+  const tookMs = usedMs(start)
+  // Past the limit, the watchdog may be about to end this process. `stopped` keeps central from reusing it.
+  return { ...(tookMs >= limitMs ? { stopped: tooSlow(limitMs) } : result), tookMs }
 }
 
 function send(message: SandboxMessage): void {
   process.send?.(message, undefined, undefined, () => {})
 }
 
-const watchdog = new Worker(new URL('memory-watchdog.js', import.meta.url), {
-  workerData: isBusy,
+const watchdog = new Worker(new URL('sandbox-watchdog.js', import.meta.url), {
+  workerData: { isBusy, timesMs } satisfies WatchedTask,
   execArgv: [],
 })
 watchdog.once('message', () => send({ ready: true }))
-process.on('message', request => {
-  const startedMs = performance.now()
-  send({ ...answer(request as SandboxRequest), tookMs: performance.now() - startedMs })
-})
+process.on('message', request => send(answer(request as SandboxRequest)))
 process.on('disconnect', () => process.exit())

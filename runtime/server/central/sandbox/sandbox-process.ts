@@ -2,17 +2,19 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Task } from '../../../core/manifest/evaluation.ts'
+import { starvedError } from '../../../core/manifest/time-limit.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import {
   MEMORY_MB_MAX,
   type Outcome,
   type SandboxMessage,
   type SandboxRequest,
+  TOO_SLOW_SIGNAL,
   tooSlow,
 } from './sandbox-limits.ts'
 
 const START_MS_MAX = 60_000
-/** A process stops a slow task itself. Central kills it only if it stays silent for this much longer. */
+/** A process stops a slow task itself. If it stays silent for this much longer, it is starved and central kills it. */
 const GRACE_MS = 30_000
 /** Time charged to a request when its task crashes the process. */
 const CRASH_COST_MS = 2_000
@@ -29,6 +31,7 @@ export class SandboxProcess {
   readonly #started: Promise<SandboxMessage>
   #listener: ((message: SandboxMessage | undefined) => void) | undefined
   #hasEnded = false
+  #taskLimitMs = 0
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -41,6 +44,8 @@ export class SandboxProcess {
     this.#child.on('message', message => this.#listener?.(message as SandboxMessage))
     this.#child.on('error', () => this.end())
     this.#child.on('exit', (_, signal) => {
+      if (signal === TOO_SLOW_SIGNAL)
+        return this.#end({ stopped: tooSlow(this.#taskLimitMs), tookMs: this.#taskLimitMs })
       const isOutOfMemory = signal !== null && !STOP_SIGNALS.has(signal)
       this.#end(
         isOutOfMemory
@@ -60,21 +65,23 @@ export class SandboxProcess {
     if (!('ready' in (await this.#started))) throw unavailable()
   }
 
-  /** Throws a retryable error if the process exits for a reason other than the task. */
+  /** Throws a retryable error if the process is starved, or exits for a reason other than the task. */
   async run({ kind, input }: Task, limitMs: number): Promise<Outcome> {
     if (this.#hasEnded) throw unavailable()
+    this.#taskLimitMs = limitMs
     this.#child.send({ task: { kind, input }, limitMs } satisfies SandboxRequest)
-    const outcome = (await this.#next(limitMs + GRACE_MS)) as Outcome
+    const outcome = await this.#next(limitMs + GRACE_MS)
+    if ('starved' in outcome) throw starvedError()
     // An interrupted task may have left the caches of the process inconsistent.
     if ('stopped' in outcome) this.end()
-    return outcome
+    return outcome as Outcome
   }
 
   end(): void {
     this.#end(undefined)
   }
 
-  #end(outcome: Outcome | undefined): void {
+  #end(outcome: SandboxMessage | undefined): void {
     this.#hasEnded = true
     this.#child.kill('SIGKILL')
     this.#listener?.(outcome)
@@ -82,9 +89,7 @@ export class SandboxProcess {
 
   #next(limitMs: number): Promise<SandboxMessage> {
     return new Promise((resolve, reject) => {
-      const cancel = this.#clock.startTimer(limitMs, () =>
-        this.#end({ stopped: tooSlow(limitMs), tookMs: limitMs }),
-      )
+      const cancel = this.#clock.startTimer(limitMs, () => this.#end({ starved: true }))
       this.#listener = message => {
         this.#listener = undefined
         cancel()

@@ -1,7 +1,9 @@
 import test, { type ExecutionContext } from 'ava'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
+import type { Clock } from '../../../lib/ports/clock.ts'
 import { doubling, ENDLESS } from './expressions.test.kit.ts'
 import { Sandbox, type SandboxLimits } from './sandbox.ts'
+import { SandboxProcess } from './sandbox-process.ts'
 
 function open(t: ExecutionContext, limits?: SandboxLimits): Sandbox {
   const sandbox = new Sandbox(nodeClock, limits)
@@ -47,6 +49,28 @@ test.serial('the waiting tasks of one owner do not delay another owner', async t
   const flood = ['ana', 'ben'].flatMap(owner => Array.from({ length: 4 }, () => run(owner, ENDLESS)))
   await Promise.all([...flood, run('cem', 'true')])
   t.not(finished.at(-1), 'cem')
+})
+
+test.serial('a task that uses its CPU time is stopped', async t => {
+  const evaluate = open(t, { taskMs: 100, requestMs: 60_000 }).forRequest('key/ana')
+  t.regex((await evaluate(ruleTask(ENDLESS)))[0]?.message ?? '', /evaluation exceeded 100 ms/)
+})
+
+test.serial('a process that stays silent fails its task with a retryable error', async t => {
+  const timers: (() => void)[] = []
+  const clock: Clock = {
+    ...nodeClock,
+    startTimer(_, fire) {
+      timers.push(fire)
+      return () => {}
+    },
+  }
+  const child = new SandboxProcess(clock)
+  t.teardown(() => child.end())
+  await child.ready()
+  const running = child.run(ruleTask('true'), 10_000)
+  timers.at(-1)?.()
+  await t.throwsAsync(running, { code: 'KONOR_ENGINE_QUEUE_FULL', message: /too busy/ })
 })
 
 test.serial('closing the sandbox fails a running task with a retryable error', async t => {

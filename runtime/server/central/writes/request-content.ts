@@ -3,6 +3,7 @@ import { addressNamed, configSetAddress } from '../../../../actors/domain/addres
 import { groupAddress, policyAddress, requestAddress } from '../../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { isStarved } from '../../../core/manifest/time-limit.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { MergeOptions, RequestContent } from '../../../core/contract/writes.ts'
@@ -120,7 +121,7 @@ export function compileDraft(
       blobs: review ? [...blobs, { digest: review.digest, bytes: review.bytes }] : blobs,
     }
   } catch (thrown) {
-    if (!(thrown instanceof KonorError)) throw thrown
+    if (!(thrown instanceof KonorError) || isStarved(thrown)) throw thrown
     const base = basesOf(preparation, namedIn(read, content))
     return { wording: { content: digest, base, plan: null, problems: problemsOf(thrown) }, blobs }
   }
@@ -211,7 +212,7 @@ export function orRefusal<Result>(compute: () => Result): Result | KonorError {
   try {
     return compute()
   } catch (thrown) {
-    if (thrown instanceof KonorError) return thrown
+    if (thrown instanceof KonorError && !isStarved(thrown)) return thrown
     throw thrown
   }
 }
