@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 30
+export const FOLD_VERSION = 31
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -192,6 +192,10 @@ export const SINCE = {
 
   // Version 30. A group lists its broken routes, which can stall a soak. A report can date a flag.
   // A deployment can wait for the merge of a branch.
+
+  // Version 31.
+  /** A wave that waits for stopped processes selects again when its last open place fills. */
+  depletionEnds: 31,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

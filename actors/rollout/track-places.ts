@@ -2,6 +2,7 @@
 
 import { type Cohort, isOffered } from '../domain/cohort.ts'
 import { type CountedNode, phaseFor } from '../domain/counts.ts'
+import { SINCE } from '../domain/fold-version.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
 import { isFirstJoin, isOpen, type Place, retiredName } from '../domain/places.ts'
 import type { On } from '../domain/statechart.ts'
@@ -74,7 +75,9 @@ export function withNodeChange(context: TrackedRollout, event: SubscriptionChang
     )
   const hasVacated = (next?.processes ?? place?.processes) !== undefined && next !== place
   const hasMoved = before?.offline !== after?.offline || hasStarted || hasVacated
-  const mustSelect = (hasMoved && places.some(isOpen)) || roster.awaited?.includes(node) === true
+  // Only a selection clears `isDepleted`.
+  const wasDepleted = roster.isDepleted === true && at.fold >= SINCE.depletionEnds
+  const mustSelect = (places.some(isOpen) ? hasMoved : wasDepleted) || roster.awaited?.includes(node) === true
   // The last wave includes nodes that join later. Those would be replacements without a limit.
   const isWithheld =
     cohort.members === null &&

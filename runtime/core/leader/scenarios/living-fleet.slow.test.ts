@@ -432,3 +432,39 @@ test('in a group without processes, one full disk does not hold an urgent change
   t.is(fleet.outcome, 'committed')
   t.is(fleet.updated.length, 3)
 })
+
+/** Stops the process of the last wave during its bake, until too few nodes run it. */
+async function deplete(t: ExecutionContext, size: number, policy: object) {
+  const { fleet } = await start(t, size, {}, policy)
+  await fleet.write()
+  const [canary] = fleet.updated
+  while (fleet.updated.length < size) await fleet.run(PROMPT_MS)
+  const host = fleet.hosts.find(one => one !== canary) ?? canary ?? t.fail()
+  host.stop()
+  await fleet.run(30_000)
+  t.true(fleet.rollout.roster?.isDepleted)
+  return { fleet, host }
+}
+
+// Only a selection ended the wait, and none followed when the last open place filled.
+for (const size of [1, 2]) {
+  const policy = gradualWith({ waves: [1, '100%'] })
+
+  test(`a rollout goes on after a slow restart on 1 of ${size} nodes`, async t => {
+    const { fleet, host } = await deplete(t, size, policy)
+    host.start()
+    t.is(await fleet.finish(30_000), 'pending')
+    t.is(await fleet.finish(LONG_MS), 'committed')
+  })
+
+  test(`a process that stays stopped on 1 of ${size} nodes stops the wave`, async t => {
+    const { fleet } = await deplete(t, size, policy)
+    t.is(await fleet.finish(LONG_MS), 'pending')
+  })
+
+  test(`a process that exits after each slow restart on 1 of ${size} nodes stops the wave`, async t => {
+    const { fleet, host } = await deplete(t, size, policy)
+    const cycle = (step: number) => (step % 5 === 0 ? host.start() : step % 5 === 2 && host.stop())
+    t.not(await fleet.finish(LONG_MS, cycle), 'committed')
+  })
+}
