@@ -14,11 +14,15 @@ import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Fallback;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.web.servlet.handler.MappedInterceptor;
 
-/** Adds health, meters and request counting, if the application has Actuator, Micrometer or a web server. */
+/**
+ * Adds health, meters and request counting, if the application has Actuator, Micrometer or a web server. No bean competes with
+ * the application's own for an injection. Actuator collects indicators and meter binders by injection, so those are fallbacks.
+ */
 @AutoConfiguration
 @ConditionalOnBean(Konor.class)
 public class KonorkestraAutoConfiguration {
@@ -33,6 +37,7 @@ public class KonorkestraAutoConfiguration {
   @Conditional(OnHealth.class)
   static class HealthOfBoot3 {
     @Bean
+    @Fallback
     @ConditionalOnMissingBean(name = "konorkestraHealthIndicator")
     KonorkestraHealthIndicator konorkestraHealthIndicator(Konor konor, Environment environment) {
       return new KonorkestraHealthIndicator(konor, KonorProperties.of(environment).health().staleIsOutOfService());
@@ -44,6 +49,7 @@ public class KonorkestraAutoConfiguration {
   @Conditional(OnHealth.class)
   static class HealthOfBoot4 {
     @Bean
+    @Fallback
     @ConditionalOnMissingBean(name = "konorkestraHealthIndicator")
     KonorkestraHealthContributor konorkestraHealthIndicator(Konor konor, Environment environment) {
       return new KonorkestraHealthContributor(konor, KonorProperties.of(environment).health().staleIsOutOfService());
@@ -54,6 +60,7 @@ public class KonorkestraAutoConfiguration {
   @ConditionalOnClass(MeterBinder.class)
   static class Meters {
     @Bean
+    @Fallback
     @ConditionalOnMissingBean
     KonorkestraMetrics konorkestraMetrics(Konor konor) {
       return new KonorkestraMetrics(konor);
@@ -64,7 +71,7 @@ public class KonorkestraAutoConfiguration {
   @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
   @ConditionalOnProperty(name = "konorkestra.count-requests", matchIfMissing = true)
   static class ServletRequests {
-    @Bean
+    @Bean(autowireCandidate = false)
     ServletRequestCounter konorkestraRequestCounter(Konor konor, Environment environment) {
       return new ServletRequestCounter(konor, new IgnoredRequests(environment));
     }
@@ -75,7 +82,7 @@ public class KonorkestraAutoConfiguration {
   @ConditionalOnClass(MappedInterceptor.class)
   @ConditionalOnProperty(name = "konorkestra.count-requests", matchIfMissing = true)
   static class MvcRoutes {
-    @Bean
+    @Bean(autowireCandidate = false)
     MappedInterceptor konorkestraRouteTemplates() {
       return new MappedInterceptor(null, new MvcTemplates());
     }
@@ -85,7 +92,7 @@ public class KonorkestraAutoConfiguration {
   @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
   @ConditionalOnProperty(name = "konorkestra.count-requests", matchIfMissing = true)
   static class ReactiveRequests {
-    @Bean
+    @Bean(autowireCandidate = false)
     ReactiveRequestCounter konorkestraRequestCounter(Konor konor, Environment environment) {
       return new ReactiveRequestCounter(konor, new IgnoredRequests(environment));
     }
