@@ -3,7 +3,7 @@ package io.konorkestra.spring;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 
 /**
@@ -23,15 +23,17 @@ final class FlatProperties {
     }
   }
 
-  private record Spelling(boolean isListed, Predicate<String> needsBrackets) {}
+  private record Spelling(boolean isListed, BiPredicate<String, Object> needsBrackets) {}
 
   private static final List<Spelling> SPELLINGS = List.of(
-      new Spelling(true, key -> !INTACT.matcher(key).matches()),
+      new Spelling(true, (key, value) -> !INTACT.matcher(key).matches()),
       // A key such as eu.example may name one map entry. The binder finds entries only among the listed names.
-      new Spelling(true, key -> !INTACT.matcher(key).matches() || (key.contains(".") && !key.contains("["))),
-      new Spelling(false, key -> false),
+      // The entry's object may contain paths, as in eu.example: { pool.size: 3 }.
+      new Spelling(true, (key, value) -> !INTACT.matcher(key).matches() || (isDotted(key) && value instanceof Map)),
+      new Spelling(true, (key, value) -> !INTACT.matcher(key).matches() || isDotted(key)),
+      new Spelling(false, (key, value) -> false),
       // The names of version 0.5.0.
-      new Spelling(false, key -> !PLAIN.matcher(key).matches()));
+      new Spelling(false, (key, value) -> !PLAIN.matcher(key).matches()));
 
   private FlatProperties() {}
 
@@ -48,7 +50,7 @@ final class FlatProperties {
 
   private static void put(Map<String, Object> flat, Spelling spelling, String name, Object value) {
     if (value instanceof Map<?, ?> map) {
-      map.forEach((key, one) -> put(flat, spelling, name + step(spelling, String.valueOf(key)), one));
+      map.forEach((key, one) -> put(flat, spelling, name + step(spelling, String.valueOf(key), one), one));
     } else if (value instanceof List<?> list && !list.isEmpty()) {
       for (int index = 0; index < list.size(); index++) put(flat, spelling, name + "[" + index + "]", list.get(index));
     } else {
@@ -57,8 +59,12 @@ final class FlatProperties {
     }
   }
 
-  private static String step(Spelling spelling, String key) {
-    if (spelling.needsBrackets().test(key)) return "[" + key + "]";
+  private static boolean isDotted(String key) {
+    return key.contains(".") && !key.contains("[");
+  }
+
+  private static String step(Spelling spelling, String key, Object value) {
+    if (spelling.needsBrackets().test(key, value)) return "[" + key + "]";
     return key.startsWith("[") ? key : "." + key;
   }
 }

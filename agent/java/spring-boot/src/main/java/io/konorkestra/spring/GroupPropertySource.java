@@ -4,6 +4,7 @@ import io.konorkestra.spring.FlatProperties.Alias;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.PropertySource;
 
@@ -14,10 +15,11 @@ final class GroupPropertySource extends EnumerablePropertySource<String> {
   /** The revision that one thread reads through a wrapper. */
   private final ThreadLocal<Map<String, Object>> previewed = new ThreadLocal<>();
   private volatile Map<String, Object> properties;
+  private volatile DirectBindings directBindings;
 
   GroupPropertySource(String group, Map<String, Object> properties) {
     super(NAME, group);
-    this.properties = properties;
+    replace(properties);
   }
 
   Map<String, Object> properties() {
@@ -25,6 +27,7 @@ final class GroupPropertySource extends EnumerablePropertySource<String> {
   }
 
   void replace(Map<String, Object> next) {
+    directBindings = new DirectBindings(Set.of(listedNames(next)));
     properties = next;
   }
 
@@ -54,11 +57,16 @@ final class GroupPropertySource extends EnumerablePropertySource<String> {
 
   @Override
   public String[] getPropertyNames() {
+    return listedNames(properties);
+  }
+
+  private static String[] listedNames(Map<String, Object> properties) {
     return properties.entrySet().stream().filter(one -> !(one.getValue() instanceof Alias)).map(Map.Entry::getKey).toArray(String[]::new);
   }
 
   @Override
   public Object getProperty(String name) {
+    if (directBindings.hides(name)) return null;
     Object value = Objects.requireNonNullElse(previewed.get(), properties).get(name);
     return value instanceof Alias alias ? alias.value() : value;
   }

@@ -5,6 +5,7 @@ import io.konorkestra.TestKonor;
 import java.util.Map;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.env.ConfigurableEnvironment;
@@ -60,5 +61,10 @@ public final class KonorInitializer implements ApplicationContextInitializer<Con
     // Otherwise Spring closes the client after a failed start, which the agent treats as a graceful shutdown.
     definition.setDestroyMethodName("");
     beans.registerBeanDefinition("konor", definition);
+
+    RootBeanDefinition advisor = new RootBeanDefinition(ConfigurationPropertiesBindHandlerAdvisor.class, () -> DottedKeyHandler::new);
+    advisor.setAutowireCandidate(false);
+    advisor.setRole(RootBeanDefinition.ROLE_INFRASTRUCTURE);
+    beans.registerBeanDefinition("konorkestraDottedKeys", advisor);
   }
 }
