@@ -23,7 +23,8 @@ function queue(atOnce, runs) {
   return () =>
     runQueue(selected, atOnce, (name, hasPassed, output) => {
       writeFileSync(logOf(name), output)
-      record.add(name, hasPassed)
+      const isIncomplete = process.env.CI === 'true' && /^\s*\d+ tests? (skipped|todo)\b/m.test(output)
+      record.add(name, hasPassed && !isIncomplete)
     })
 }
 
@@ -58,6 +59,19 @@ const STAGES = [
     queue(2, [SIMULATOR_RUN, { name: 'lint/languages', command: ['bash', '.ci/lint-languages'] }]),
   ],
 ]
+
+// The installation follows the selection, so that a failed build leaves no earlier result. `npm install` also builds.
+const installations = [
+  ['install/tools', 'install_tools'],
+  ['install/packages', 'retry npm install --no-audit --no-fund'],
+].map(([name, line]) => ({ name, command: [...TIME_LIMIT, 'bash', '-c', `source .ci/tools.sh && ${line}`] }))
+let isInstalled = true
+await runQueue(installations, 2, (_name, hasPassed) => (isInstalled &&= hasPassed))
+if (!isInstalled) {
+  console.log('0 passed, 1 failed')
+  process.exit(1)
+}
+
 for (const stage of STAGES) await Promise.all(stage.map(start => start()))
 
 const { text, hasPassed } = record.summary()

@@ -86,8 +86,9 @@ test.serial("an HTTP push uses the credentials of the runner's user and never re
   const { plan, apply, home, authors, reports } = startDelivering(t)
   const origin = await serveRepository(t, home, 'runner:write-token')
   const target = { url: `${origin}/team.git`, branch: 'main', path: 'apps', job: 'j', isRepair: false }
+  const isolated = process.env['GIT_CONFIG_GLOBAL']
   process.env['GIT_CONFIG_GLOBAL'] = join(home, 'settings')
-  t.teardown(() => void delete process.env['GIT_CONFIG_GLOBAL'])
+  t.teardown(() => void (process.env['GIT_CONFIG_GLOBAL'] = isolated))
   t.regex(errorOf(await plan('small', { target })), /see the Git credentials of the runner's user/)
   writeFileSync(join(home, 'settings'), `[credential]\nhelper = store --file ${join(home, 'keys')}\n`)
   writeFileSync(join(home, 'keys'), `${origin.replace('//', '//runner:write-token@')}\n`)
