@@ -187,6 +187,10 @@ export interface JobContext {
   readonly edits?: readonly KeyEdit[]
   /** The blob that records the manifests which the job's versions do not show. The fold never reads it. */
   readonly submitted?: Digest
+  /** If the job lists no change: some of the submitted resources, whose viewers see it. The fold never reads it. */
+  readonly visibleWith?: readonly Address[]
+  /** If the job lists no change: the groups whose spec it changed. The fold never reads it. */
+  readonly updatedGroups?: readonly string[]
   /** The ConfigSet versions that this job restores, because it is a rollback of those paths. */
   readonly broughtBack?: readonly RestoredVersion[]
   /** The job ignores `spec.after`, because it is a rollback or a user chose to skip the wait. */
@@ -351,6 +355,8 @@ export interface JobInput extends Pick<
   | 'stacks'
   | 'edits'
   | 'submitted'
+  | 'visibleWith'
+  | 'updatedGroups'
   | 'broughtBack'
   | 'skipsWait'
   | 'skipsRejected'

@@ -144,7 +144,8 @@ class RoleReader implements Reader {
 
   readonly seesJob = (job: JobContext): boolean => {
     const subjects = [...jobSubjects(job), ...job.groups.map(groupAddress)]
-    if (subjects.some(this.asOf(job.createdSeq).mayList)) return true
+    const listed: readonly string[] = subjects.length > 0 ? subjects : (job.visibleWith ?? [])
+    if (listed.some(this.asOf(job.createdSeq).mayList)) return true
     return (subjects.length === 0 && !this.isStrict) || this.isSelf(job.by)
   }
 

@@ -68,6 +68,7 @@ import {
 } from './manifests/merge-edits.ts'
 import { type LayerMerge, withKeptLayers } from './manifests/missing-layers.ts'
 import { recordSubmission } from './manifests/submitted-values.ts'
+import { unlistedFields } from './manifests/unlisted-fields.ts'
 import { limitedIntent, limitedMerges } from './review/limit-to-review.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
@@ -362,6 +363,7 @@ function declarationOf(
     apply,
     new Set([...sets.map(({ path }) => path), ...intent.layers]),
   )
+  const listsNoChange = [sets, intent.layers, planned, orders].every(({ length }) => length === 0)
   const input = declareInput(request, {
     ...body,
     job: jobOf(request, kind, compiled, {
@@ -372,6 +374,7 @@ function declarationOf(
       ...namedIn(pathRequests),
       ...earlier.field,
       ...submission.field,
+      ...(listsNoChange && unlistedFields(preparation.view, declared)),
       ...(request.action === SEAL_ACTION && { reseals: true }),
       ...job,
     }),

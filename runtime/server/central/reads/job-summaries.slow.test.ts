@@ -38,6 +38,9 @@ test('a summary names the changed keys, and no value', async t => {
   const second = 'ConfigSet /edge { entries: { rate-limit: hunter2, same: 3 } }'
   t.is(await applied(second, group), '/edge: set rate-limit, removed timeout')
   t.is(await applied(second), 'no changes')
+  const listing = 'Group checkout { sets: [/edge], policy: eventual, processes: [shop] }'
+  t.is(await applied(second, listing), 'applied group checkout')
+  t.is(await applied(second, listing), 'no changes')
   t.is(await written('PUT', 'config/edge/token', { value: 'hunter2' }), '/edge: set token')
   t.is(await written('DELETE', 'config/edge/token'), '/edge: removed token')
   t.is(await written('POST', 'groups/checkout/rollback', {}), 'rolled back checkout to revision 3')
@@ -149,4 +152,13 @@ test('the summary and the audit log name a change of only the order', async t =>
     t.deepEqual(entry.detail.after, after)
     t.is(await summaryOf(t, root.ask, job), summary)
   }
+})
+
+test('with strict access, only its team sees an apply that changes nothing', async t => {
+  const { shop, bank } = await twoTeams(t, [], { access: { strict: true, operators: 'ops' } })
+  const file = 'ConfigSet /shop/app { entries: { limit: 1 } }'
+  await shop.admin.apply(file)
+  const { id } = (await shop.admin.apply(file)).body
+  t.is((await shop.editor.ask('GET', `jobs/${id}/submission`)).body.state, 'committed')
+  t.is((await bank.admin.ask('GET', `jobs/${id}`)).status, 404)
 })

@@ -269,6 +269,7 @@ function repeatsPolicy(view: StateView, job: JobContext, name: string): boolean 
 /** A job does not store the policies that it declares, the documents that it deletes, or a change of `after`. */
 function auditedChanges(view: StateView, job: JobContext, audit: JobAudit | undefined): readonly JobChange[] {
   const deleted = audit?.action === 'policy.delete' ? [audit.resource] : (audit?.deleted ?? [])
+  const updated = (job.updatedGroups ?? []).filter(group => !audit?.reordered.includes(group))
   return [
     ...deleted.map(address => resourceChange('deleted', address as Address)),
     ...(audit?.policies ?? [])
@@ -276,7 +277,7 @@ function auditedChanges(view: StateView, job: JobContext, audit: JobAudit | unde
       .map(name => resourceChange('applied', policyAddress(name))),
     ...groupChanges(audit?.reordered ?? [], group => `changed the rollout order of group ${group}`),
     ...groupChanges(
-      [...new Set([...job.groups, ...(job.specs?.choices ?? [])])],
+      [...new Set([...job.groups, ...(job.specs?.choices ?? []), ...updated])],
       group => `applied group ${group}`,
     ),
   ]
