@@ -1484,6 +1484,8 @@ export interface Request {
   /** ISO 8601, UTC */
   readonly changedAt: string
   readonly affects?: ReadonlyArray<string>
+  /** identifies what a reviewer sees. Send it with an approval */
+  readonly review?: string
   /** the manifests. List responses omit manifests over 1 MiB */
   readonly documents?: string
   /** whether the manifests keep edits */
@@ -2863,30 +2865,40 @@ export interface PutRequestsIdBody {
 
 export interface PostRequestsIdSubmitBody {
   readonly reason?: string
+  /** fail unless the request still has this `review` */
+  readonly review?: string
   /** the digest of the reviewed plan */
   readonly digest?: string
 }
 
 export interface PostRequestsIdApproveBody {
   readonly reason?: string
+  /** fail unless the request still has this `review` */
+  readonly review?: string
   /** the digest of the reviewed plan */
   readonly digest?: string
 }
 
 export interface PostRequestsIdRejectBody {
   readonly reason?: string
+  /** fail unless the request still has this `review` */
+  readonly review?: string
   /** the digest of the reviewed plan */
   readonly digest?: string
 }
 
 export interface PostRequestsIdWithdrawBody {
   readonly reason?: string
+  /** fail unless the request still has this `review` */
+  readonly review?: string
   /** the digest of the reviewed plan */
   readonly digest?: string
 }
 
 export interface PostRequestsIdPublishBody {
   readonly reason?: string
+  /** fail unless the request still has this `review` */
+  readonly review?: string
   /** an admin's reason for skipping approvals */
   readonly breakGlass?: string
 }
@@ -4580,6 +4592,8 @@ export interface GetRequestsIdDiffParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** fail unless the request still has this `review` */
+  readonly review?: string | undefined
   readonly id: string
 }
 

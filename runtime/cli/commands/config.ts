@@ -27,6 +27,7 @@ import type { FoundView, SearchView } from '../../core/contract/overview-views.t
 import type { Column } from '../../core/kinds/column.ts'
 import { previewUndo } from '../preview-undo.ts'
 import { versionText } from '../../lib/text/version-text.ts'
+import { breakGlass, breakGlassOption } from '../break-glass.ts'
 
 interface ReadOptions {
   readonly at?: string
@@ -34,6 +35,7 @@ interface ReadOptions {
 }
 
 interface WriteOptions extends QueueFlags {
+  readonly breakGlass?: boolean
   readonly wait?: boolean
   readonly dryRun?: boolean
   readonly string?: boolean
@@ -134,6 +136,7 @@ function declareWrites(config: CliCommand): void {
     .option('--from <version>', 'base the change on this version when groups run different versions')
     .addOption(supersedeOption())
     .addOption(urgentOption())
+    .addOption(breakGlassOption())
     .option('--dry-run', 'print the effective change in each group, and change nothing')
     .option('--wait', 'wait for the job to finish')
     .example('konor config set /teams/payments rate-limit=1000 region=eu', 'Set a number and a string')
@@ -168,6 +171,7 @@ function declareWrites(config: CliCommand): void {
     .option('--from <version>', 'base the change on this version when groups run different versions')
     .addOption(supersedeOption())
     .addOption(urgentOption())
+    .addOption(breakGlassOption())
     .option('--dry-run', 'print the effective change in each group, and change nothing')
     .option('--wait', 'wait for the job to finish')
     .example('konor config rm /teams/payments old-limit', 'Remove a key and roll out the removal')
@@ -263,6 +267,8 @@ function groupsRunPhrase(groups: readonly string[]): string {
 
 async function change(session: Session, edit: Edit, options: WriteOptions): Promise<void> {
   const { path, set, remove, seal, unseal, fromFile } = edit
+  if (options.breakGlass === true && options.urgent !== true)
+    throw usageError('--break-glass requires --urgent, and --message with the reason')
   const urgent = urgentQuery(session, options)
   const client = session.client()
   const { ifVersion, from, supersede } = options
@@ -283,7 +289,10 @@ async function change(session: Session, edit: Edit, options: WriteOptions): Prom
   }
   if (options.dryRun === true) return previewEdit(session, edit, write)
   const report = await watchEdit(session, client, edit)
-  const job = await client.write<JobView>('PATCH', configRoute(path), write)
+  const job =
+    options.breakGlass === true
+      ? await breakGlass(session, client, edit, from)
+      : await client.write<JobView>('PATCH', configRoute(path), write)
   await report(job)
   printWarnings(session.io, job)
   await finishEdit(session, client, job, path, options)

@@ -123,7 +123,7 @@ function declareReads(request: CliCommand): void {
     .summary('show a change request with its approvals and diff')
     .argument('<id>', 'request ID')
     .example('konor request show ID', 'Review a request before you approve it')
-    .next('konor request approve ID.')
+    .next('konor request approve ID --review DIGEST.')
     .run((session, id: string) => showRequest(session, id))
 }
 
@@ -131,11 +131,11 @@ export async function showRequest(session: Session, id: string): Promise<void> {
   const client = session.client()
   const found = await client.get<RequestView>(route(id))
   const isOpen = found.plan.digest !== null && found.state !== 'published' && found.state !== 'withdrawn'
-  const diff = isOpen ? await diffOf(session, client, id) : undefined
+  const diff = isOpen ? await diffOf(session, client, found) : undefined
   const text = (isWide: boolean): string => renderRequest(session, found, diff, isWide)
   await session.print({ data: { ...found, diff }, names: [`request/${id}`], text })
   if (diff !== undefined) printWarnings(session.io, diff)
-  printNextStep(session, found)
+  printNextStep(session, found, diff !== undefined)
 }
 
 export async function printRequest(session: Session, request: RequestView): Promise<void> {
@@ -147,9 +147,13 @@ export async function printRequest(session: Session, request: RequestView): Prom
  * Returns a request's diff. Prints a note and returns undefined if central denies access or cannot compile the
  * request.
  */
-async function diffOf({ io }: Session, client: Client, id: string): Promise<DiffView | undefined> {
+async function diffOf(
+  { io }: Session,
+  client: Client,
+  { id, review }: RequestView,
+): Promise<DiffView | undefined> {
   try {
-    return await client.get<DiffView>(`${route(id)}/diff`)
+    return await client.get<DiffView>(`${route(id)}/diff`, { review })
   } catch (error) {
     if (!(error instanceof RemoteError)) throw error
     io.note(`cannot show the diff: ${error.message}`)
@@ -188,26 +192,36 @@ const STEPS = {
   withdraw: ['withdraw a request', 'konor request ls'],
 } as const
 
+interface StepFlags {
+  readonly reason?: string
+  readonly review?: string
+}
+
 function declareSteps(request: CliCommand): void {
   for (const [step, [summary, next]] of Object.entries(STEPS)) {
-    request
+    const command = request
       .command(step)
       .summary(summary)
       .argument('<id>', 'request ID')
       .option('--reason <text>', 'comment for other users and the audit log')
       .example(`konor request ${step} ID`, summary)
       .next(`${next}.`)
-      .run(async (session, id: string, { reason }: { readonly reason?: string }) => {
+      .run(async (session, id: string, { reason, review }: StepFlags) => {
         const client = session.client()
-        const seen = step === 'approve' ? await digestOf(client, id) : {}
+        const seen = step === 'approve' && review === undefined ? await digestOf(client, id) : { review }
         const body = { reason, ...seen }
         const found = await client.post<RequestView>(`${route(id)}/${step}`, body)
         await printRequest(session, found)
       })
+    if (step === 'approve')
+      command.option(
+        '--review <digest>',
+        'fail if the request has changed since konor request show printed this digest',
+      )
   }
 }
 
-/** The approval is bound to the current plan digest, so central rejects it after a concurrent edit. */
+/** Without `--review`, an approval covers the current plan, which the user may not have seen. */
 async function digestOf(client: Client, id: string): Promise<{ readonly digest?: string }> {
   const { plan } = await client.get<RequestView>(route(id))
   return plan.digest === null ? {} : { digest: plan.digest }
@@ -239,7 +253,10 @@ function declarePublish(request: CliCommand): void {
     .addOption(urgentOption())
     .option('--wait', 'wait for the job to finish')
     .example('konor request publish ID --wait', 'Publish a request and wait for the rollout')
-    .example('konor request publish ID --break-glass "payments are down"', 'Bypass approvals in an emergency')
+    .example(
+      'konor request publish ID --break-glass "payments are down" --urgent --message INC-42',
+      'Skip approvals, soak times and waves in an emergency',
+    )
     .next('konor rollout status GROUP.')
     .run(async (session, id: string, { reason, breakGlass, wait, ...flags }: PublishFlags) => {
       const query = urgentQuery(session, flags)
@@ -260,17 +277,21 @@ function declarePublish(request: CliCommand): void {
 
 function printNextStep(
   { io }: Session,
-  { id, state, needed, affects, approvals, plan, unless }: RequestView,
+  { id, state, needed, affects, approvals, plan, review, unless }: RequestView,
+  isDiffShown = false,
 ): void {
   // Each Namespace counts its own publishers, so a request can have `needed` approvals and still lack one.
   const left = Math.max(1, needed - approvals.length)
   const whose = affects === undefined ? '' : ` (from publishers of ${affects.join(' and ')})`
+  const how = isDiffShown
+    ? `approve it with: konor request approve ${id}${review === undefined ? '' : ` --review ${review}`}`
+    : `review it with: konor request show ${id}`
   const next = {
     draft:
       plan.digest === null
         ? 'the draft is saved but cannot be submitted: withdraw it and create a corrected request'
         : `submit it with: konor request submit ${id}`,
-    'pending-review': `needs ${left} more ${left === 1 ? 'approval' : 'approvals'}${whose}. A publisher who is not an author can approve it with: konor request approve ${id}`,
+    'pending-review': `needs ${left} more ${left === 1 ? 'approval' : 'approvals'}${whose}. A publisher who is not an author can ${how}`,
     approved: unless?.publish ?? `publish it with: konor request publish ${id}`,
     rejected: `submit it again with: konor request submit ${id}`,
     stale: `the request is stale; review it and submit it again with: konor request submit ${id}`,

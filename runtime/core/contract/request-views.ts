@@ -61,6 +61,7 @@ export const requestSchema = object(
         "a Namespace that must approve the request, because it affects the Namespace's resources or groups",
       ),
     ),
+    review: { ...digest, description: 'identifies what a reviewer sees. Send it with an approval' },
     documents: text('the manifests. List responses omit manifests over 1 MiB'),
     keepEdits: { ...boolean, description: 'whether the manifests keep edits' },
     skipRejected: { ...boolean, description: 'whether the manifests leave rejected values out' },

@@ -155,21 +155,26 @@ export interface RequestWrites {
     content: RequestContent & { readonly title?: string },
     caller: Caller,
   ): Promise<RequestView>
-  /** For an approval, `digest` is the reviewed plan. The approval is rejected if the plan differs. */
+  /** Fails if the request no longer has this `review`. An approval also fails if its plan is not `digest`. */
   stepRequest(
     id: string,
     step: RequestStep,
-    options: { readonly reason?: string; readonly digest?: Digest },
+    options: { readonly reason?: string; readonly digest?: Digest; readonly review?: Digest },
     caller: Caller,
   ): Promise<RequestView>
   /** With a `breakGlass` reason, an admin publishes without approvals. */
   publishRequest(
     id: string,
-    options: { readonly reason?: string; readonly breakGlass?: string; readonly urgent?: boolean },
+    options: {
+      readonly reason?: string
+      readonly breakGlass?: string
+      readonly review?: Digest
+      readonly urgent?: boolean
+    },
     caller: Caller,
   ): Promise<RequestView>
   /** Returns what publishing it now would change. */
-  requestDiff(id: string, principal: string): Promise<DiffView>
+  requestDiff(id: string, principal: string, review?: Digest): Promise<DiffView>
 }
 
 /** Sealed values and their keys. */

@@ -9,14 +9,17 @@ import { traceIdOf } from '../../../actors/domain/trace-id.ts'
 import type { Random } from '../../lib/ports/random.ts'
 import { continueTrace } from '../../core/contract/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
+import { withoutHiddenGroups } from '../../core/governance/hidden-groups.ts'
 
 /**
  * Converts every thrown error to a problem document. Coded errors use the error table, and framework errors are mapped
  * to codes.
  */
-export function handleErrors(app: FastifyInstance, { logger }: ApiContext): void {
+export function handleErrors(app: FastifyInstance, { logger, control }: ApiContext): void {
   app.setErrorHandler((thrown: FastifyError, request, reply) => {
-    const error = toKonorError(thrown)
+    const error = withoutHiddenGroups(toKonorError(thrown), () =>
+      control.readerOf(request.principal?.principal ?? ''),
+    )
     if (error.spec.status >= 500)
       logger.error({ err: thrown, code: error.code, traceId: request.traceId }, 'request failed')
     return sendProblem(error, request, reply)

@@ -198,7 +198,17 @@ export function shownPlan(reads: Pick<StateReads, 'group'>, reader: Reader, view
   const groups = plan.groups.filter(
     ({ group, sets }) => !isClosed(reads, reader, group) && sets.every(path => reader.may('viewer', path)),
   )
-  return { ...view, plan: { ...plan, groups } as unknown as CborValue }
+  const shown = new Set(groups.map(({ group }) => group))
+  const isListed = (group: string): boolean => shown.has(group) || reader.mayList(groupAddress(group))
+  const listed = plan.steps.filter(({ target }) => isListed(pathAfterKind(target as Address)))
+  const ids = new Set(listed.map(({ id }) => id))
+  const steps = listed.map(step => ({
+    ...step,
+    needs: step.needs.filter(id => ids.has(id)),
+    ...(step.after && { after: { ...step.after, groups: step.after.groups.filter(isListed) } }),
+  }))
+  const unchanged = plan.unchanged.filter(isListed)
+  return { ...view, plan: { ...plan, groups, steps, unchanged } as unknown as CborValue }
 }
 
 /** Omits the groups that layer paths hidden from the reader. Throws if the change itself is to a hidden path. */

@@ -28,6 +28,7 @@ import {
 import { changesWhatRuns, wasPublished } from './group-changes.ts'
 import { nodesIn } from './in-use.ts'
 import { checkPaths } from './role-checks.ts'
+import { APPLY_BY_REQUEST, approvalAdvice } from './approval-advice.ts'
 
 type MaybeRefusal = InputRefusal | undefined
 type Changes = Pick<DeclareBody, 'sets' | 'groups' | 'policies' | 'documents' | 'references'>
@@ -110,11 +111,13 @@ export function checkApprovals(view: StateView, person: User, body: DeclareBody)
       body.sets.every(
         ({ path, declare }) => declare !== null && wasPublished(view, body.job, path, declare.digest),
       ))
-  const how = approvalAdvice(body)
   return (
     findMap([...affectedBy(view, body)], ([path, subject]) => {
       const isInstant = isRollback && !rollbackNeedsApproval(namespacesOf(view, path))
       if (isInstant && checkPaths(view, person, [path]) === undefined) return undefined
+      const how = isInstant
+        ? `an undo without approvals needs the publisher role at ${path}`
+        : approvalAdvice(body)
       return requestNeeded(view, path, `this changes ${subject}`, how)
     }) ??
     (body.action === UNDO_ACTION ? checkRestoredSpecs(view, body) : undefined) ??
@@ -130,16 +133,8 @@ function checkRestoredSpecs(view: StateView, { groups, policies }: DeclareBody):
     return before?.policy !== policy || !isSameSelector(before.selector, selector)
   })
   return findMap([...affectedBy(view, { sets: [], groups: changed, policies })], ([path, subject]) =>
-    requestNeeded(view, path, `this changes ${subject}`, 'konor request create -f FILE'),
+    requestNeeded(view, path, `this changes ${subject}`, APPLY_BY_REQUEST),
   )
-}
-
-function approvalAdvice({ sets, documents = [], job }: DeclareBody): string {
-  if (documents.some(({ declare }) => declare === null)) return 'a request cannot delete, so ask an operator'
-  if (sets.some(({ declare }) => declare === null))
-    return 'a request cannot delete, so remove it from its groups by request first, or ask an operator'
-  const [set] = sets
-  return `konor request create ${set !== undefined && job.edits !== undefined ? `${set.path} KEY=VALUE` : '-f FILE'}`
 }
 
 /** Deleting a group removes its configuration from its nodes. */

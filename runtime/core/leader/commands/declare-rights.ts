@@ -31,6 +31,7 @@ import type { FoldHooks } from './command.ts'
 import { jobsInGroup } from './waits.ts'
 import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { groupPaths, ownerOf } from '../../governance/access.ts'
+import { approvalAdvice, rollbackAdvice } from './approval-advice.ts'
 
 const NAMED_BY_PATH = new Set(['configset', 'rule', 'schema'])
 
@@ -66,7 +67,10 @@ export function checkDeclared(
       if (declare === null) return requireRole(namespaces, person, 'admin', path)
       if (action === ROLLBACK_ACTION && wasPublished(view, body.job, path, declare.digest))
         return checkRestore(view, person, path)
-      return requireRole(namespaces, person, 'editor', path) ?? needsRequest(namespaces, path)
+      return (
+        requireRole(namespaces, person, 'editor', path) ??
+        needsRequest(namespaces, path, () => approvalAdvice(body))
+      )
     }) ??
     findMap(groups, group => checkGroupChange(view, person, group, foldVersion)) ??
     findMap(policies, policy => checkPolicy(view, person, policy)) ??
@@ -83,7 +87,7 @@ function checkRestore(view: StateView, person: User, path: string): InputRefusal
   const namespaces = namespacesOf(view, path)
   return (
     checkPaths(view, person, [path]) ??
-    (rollbackNeedsApproval(namespaces) ? needsRequest(namespaces, path) : undefined)
+    (rollbackNeedsApproval(namespaces) ? needsRequest(namespaces, path, rollbackAdvice) : undefined)
   )
 }
 

@@ -11,6 +11,7 @@ import type { User } from '../../governance/user.ts'
 import { contextOf, isInState, liveAt, liveContextAt } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
 import { checkPaths, needsRequest } from './role-checks.ts'
+import { rollbackAdvice } from './approval-advice.ts'
 
 /** Controlling a group requires the publisher role in its owning Namespace or, without an owner, at every layer. */
 export function checkGroup(view: StateView, person: User, group: string): InputRefusal | undefined {
@@ -66,7 +67,7 @@ export function checkRollback(
     checkPaths(view, person, needed) ??
     findMap(paths, path => {
       const namespaces = namespacesOf(view, path)
-      return rollbackNeedsApproval(namespaces) ? needsRequest(namespaces, path) : undefined
+      return rollbackNeedsApproval(namespaces) ? needsRequest(namespaces, path, rollbackAdvice) : undefined
     })
   )
 }

@@ -75,13 +75,17 @@ export function requireRole(
   }
 }
 
-export function needsRequest(namespaces: readonly Namespace[], path: string): InputRefusal | undefined {
+export function needsRequest(
+  namespaces: readonly Namespace[],
+  path: string,
+  advice: (path: string) => string,
+): InputRefusal | undefined {
   const approvals = approvalsIn(namespaces)
   if (approvals === 0) return undefined
   const of = approvals === 1 ? 'an approval' : `${approvals} approvals`
   return {
     code: 'KONOR_REQUEST_NEEDED',
-    message: `a change of ${path} needs ${of}: konor request create ${path} KEY=VALUE`,
+    message: `a change of ${path} needs ${of}: ${advice(path)}`,
     details: { path, approvals },
   }
 }

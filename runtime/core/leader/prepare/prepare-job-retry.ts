@@ -60,7 +60,8 @@ export function prepareJobRetry(preparation: Preparation, request: JobRequest, i
   const retry = groups.length > 0 ? groups : job.groups
   if (retry.some(name => blockerAt(preparation, request.caller.principal, `group/${name}`) !== undefined))
     return { input: declareInput(request, { job: plainJob(request, 'apply', [], []), retry }) }
-  for (const { obstacle } of all) if (obstacle !== undefined) throw partialRetryError(id, obstacle)
+  for (const { obstacle } of all)
+    if (obstacle !== undefined) throw partialRetryError(preparation, id, obstacle)
   if (groups.length === 0)
     throw new KonorError(
       'KONOR_ENGINE_NOT_POSSIBLE',
@@ -82,10 +83,14 @@ export function prepareJobRetry(preparation: Preparation, request: JobRequest, i
   )
 }
 
-function partialRetryError(id: string, { path, state, job = id }: MissingValue): KonorError {
+function partialRetryError(
+  { view }: Preparation,
+  id: string,
+  { path, state, job = id }: MissingValue,
+): KonorError {
   const [why, advice] =
     state === 'undone'
-      ? ['was undone', `To deliver all values together, run \`${redeliverCommand(job)}\`.`]
+      ? ['was undone', `To deliver all values together, run \`${redeliverCommand(view, job)}\`.`]
       : [
           'was replaced by an edit that is stopped too',
           `Undo or retry that edit first: \`konor config history ${path}\` names its job.`,

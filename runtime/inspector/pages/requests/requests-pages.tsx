@@ -147,7 +147,9 @@ function isOpen({ state }: RequestView): boolean {
 
 /** Shows what publishing would change, the affected groups and a rehearsal. */
 function Effect({ request }: { readonly request: RequestView }) {
-  const diff = useResource<DiffView>(`/requests/${encodeURIComponent(request.id)}/diff`)
+  const diff = useResource<DiffView>(
+    `/requests/${encodeURIComponent(request.id)}/diff?review=${request.review}`,
+  )
   const reach = useAffectedByRequest(request)
   const [only] = request.changes.length === 1 ? request.changes : []
   const version = only?.from === undefined ? '' : `&version=${only.from}`
@@ -219,7 +221,7 @@ function Approvals({ request: { approvals, needed } }: { readonly request: Reque
 
 /** Each action shows why it is unavailable, as far as the page knows. Central makes the final decision. */
 function Steps({ request }: { readonly request: RequestView }) {
-  const { id, state, plan, unless: disabledReason = {} } = request
+  const { id, state, plan, review, unless: disabledReason = {} } = request
   const [reason, setReason] = useState('')
   useUnsavedInput(reason !== '')
   const reasonBody = reason === '' ? {} : { reason }
@@ -258,7 +260,7 @@ function Steps({ request }: { readonly request: RequestView }) {
           />
         )}
         <Action
-          {...step('approve', { ...reasonBody, digest: plan.digest }, quoted)}
+          {...step('approve', { ...reasonBody, review }, ` --review ${review}${quoted}`)}
           disabledReason={disabledReason.approve ?? unreviewed}
           effect={`You approve this exact plan. ${reach}`}
         />

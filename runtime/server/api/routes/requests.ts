@@ -37,6 +37,7 @@ import { previewResponse } from '../respond-with-job.ts'
 const tag = 'requests'
 const params = { id: text() }
 const reason = { ...text(), maxLength: 1_000 }
+const review = { ...digest, description: 'fail unless the request still has this `review`' }
 /** Maximum paths that one request may edit by key. */
 const CHANGES_MAX = 100
 /** A change request accepts manifests as large as an apply does. */
@@ -215,18 +216,23 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: 'Show what publishing the change request would change now',
     params,
+    query: query({ review }),
     answers: { 200: ref('Diff') },
     config: { answeredBy: 'leader' },
     async handler(request) {
       await readVisibleRequest(context, request, request.params.id)
-      const found = await control.requestDiff(request.params.id, callerOf(request).principal)
+      const found = await control.requestDiff(
+        request.params.id,
+        callerOf(request).principal,
+        request.query.review,
+      )
       return shownRequestDiff(control, readerOf(context, request), found)
     },
   })
 }
 
 const stepBody = nullable(
-  closed({}, { reason, digest: { ...digest, description: 'the digest of the reviewed plan' } }),
+  closed({}, { reason, review, digest: { ...digest, description: 'the digest of the reviewed plan' } }),
 )
 
 const STEPS: Readonly<Record<RequestStep, string>> = {
@@ -249,7 +255,7 @@ function publishRoute(app: FastifyInstance, context: ApiContext): void {
     summary: 'Publish an approved change request as a job',
     query: query(urgentQuery),
     params,
-    body: nullable(closed({}, { reason, breakGlass: force })),
+    body: nullable(closed({}, { reason, review, breakGlass: force })),
     answers: { 200: ref('Request') },
     async handler(request) {
       // Authorize first, because rejecting a premature publish would reveal the state of a hidden request.

@@ -195,7 +195,7 @@ function stoppedValues(
 function commandFor(view: StateView, { job, state }: Cluster, groups: readonly string[]): string {
   if (job === undefined) return `konor rollout retry ${groups[0] ?? 'GROUP'}`
   const isRetained = view.get(jobAddress(job)) !== undefined
-  return state !== 'undone' && isRetained ? `konor job retry ${job}` : redeliverCommand(job)
+  return state !== 'undone' && isRetained ? `konor job retry ${job}` : redeliverCommand(view, job)
 }
 
 function keptEdit(view: StateView, reader: ValueReader, cluster: Cluster): SubmissionView['kept'] {

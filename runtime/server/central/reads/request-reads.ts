@@ -10,6 +10,7 @@ import { isoTime } from '../../../lib/text/iso-time.ts'
 import { notFound, stateText } from './lookup.ts'
 import { pageOf } from './page-of.ts'
 import { undoOf } from '../../../core/leader/prepare/undo/prepare-undo.ts'
+import { reviewDigest } from '../../../core/leader/prepare/review/review-digest.ts'
 
 /** Lists omit longer manifests to bound the page size. Reading a single request returns them. */
 const LISTED_LENGTH_MAX = 1024 * 1024
@@ -68,6 +69,7 @@ async function requestView(
     ...(evidence && { evidence }),
     ...(sources.length === 0 ? {} : { documents: sources.map(({ text }) => text).join('\n---\n') }),
     plan: { digest: plan },
+    review: reviewDigest(context),
     approvals: approvals.map(({ by, digest, atMs }) => ({ by, digest, at: isoTime(atMs) })),
     needed,
     ...(context.affects && { affects: context.affects }),

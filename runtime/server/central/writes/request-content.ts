@@ -36,6 +36,8 @@ import { declarationOf } from '../../../core/leader/input-of.ts'
 import { rebasedDocuments } from '../../../core/leader/prepare/review/limit-to-review.ts'
 import { reviewOf } from '../../../core/leader/prepare/review/record-review.ts'
 import type { Review } from '../../../core/leader/prepare/review/review.ts'
+import { withoutHiddenGroups } from '../../../core/governance/hidden-groups.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
 
 /** Maximum problems stored per draft. */
 const PROBLEMS_MAX = 20
@@ -56,6 +58,7 @@ export function documentsOf(
   read: ReadSources,
   { changes, sources }: RequestContent,
   review?: Review,
+  urgent = false,
 ): readonly ManifestDocument[] {
   for (const [index, { set }] of changes.entries()) refuseInvalidEntries(set, ['changes', index, 'set'])
   const documents = sources.length === 0 ? [] : read(sources)
@@ -65,7 +68,7 @@ export function documentsOf(
       'a change request can contain only ConfigSets, Groups, Policies, Checks and Offers: apply other kinds directly',
     )
   refuseUndeclaredChecks(preparation.view, documents)
-  const all = [...changes.map(change => editedSet(preparation, change)), ...documents]
+  const all = [...changes.map(change => editedSet(preparation, { ...change, urgent })), ...documents]
   return review ? rebasedDocuments(preparation, review, all, changes.map(pathRequestOf)) : all
 }
 
@@ -123,7 +126,10 @@ export function compileDraft(
   } catch (thrown) {
     if (!(thrown instanceof KonorError) || isStarved(thrown)) throw thrown
     const base = basesOf(preparation, namedIn(read, content))
-    return { wording: { content: digest, base, plan: null, problems: problemsOf(thrown) }, blobs }
+    const problems = problemsOf(
+      withoutHiddenGroups(thrown, () => readerOf(preparation.view, caller.principal)),
+    )
+    return { wording: { content: digest, base, plan: null, problems }, blobs }
   }
 }
 
@@ -171,7 +177,7 @@ export function prepareContent(
   content: RequestContent,
   request: JobRequest,
 ): PreparedApply {
-  const documents = documentsOf(preparation, read, content, request.review)
+  const documents = documentsOf(preparation, read, content, request.review, request.options.urgent)
   refuseRepeatedPaths(documents)
   return prepareApply(
     preparation,

@@ -41,6 +41,8 @@ import { outdatedEvidenceWarnings } from './promotion-evidence.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { editWarnings } from './edit-warnings.ts'
 import { isSubmitted, submittedReview } from '../../../core/leader/prepare/review/reviewed-state.ts'
+import { refuseChangedReview } from '../../../core/leader/prepare/review/review-digest.ts'
+import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 import { contentDiff } from './request-diff.ts'
 import { markStale, prepareReviewed } from './stale-requests.ts'
 
@@ -74,11 +76,12 @@ export function requestWrites(context: WritesContext): RequestWrites {
       }))
       return withDraftWarnings(context, read, content, caller, draft)
     },
-    async stepRequest(id, step, stepFields, caller) {
+    async stepRequest(id, step, { review, ...stepFields }, caller) {
       const isCompiled = step === 'submit' || step === 'approve'
       const read = await (isCompiled ? readStored(context, id) : parseAhead(context, []))
       const proposed = propose(context, caller, preparation => {
         const found = requestNamed(preparation, id)
+        refuseChangedReview(contextOf(found), review)
         if (step === 'approve') refuseOutdatedApproval(preparation, read, found, caller)
         // The fold rejects a caller that may not submit the request. Do not reveal its problems here.
         const isDenied = stepBlockers(preparation.view, caller.principal, id).submit !== undefined
@@ -92,7 +95,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
         throw thrown
       })
     },
-    async publishRequest(id, { reason: why, breakGlass: force, urgent = false }, caller) {
+    async publishRequest(id, { reason: why, breakGlass: force, urgent = false, review }, caller) {
       const action = force === undefined ? 'request.publish' : 'request.break-glass'
       const submission = jobRequest(context, caller, action, { urgent })
       const read = await readStored(context, id)
@@ -100,6 +103,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
       let job: JobView
       try {
         job = await submitJob(context, submission, preparation => {
+          refuseChangedReview(contextOf(requestNamed(preparation, id)), review)
           prepared = preparePublish(read, preparation, submission, {
             id,
             ...(why === undefined ? {} : { reason: why }),
@@ -114,18 +118,28 @@ export function requestWrites(context: WritesContext): RequestWrites {
       return withWarnings(await reads.request(id), [
         ...(job.warnings ?? []),
         ...(prepared?.from?.warnings ?? []),
+        ...(force !== undefined && !urgent && job.finishedAt === undefined ? [STILL_WAITS] : []),
       ])
     },
-    requestDiff: (id, principal) => requestDiff(context, id, principal),
+    requestDiff: (id, principal, review) => requestDiff(context, id, principal, review),
     previewRequest: (content, caller) => previewRequest(context, content, caller),
   }
 }
 
-async function requestDiff(context: WritesContext, id: string, principal: string): Promise<DiffView> {
+const STILL_WAITS =
+  'break-glass skips only the approvals, so this job still follows group order, soak times, windows and waves. To deliver a value at once, run konor config set PATH KEY=VALUE --urgent --break-glass --message TEXT'
+
+async function requestDiff(
+  context: WritesContext,
+  id: string,
+  principal: string,
+  review?: Digest,
+): Promise<DiffView> {
   const { leader } = context
   const read = await readStored(context, id)
   const { outdated, ...request } = await withBlobs(leader, preparation => {
     const found = requestNamed(preparation, id)
+    refuseChangedReview(contextOf(found), review)
     const stored = contentOf(preparation, found)
     return {
       content: stored,

@@ -10,6 +10,8 @@ import { successorOf } from '../versions/baseline.ts'
 import { memoized } from '../checks/schema-check.ts'
 import { type MissingValue, tiedValues } from './missing-values.ts'
 import { wasStoppedByUser } from './user-rollbacks.ts'
+import { approvalsIn, namespacePaths, namespacesOf } from '../../../governance/namespaces.ts'
+import type { StateView } from '../../../kernel/kernel-state.ts'
 
 export interface MergedValue extends MissingValue {
   /** The new manifest has the missing value, the head's value, or a third one. */
@@ -52,6 +54,7 @@ export function decideOnValues(
     const job = undone[0]?.job
     if (keepEdits === true && !isRequested && job !== undefined)
       refuseHalfCommit(
+        preparation.view,
         job,
         [...part.filter(one => one.manifest === 'changes'), ...changedKeysOf(job)],
         undone,
@@ -100,7 +103,12 @@ function correctsOpenJob(
 }
 
 /** An undo does not show which key was bad. Neither the old nor the undone value is safe beside the new one. */
-function refuseHalfCommit(job: string, changed: readonly PathKey[], undone: readonly PathKey[]): void {
+function refuseHalfCommit(
+  view: StateView,
+  job: string,
+  changed: readonly PathKey[],
+  undone: readonly PathKey[],
+): void {
   if (changed.length === 0) return
   const named = (values: readonly PathKey[]): string =>
     keysText([...new Set(values.map(({ path, key }) => `${key} in ${path}`))])
@@ -109,11 +117,13 @@ function refuseHalfCommit(job: string, changed: readonly PathKey[], undone: read
     `cannot deliver half of the undone job ${job}: the manifests change ${named(changed)}, and repeat the undone value of ${named(undone)}`,
     {
       details: { job },
-      help: `Nothing was changed. Revert the undone values in Git. Or deliver all values together with \`${redeliverCommand(job)}\`.`,
+      help: `Nothing was changed. Revert the undone values in Git. Or deliver all values together with \`${redeliverCommand(view, job)}\`.`,
     },
   )
 }
 
-export function redeliverCommand(job: string): string {
-  return `konor apply -f DIR --keep-edits --skip-rejected --redeliver ${job}`
+/** The manifests may have any path, and `--request` also works for those without approvals. */
+export function redeliverCommand(view: StateView, job: string): string {
+  const hasApprovals = namespacePaths(view).some(path => approvalsIn(namespacesOf(view, path)) > 0)
+  return `konor apply -f DIR --keep-edits --skip-rejected --redeliver ${job}${hasApprovals ? ' --request' : ''}`
 }
