@@ -47,6 +47,8 @@ export interface RequestContext extends RequestDraft {
   readonly reason: string | null
   /** The job that published the request. */
   readonly job: string | null
+  /** The `request/ID` or `job/ID` that withdrew the request. */
+  readonly successor?: string
   readonly createdAtMs: number
   readonly changedAtMs: number
 }
@@ -129,7 +131,7 @@ type RequestEvent = NotifyingEvent &
     | ({ readonly type: 'EDIT' | 'SUBMIT' } & Edited)
     | ({ readonly type: 'APPROVE' | 'ADD_APPROVAL' } & Approved)
     | { readonly type: 'PUBLISH' | 'FORCE'; readonly job: string }
-    | { readonly type: 'REJECT' | 'WITHDRAW' | 'MOVED' }
+    | { readonly type: 'REJECT' | 'WITHDRAW' | 'MOVED'; readonly successor?: string }
   )
 
 declare module '../domain/instruction.ts' {
@@ -240,7 +242,8 @@ export const requestStatechart = defineStatechart<RequestContext>()({
       return { approvals: [...others, { by, digest, atMs: at.wallMs }], changedAtMs: at.wallMs }
     },
     dropApprovals: () => ({ approvals: [] }),
-    setReason: (_, { reason, at }: Attributed & Stamped) => ({
+    setReason: (_, { reason, successor, at }: On<RequestEvent, 'REJECT' | 'WITHDRAW' | 'MOVED'>) => ({
+      ...(successor !== undefined && { successor }),
       reason: reason ?? null,
       changedAtMs: at.wallMs,
     }),
@@ -251,7 +254,9 @@ export const requestStatechart = defineStatechart<RequestContext>()({
     }),
   },
   instructions: {
-    replyToCaller: ({ id }) => ({ do: 'reply', body: { request: id } }),
+    // The caller of a successor gets the reply of that successor.
+    replyToCaller: ({ id }, event: Stamped) =>
+      'successor' in event ? [] : { do: 'reply', body: { request: id } },
     announce: (
       context,
       event: Partial<NotifyingEvent> & Stamped,

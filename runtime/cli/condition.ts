@@ -40,6 +40,7 @@ export function conditionName(wanted: string): string {
 
 const KNOWN: Readonly<Record<string, readonly string[]>> = {
   job: ['committed', ...JOB_STATES],
+  request: ['committed'],
   group: [...GROUP_STATES, 'committed', 'applied', 'revision=N'],
   deployment: DEPLOYMENT_STATES,
   offer: [...UPGRADE_STATES.map(displayName), 'ended'],

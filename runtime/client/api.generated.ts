@@ -1518,6 +1518,10 @@ export interface Request {
   }
   readonly reason?: string
   readonly job?: string
+  /** the `request/ID` or `job/ID` of the later apply that withdrew it */
+  readonly successor?: string
+  /** the message of the apply that created it. Such a request omits `documents` */
+  readonly message?: string
   /** the job that undid the publication */
   readonly undoneBy?: string
   readonly warnings?: ReadonlyArray<string>
@@ -2863,6 +2867,15 @@ export interface PutRequestsIdBody {
   readonly submit?: boolean
 }
 
+export interface GetRequestsIdProgressAnswer {
+  readonly id: string
+  readonly state: "draft" | "pending-review" | "approved" | "published" | "rejected" | "withdrawn" | "stale"
+  readonly reason?: string
+  readonly job?: string
+  /** the `request/ID` or `job/ID` of the later apply that withdrew it */
+  readonly successor?: string
+}
+
 export interface PostRequestsIdSubmitBody {
   readonly reason?: string
   /** fail unless the request still has this `review` */
@@ -3638,6 +3651,8 @@ export interface PostApplyParameters {
   readonly redeliver?: string | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
+  /** if the manifests need approval, respond with 201 and a submitted change request. Replaces the caller's earlier such requests */
+  readonly request?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -4585,6 +4600,14 @@ export interface PutRequestsIdParameters {
   readonly redeliver?: string | undefined
   readonly id: string
   readonly body: PutRequestsIdBody
+}
+
+export interface GetRequestsIdProgressParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  readonly id: string
 }
 
 export interface GetRequestsIdDiffParameters {
@@ -5551,6 +5574,8 @@ export interface Operations {
   /** `GET /api/v1/search`: Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded */
   getSearch(parameters?: GetSearchParameters, options?: CallOptions): Promise<GetSearchAnswer>
   /** `POST /api/v1/apply`: Apply manifests atomically. With `dryRun`, only report the result */
+  postApply(parameters: PostApplyParameters & { readonly request: boolean }, options?: WriteOptions): Promise<Job | PostApplyAnswer | Request>
+  /** `POST /api/v1/apply`: Apply manifests atomically. With `dryRun`, only report the result */
   postApply(parameters: PostApplyParameters & { readonly dryRun?: false | undefined }, options?: WriteOptions): Promise<Job>
   /** `POST /api/v1/apply`: Apply manifests atomically. With `dryRun`, only report the result */
   postApply(parameters: PostApplyParameters, options?: WriteOptions): Promise<AppliedJob | PostApplyAnswer>
@@ -5726,6 +5751,8 @@ export interface Operations {
   getRequestsId(parameters: GetRequestsIdParameters, options?: CallOptions): Promise<Request>
   /** `PUT /api/v1/requests/{id}`: Replace the content of a change request. This clears its approvals */
   putRequestsId(parameters: PutRequestsIdParameters, options?: WriteOptions): Promise<Request>
+  /** `GET /api/v1/requests/{id}/progress`: Get the state of a change request, and its job or successor. Readers of all its paths may call this */
+  getRequestsIdProgress(parameters: GetRequestsIdProgressParameters, options?: CallOptions): Promise<GetRequestsIdProgressAnswer>
   /** `GET /api/v1/requests/{id}/diff`: Show what publishing the change request would change now */
   getRequestsIdDiff(parameters: GetRequestsIdDiffParameters, options?: CallOptions): Promise<Diff>
   /** `POST /api/v1/requests/{id}/submit`: Submit a change request for review. Central recompiles a stale request */
@@ -6062,6 +6089,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   getRequests: {"method":"GET","path":"/api/v1/requests","takesIndex":true},
   getRequestsId: {"method":"GET","path":"/api/v1/requests/{id}","takesIndex":true},
   putRequestsId: {"method":"PUT","path":"/api/v1/requests/{id}"},
+  getRequestsIdProgress: {"method":"GET","path":"/api/v1/requests/{id}/progress","takesIndex":true},
   getRequestsIdDiff: {"method":"GET","path":"/api/v1/requests/{id}/diff","takesIndex":true},
   postRequestsIdSubmit: {"method":"POST","path":"/api/v1/requests/{id}/submit"},
   postRequestsIdApprove: {"method":"POST","path":"/api/v1/requests/{id}/approve"},

@@ -1,7 +1,11 @@
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import type { JobView } from '../../core/contract/views.ts'
-import type { Body } from '../client/client.ts'
+import type { RequestView } from '../../core/contract/request-views.ts'
+import { type Body, retryingClient } from '../client/client.ts'
+import { ExitWith } from '../run-program.ts'
+import { waitForRequest } from '../wait-for-request.ts'
+import { printRequest } from './request.ts'
 import type { Query } from '../../client/requester.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { finishWrite } from '../follow-job.ts'
@@ -16,6 +20,7 @@ import { type QueueFlags, supersedeOption, urgentOption, urgentQuery } from '../
 interface ApplyOptions extends ManifestFlags, QueueFlags {
   readonly file: readonly string[]
   readonly wait?: boolean
+  readonly request?: boolean
   readonly dryRun?: boolean
   readonly plan?: string
   readonly onFailure?: string
@@ -32,6 +37,10 @@ export function declareApply(program: CliCommand): void {
     .option(
       '--wait',
       'wait for the job; exit with code 8 if it does not succeed or an applied path was already held',
+    )
+    .option(
+      '--request',
+      'submit a change request if the files need approval, and replace your earlier such requests',
     )
     .option('--dry-run', 'validate and print the changes without applying them')
     .option('--plan <digest>', 'apply only if the plan has this digest (see `konor plan`)')
@@ -55,6 +64,7 @@ export function declareApply(program: CliCommand): void {
         plan: options.plan?.replace(/^plan\//, ''),
         onFailure: options.onFailure,
         supersede: options.supersede,
+        request: options.request,
         ...urgent,
         ...manifestQuery(options),
       }
@@ -64,8 +74,9 @@ export function declareApply(program: CliCommand): void {
           'dry run: nothing was changed. Apply this exact plan with: konor apply -f … --plan DIGEST',
         )
       }
-      const job = await client.write<JobView>('POST', '/api/v1/apply', { body, query })
+      const job = await client.write<JobView | RequestView>('POST', '/api/v1/apply', { body, query })
       printWarnings(session.io, job)
+      if ('approvals' in job) return finishRequest(session, job, options)
       // With `--skip-rejected`, central's warnings already name the held values.
       const isQuiet =
         (session.settings.isOn('quiet') || options.skipRejected === true) && options.wait !== true
@@ -80,6 +91,18 @@ export function declareApply(program: CliCommand): void {
       await warnOfMissingValues(session, session.client(body), ended, applied)
     })
   addManifestOptions(subcommand)
+}
+
+async function finishRequest(session: Session, request: RequestView, { wait }: ApplyOptions): Promise<void> {
+  const { io, timeoutMs } = session
+  await printRequest(session, request)
+  if (wait !== true) return io.note(`follow it with: konor wait request/${request.id} --for=committed`)
+  const { verdict } = await waitForRequest(
+    session,
+    retryingClient(session.client(), io, timeoutMs),
+    request.id,
+  )
+  if (verdict !== 'holds') throw new ExitWith(8)
 }
 
 /** Prints what an apply of `body` would change. Throws the error that the apply would get. */

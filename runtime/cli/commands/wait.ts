@@ -16,6 +16,7 @@ import { upgradeRoute } from '../follow-upgrade.ts'
 import { displayName } from '../../core/contract/display-name.ts'
 import type { CliCommand, ProgramParts } from '../cli-command.ts'
 import type { ResourceType } from '../resources/resource-type.ts'
+import { waitForRequest } from '../wait-for-request.ts'
 import { waitForSubmission } from '../wait-for-submission.ts'
 import { stateCheck, type WaitResult, waitForJobs } from '../wait-for-jobs.ts'
 import { usageError } from '../arguments.ts'
@@ -27,9 +28,9 @@ export function declareWait(program: CliCommand, { resources }: ProgramParts): v
     .command('wait')
     .summary('wait for a resource to meet a condition')
     .description(
-      'Wait for a resource to meet a condition. Exit code 0 means that the condition is met. Exit code 1 means that it can no longer be met, for example because the job failed. Exit code 7 means a timeout. For a job, `committed` covers every value that the job submitted, including those that it only repeated. It waits for the other jobs that deliver them, and fails at once if one was rejected, undone, aborted or canceled.',
+      'Wait for a resource to meet a condition. Exit code 0 means that the condition is met. Exit code 1 means that it can no longer be met, for example because the job failed. Exit code 7 means a timeout. For a job, `committed` covers every value that the job submitted, including those that it only repeated. It waits for the other jobs that deliver them, and fails at once if one was rejected, undone, aborted or canceled. For a request, `committed` follows its successors and then its job. It fails if the request is rejected, stale or withdrawn by a user.',
     )
-    .argument('<resource>', 'KIND/NAME, such as job/ID, group/NAME, node/NAME or deployment/PATH')
+    .argument('<resource>', 'KIND/NAME, such as job/ID, request/ID, group/NAME, node/NAME or deployment/PATH')
     .requiredOption(
       '--for <condition>',
       'a state (succeeded, steady, ready, operating, alive …), committed, applied, revision=N, exists or deleted',
@@ -78,6 +79,8 @@ async function waitFor(
   const connect = () => retryingClient(session.client(), session.io, session.timeoutMs)
   const isJob = kind.singular === 'job'
   if (isJob && conditionName(wanted) === 'committed') return waitForSubmission(session, connect(), name)
+  if (kind.singular === 'request' && conditionName(wanted) === 'committed')
+    return waitForRequest(session, connect(), name)
   const condition = conditionOf(kind.singular, wanted)
   // An offer's state is the state of its upgrade.
   const isOfUpgrade = kind.singular === 'offer' && !['exists', 'deleted'].includes(wanted)

@@ -130,9 +130,15 @@ function signatures(operation: Operation): string[] {
     return `${comment(`\`${method} ${path}\`: ${summary}`)}${head}: Promise<${answer}>`
   }
   const isApply = operationId === 'postApply'
-  const general = signature('', union(answers.map(one => (isApply && one === 'Job' ? 'AppliedJob' : one))))
+  // Only an apply with `request` can return a change request.
+  const usual = isApply ? answers.filter(one => !one.endsWith('Request')) : answers
+  const general = signature('', union(usual.map(one => (isApply && one === 'Job' ? 'AppliedJob' : one))))
   if (!has(operation, 'dryRun') || !answers.includes('Job')) return [general]
-  return [signature(' & { readonly dryRun?: false | undefined }', 'Job'), general]
+  return [
+    ...(isApply ? [signature(' & { readonly request: boolean }', union(answers))] : []),
+    signature(' & { readonly dryRun?: false | undefined }', 'Job'),
+    general,
+  ]
 }
 
 /** Returns the success responses, and other statuses whose JSON body is not a problem document. */

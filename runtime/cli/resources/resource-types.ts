@@ -171,7 +171,7 @@ const jobs: ResourceType = {
 const requests: ResourceType = {
   ...defineResourceType(
     { singular: 'request', plural: 'requests', columns: requestColumns, nameOf: ({ id }) => id },
-    ['get'],
+    ['get', 'wait'],
   ),
   filters: ['state'],
   list: async (client, _isWide, filter) =>

@@ -31,11 +31,18 @@ export const sealing = {
   unseal: { ...array(text()), description: 'sealed keys in `set` to store as plaintext' },
 }
 
+const state = oneOf('draft', 'pending-review', 'approved', 'published', 'rejected', 'withdrawn', 'stale')
+const successor = text('the `request/ID` or `job/ID` of the later apply that withdrew it')
+
+export const requestProgressSchema = object({ id: text(), state }, { reason: text(), job: text(), successor })
+/** The state of a change request, without its content. */
+export interface RequestProgress extends Infer<typeof requestProgressSchema> {}
+
 export const requestSchema = object(
   {
     id: text(),
     title: text(),
-    state: oneOf('draft', 'pending-review', 'approved', 'published', 'rejected', 'withdrawn', 'stale'),
+    state,
     author: text('`key/ID`'),
     /** All users who wrote part of it. None of them may approve it. */
     authors: array(text()),
@@ -72,6 +79,8 @@ export const requestSchema = object(
     },
     reason: text(),
     job: text(),
+    successor,
+    message: text('the message of the apply that created it. Such a request omits `documents`'),
     undoneBy: text('the job that undid the publication'),
     /** Returned only to the author. */
     warnings: writeWarnings,

@@ -1,3 +1,4 @@
+import type { Address } from '../../../actors/domain/address.ts'
 import type { NodeLabels } from '../../../actors/domain/node-labels.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { Digest } from '../../../actors/domain/canonical/digest.ts'
@@ -143,6 +144,12 @@ export interface UpgradeWrites {
 export interface ModuleWrites extends DeploymentWrites, UpgradeWrites {}
 
 export interface RequestWrites {
+  /** A pipeline's apply. It submits a request if the manifests need approval, and withdraws its earlier requests. */
+  applyOrRequest(
+    sources: readonly ManifestSource[],
+    options: ApplyOptions,
+    caller: Caller,
+  ): Promise<{ readonly job: JobView } | { readonly request: RequestView }>
   createRequest(
     content: RequestContent & Pick<ApplyOptions, 'ifSpec'> & { readonly title?: string },
     caller: Caller,
@@ -285,6 +292,8 @@ export interface ApplyOptions extends MergeOptions {
   /** Passes order, soak, windows and waves. Needs a message, and the right to control each group. */
   readonly urgent?: boolean
   readonly prune?: PruneOptions
+  /** Makes a dry run preview `applyOrRequest`. */
+  readonly request?: boolean
 }
 
 /** How manifests merge with what happened since they were last submitted. The other options need `keepEdits`. */
@@ -334,6 +343,15 @@ export interface RequestContent extends MergeOptions {
   readonly sources: readonly ManifestSource[]
   /** Set by a promotion, for its only change. No route accepts it, so an edit removes it. */
   readonly evidence?: EvidenceView
+  /** Set by `apply --request`. Such a request cannot be edited. */
+  readonly pipeline?: {
+    /** Becomes the message of the job. */
+    readonly message: string
+    /** Every submitted document, including those that `sources` omits. */
+    readonly contains: readonly Address[]
+    /** Identifies the new labels of the ConfigSets, which a review does not store. */
+    readonly labels: Digest
+  }
 }
 
 /** The steps of a change request that create no job. */

@@ -99,6 +99,7 @@ function refusedWrites(
     rotateRootKey: refuse,
     createRequest: refuse,
     previewRequest: refuse,
+    applyOrRequest: refuse,
     editRequest: refuse,
     stepRequest: refuse,
     publishRequest: refuse,

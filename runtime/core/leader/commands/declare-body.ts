@@ -150,6 +150,8 @@ export interface DeclareBody {
   readonly ahead?: readonly { readonly job: string; readonly ownVersions: readonly OwnVersion[] }[]
   /** The unfinished jobs whose change a new group starts without, and then waits for. */
   readonly joins?: readonly { readonly job: string; readonly order: GroupOrder }[]
+  /** The caller's change requests that this job replaces. Since fold version 31. */
+  readonly withdraws?: readonly string[]
   /** The change request that this job publishes, and why. `force` is the admin's reason for bypassing approvals. */
   readonly request?: { readonly id: string; readonly reason?: string; readonly force?: string }
 }

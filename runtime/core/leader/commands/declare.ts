@@ -31,7 +31,7 @@ import {
   refuseOnlyNamespace,
   refuseOwningNamespace,
 } from './in-use.ts'
-import { updateOpenRequests, whyPublishRefused } from './requests.ts'
+import { updateOpenRequests, whyPublishRefused, withdrawReplaced } from './requests.ts'
 import { refuse } from './refusals.ts'
 import { moveNodes, whyMoveRefused, whySelectorRefused } from './selectors.ts'
 import type { FoldHooks } from './command.ts'
@@ -87,6 +87,9 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler<Decl
         ...supersedeWaits(view, input.by, body, position.foldVersion),
         ...stopReplaced(body),
         ...updateOpenRequests(view, body, input.by),
+        ...(position.foldVersion >= SINCE.requestSuccessors
+          ? withdrawReplaced(view, body.withdraws ?? [], input.by, `job/${body.job.id}`)
+          : []),
         ...acceptJob(view, body.job),
         ...(body.ahead ?? []).map(({ job, ownVersions }) =>
           send(jobAddress(job), { type: 'QUEUED_BEHIND', by: body.job.id, ownVersions }),

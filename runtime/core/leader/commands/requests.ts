@@ -54,6 +54,8 @@ export interface RequestStepBody {
   /** For `create`, `edit` and `submit`: the proposed change, prepared against the state at this record. */
   readonly wording?: Omit<RequestDraft, 'needed'>
   readonly title?: string
+  /** Set by a pipeline's `create`, which also submits the request. Lists the requests that it replaces. */
+  readonly withdraws?: readonly string[]
   readonly reason?: string
   readonly idempotency?: Idempotency | null
   /** The plan being approved, or the plan that the request had when it became stale. */
@@ -80,17 +82,25 @@ export const requestCommand: CommandHandler<RequestStepBody> = idempotent((view,
     return { instructions: [], reply: { request: id } }
   const { by } = input
   if (step === 'create') {
-    const room = requestsToWithdraw(view, by, position.foldVersion)
+    const replaced = position.foldVersion >= SINCE.requestSuccessors ? body.withdraws : undefined
+    const room = replaced?.length ? [] : requestsToWithdraw(view, by, position.foldVersion)
     if ('code' in room) return { refuse: room, audit }
     const title = body.title ?? ''
-    const created = spawn(address, { id, by, title, ...(contentFields(view, wording) as RequestDraft) })
+    const draft = contentFields(view, wording) as RequestDraft
+    const created = spawn(address, { id, by, title, ...draft })
+    const submitted = replaced
+      ? [
+          ...withdrawReplaced(view, replaced, by, `request/${id}`),
+          send(address, { type: 'SUBMIT', by, ...draft, ...notificationFields(view, [draft]) }),
+        ]
+      : []
     const reply = { request: id }
     const { requestEvicted } = storedText({ fold: position.foldVersion })
     const withdrawn = room.map(one => send(one, { type: 'WITHDRAW', by: 'system', reason: requestEvicted }))
     return {
       audit,
       reply,
-      instructions: [...storeReceipt(view, input, position, reply), created, ...withdrawn],
+      instructions: [...storeReceipt(view, input, position, reply), created, ...withdrawn, ...submitted],
     }
   }
   const event = {
@@ -136,6 +146,24 @@ export const requestCommand: CommandHandler<RequestStepBody> = idempotent((view,
 function isReviewedAs(request: ActorRecord<'proposal'> | undefined, plan: Digest | undefined): boolean {
   if (request === undefined || contextOf(request).plan !== plan) return false
   return isInState(request, 'pending-review') || isInState(request, 'approved')
+}
+
+/** Withdraws the requests that a pipeline's newer request or job replaces. */
+export function withdrawReplaced(
+  view: StateView,
+  ids: readonly string[],
+  by: string,
+  successor: string,
+): readonly Instruction[] {
+  return ids.map(requestAddress).map(address =>
+    send(address, {
+      type: 'WITHDRAW',
+      by,
+      successor,
+      reason: `replaced by ${successor}`,
+      ...notificationFields(view, [contextAt(view, address)]),
+    }),
+  )
 }
 
 /** Returns the webhook targets for a step. Creates no notifications past the limit, to protect the shared outbox. */

@@ -28,6 +28,7 @@ import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { ifSpec } from '../../../core/contract/document-views.ts'
 import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
 import { fileModeSchema } from '../../../core/manifest/schema-parts.ts'
+import { respondWithRequest } from './requests.ts'
 import { isPath } from '../../../../actors/domain/names.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 
@@ -92,9 +93,14 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
       ...supersedeQuery,
       ...manifestQuery,
       ...urgentQuery,
+      request: {
+        ...boolean,
+        description:
+          "if the manifests need approval, respond with 201 and a submitted change request. Replaces the caller's earlier such requests",
+      },
     }),
     body,
-    answers: { ...jobResponses, 200: { anyOf: [ref('Job'), dryRunSchema] } },
+    answers: { ...jobResponses, 200: { anyOf: [ref('Job'), dryRunSchema] }, 201: ref('Request') },
     config: { takesManifests: true, holdsValues: true },
     async handler(request, reply) {
       const { dryRun, plan: planDigest, onFailure, supersede, urgent } = request.query
@@ -107,9 +113,15 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
         ...(supersede === undefined ? {} : { supersede }),
         ...(urgent === undefined ? {} : { urgent }),
         ...manifestOptions(request.query),
+        ...(request.query.request === true && { request: true }),
       }
       if (dryRun === true) return dryRunResponse(context, request, sources, options)
-      return respondWithJob(context, request, reply, await control.apply(sources, options, caller))
+      const made = options.request
+        ? await control.applyOrRequest(sources, options, caller)
+        : { job: await control.apply(sources, options, caller) }
+      return 'job' in made
+        ? respondWithJob(context, request, reply, made.job)
+        : respondWithRequest(reply, made.request, made.request)
     },
   })
 

@@ -2,9 +2,16 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { RequestContext } from '../../../../actors/request/statechart.ts'
 import { requestAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { isPath } from '../../../../actors/domain/names.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { RequestContent, RequestStep } from '../../../core/contract/writes.ts'
-import { type RequestView, sealing, startVersion, whoSchema } from '../../../core/contract/request-views.ts'
+import {
+  requestProgressSchema,
+  type RequestView,
+  sealing,
+  startVersion,
+  whoSchema,
+} from '../../../core/contract/request-views.ts'
 import {
   anyValue,
   array,
@@ -208,6 +215,32 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
         request,
         await readVisibleRequest(context, request, request.params.id, reads),
       )
+    },
+  })
+
+  addRoute(app, 'GET', '/api/v1/requests/:id/progress', {
+    access: 'filtered',
+    tag,
+    summary:
+      'Get the state of a change request, and its job or successor. Readers of all its paths may call this',
+    params,
+    answers: { 200: requestProgressSchema },
+    async handler(request, reply) {
+      const reads = await readsAt(context, request, reply)
+      const found = await reads.request(request.params.id)
+      const { id, state, job, successor, affects = [] } = found
+      const [reader, changed] = [readerOf(context, request), Object.keys(found.base)]
+      // A document that does not exist yet hides nothing, so the Namespaces that approve it decide.
+      const subjects = changed.some(isPath) ? changed : [...changed, ...affects]
+      const readsAll = subjects.some(isPath) && !reader.mentionsHidden(subjects)
+      if (!readsAll && reader.mentionsHidden(requestAddress(id))) throw viewDenied(`request ${id}`)
+      return {
+        id,
+        state,
+        ...(found.reason && { reason: found.reason }),
+        ...(job && { job }),
+        ...(successor && { successor }),
+      }
     },
   })
 

@@ -53,7 +53,7 @@ async function requestView(
 ): Promise<RequestView> {
   const context = contextOf(record)
   const { id, title, authors, content, base, plan, needed, approvals, problems, reason, job } = context
-  const { changes, sources, evidence, keepEdits, skipRejected, redeliver } = (await blobs.get(
+  const { changes, sources, evidence, pipeline, keepEdits, skipRejected, redeliver } = (await blobs.get(
     content,
   )) as unknown as RequestContent
   return {
@@ -67,7 +67,12 @@ async function requestView(
     ...(skipRejected === true && { skipRejected }),
     ...(redeliver !== undefined && { redeliver }),
     ...(evidence && { evidence }),
-    ...(sources.length === 0 ? {} : { documents: sources.map(({ text }) => text).join('\n---\n') }),
+    ...(pipeline && { message: pipeline.message }),
+    ...(context.successor !== undefined && { successor: context.successor }),
+    // A whole repository can have unchanged documents that a reviewer may not read.
+    ...(sources.length === 0 || pipeline
+      ? {}
+      : { documents: sources.map(({ text }) => text).join('\n---\n') }),
     plan: { digest: plan },
     review: reviewDigest(context),
     approvals: approvals.map(({ by, digest, atMs }) => ({ by, digest, at: isoTime(atMs) })),

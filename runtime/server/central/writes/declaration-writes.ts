@@ -37,12 +37,15 @@ import type { Caller } from '../../../core/contract/caller.ts'
 import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/prepare/versions/edited-set.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
+import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { type AmendApply, applyOrRequest } from './pipeline-requests.ts'
 import { baseWarnings } from './base-warnings.ts'
 import { unprotectedWarnings } from '../reads/request-coverage.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
   | 'apply'
+  | 'applyOrRequest'
   | 'checkPolicies'
   | 'dryRun'
   | 'preview'
@@ -69,33 +72,14 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     async apply(sources, options, caller) {
       const documents = await checkSources(sources, caller)
       const submission = jobRequest(context, caller, 'apply', options)
-      const rules = rulesChanged(leader.view, documents)
-      let losses: readonly string[] = []
-      let prepared: PreparedApply | undefined
-      const job = await submitJob(context, submission, function* (preparation) {
-        losses = departureWarningsOf(movesOf(preparation.view, declaredGroups(documents)))
-        prepared = yield* prepareApplySliced(preparation, submission, documents)
-        return prepared
-      })
-      const broken = await existingValueWarnings(context, caller, documents, rules)
-      const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
-      const sets = documents.filter(document => document.kind === 'ConfigSet')
-      return withWarnings(job, [
-        ...(prepared?.from?.removed ?? []).map(path => `prune deletes ConfigSet ${path}`),
-        ...mistakes,
-        ...losses,
-        ...undeliveredPathWarnings(
-          leader.view,
-          job,
-          // A pipeline's `wait --for=committed` also waits for the earlier jobs.
-          options.skipRejected === true ? [] : sets.map(({ path }) => path),
-        ),
-        ...layerWarnings(prepared?.from, leader, caller.principal),
-        ...unmatchedSelectorWarnings(leader.view, documents),
-        ...moduleWarnings(leader, caller.principal, documents),
-        ...broken,
-        ...(await remainingPlainSecrets(leader, sets)),
-      ])
+      return applyDocuments(context, submission, documents)
+    },
+    async applyOrRequest(sources, options, caller) {
+      const documents = await checkSources(sources, caller)
+      const submission = jobRequest(context, caller, 'apply', options)
+      return applyOrRequest(context, { submission, sources, documents }, amend =>
+        applyDocuments(context, submission, documents, amend),
+      )
     },
     checkPolicies: async sources =>
       checkDocuments(policiesAmong(await documentsOf(sources)), yieldToEventLoop),
@@ -136,6 +120,43 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
       )
     },
   }
+}
+
+async function applyDocuments(
+  context: WritesContext,
+  submission: JobRequest,
+  documents: readonly ManifestDocument[],
+  amend?: AmendApply,
+): Promise<JobView> {
+  const { leader } = context
+  const { caller, options } = submission
+  const rules = rulesChanged(leader.view, documents)
+  let losses: readonly string[] = []
+  let prepared: PreparedApply | undefined
+  const job = await submitJob(context, submission, function* (preparation) {
+    losses = departureWarningsOf(movesOf(preparation.view, declaredGroups(documents)))
+    prepared = yield* prepareApplySliced(preparation, submission, documents)
+    return amend?.(preparation, prepared) ?? prepared
+  })
+  const broken = await existingValueWarnings(context, caller, documents, rules)
+  const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
+  const sets = documents.filter(document => document.kind === 'ConfigSet')
+  return withWarnings(job, [
+    ...(prepared?.from?.removed ?? []).map(path => `prune deletes ConfigSet ${path}`),
+    ...mistakes,
+    ...losses,
+    ...undeliveredPathWarnings(
+      leader.view,
+      job,
+      // A pipeline's `wait --for=committed` also waits for the earlier jobs.
+      options.skipRejected === true ? [] : sets.map(({ path }) => path),
+    ),
+    ...layerWarnings(prepared?.from, leader, caller.principal),
+    ...unmatchedSelectorWarnings(leader.view, documents),
+    ...moduleWarnings(leader, caller.principal, documents),
+    ...broken,
+    ...(await remainingPlainSecrets(leader, sets)),
+  ])
 }
 
 /** A restored version stops the jobs that it rolls back. No job delivers their changes of other paths. */

@@ -16,8 +16,7 @@ export async function parseAhead(
   { leader: { registry }, readManifests }: Pick<WritesContext, 'leader' | 'readManifests'>,
   sources: readonly ManifestSource[],
 ): Promise<ReadSources> {
-  const parseNow: ReadSources = given =>
-    withAttachedFiles(registry, parseManifests(given, registry.kinds, { deferChecks: true }), given)
+  const parseNow = parserOf(registry)
   if (sources.length === 0) return parseNow
   const outcome = await outcomeOf(async () =>
     refuseRefuted(
@@ -26,7 +25,21 @@ export async function parseAhead(
         : withAttachedFiles(registry, await readManifests(sources), sources),
     ),
   )
-  return given => (isSame(given, sources) ? outcome() : parseNow(given))
+  return readerWith(registry, sources, outcome)
+}
+
+/** Returns a parser that already has the outcome for `sources`. */
+export function readerWith(
+  registry: Registry,
+  sources: readonly ManifestSource[],
+  outcome: () => readonly ManifestDocument[],
+): ReadSources {
+  return given => (isSame(given, sources) ? outcome() : parserOf(registry)(given))
+}
+
+function parserOf(registry: Registry): ReadSources {
+  return given =>
+    withAttachedFiles(registry, parseManifests(given, registry.kinds, { deferChecks: true }), given)
 }
 
 /** Defers a parse error until the documents are requested, because a draft may be invalid. */

@@ -16,7 +16,10 @@ import { policyWarnings } from './refuse-refuted.ts'
 import { rulesChanged, existingValueWarnings, withPlainSecrets, moduleWarnings } from './warnings.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
-import { declarationOf } from '../../../core/leader/input-of.ts'
+import { declarationOf, inputOf } from '../../../core/leader/input-of.ts'
+import { directDeclaration } from '../../../core/leader/prepare/review/route-apply.ts'
+import { refuseDirectChanges } from './pipeline-content.ts'
+import { continuingJobWarnings, proposalFor } from './pipeline-requests.ts'
 import { undoWarnings } from './undo-warnings.ts'
 import { previewWaves } from '../../../core/leader/prepare/delivery/preview-waves.ts'
 import { unprotectedWarnings } from '../reads/request-coverage.ts'
@@ -27,7 +30,13 @@ export type CheckSources = (
   caller: Pick<Caller, 'scopes'>,
 ) => Promise<readonly ManifestDocument[]>
 
-type Previewed = PreparedApply & { readonly preview: DryRunView | undefined }
+type Previewed = PreparedApply & {
+  readonly preview: DryRunView | undefined
+  readonly needsRequest: boolean
+}
+
+const NEEDS_REQUEST =
+  'this change needs a change request. To submit one, run konor apply --request with the same flags'
 
 /** A preview prepares an apply as its caller, and records no change. */
 export function previewWrites(
@@ -35,31 +44,55 @@ export function previewWrites(
   check: CheckSources,
 ): Pick<ControlWrites, 'dryRun' | 'preview'> {
   const { leader } = context
-  const preparing = (documents: readonly ManifestDocument[], caller: Caller, options: ApplyOptions = {}) => {
+  const preparing = (
+    sources: readonly ManifestSource[],
+    documents: readonly ManifestDocument[],
+    caller: Caller,
+    options: ApplyOptions,
+  ) => {
     const submission = jobRequest(context, previewingCaller(caller), 'apply', options)
     const prepare = (preparation: Preparation): Previewed => {
       const prepared = prepareApply(preparation, submission, documents)
-      return { ...prepared, preview: prepared.from && previewOf(preparation, documents, prepared.from) }
+      const body = declarationOf(prepared.input)
+      const direct = options.request === true ? directDeclaration(preparation, prepared) : body
+      if (direct === undefined) refuseDirectChanges(preparation.view, sources, body)
+      return {
+        ...prepared,
+        input: inputOf(submission.caller, 'declare', direct ?? body),
+        needsRequest: direct === undefined,
+        preview: prepared.from && previewOf(preparation, documents, prepared.from),
+      }
     }
     return { submission, prepare }
   }
   // The input is also folded, so a dry run fails wherever the apply would fail, with the same message.
   const dryRun: ControlWrites['dryRun'] = async (sources, options, caller) => {
     const documents = await check(sources, caller)
-    const { submission, prepare } = preparing(documents, caller, options)
-    const made = await dryRunJob(context, submission, prepare)
+    const { submission, prepare } = preparing(sources, documents, caller, options)
+    const { made } = await dryRunJob(context, submission, preparation => {
+      const previewed = prepare(preparation)
+      if (!previewed.needsRequest) return { ...previewed, made: previewed }
+      const { blobs = [], ...step } = proposalFor(
+        leader.registry,
+        preparation,
+        { submission, sources, documents },
+        previewed,
+      )
+      return { input: inputOf(submission.caller, 'propose', step), blobs, made: previewed }
+    })
     return completePreview(context, caller, documents, made)
   }
   return {
     dryRun,
-    async preview(sources, caller, options = {}) {
+    async preview(sources, caller, given = {}) {
+      const options = { ...given, request: true }
       if (caller.scopes.includes('admin')) return dryRun(sources, options, caller)
       const documents = await check(sources, { scopes: ['admin'] })
       const made = await readOnlyPreview(
         leader,
         caller.principal,
         documents,
-        preparing(documents, caller, options).prepare,
+        preparing(sources, documents, caller, options).prepare,
       )
       return completePreview(context, caller, documents, made)
     },
@@ -156,6 +189,7 @@ async function withWarnings(
   const { view } = context.leader
   const { principal } = caller
   const warnings = [
+    ...(made.needsRequest ? [NEEDS_REQUEST, ...continuingJobWarnings(view, made)] : []),
     ...(await undoWarnings(view, principal, made)(context.leader)),
     ...(preview.diff.warnings ?? []),
     ...(await existingValueWarnings(context, caller, documents, rulesChanged(view, documents))),

@@ -1,3 +1,5 @@
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
+import { changesWhatRuns } from '../../../core/leader/commands/group-changes.ts'
 import type { DraftProblem, RequestDraft } from '../../../../actors/request/statechart.ts'
 import { addressNamed, configSetAddress } from '../../../../actors/domain/address.ts'
 import { groupAddress, policyAddress, requestAddress } from '../../../../actors/domain/addresses.ts'
@@ -13,7 +15,7 @@ import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
 import { editedSet, pathRequestOf, withSealed } from '../../../core/leader/prepare/versions/edited-set.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { affectedBy } from '../../../core/leader/commands/approvals.ts'
-import { type DeclareBody, DRAFT_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { changesPolicy, type DeclareBody, DRAFT_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { type ActorRecord, contextOf } from '../../../core/kernel/actor-record.ts'
 import { encodeInputs } from '../../../core/kernel/record-codec.ts'
 import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entries.ts'
@@ -62,7 +64,7 @@ export function documentsOf(
 ): readonly ManifestDocument[] {
   for (const [index, { set }] of changes.entries()) refuseInvalidEntries(set, ['changes', index, 'set'])
   const documents = sources.length === 0 ? [] : read(sources)
-  if (documents.some(one => one.kind === 'Plain' && !['check', 'offer'].includes(one.of)))
+  if (documents.some(one => one.kind === 'Plain' && !isRequestable(one.of)))
     throw new KonorError(
       'KONOR_ENGINE_INVALID',
       'a change request can contain only ConfigSets, Groups, Policies, Checks and Offers: apply other kinds directly',
@@ -70,6 +72,10 @@ export function documentsOf(
   refuseUndeclaredChecks(preparation.view, documents)
   const all = [...changes.map(change => editedSet(preparation, { ...change, urgent })), ...documents]
   return review ? rebasedDocuments(preparation, review, all, changes.map(pathRequestOf)) : all
+}
+
+export function isRequestable(kind: string): boolean {
+  return ['configset', 'group', 'policy', 'check', 'offer'].includes(kind.toLowerCase())
 }
 
 export function contentOf(preparation: Preparation, request: ActorRecord<'proposal'>): RequestContent {
@@ -108,6 +114,7 @@ export function compileDraft(
     const recorded = content.keepEdits === true ? (declared.manifests ?? []) : []
     const base = basesOf(preparation, {
       ...declared,
+      ...(content.pipeline && changedSpecs(preparation.view, declarationOf(input))),
       sets: [...content.changes, ...declared.sets, ...recorded],
     })
     const affects = [...affectedBy(preparation.view, declared).keys()].sort()
@@ -130,6 +137,24 @@ export function compileDraft(
       withoutHiddenGroups(thrown, () => readerOf(preparation.view, caller.principal)),
     )
     return { wording: { content: digest, base, plan: null, problems }, blobs }
+  }
+}
+
+/** A pipeline submits its whole repository. The owners of its unchanged documents have nothing to approve. */
+function changedSpecs(
+  view: StateView,
+  { groups, policies, job }: DeclareBody,
+): Pick<Named, 'groups' | 'policies'> {
+  return {
+    groups: groups.filter(one => {
+      const before = groupNamed(view, one.name)
+      return (
+        job.relayered.includes(one.name) ||
+        changesWhatRuns(before, one) ||
+        digestOf(before?.labels ?? {}) !== digestOf(one.labels)
+      )
+    }),
+    policies: policies.filter(one => changesPolicy(view, one)),
   }
 }
 
@@ -179,11 +204,13 @@ export function prepareContent(
 ): PreparedApply {
   const documents = documentsOf(preparation, read, content, request.review, request.options.urgent)
   refuseRepeatedPaths(documents)
+  const message = [content.pipeline?.message, request.caller.message].filter(Boolean).join('\n')
   return prepareApply(
     preparation,
     {
       ...request,
       options: { ...request.options, ...optionsOf(content) },
+      ...(message !== '' && { caller: { ...request.caller, message } }),
       ...(content.evidence && { promotedFrom: content.evidence.from }),
     },
     documents,
@@ -284,7 +311,7 @@ function problemsOf({ message, errors }: KonorError): readonly DraftProblem[] {
 function sealedContent(
   preparation: Preparation,
   read: ReadSources,
-  { changes, sources, evidence, ...options }: RequestContent,
+  { changes, sources, evidence, pipeline, ...options }: RequestContent,
 ): RequestContent {
   return {
     changes: changes.map(change => {
@@ -295,6 +322,7 @@ function sealedContent(
     sources: sealedSources(preparation, read, sources),
     ...optionsOf(options),
     ...(evidence && { evidence }),
+    ...(pipeline && { pipeline }),
   }
 }
 

@@ -1,3 +1,5 @@
+import { requestAddress } from '../../../../actors/domain/addresses.ts'
+import { readerOf, viewDenied } from '../../../core/governance/reader.ts'
 import type { DraftProblem } from '../../../../actors/request/statechart.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
@@ -51,7 +53,7 @@ type RequestWrites = Pick<
   'createRequest' | 'editRequest' | 'stepRequest' | 'publishRequest' | 'requestDiff' | 'previewRequest'
 >
 
-type Proposed = RequestStepBody & Pick<Prepared, 'blobs'>
+export type Proposed = RequestStepBody & Pick<Prepared, 'blobs'>
 
 /** Writes for change requests. Each step recompiles the plan in the record that applies the step. */
 export function requestWrites(context: WritesContext): RequestWrites {
@@ -70,10 +72,10 @@ export function requestWrites(context: WritesContext): RequestWrites {
     async editRequest(id, { title, ...content }, caller) {
       const read = await parseAhead(context, content.sources)
       const edit = { step: 'edit', id, ...(title === undefined ? {} : { title }) } as const
-      const draft = await propose(context, caller, preparation => ({
-        ...edit,
-        ...compileDraft(preparation, read, caller, content),
-      }))
+      const draft = await propose(context, caller, preparation => {
+        refuseEditOfPipeline(preparation, id, caller)
+        return { ...edit, ...compileDraft(preparation, read, caller, content) }
+      })
       return withDraftWarnings(context, read, content, caller, draft)
     },
     async stepRequest(id, step, { review, ...stepFields }, caller) {
@@ -124,6 +126,17 @@ export function requestWrites(context: WritesContext): RequestWrites {
     requestDiff: (id, principal, review) => requestDiff(context, id, principal, review),
     previewRequest: (content, caller) => previewRequest(context, content, caller),
   }
+}
+
+/** A pipeline that waits for an edited request would report success for values that are not in its files. */
+function refuseEditOfPipeline(preparation: Preparation, id: string, { principal }: Caller): void {
+  const found = preparation.view.get(requestAddress(id))
+  if (found === undefined || contentOf(preparation, found).pipeline === undefined) return
+  if (!readerOf(preparation.view, principal).mayList(found.address)) throw viewDenied(`request ${id}`)
+  throw new KonorError(
+    'KONOR_ENGINE_NOT_POSSIBLE',
+    `request ${id} comes from konor apply --request: change its files, and apply them again`,
+  )
 }
 
 const STILL_WAITS =
@@ -217,7 +230,7 @@ function refuseOutdatedApproval(
   prepareReviewed(preparation, read, found, draftRequest(UNRESTRICTED))
 }
 
-async function propose(
+export async function propose(
   { leader, reads }: WritesContext,
   caller: Caller,
   prepare: (preparation: Preparation) => Proposed,

@@ -48,7 +48,7 @@ export function prunedSets(
   return gone.map(({ path, head }) => ({ path, base: head.version, declare: null }))
 }
 
-function isInScope({ prefix }: PruneOptions, path: string): boolean {
+export function isInScope({ prefix }: PruneOptions, path: string): boolean {
   return `${path}/`.startsWith(prefix.replace(/\/?$/, '/'))
 }
 

@@ -1,0 +1,86 @@
+// Turns a pipeline's files into the content of a change request, or names what must happen first.
+
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { keysText } from '../../../core/leader/committed-values.ts'
+import type { DeclareBody, DocumentChange } from '../../../core/leader/commands/declare-body.ts'
+import { USERS_NAMED_MAX } from '../../../core/leader/commands/in-use.ts'
+import { groupsLayering } from '../../../core/leader/state-queries.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
+import { readDocuments } from '../../../core/manifest/read-documents.ts'
+import { yamlText } from '../../../lib/text/yaml-text.ts'
+import { isRequestable } from './request-content.ts'
+
+/** A document as it was written. It has passed validation. */
+interface RawDocument {
+  readonly kind: string
+  readonly metadata: { readonly name?: string; readonly path?: string }
+}
+
+function rawDocuments(source: ManifestSource): readonly RawDocument[] {
+  return readDocuments({ ...source, wasAccepted: true }, () => {}).map(
+    ({ value }) => value as unknown as RawDocument,
+  )
+}
+
+/** Omits the kinds that no request can hold. They must not be stored, because a Namespace has secret webhook URLs. */
+export function requestableSources(sources: readonly ManifestSource[]): readonly ManifestSource[] {
+  return sources.flatMap(source => {
+    const all = rawDocuments(source)
+    const kept = all.filter(({ kind }) => isRequestable(kind))
+    if (kept.length === 0) return []
+    return kept.length === all.length
+      ? source
+      : { ...source, text: kept.map(one => yamlText(one)).join('---\n') }
+  })
+}
+
+/** Throws if an apply that needs approval also deletes something, or changes a kind that no request can hold. */
+export function refuseDirectChanges(
+  view: StateView,
+  sources: readonly ManifestSource[],
+  { sets, documents = [] }: DeclareBody,
+): void {
+  const changed = documents.filter(({ kind }) => !isRequestable(kind))
+  const deleted = sets.flatMap(({ path, declare }) => (declare === null ? path : []))
+  const obstacles = [
+    ...(changed.length > 0 ? [changeAdvice(sources, changed)] : []),
+    ...(deleted.length > 0 ? [deletionAdvice(view, deleted)] : []),
+  ]
+  if (obstacles.length > 0)
+    throw new KonorError(
+      'KONOR_ENGINE_NOT_POSSIBLE',
+      `these files need a change request. ${obstacles.join('. ')}`,
+    )
+}
+
+function changeAdvice(sources: readonly ManifestSource[], changed: readonly DocumentChange[]): string {
+  const names = new Set(changed.map(({ kind, name }) => `${kind} ${name}`))
+  const files = sources
+    .map(source => ({ file: source.file, all: rawDocuments(source) }))
+    .filter(({ all }) =>
+      all.some(({ kind, metadata }) => names.has(`${kind.toLowerCase()} ${metadata.path ?? metadata.name}`)),
+    )
+  const what = `A request cannot change ${keysText([...names])}`
+  if (files.some(({ all }) => all.some(({ kind }) => isRequestable(kind))))
+    return `${what}. Move each such document to a separate file. As an admin, first run \`konor apply -f FILE\`, and try again`
+  const flags = files.slice(0, USERS_NAMED_MAX).map(({ file }) => `-f ${shellWord(file)}`)
+  return `${what}. As an admin, first run \`konor apply ${flags.join(' ')}\`, and try again`
+}
+
+/** A file name comes from a pull request, and an admin pastes the command. */
+function shellWord(text: string): string {
+  return /^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
+}
+
+function deletionAdvice(view: StateView, paths: readonly string[]): string {
+  const isUsed = paths.some(path => groupsLayering(view, path).length > 0)
+  const command = paths
+    .slice(0, USERS_NAMED_MAX)
+    .map(path => `konor delete configset ${path}${isUsed ? ' --force' : ''} --wait`)
+    .join(' && ')
+  const how = isUsed
+    ? 'Keep each file until the removal from its groups has committed, and delete it in a later merge. Or, as an operator'
+    : 'As an admin'
+  return `A request cannot delete ${keysText(paths)}. ${how}, first run \`${command}\`, and try again`
+}

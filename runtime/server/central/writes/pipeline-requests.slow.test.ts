@@ -1,0 +1,157 @@
+import test, { type ExecutionContext } from 'ava'
+import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
+import { runKonor } from '../../../../simulations/kit/spawn-konor.test.kit.ts'
+import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
+
+const FLAGS = 'keepEdits=true&skipRejected=true&prune=/shop'
+const SCHEMA = 'Schema /shop/schema { schema: { type: object } }'
+
+/** Starts a strict cluster in which the pipeline's two keys have this role. A publication soaks for an hour. */
+async function startShop(t: ExecutionContext, role = 'publisher') {
+  const central = await startTestCentral(t, { access: { strict: true, operators: 'ops' } })
+  const { root, person, withKey } = central
+  const namespace = (approvals: number): string =>
+    `Namespace /shop { approvals: ${approvals}, roles: { ${role}: [ci], admin: [leads] } }`
+  const files = (entries: object, soak = '1h', approvals = 1): string[] => [
+    namespace(approvals),
+    `ConfigSet /shop/app ${JSON.stringify({ entries: { limit: 1, ...entries } })}`,
+    'Group staging { sets: [/shop/app], policy: eventual }',
+    `Group prod { sets: [/shop/app], policy: eventual, after: { groups: [staging], soak: ${soak} } }`,
+    'ConfigSet /shop/spare { entries: { a: 1 } }',
+  ]
+  for (const approvals of [0, 1])
+    t.is((await root('POST', 'apply', manifests(...files({}, '1h', approvals)))).status, 202)
+  const [ci, lead] = [await person('ci-apply', 'ci'), await person('lead', 'leads')]
+  const readKey = String(
+    (await root('POST', 'keys', { name: 'ci-diff', teams: ['ci'], readOnly: true })).body.key,
+  )
+  const apply = async (lines: readonly string[], headers = {}) =>
+    (
+      await ci('POST', `apply?request=true&${FLAGS}`, manifests(...lines), {
+        'konor-message': 'abc Ana: Raise',
+        ...headers,
+      })
+    ).body
+  const publish = async (id: string): Promise<string> => {
+    await lead('POST', `requests/${id}/approve`, {})
+    const { body } = await lead('POST', `requests/${id}/publish`, {})
+    t.is(body.state, 'published', body.detail)
+    return body.job
+  }
+  const home = tempDir(t)
+  const wait = (id: string, timeout = '60s') =>
+    runKonor(home, ['wait', `request/${id}`, '--for=committed', '--timeout', timeout], {
+      env: { KONOR_URL: central.url, KONOR_API_KEY: readKey },
+    })
+  const merge = (entries: object) => apply(files(entries))
+  return { ...central, ci, lead, reader: withKey(readKey), files, apply, merge, publish, wait }
+}
+
+test('a read-only key follows a replaced request to the job that has the message', async t => {
+  const { merge, publish, wait, lead, reader, person } = await startShop(t)
+  const [typo, tip] = [await merge({ limit: 4 }), await merge({ limit: 400 })]
+  t.like(tip, { state: 'pending-review', title: 'abc Ana: Raise', documents: undefined })
+  t.like((await lead('GET', `requests/${typo.id}`)).body, {
+    state: 'withdrawn',
+    successor: `request/${tip.id}`,
+  })
+  t.is((await wait(typo.id, '1s')).code, 7)
+  t.is((await reader('GET', `requests/${tip.id}`)).status, 403)
+  t.is((await (await person('other', 'bank'))('GET', `requests/${tip.id}/progress`)).status, 403)
+  t.is((await lead('GET', `jobs/${await publish(tip.id)}`)).body.message, 'abc Ana: Raise')
+  t.is((await merge({ limit: 400 })).kind, 'apply')
+  await lead('POST', 'groups/prod/rollout/skip-wait')
+  t.is((await wait(typo.id)).code, 0)
+})
+
+test("an empty job withdraws only its caller's pipeline requests", async t => {
+  const { merge, ci, lead, files } = await startShop(t)
+  const documents = manifests(...files({ limit: 3 }).slice(1))
+  const others = [
+    await ci('POST', 'requests', { documents, submit: true }),
+    await lead('POST', 'apply?request=true', documents),
+  ]
+  const [request, revert] = [await merge({ limit: 5 }), await merge({})]
+  t.is((await ci('GET', `requests/${request.id}`)).body.successor, `job/${revert.id}`)
+  for (const { body } of others) t.is((await lead('GET', `requests/${body.id}`)).body.state, 'pending-review')
+})
+
+test('the same changes keep an approval and a rejection', async t => {
+  const { merge, lead, wait } = await startShop(t)
+  const { id } = await merge({ limit: 2 })
+  await lead('POST', `requests/${id}/approve`, {})
+  t.like(await merge({ limit: 2 }), { id, state: 'approved' })
+  await lead('POST', `requests/${id}/reject`, { reason: 'too high' })
+  t.like(await merge({ limit: 2 }), { id, state: 'rejected' })
+  const { code, err } = await wait(id)
+  t.is(code, 1)
+  t.regex(err, /rejected: too high.*konor request submit/)
+  const more = await merge({ limit: 2, pool: 1 })
+  t.is(new Set([id, more.id, (await merge({ limit: 2 })).id]).size, 3)
+})
+
+test('a repeated call returns its request, which nobody can edit', async t => {
+  const { apply, files, merge, lead } = await startShop(t)
+  const send = () => apply(files({ limit: 2 }), { 'idempotency-key': 'one' })
+  const [{ id }, tip] = [await send(), await merge({ limit: 3 })]
+  t.like(await send(), { id, state: 'withdrawn' })
+  const edited = await lead('PUT', `requests/${tip.id}`, {
+    changes: [{ path: '/shop/app', set: { limit: 9 } }],
+  })
+  t.regex(edited.body.detail, /change its files/)
+})
+
+test('the replacement of a stale request names the edit that it overwrites', async t => {
+  const { merge, lead } = await startShop(t)
+  const { id } = await merge({ limit: 2 })
+  const fix = await lead('POST', 'requests', { changes: [{ path: '/shop/app', set: { limit: 0 } }] })
+  await lead('POST', `requests/${fix.body.id}/publish`, { breakGlass: 'outage' })
+  const next = await merge({ limit: 2 })
+  t.not(next.id, id)
+  t.regex(
+    String((await lead('GET', `requests/${next.id}/diff`)).body.warnings),
+    /overwrites the edit of limit/,
+  )
+})
+
+test('a revert of an unfinished job is an undo, unless it has another change', async t => {
+  const { merge, apply, files, publish, lead } = await startShop(t)
+  await publish((await merge({ limit: 2 })).id)
+  const spare = 'ConfigSet /shop/spare { entries: { a: 2 } }'
+  for (const lines of [files({ pool: 1 }), files({}, '1s'), [...files({}).slice(0, -1), spare]])
+    t.is((await apply(lines)).state, 'pending-review')
+  t.is((await merge({})).kind, 'apply')
+  t.deepEqual((await lead('GET', 'requests?state=pending-review')).body.items, [])
+  t.false((await lead('POST', 'diff', manifests(...files({})))).body.changed)
+})
+
+test("an editor's revert is a request that names job undo", async t => {
+  const { merge, publish } = await startShop(t, 'editor')
+  const job = await publish((await merge({ limit: 2 })).id)
+  const { id, warnings } = await merge({})
+  t.regex(String(warnings), new RegExp(`konor job undo ${job}`))
+  await publish(id)
+})
+
+test('diff announces a request to both keys, and fails like the apply', async t => {
+  const { ci, reader, files } = await startShop(t)
+  const lines = files({ limit: 2 })
+  for (const key of [ci, reader])
+    t.regex(
+      String((await key('POST', `diff?${FLAGS}`, manifests(...lines))).body.warnings),
+      /needs a change request/,
+    )
+  for (const [key, route] of [
+    [ci, 'diff?'],
+    [reader, 'diff?'],
+    [ci, 'apply?request=true&'],
+  ] as const) {
+    const errorOf = async (...all: string[]): Promise<string> =>
+      (await key('POST', route + FLAGS, manifests(...all))).body.detail
+    t.regex(await errorOf(...lines, SCHEMA), /schema \/shop\/schema.*konor apply -f/)
+    t.regex(await errorOf(...lines.slice(0, -1)), /konor delete configset \/shop\/spare --wait/)
+  }
+  t.is((await ci('POST', 'apply', manifests(...lines))).body.code, 'KONOR_REQUEST_NEEDED')
+  t.is((await reader('POST', 'apply?request=true', manifests(...lines))).status, 403)
+  t.deepEqual((await ci('GET', 'requests')).body.items, [])
+})

@@ -1,0 +1,210 @@
+// Implements `apply --request`. A branch has one current state, so each apply replaces its caller's earlier requests.
+
+import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import type { RequestView } from '../../../core/contract/request-views.ts'
+import type { JobView } from '../../../core/contract/views.ts'
+import type { RequestContent } from '../../../core/contract/writes.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
+import { sameIdentityAs } from '../../../core/governance/user.ts'
+import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { receiptOf } from '../../../core/leader/commands/idempotency.ts'
+import { declarationOf, idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
+import type { Registry } from '../../../core/leader/module.ts'
+import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
+import { isInScope } from '../../../core/leader/prepare/manifests/pruned-sets.ts'
+import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import { makesSameChanges } from '../../../core/leader/prepare/review/judge-review.ts'
+import type { Review } from '../../../core/leader/prepare/review/review.ts'
+import { isSubmitted } from '../../../core/leader/prepare/review/reviewed-state.ts'
+import { directDeclaration } from '../../../core/leader/prepare/review/route-apply.ts'
+import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
+import {
+  addressOfDocument,
+  type ManifestDocument,
+  type ManifestSource,
+} from '../../../core/manifest/manifest-document.ts'
+import { findMap } from '../../../lib/collections/find-map.ts'
+import { editWarnings } from './edit-warnings.ts'
+import { readerWith } from './parse-ahead.ts'
+import { refuseDirectChanges, requestableSources } from './pipeline-content.ts'
+import {
+  compileDraft,
+  contentOf,
+  draftRequest,
+  isRequestable,
+  optionsOf,
+  orRefusal,
+  UNRESTRICTED,
+} from './request-content.ts'
+import { propose, type Proposed } from './request-writes.ts'
+import { prepareReviewed } from './stale-requests.ts'
+import { plainSecrets, withWarnings } from './warnings.ts'
+import type { WritesContext } from './writes-context.ts'
+
+const TITLE_LENGTH_MAX = 200
+
+export interface PipelineApply {
+  readonly submission: JobRequest
+  readonly sources: readonly ManifestSource[]
+  readonly documents: readonly ManifestDocument[]
+}
+
+/** Changes a prepared apply before it is submitted. */
+export type AmendApply = (preparation: Preparation, prepared: PreparedApply) => PreparedApply
+
+/** Submits the job, or else the request. Either record also withdraws the earlier requests. */
+export async function applyOrRequest(
+  context: WritesContext,
+  apply: PipelineApply,
+  submit: (amend: AmendApply) => Promise<JobView>,
+): Promise<{ readonly job: JobView } | { readonly request: RequestView }> {
+  const { leader } = context
+  const { submission, documents } = apply
+  const { caller } = submission
+  const amend: AmendApply = (preparation, prepared) => {
+    const body = directDeclaration(preparation, prepared)
+    // The fold would audit this as a denial.
+    if (body === undefined) throw new KonorError('KONOR_REQUEST_NEEDED', 'this change needs a change request')
+    const withdraws = earlierRequests(preparation, apply).map(one => contextOf(one).id)
+    return {
+      ...prepared,
+      input: inputOf(caller, 'declare', { ...body, ...(withdraws.length > 0 && { withdraws }) }),
+    }
+  }
+  try {
+    if (!wasRequested(leader.view, submission)) return { job: await submit(amend) }
+  } catch (thrown) {
+    if (!isKonorError(thrown, 'KONOR_REQUEST_NEEDED') && !wasRequested(leader.view, submission)) throw thrown
+  }
+  let prepared: PreparedApply | undefined
+  const request = await propose(context, caller, preparation => {
+    prepared = prepareApply(preparation, submission, documents)
+    if (directDeclaration(preparation, prepared) === undefined)
+      return proposalFor(leader.registry, preparation, apply, prepared)
+    throw new KonorError('KONOR_ENGINE_VERSION_MOVED', 'this change no longer needs a change request')
+  }).catch((thrown: unknown) => {
+    if (!isKonorError(thrown, 'KONOR_ENGINE_VERSION_MOVED')) throw thrown
+  })
+  // A publication came between the two attempts.
+  if (request === undefined) return { job: await submit(amend) }
+  return {
+    request: withWarnings(request, [
+      ...(prepared ? continuingJobWarnings(leader.view, prepared) : []),
+      ...(await editWarnings(leader, caller.principal, prepared?.from?.merges)),
+      ...(prepared?.from?.warnings ?? []),
+      ...(await plainSecrets(prepared?.from?.declared.filter(one => one.kind === 'ConfigSet') ?? [])),
+    ]),
+  }
+}
+
+/** Whether an earlier call with this idempotency key created a request. */
+function wasRequested(view: StateView, { caller }: JobRequest): boolean {
+  const idempotency = idempotencyOf(caller)
+  const receipt = idempotency && receiptOf(view, caller.principal, idempotency.key)
+  return receipt ? 'request' in contextOf(receipt).answer : false
+}
+
+/** A revert that waits for its review does not stop the job that it reverts. */
+export function continuingJobWarnings(view: StateView, { input }: PreparedApply): readonly string[] {
+  const reader = readerOf(view, input.by)
+  return (declarationOf(input).job.replaces ?? [])
+    .filter(id => reader.mayList(jobAddress(id)))
+    .map(
+      id =>
+        `job ${id} continues until the request is published. To stop it now, a publisher runs: konor job undo ${id}`,
+    )
+}
+
+/** Returns the step that submits the apply for review, or that keeps an equal request. */
+export function proposalFor(
+  registry: Registry,
+  preparation: Preparation,
+  apply: PipelineApply,
+  prepared: PreparedApply,
+): Proposed {
+  const { view } = preparation
+  const { id, caller, options } = apply.submission
+  const body = declarationOf(prepared.input)
+  refuseDirectChanges(view, apply.sources, body)
+  const refusal = findMap(registry.foldHooks, hook => hook.admit?.(view, caller.principal, body))
+  if (refusal) throw new KonorError(refusal.code, refusal.message, { details: refusal.details ?? {} })
+  if (options.urgent === true || options.supersede === true || options.onFailure === 'rollback-all')
+    throw new KonorError(
+      'KONOR_ENGINE_NOT_POSSIBLE',
+      'these files need a change request, which cannot store --urgent, --supersede or --on-failure. Apply them without that flag. A publisher can add --urgent to konor request publish',
+    )
+  const documents = apply.documents.filter(one => one.kind !== 'Plain' || isRequestable(one.of))
+  const sources =
+    documents.length === apply.documents.length ? apply.sources : requestableSources(apply.sources)
+  const read = readerWith(registry, sources, () => documents)
+  const { message = '' } = caller
+  const labels = digestOf(
+    Object.fromEntries(documents.flatMap(one => (one.kind === 'ConfigSet' ? [[one.path, one.labels]] : []))),
+  )
+  const pipeline = { message, labels, contains: apply.documents.map(addressOfDocument) }
+  const content: RequestContent = { changes: [], sources, ...optionsOf(options), pipeline }
+  const earlier = earlierRequests(preparation, apply)
+  const [last] = earlier
+  if (last && earlier.length === 1 && isEqual(preparation, last, prepared, labels)) {
+    const isStale = (): boolean =>
+      isKonorError(
+        orRefusal(() => prepareReviewed(preparation, read, last, draftRequest(UNRESTRICTED))),
+        'KONOR_REQUEST_STALE',
+      )
+    // Without a digest, this step only returns the request.
+    if (isInState(last, 'rejected') || (isSubmitted(last) && !isStale()))
+      return { step: 'moved', id: contextOf(last).id }
+  }
+  const draft = compileDraft(preparation, read, caller, content)
+  if (draft.wording.plan === null)
+    throw new KonorError('KONOR_ENGINE_INVALID', 'these files do not make a valid change request', {
+      errors: [...draft.wording.problems],
+    })
+  const title = Array.from(message.split('\n', 1)[0] ?? '')
+    .slice(0, TITLE_LENGTH_MAX)
+    .join('')
+  return { step: 'create', id, title, ...draft, withdraws: earlier.map(one => contextOf(one).id) }
+}
+
+function isEqual(
+  preparation: Preparation,
+  request: ActorRecord<'proposal'>,
+  { from, input }: PreparedApply,
+  labels: string,
+): boolean {
+  const { review } = contextOf(request)
+  if (review === undefined || from === undefined) return false
+  return (
+    contentOf(preparation, request).pipeline?.labels === labels &&
+    makesSameChanges(preparation, mapInBlob(preparation.blob(review)) as Review, {
+      ...from,
+      job: declarationOf(input).job,
+    })
+  )
+}
+
+/** Returns the caller's open requests from `apply --request` that contain a submitted document or a pruned path. */
+function earlierRequests(
+  preparation: Preparation,
+  {
+    submission: {
+      caller,
+      options: { prune },
+    },
+    documents,
+  }: PipelineApply,
+): readonly ActorRecord<'proposal'>[] {
+  const isOwn = sameIdentityAs(preparation.view, caller.principal)
+  const submitted = new Set(documents.map(addressOfDocument))
+  const isCovered = (address: Address): boolean =>
+    submitted.has(address) ||
+    (prune !== undefined && kindOf(address) === 'configset' && isInScope(prune, `/${pathAfterKind(address)}`))
+  return preparation.view
+    .list('proposal')
+    .filter(one => !isDone(one) && isOwn(contextOf(one).authors[0] ?? ''))
+    .filter(one => contentOf(preparation, one).pipeline?.contains.some(isCovered))
+}
