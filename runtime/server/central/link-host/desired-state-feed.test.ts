@@ -1,5 +1,6 @@
 import test from 'ava'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
+import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { ADMIN, declare } from '../../../core/leader/core.test.kit.ts'
 import { verifyCommitted } from '../../../network/links/committed-proof.ts'
 import type { DesiredStateMessage } from '../../../network/links/protocol.ts'
@@ -67,5 +68,25 @@ test('a small bundle is inlined when it is first named, except at the start of a
   await settle()
   const digests = agent.all('desire').map(({ bundle }) => bundle && digestOfBytes(bundle))
   t.deepEqual(digests, [undefined, agent.desire('web')?.committed?.digest, undefined])
+  await world.stop()
+})
+
+test('a changed list of processes reaches a connected agent without a rollout', async t => {
+  const world = await TestHost.start()
+  const listing = (processes: string) =>
+    manifests(
+      'ConfigSet /web { entries: { a: 1 } }',
+      `Group web { sets: [/web], policy: eventual${processes} }`,
+    )
+  await world.core.apply(listing(', processes: [shop]'))
+  const agent = await world.join('a', 'web')
+  for (const processes of [', processes: [server]', '']) {
+    await world.core.apply(listing(processes))
+    await settle()
+  }
+  t.deepEqual(
+    agent.all('desire').map(({ desire }) => desire.processes),
+    [['shop'], ['server'], undefined],
+  )
   await world.stop()
 })

@@ -312,7 +312,7 @@ export class DesiredStateFeed {
     // An older agent cannot verify the signature of a variant.
     const isUnsigned = isVariant && accepts.variants !== true
     const own = `${share.applyTimeoutMs}${share.excused ? ' excused' : ''}`
-    const content = `${desiredStateKey({ ...share, retry: groupState.retry })} ${own}`
+    const content = `${desiredStateKey({ ...groupState, ...share })} ${own}`
     const watched = watchKey(groupState)
     const key = `${timeline} ${share.removed} ${content}${watched}${isUnsigned ? ' unsigned' : ''}`
     const known = offers.get(key)
