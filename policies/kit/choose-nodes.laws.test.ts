@@ -71,3 +71,19 @@ test('control nodes by label prefer a node with a process', t => {
   const to = { where: { zone: 'a' }, count: 1 }
   t.regex(chooseNodes(nodes, { to, control: to, salt: 's', members: [] }).controls.join(), /^running-\d$/)
 })
+
+test('nodes with a missing process wait for the last wave only while they are at most a third', t => {
+  const zonesOfWave = (missing: number) => {
+    const nodes = ['a', 'a', 'b', 'b', 'c', 'c'].map((zone, index): EligibleNode => ({
+      name: `${zone}${index}`,
+      offline: false,
+      counts: true,
+      programs: index < missing ? 'missing' : 'running',
+      labels: () => ({ zone }),
+    }))
+    const to = { perLabel: 'zone', count: 1 }
+    return chooseNodes(nodes, { to, salt: 's', members: ['c5'] }).members?.map(name => name[0])
+  }
+  t.deepEqual(zonesOfWave(2), ['b', 'c'])
+  t.deepEqual(zonesOfWave(5), ['a', 'b', 'c'])
+})

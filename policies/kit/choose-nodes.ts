@@ -51,11 +51,11 @@ export function chooseNodes(
     orderOf(salt)(nodes.filter(one => one.programs === programs && one.isExcused !== true))
   const there = [rankedWith('running'), rankedWith('none')]
   // Nodes with a missing process cannot evaluate the candidate, so they wait for the last wave, which includes all
-  // nodes.
-  const lists =
-    there.flat().length > 0 && !selectsByLabel(to) && !isStepWave(to)
-      ? there
-      : [...there, rankedWith('missing')]
+  // nodes. If they exceed a third of the group, that wave would be too large a step.
+  const online = nodes.filter(({ offline }) => !offline)
+  const missing = online.filter(one => one.programs === 'missing' && one.isExcused !== true)
+  const mayWait = there.flat().length > 0 && 3 * missing.length <= online.length
+  const lists = mayWait && !selectsByLabel(to) && !isStepWave(to) ? there : [...there, rankedWith('missing')]
   const amount = amountOf(to)
   const known = new Set(before)
   const parts = isStepWave(to)
