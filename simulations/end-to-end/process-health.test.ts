@@ -123,6 +123,11 @@ test('--health rolls back a value that never passes, and one that stops passing 
   await untilShown(/shop +running +1 /, 'describe', 'node', 'n1')
 
   await change(cluster)
+  await pollUntil('it is starting', async () =>
+    (await control.group('web')).rollout?.waitsFor?.endsWith(
+      'shop on n1 is starting (if this lasts, run konor describe node n1)',
+    ),
+  )
   t.regex(await rolledBack(cluster), /shop did not become healthy in time: .* exited 1: limit is 1/)
   await control.submit({ method: 'PUT', path: '/api/v1/config/web/limit', body: { value: 2 } })
   await pollUntil('it bakes', async () => (await control.group('web')).rollout?.phase === 'baking')

@@ -113,8 +113,8 @@ function listBlockers(
   if (rollout === undefined) return []
   const { need, isBakeOver } = waitOf(run)
   const hasProblems = offeredOffline(counts) + (counts.missing ?? 0) + (counts.baking ?? 0) > 0
-  const awaitsNodes =
-    isTimedOut || isTimeout(parseCause(pauseReason)) || (need !== undefined && need.done < need.nodes)
+  const isLate = isTimedOut || isTimeout(parseCause(pauseReason))
+  const awaitsNodes = isLate || (need !== undefined && need.done < need.nodes)
   const needsOfflineNodes = pauseReason === 'stage-timeout' || (need !== undefined && need.able < need.nodes)
   return view
     .listBelow(`sub/${group}/`)
@@ -127,7 +127,7 @@ function listBlockers(
       if (link !== undefined) return link
       const statuses = isTimedOut ? lastStatuses(sub, rollout) : []
       if (statuses.length > 0) return statuses
-      const found = hasProblems ? blockersOn(view, sub, rollout, isBakeOver) : []
+      const found = hasProblems ? blockersOn(view, sub, rollout, { isBakeOver, isLate }) : []
       const isAwaited = awaitsNodes && (!sub.offline || needsOfflineNodes)
       const own = found.length === 0 && isAwaited ? lagOf(sub, rollout) : found
       const isUnexcused = rollout.cohort?.evidence?.hasUnexcused === true && wasBroken(rollout, sub.told)
@@ -231,7 +231,7 @@ function blockersOn(
   view: StateView,
   sub: SubscriptionContext,
   rollout: RolloutContext,
-  isBakeOver: boolean,
+  { isBakeOver, isLate }: { readonly isBakeOver: boolean; readonly isLate: boolean },
 ): readonly Blocker[] {
   if (['pending', 'rejected'].includes(phaseFor(sub, rollout))) return []
   const { group, node, offline, known = [], rebakeMs } = sub
@@ -267,6 +267,8 @@ function blockersOn(
           ...suspect,
         },
       ]
+    if (!isLate && isStarting(one, sub, rollout))
+      return [{ text: `${process} on ${node} is starting`, ...slow }]
     // The reason is left out, because it may quote values that the reader cannot see.
     if (one.unhealthy === true)
       return [
@@ -329,6 +331,13 @@ function isAwaitedProcess(
     )
   const state = roster?.places.find(place => place.node === node)?.state
   return isStopped(roster?.losses) || (state !== 'replaced' && state !== 'vacant')
+}
+
+/** A process that was healthy before the change has until the apply timeout to pass its first probe. */
+function isStarting(one: ProcessReport, sub: SubscriptionContext, rollout: RolloutContext): boolean {
+  const { unhealthy = false, state, revision, crashes = 0 } = one
+  const isUnconfirmed = revision !== rollout.revision && phaseFor(sub, rollout) === 'activated'
+  return unhealthy && state === 'running' && crashes === 0 && isUnconfirmed && !wasBroken(rollout, sub.told)
 }
 
 function hasCrashed({ state, revision, baking, crashes = 0 }: ProcessReport, candidate: Revision): boolean {
