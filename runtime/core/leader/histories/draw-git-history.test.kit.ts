@@ -41,11 +41,12 @@ export function drawGitHistory(seed: number): History {
   const groups = drawGroups(random, true)
   const keys = keysOf(pathsOf(groups)).filter(key => !SCHEMA_KEYS.includes(key))
   const verbs = FEATURES.flatMap(([share, ...some]) => (random.fraction() < share ? some : []))
+  const removalShare = seed % 3 === 0 ? 0.5 : 0.1
   const operations: Operation[] = []
   const recent = () => random.pick(operations.filter(one => one.do === 'write').slice(-3))
   const write = (id: number, as: 'manifest' | 'edit', given: readonly string[]): Operation => {
     const set = [...new Set(given)]
-    const remove = as === 'manifest' && random.fraction() < 0.1 ? set.splice(0, 1) : []
+    const remove = as === 'manifest' && random.fraction() < removalShare ? set.splice(0, 1) : []
     const users = groups.filter(({ paths }) => keysOf(paths).some(key => set.includes(key)))
     const badIn = users.length > 0 && random.fraction() < 0.25 ? random.pick(users).name : undefined
     const isUrgent = as === 'edit' && random.fraction() < 0.7

@@ -49,6 +49,16 @@ export function* groupsEqualGit(evidence: Evidence): Iterable<string> {
   }
 }
 
+/** The undo of one merge is no decision against another, whose values later pipelines would then leave out. */
+export function* onlyUsersAbort(evidence: Evidence): Iterable<string> {
+  if (evidence.accepted('abort', 'cancel --abort', 'rollout undo', 'config undo').length > 0) return
+  const undone = evidence.accepted('job undo').flatMap(one => evidence.family(evidence.targetOf(one)))
+  for (const { pipeline } of evidence.requests)
+    for (const { cause, job, text } of pipeline?.stopped ?? [])
+      if (cause === 'aborted' && !undone.some(one => one.job === job))
+        yield `nobody stopped that job: ${text}`
+}
+
 /** Once processes accept every value, the printed commands turn the pipeline green. */
 export function* commandsContinue({ requests }: Evidence): Iterable<string> {
   const { pipeline } = requests.findLast(one => one.pipeline) ?? {}

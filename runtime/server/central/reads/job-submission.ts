@@ -1,7 +1,7 @@
 // Describes the state of a job's submitted values. Hidden paths and groups count, but the view does not name them.
 
-import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
-import type { JobContext } from '../../../../actors/job/context.ts'
+import { groupAddress, jobAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
+import { isFailure, type JobContext, outcomeIn } from '../../../../actors/job/context.ts'
 import type { ValueReader } from '../../../core/contract/reads.ts'
 import type { GroupView, JobView, StoppedValues, SubmissionView } from '../../../core/contract/views.ts'
 import {
@@ -13,7 +13,7 @@ import {
 } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { laggingText } from '../../../core/contract/node-delivery.ts'
-import { groupsLayering } from '../../../core/leader/state-queries.ts'
+import { groupNamed, groupsLayering } from '../../../core/leader/state-queries.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { versionOfJob } from '../../../core/leader/job-scope.ts'
 import type { ValueReading } from '../../../core/leader/preparation.ts'
@@ -93,7 +93,9 @@ function submissionView(
   // An earlier job's retry may need the undone or later values, so their commands come first.
   const values = [...inState('undone'), ...inState('stopped', 'dropped')].slice(0, LISTED_MAX)
   const stopped =
-    values.length > 0 ? values.map(one => stoppedValues(view, reader, one, job)) : ownFailure(view, record)
+    values.length > 0
+      ? values.map(one => stoppedValues(view, reader, one, job))
+      : ownFailure(view, reader, record)
   const open = new Set([
     ...inState('pending').flatMap(one => one.job ?? []),
     ...(isDone(record) ? [] : [successorOf(view, job.id)?.id ?? job.id]),
@@ -128,18 +130,46 @@ function clustersOf(view: StateView, findings: readonly Finding[]): readonly Clu
   return [...clusters.values()].sort((a, b) => seqOf(b) - seqOf(a))
 }
 
-/** A deployment or a rollback can fail without any missing value. So can an undo, which always commits. */
-function ownFailure(view: StateView, record: ActorRecord<'job'>): StoppedValues[] {
-  const { id, kind, undoneVersions, stacks = [], stackOutcomes = [] } = contextOf(record)
+/** A deployment or a rollback can fail without any missing value. So can an undo or a revert, which always commits. */
+function ownFailure(view: StateView, reader: ValueReader, record: ActorRecord<'job'>): StoppedValues[] {
+  const { id, kind, groups, immediate, undoneVersions, stacks = [], stackOutcomes = [] } = contextOf(record)
   const isDeployed = stackOutcomes.filter(({ outcome }) => outcome === 'succeeded').length === stacks.length
   const hasFailed =
     isDone(record) &&
     !isInState(record, 'succeeded') &&
-    (kind !== 'apply' || !isDeployed || undoneVersions !== undefined)
+    (kind !== 'apply' ||
+      !isDeployed ||
+      undoneVersions !== undefined ||
+      (immediate === 'undo' && isInState(record, 'failed')))
   if (!hasFailed) return []
   const cause = causeOf(view, contextOf(record))
-  const text = `job ${id} ${ENDINGS[cause]}. For details, run konor describe job ${id}`
+  const reason = reasonText(view, reader, contextOf(record), groups)
+  const text = `job ${id} ${ENDINGS[cause]}${reason}. For details, run konor describe job ${id}`
   return [{ cause, job: id, keys: [], groups: [], text }]
+}
+
+/**
+ * Returns why the first of these groups stopped a job, as ` in GROUP: REASON`. A rollout has its reason before the job
+ * does. The reason may quote any value of the group.
+ */
+function reasonText(
+  view: StateView,
+  reader: ValueReader,
+  job: JobContext | undefined,
+  groups: readonly string[],
+): string {
+  if (job === undefined) return ''
+  for (const group of groups) {
+    const own = groupNamed(view, group)?.revisions.find(one => one.job === job.id && one.kind !== 'restore')
+    if (own === undefined) continue
+    const address = rolloutAddress(group, own.revision)
+    const { outcome = 'pending', reason: reported } = outcomeIn(job.outcomes, group) ?? {}
+    const isStopped =
+      outcome === 'pending' ? ['rolled-back', 'aborted'].includes(own.outcome) : isFailure(outcome)
+    const reason = reported ?? contextAt(view, address)?.reason
+    if (isStopped && reason && reader.mayReadText(address)) return ` in ${group}: ${reason}`
+  }
+  return ''
 }
 
 function causeOf(view: StateView, job: JobContext | undefined): StoppedValues['cause'] {
@@ -178,13 +208,14 @@ function stoppedValues(
   const what = path === undefined ? 'the layers' : `${keysText(keys)} in ${path}`
   const where = groups.length > 0 ? keysText(groups) : 'a group that you cannot view'
   const title = message ? ` (${JSON.stringify(message.split('\n', 1)[0])})` : ''
+  const reason = cause === 'rejected' || cause === 'failed' ? reasonText(view, reader, last, groups) : ''
   const details = last === undefined ? '' : ` (see konor job show ${last.id})`
   const origin = job === undefined ? 'An earlier job' : `Job ${job}${title}`
   return {
     cause,
     keys: keys.slice(0, LISTED_MAX),
     groups: groups.slice(0, LISTED_MAX),
-    text: `the change of ${what} is missing in ${where}. ${origin} made that change, which ${ENDINGS[cause]}${details}. Revert or correct it, or deliver it with: ${command}`,
+    text: `the change of ${what} is missing in ${where}. ${origin} made that change, which ${ENDINGS[cause]}${reason}${details}. Revert or correct it, or deliver it with: ${command}`,
     ...(path && { path }),
     ...(job && { job }),
     ...(message && { message }),

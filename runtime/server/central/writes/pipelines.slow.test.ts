@@ -216,3 +216,63 @@ test('the revert of a rejected merge warns that it ends a hotfix', async t => {
   const { diff } = await pipeline.writes.preview(files('pool: 1, color: red'), ADMIN, FLAGS)
   t.regex(String(diff.warnings), /replaces the edit of pool, which still runs/)
 })
+
+test('a stopped merge has its reason before the rollback ends, but only for readers of the group', async t => {
+  const pipeline = await Pipeline.start(t)
+  const bad = await merge(pipeline, 'pool: 9, color: red')
+  const textOf = async (job: string, reader = SEES_ALL) =>
+    (await submission(pipeline, job, reader)).stopped[0]?.text ?? ''
+  await pipeline.reject('dev')
+  const early = await textOf(bad)
+  await pipeline.accept('dev')
+  const reason = `rolled back in dev: ${pipeline.reason(bad, 'dev')}`
+  t.true(early.includes(reason), early)
+  t.true((await textOf(await merge(pipeline, 'pool: 9, color: red'))).includes(reason))
+  t.regex(await textOf(bad, { ...SEES_ALL, mayReadText: () => false }), /rolled back \(see/)
+})
+
+for (const answer of ['accept', 'reject'] as const)
+  test(`the result of a revert depends on the processes: ${answer}`, async t => {
+    const pipeline = await Pipeline.start(t)
+    await merge(pipeline, 'pool: 2, color: red')
+    await pipeline.accept('dev', 'staging')
+    const revert = await merge(pipeline, 'pool: 1, color: red')
+    await pipeline.accept('dev', 'prod')
+    await pipeline[answer]('staging')
+    await pipeline.wait(10 * MINUTE)
+    const { state, stopped } = await submission(pipeline, revert)
+    t.is(state, answer === 'accept' ? 'committed' : 'stopped')
+    if (answer === 'reject') t.regex(stopped[0]?.text ?? '', /failed in staging: .*reject/)
+  })
+
+for (const [rest, values] of [
+  ['', {}],
+  [', color: blue', { color: 'blue' }],
+] as const)
+  test(`the undo of a rejected merge does not stop the next one: pool: 9${rest}`, async t => {
+    const pipeline = await Pipeline.start(t)
+    const commit = (base: string) => merge(pipeline, base, [], { keepEdits: true })
+    const bad = await rejected(pipeline, 'pool: 9, color: red')
+    await commit(`pool: 9${rest}`)
+    await pipeline.reject('dev')
+    await pipeline.accept('dev')
+    await pipeline.undo(bad)
+    await pipeline.finish()
+    const revert = await commit(`pool: 1${rest}`)
+    await pipeline.finish()
+    t.deepEqual(await pipeline.committed('prod'), { name: 'prod', pool: 1, ...values })
+    t.is((await submission(pipeline, revert)).state, 'committed')
+  })
+
+test('an abort from before a key existed does not stop its removal', async t => {
+  const pipeline = await Pipeline.start(t)
+  await merge(pipeline, 'pool: 2, color: red')
+  await pipeline.writes.rollout('dev', 'abort', ADMIN)
+  await pipeline.finish()
+  await merge(pipeline, 'pool: 1, color: red, x: 1')
+  await pipeline.finish()
+  await rejected(pipeline, 'pool: 1, color: red')
+  await merge(pipeline, 'pool: 3, color: red', [], { keepEdits: true })
+  await pipeline.finish()
+  t.deepEqual(await pipeline.committed('prod'), { name: 'prod', pool: 3, color: 'red' })
+})

@@ -34,8 +34,11 @@ export function userRollbacks(preparation: Preparation, path: string): readonly 
     const discarded = discardedRevisions(view, group)
     const stoppedJob = (key: string): string | undefined => {
       const owner = finalJob(view, writers.get(key))
+      // An older revision agrees only by chance, as when it predates a key that the writer removed.
+      const writtenSeq = contextAt(view, jobAddress(writers.get(key) ?? ''))?.createdSeq ?? 0
       const revision = discarded.find(
-        ({ pins: { [path]: one } }) => one && agree(key, pinnedEntries(preparation, one), head.entries),
+        ({ pins: { [path]: one }, decidedSeq = Infinity }) =>
+          one && decidedSeq >= writtenSeq && agree(key, pinnedEntries(preparation, one), head.entries),
       )
       const isOwn =
         owner && (revision ? revision.carries?.includes(owner.id) : wasStopped(view, owner, group.name))
@@ -73,6 +76,8 @@ function wasStopped(view: StateView, { id, outcomes }: JobContext, group: string
 
 function discardedRevisions(view: StateView, { name, revisions }: GroupContext): readonly GroupRevision[] {
   return revisions.flatMap((one, index) => {
+    // An undo removes single keys, as the ConfigSet shows. The revision before it may be that of any other job.
+    if (one.kind === 'rollback' && contextAt(view, jobAddress(one.job))?.kind === 'apply') return []
     if (one.kind === 'rollback')
       return revisions.find(({ outcome }, at) => at > index && outcome === 'committed') ?? []
     if (one.outcome === 'committed' || one.isWithdrawn === true) return []
