@@ -31,6 +31,7 @@ record Connection(Konor konor, Map<String, Object> first, GroupPropertySource va
     String machine = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
     if (sources.contains(machine)) sources.addAfter(machine, values);
     else sources.addFirst(values);
+    StartupReads.install(sources).forwardTo(values);
     return new Connection(konor, first, values, started);
   }
 

@@ -40,9 +40,22 @@ final class DottedKeyHandler extends AbstractBindHandler {
 
   /** A scalar or a list that was bound as a path is no entry, except in a {@code Map<String, Object>}. */
   private boolean isRedundant(ConfigurationPropertyName name, ResolvableType type, BindContext context) {
-    if (type.toClass() == Object.class || !isAddedEntry(name, context) || !bound.contains(splitLast(name))) return false;
     boolean isUntypedMap = Map.class.isAssignableFrom(type.toClass()) && type.asMap().getGeneric(1).toClass() == Object.class;
+    if ((isUntypedMap || type.toClass() == Object.class) && isPathInsideEntry(name, context)) return true;
+    if (type.toClass() == Object.class || !isAddedEntry(name, context) || !bound.contains(splitLast(name))) return false;
     return groupOf(context).getConfigurationProperty(name) != null || (!isUntypedMap && isInGroup(name.append("[0]"), context));
+  }
+
+  /** Only an object needs {@code [a.b].c.d}. Maps that have bound the whole path get {@code [a.b][c.d]}. */
+  private boolean isPathInsideEntry(ConfigurationPropertyName name, BindContext context) {
+    ConfigurationPropertyName path = splitAll(name);
+    if (name.isLastElementIndexed() || path.getNumberOfElements() == name.getNumberOfElements() || !bound.contains(path)) return false;
+    String key = name.getLastElement(Form.ORIGINAL);
+    for (ConfigurationPropertyName parent = name.getParent(); !parent.isEmpty() && !parent.isLastElementIndexed(); parent = parent.getParent()) {
+      key = parent.getLastElement(Form.ORIGINAL) + "." + key;
+      if (isInGroup(parent.getParent().append(ConfigurationPropertyName.adapt("[" + key + "]", '.')), context)) return true;
+    }
+    return false;
   }
 
   @Override

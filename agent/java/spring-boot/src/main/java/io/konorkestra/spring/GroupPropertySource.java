@@ -31,6 +31,10 @@ final class GroupPropertySource extends EnumerablePropertySource<String> {
     properties = next;
   }
 
+  void observe(String name) {
+    directBindings.observe(name);
+  }
+
   /** Returns the values that a wrapper of this source gives a revision. Throws if it fails on a new revision. */
   Map<String, Object> readThrough(PropertySource<?> wrapper, Map<String, Object> revision) {
     Map<String, Object> read = new LinkedHashMap<>(revision);

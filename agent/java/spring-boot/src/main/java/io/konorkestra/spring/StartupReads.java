@@ -46,6 +46,7 @@ final class StartupReads extends LookupObserver implements InstantiationAwareBea
   private final ThreadLocal<List<String>> creating = new ThreadLocal<>();
   private volatile Thread startupThread = Thread.currentThread();
   private volatile ConfigurableListableBeanFactory factory;
+  private volatile GroupPropertySource group;
 
   private StartupReads() {
     super(NAME);
@@ -72,6 +73,11 @@ final class StartupReads extends LookupObserver implements InstantiationAwareBea
     });
   }
 
+  /** The group does not otherwise receive a lookup that a higher source answers. */
+  void forwardTo(GroupPropertySource values) {
+    group = values;
+  }
+
   LateReads late() {
     return late;
   }
@@ -96,6 +102,7 @@ final class StartupReads extends LookupObserver implements InstantiationAwareBea
 
   @Override
   void observe(String property) {
+    if (group != null) group.observe(property);
     if (Thread.currentThread() != startupThread && !isCreatingSingleton()) {
       late.record(property);
       return;

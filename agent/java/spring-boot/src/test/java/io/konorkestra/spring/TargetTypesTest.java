@@ -29,6 +29,9 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.env.YamlPropertySourceLoader;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.SimpleCommandLinePropertySource;
+import org.springframework.core.env.StandardEnvironment;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.util.unit.DataSize;
 import org.springframework.validation.annotation.Validated;
@@ -38,7 +41,7 @@ import org.yaml.snakeyaml.Yaml;
 class TargetTypesTest {
   record Pool(@Max(9) int maxSize, Duration idle) {}
 
-  record Host(String clientId, Set<String> include, @Valid Pool pool, Map<String, String> tags, Map<String, Pool> pools) {}
+  record Host(String clientId, Set<String> include, @Valid Pool pool, Map<String, String> tags, Map<String, Pool> pools, Map<String, Object> extras) {}
 
   /** Spring can also convert a string to this type. */
   record Label(String text) {}
@@ -104,6 +107,10 @@ class TargetTypesTest {
       "objects: { eu.example: { pool.max-size: # } } => objects: { '[eu.example]': { pool.max-size: # } }",
       "objects: { eu.example: { pools: { a.idle: 1#s } } } => objects: { '[eu.example]': { pools: { a.idle: 1#s } } }",
       "maps: { a.b: { c.d: x# } } => maps: { a.b.c.d: x#, '[a.b]': { c.d: x# } }",
+      "strings: { a.b: { c.d: x# } }",
+      "untyped: { eu.example: { pool.size: # } } => untyped: { eu.example.pool.size: #, '[eu.example]': { '[pool.size]': # } }",
+      "untyped: { a.b: { c.d: [x#], e: y } } => untyped: { a.b: { c.d: [x#], e: y }, '[a.b]': { '[c.d]': [x#], e: y } }",
+      "objects: { eu.example: { extras.a: x# } } => objects: { '[eu.example]': { extras.a: x# } }",
       "untyped: { a.b: x#, c.d: [y] } => untyped: { a.b: x#, '[a.b]': x#, c.d: [y], '[c.d]': [y] }");
 
   /** These rows need the target type, which a direct Binder does not reveal. */
@@ -121,6 +128,31 @@ class TargetTypesTest {
           assertEquals(expected, context.getBean(Lenient.class).getTargets(), "bean");
           assertEquals(expected, context.getBean(Strict.class).getTargets(), "strict bean");
           if (ROWS.contains(row)) assertEquals(expected, Binder.get(context.getEnvironment()).bind("app.targets", Targets.class).get(), "Binder");
+        }
+      }
+    })));
+  }
+
+  @TestFactory
+  Stream<DynamicTest> bindsADottedKeyWhosePathIsOverridden() {
+    // Each row has the group, the variable or argument that is set to 7, and the equivalent file.
+    return Stream.of(
+        "objects: { google.client-id: dev# } | APP_TARGETS_OBJECTS_GOOGLE_CLIENTID | objects: { google.client-id: 7 }",
+        "objects: { google.clientId: dev# } | APP_TARGETS_OBJECTS_GOOGLE_CLIENT_ID | objects: { google.client-id: 7 }",
+        "objects: { eu.pool.max_size: # } | --app.targets.objects.eu.pool.max-size | objects: { eu.pool.max-size: 7 }",
+        "labels: { en.text: x# } | APP_TARGETS_LABELS_EN_TEXT | labels: { en.text: 7 }",
+        "strings: { a.b: x# } | APP_TARGETS_STRINGS_A_B | strings: { a.b: 7 }",
+        "maps: { a.b: x# } | APP_TARGETS_MAPS_A_B | maps: { a.b: 7 }",
+        "durations: { a.b: 1#s } | --app.targets.durations[a.b] | durations: { '[a.b]': 7 }",
+        "durations: { a.b: 1#s } | --app.targets.durations.a.b | durations: { '[a.b]': 1#s }"
+    ).map(row -> DynamicTest.dynamicTest(row, () -> assertAll(row, () -> {
+      String[] parts = row.split(" \\| ");
+      try (ConfigurableApplicationContext context = start(yamlOf(parts[0], 1), overriding(parts[1]))) {
+        for (int revision = 1; revision <= 2; revision++) {
+          if (revision > 1) assertEquals(null, push(context, yamlOf(parts[0], revision)));
+          Targets expected = fromFile(yamlOf(parts[2], revision));
+          assertEquals(expected, context.getBean(Lenient.class).getTargets(), "bean");
+          assertEquals(expected, Binder.get(context.getEnvironment()).bind("app.targets", Targets.class).get(), "Binder");
         }
       }
     })));
@@ -166,8 +198,20 @@ class TargetTypesTest {
     return context.getBean(TestKonor.class).push(new Yaml().<Map<String, Object>>load(yaml)).reason();
   }
 
+  private static StandardEnvironment overriding(String name) {
+    StandardEnvironment environment = new StandardEnvironment();
+    environment.getPropertySources().addFirst(name.startsWith("--")
+        ? new SimpleCommandLinePropertySource(name + "=7")
+        : new SystemEnvironmentPropertySource(StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME, Map.of(name, "7")));
+    return environment;
+  }
+
   private static ConfigurableApplicationContext start(String yaml) {
-    return new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE)
+    return start(yaml, null);
+  }
+
+  private static ConfigurableApplicationContext start(String yaml, StandardEnvironment environment) {
+    return new SpringApplicationBuilder(Application.class).web(WebApplicationType.NONE).environment(environment)
         .initializers(context -> ((GroupPropertySource) context.getEnvironment().getPropertySources().get(GroupPropertySource.NAME))
             .replace(FlatProperties.of(new Yaml().load(yaml), "")))
         .run("--konorkestra.test=true", "--konorkestra.analyze-code=false", "--spring.main.banner-mode=off", "--logging.level.root=off");
