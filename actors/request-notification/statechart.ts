@@ -23,6 +23,8 @@ export interface RequestNotification {
   readonly approvals: number
   readonly needed: number
   readonly atMs: number
+  /** An admin published the request regardless of its approvals. */
+  readonly isBreakGlass?: boolean
 }
 
 type RequestNotificationEvent =

@@ -86,11 +86,12 @@ interface NotifyingEvent extends Attributed {
   }[]
   /** The `notice` queue is full, so the notification is dropped and reported as undelivered. */
   readonly isCrowded?: boolean
+  readonly isBreakGlass?: boolean
 }
 
 function spawnNotifications(
   context: RequestContext,
-  { notify = [], isCrowded = false, by = '', at }: Partial<NotifyingEvent> & Stamped,
+  { notify = [], isCrowded = false, isBreakGlass, by = '', at }: Partial<NotifyingEvent> & Stamped,
   as: OutputNames['request'],
 ): Instruction[] {
   const { id, title, authors, reason, base, approvals, needed } = context
@@ -103,6 +104,7 @@ function spawnNotifications(
     reason,
     needed,
     atMs: at.wallMs,
+    ...(isBreakGlass && { isBreakGlass }),
   }
   const changes = Object.keys(base).map(address => address.replace(/^configset/, ''))
   return notify

@@ -47,3 +47,11 @@ test("a long text is truncated to the receiver's limit", t => {
   const long = { ...NOTICE, title: 'x'.repeat(200), reason: 'y'.repeat(5_000) }
   t.true(JSON.parse(requestNotificationBody(long, 'slack', about)).blocks[0].text.text.length <= 3_000)
 })
+
+test('a break-glass publication differs from an approved one', t => {
+  const published = { ...NOTICE, event: 'published' } as const
+  for (const form of ['json', 'slack', 'teams'] as const) {
+    t.notRegex(requestNotificationBody(published, form, about), /break-?glass/i)
+    t.regex(requestNotificationBody({ ...published, isBreakGlass: true }, form, about), /break-?glass/i)
+  }
+})

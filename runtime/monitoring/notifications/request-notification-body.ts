@@ -46,6 +46,7 @@ function nativeBody(
       changes,
       approvals,
       needed,
+      ...(notice.isBreakGlass && { breakGlass: true }),
       ...(reason === null ? {} : { reason }),
       ...(link === undefined ? {} : { url: link }),
     },
@@ -58,7 +59,8 @@ const DONE: Readonly<
   submitted: (by, { needed }) => `${by} requested ${needed === 1 ? 'an approval' : `${needed} approvals`}`,
   approved: by => `${by} approved it. It is ready to publish`,
   rejected: by => `${by} rejected it`,
-  published: by => `${by} published it`,
+  published: (by, { isBreakGlass }) =>
+    isBreakGlass ? `${by} skipped the approvals and published it (break-glass)` : `${by} published it`,
   stale: () => 'It is stale, and must be submitted again',
 }
 

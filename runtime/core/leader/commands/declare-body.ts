@@ -153,7 +153,13 @@ export interface DeclareBody {
   /** The caller's change requests that this job replaces. Since fold version 31. */
   readonly withdraws?: readonly string[]
   /** The change request that this job publishes, and why. `force` is the admin's reason for bypassing approvals. */
-  readonly request?: { readonly id: string; readonly reason?: string; readonly force?: string }
+  readonly request?: {
+    readonly id: string
+    readonly reason?: string
+    readonly force?: string
+    /** Marks the notifications. Set with `force` since fold version 31. */
+    readonly isBreakGlass?: true
+  }
 }
 
 /** A new version of one plain document. `base` is the head that it was derived from, or 0 for a new document. */

@@ -332,6 +332,7 @@ export function updateOpenRequests(view: StateView, body: DeclareBody, by: strin
             job: job.id,
             by,
             reason: request.force ?? request.reason ?? null,
+            ...(request.isBreakGlass && { isBreakGlass: true }),
             ...notificationFields(view, [contextAt(view, requestAddress(request.id))]),
           }),
         ]

@@ -109,7 +109,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
           prepared = preparePublish(read, preparation, submission, {
             id,
             ...(why === undefined ? {} : { reason: why }),
-            ...(force === undefined ? {} : { force }),
+            ...(force === undefined ? {} : { force, isBreakGlass: true }),
           })
           return prepared
         })
