@@ -33,6 +33,11 @@ export interface BlockedWait {
   readonly group: string
 }
 
+export interface SkippedGroup {
+  readonly group: string
+  readonly reason: string
+}
+
 export interface JobOutcome {
   readonly group: string
   readonly revision: Revision | null
@@ -222,6 +227,8 @@ export interface JobContext {
     readonly groups: readonly string[]
     readonly digest: Digest
   }[]
+  /** The groups that this undo may not restore. It fails once the others have ended. Since fold version 31. */
+  readonly skipped?: readonly SkippedGroup[]
   /** The unfinished jobs that this one took over. They end when it ends. */
   readonly replaces?: readonly string[]
   /** The replacements in a row that led to this job, and the principals that made them. */
@@ -370,6 +377,7 @@ export interface JobInput extends Pick<
   | 'undoes'
   | 'undoneVersions'
   | 'groupValues'
+  | 'skipped'
   | 'replaces'
   | 'streak'
   | 'behind'

@@ -50,6 +50,13 @@ export function unchangedGroups(
     .map(group => ({ group, revision: null, outcome: 'unchanged', reason: null }))
 }
 
+export function outcomesWithSkipped({ outcomes, skipped = [] }: JobContext): readonly JobOutcome[] {
+  return [
+    ...outcomes.filter(({ group }) => skipped.every(one => one.group !== group)),
+    ...skipped.map(one => ({ ...one, revision: null, outcome: 'aborted' as const })),
+  ]
+}
+
 export function failureText(outcomes: readonly JobOutcome[], text: StoredText): string {
   return outcomes
     .filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')

@@ -25,6 +25,7 @@ import {
   allDeploymentsEndedAs,
   compactWidePlan,
   failureText,
+  outcomesWithSkipped,
   unfinishedDeployments,
   pendingOutcome,
   rollBackPending,
@@ -326,7 +327,8 @@ export const jobStatechart = defineStatechart<Context>()({
     differsFromExpectedPlan: ({ planDigest }, { plan }: On<JobEvent, 'COMPILED'>) =>
       planDigest !== null && plan.digest !== planDigest,
     allGroupsEnded: ({ outcomes }) => tallyOf(outcomes).pending === 0,
-    allGroupsSucceeded: ({ outcomes }) => tallyOf(outcomes).pending + tallyOf(outcomes).failed === 0,
+    allGroupsSucceeded: ({ outcomes, skipped }) =>
+      skipped === undefined && tallyOf(outcomes).pending + tallyOf(outcomes).failed === 0,
     // Fires only once. Each rolled-back sibling also reports a failure, which would notify all the others again.
     mustRollBackOtherGroups: ({ onFailure, isGoingBack }, { outcome }: On<JobEvent, 'GROUP_ENDED'>) =>
       onFailure === 'rollback-all' && isFailure(outcome) && isGoingBack !== true,
@@ -405,9 +407,10 @@ export const jobStatechart = defineStatechart<Context>()({
     }),
     legacySetReplanLimitReason: (_, { at }: Stamped) => ({ reason: storedText(at).groupKeptChanging }),
     setPauseReason: (_, { reason }: On<JobEvent, 'GROUP_PAUSED'>) => ({ reason }),
-    setGroupFailureReason: ({ outcomes }, { at }: Stamped) => ({
-      reason: failureText(outcomes, storedText(at)),
-    }),
+    setGroupFailureReason(context, { at }: Stamped) {
+      const outcomes = outcomesWithSkipped(context)
+      return { outcomes, reason: failureText(outcomes, storedText(at)) }
+    },
     recordDeploymentOutcome: (
       { stackOutcomes = [] },
       { path, outcome, reason, rollout }: On<JobEvent, 'STACK_ENDED'>,
@@ -506,8 +509,8 @@ export const jobStatechart = defineStatechart<Context>()({
 })
 
 /** A job locks no group at its start if every group waits for upstream groups. */
-function hasNoRollout({ locks, plan }: JobContext): boolean {
-  return locks.length === 0 && plan?.order === undefined
+function hasNoRollout({ locks, plan, skipped }: JobContext): boolean {
+  return skipped === undefined && locks.length === 0 && plan?.order === undefined
 }
 
 function finalActions(state: string) {

@@ -1,5 +1,6 @@
 import test from 'ava'
 import { DENIED, type Member, NEEDS_REQUEST, outcome, twoTeams } from './two-teams.test.kit.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 
 const LEDGER = [
   'ConfigSet /common { entries: { region: eu } }',
@@ -94,4 +95,53 @@ test('only an operator deletes a Check of a Namespace with approvals, and the er
   t.is(outcome(refused), NEEDS_REQUEST)
   t.regex(refused.body.detail, /so ask an operator$/)
   t.is(outcome(await root.ask('DELETE', 'checks/spare')), 'ok')
+})
+
+test('an undo skips a protected group whose removed layer has changed, restores the others, and fails', async t => {
+  const groups = (more: (name: string) => string): string[] =>
+    ['ledger', 'cards'].map(name => `Group ${name} { sets: [/bank/app${more(name)}], policy: eventual }`)
+  const { bank } = await twoTeams(t, [
+    ...['/bank/app', '/ledger', '/cards'].map(path => `ConfigSet ${path} { entries: { limit: 1 } }`),
+    ...groups(name => `, /${name}`),
+  ])
+  const { ask } = bank.publisher
+  const wait = { prefer: 'wait=30' }
+  const limitOf = async (name: string): Promise<unknown> =>
+    (await ask('GET', `groups/${name}/effective`)).body.entries.limit
+  const { id } = (
+    await bank.editor.propose('ConfigSet /bank/app { entries: { limit: 2 } }', ...groups(() => ''))
+  ).body
+  await step(bank.publisher, id, 'approve')
+  const { job } = (await step(bank.publisher, id, 'publish')).body
+  t.is(outcome(await bank.publisher.apply('ConfigSet /ledger { entries: { limit: 999 } }')), 'ok')
+  for (const attempt of ['first', 'repeated']) {
+    const { body } = await ask('POST', `jobs/${job}/undo`, {}, wait)
+    t.is(body.state, 'failed', JSON.stringify(body))
+    t.regex(body.reason, /konor rollout undo ledger --to 1/)
+    t.deepEqual([await limitOf('ledger'), await limitOf('cards')], [2, 1], attempt)
+  }
+  await ask('POST', 'groups/ledger/rollback', { to: 1 }, wait)
+  t.is(await limitOf('ledger'), 1)
+})
+
+test('a plan and a version conflict name no group of another team', async t => {
+  const { root, shop } = await twoTeams(
+    t,
+    [
+      'Namespace /lab { approvals: 0 }',
+      'ConfigSet /shop/base { entries: { a: 1 } }',
+      'Group unlisted@/lab { sets: [/shop/base], policy: eventual }',
+      'Group web { sets: [/shop/base], policy: eventual, after: { groups: [unlisted] } }',
+    ],
+    { access: { strict: true, operators: 'ops' } },
+  )
+  const change = 'ConfigSet /shop/base { entries: { a: 2 } }'
+  const plan = await shop.admin.ask('POST', 'plan', manifests(change))
+  t.like(plan.body.plan.steps, [{ target: 'group/web' }])
+  await root.apply(change)
+  await root.ask('POST', 'groups/unlisted/rollback', {}, { prefer: 'wait=30' })
+  const conflict = await shop.admin.ask('PATCH', 'config/shop/base/', { set: { b: 1 } })
+  t.is(outcome(conflict), 'KONOR_ENGINE_VERSIONS_DIFFER')
+  const draft = await shop.admin.ask('POST', 'requests', { changes: [{ path: '/shop/base', set: { b: 1 } }] })
+  t.notRegex(JSON.stringify([plan, conflict, draft]), /unlisted/)
 })

@@ -70,7 +70,7 @@ export interface JobRequest {
   /** The job that this one undoes. */
   readonly undoes?: string
   /** Set if the job removes patches. */
-  readonly undoFields?: Pick<JobInput, 'undoneVersions' | 'groupValues' | 'broughtBack'>
+  readonly undoFields?: Pick<JobInput, 'undoneVersions' | 'groupValues' | 'broughtBack' | 'skipped'>
   /** Set by the retry of a job: the groups that lack its values, and those that lack its layers. */
   readonly retries?: { readonly groups: readonly string[]; readonly layers: readonly string[] }
   /** The origin of the ConfigSet version that a promotion declares. */

@@ -20,8 +20,11 @@ import { withBlobs } from './preview.ts'
 import { edit, files, REVIEWER, startReviews } from './reviews.test.kit.ts'
 import { watchReviews } from './writes.test.kit.ts'
 
-/** Seed 36 has a group that the first plan omits. In seed 68, a request adds a group beside stopped values. */
-const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 36, 68]
+/**
+ * Seed 36 has a group that the first plan omits. In seed 68, a request adds a group beside stopped values.
+ * Seeds over 100 also edit requests during their review.
+ */
+const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 36, 68, 101, 102]
 const ROUNDS = 40
 const KEYS = ['pool', 'color', 'a', 'b', 'c', 'd', 'pin', 'token']
 const SEALED = new Set(['pin', 'token'])
@@ -36,6 +39,7 @@ class History {
   /** The keys that each job may deliver. */
   readonly keysOf = new Map<string, readonly string[]>()
   readonly #kit: Kit
+  readonly #editsAfterReview: boolean
   readonly #random: SeededRandom
   readonly #approved: { readonly id: string; readonly diff: DiffView }[] = []
   #git: Values = { pool: 1, color: 'red' }
@@ -43,14 +47,21 @@ class History {
 
   constructor(kit: Kit, seed: number) {
     this.#kit = kit
+    this.#editsAfterReview = seed > 100
     this.#random = new SeededRandom(`reviews ${seed}`)
   }
 
-  /** Nothing else happens during a review, so the diff is what was submitted. */
+  /** The author sometimes edits a request after its reviewer has read the diff. */
   async review(): Promise<void> {
     if (this.#approved.length > 3) return
-    const id = await this.#kit.approved(this.#content())
-    this.#approved.push({ id, diff: await this.#kit.writes.requestDiff(id, REVIEWER.principal) })
+    const { writes } = this.#kit
+    const { id } = await writes.createRequest(this.#content(), ROOT)
+    const { review } = await writes.stepRequest(id, 'submit', {}, ROOT)
+    const diff = await writes.requestDiff(id, REVIEWER.principal, review)
+    if (this.#editsAfterReview && this.#random.integer(3) === 0)
+      await writes.editRequest(id, this.#content(), ROOT)
+    await writes.stepRequest(id, 'approve', { ...(review && { review }) }, REVIEWER)
+    this.#approved.push({ id, diff })
   }
 
   async act(): Promise<unknown> {
@@ -205,4 +216,39 @@ for (const seed of SEEDS)
         await checkDelivered(t, kit, history, name, [...open, ...openJobs()])
     }
     t.true(history.published.size >= 3, 'refusing every publication is no solution')
+  })
+
+for (const seed of [1, 2, 3, 4])
+  test.serial(`one publisher returns a layer only with its reviewed values: seed ${seed}`, async t => {
+    const { core, writes, approved, publish } = await startReviews(t)
+    const random = new SeededRandom(`layers ${seed}`)
+    for (let round = 0; round < 5; round++) {
+      const [name, path] = [`ledger${round}`, `/trial${round}`]
+      const group = (sets: string): string => `Group ${name} { sets: [${sets}], policy: eventual }`
+      await core.apply(
+        manifests(`ConfigSet ${path} { entries: { limit: 1 } }`, group(`/prod, ${path}`)),
+        {},
+        ROOT,
+      )
+      await core.quiet()
+      const reviewed = core.group(name).committed?.pins[path]?.digest
+      const sources = [{ file: 'git.yaml', text: manifests(group('/prod')) }]
+      const removal = await publish(await approved({ changes: [], sources }))
+      const set = (limit: number) => writes.changeEntries({ path, set: { limit }, remove: [] }, REVIEWER)
+      const undo = () => writes.undoJob(removal, REVIEWER)
+      const acts = [
+        () => set(random.pick([1, 2])),
+        undo,
+        () => writes.rollback(name, 1, REVIEWER),
+        () => writes.rollout(name, 'retry', REVIEWER),
+      ]
+      const first = round === 0 ? undo : () => set(999)
+      for (const act of [first, ...Array.from({ length: 8 }, () => random.pick(acts))]) {
+        await act().catch(ignoreRefusal)
+        await core.quiet()
+        const running = core.group(name).committed?.pins[path]?.digest
+        // An unchanged layer must return.
+        if (running !== undefined || round === 0) t.is(running, reviewed, name)
+      }
+    }
   })

@@ -22,6 +22,7 @@ import { layersBefore } from '../versions/ran-before.ts'
 import { deliveredPatch, notRetained } from '../versions/restoration.ts'
 import { conflict, prepareRestorations, refuseLaterChange, wholeUndo } from './undo-patches.ts'
 import { deliversOutputs } from '../../output-jobs.ts'
+import { type ChangedLayers, changedLayers } from './returning-layers.ts'
 
 export interface PreparedUndo extends PreparedApply {
   /** The parts of the job that stay. */
@@ -45,10 +46,14 @@ export function undoOf(view: StateView, id: string): JobContext | undefined {
     .sort((a, b) => b.createdSeq - a.createdSeq)[0]
 }
 
-/** Throws `KONOR_ENGINE_UNDO_CONFLICT` if a later job changed the same key, layers, selector or policy. */
+/**
+ * Throws `KONOR_ENGINE_UNDO_CONFLICT` if a later job changed the same key, layers, selector or policy.
+ * @param kept The groups whose declared layers stay. The first plan finds them.
+ */
 export function prepareUndo(
   preparation: Preparation,
   request: JobRequest & { readonly undoes: string },
+  kept: readonly ChangedLayers[] = [],
 ): PreparedUndo {
   const { view } = preparation
   const { undoes } = request
@@ -68,10 +73,15 @@ export function prepareUndo(
   if (patches.length === 0 && !relayered && job.specs === undefined) throw cannotUndo(job, remaining)
   const undo = wholeUndo(preparation, patches, split => refuseLaterJob(view, job, split.job))
   refuseLaterChange(preparation, request, job.id, undo)
-  const groups = restoredGroups(preparation, job, jobs)
+  const groups = restoredGroups(preparation, job, jobs).filter(({ name }) =>
+    kept.every(one => one.group !== name),
+  )
   const specs = restoredSpecs(preparation, request, job, groups)
   refuseLaterSpecChange(view, job, specs.restored)
   const isEmpty = specs.documents.length === 0 && undo.restorations.every(({ keys }) => keys.length === 0)
+  const reasons = kept.slice(0, OBSTACLES_NAMED_MAX).map(({ reason }) => reason)
+  if (isEmpty && kept.length > 0)
+    throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `cannot undo job ${job.id}: ${reasons.join('; ')}`)
   const [obstacle] = specs.obstacles
   if (isEmpty && obstacle !== undefined && undoOf(view, job.id) === undefined) {
     if (obstacle.denied !== undefined) return { input: obstacle.denied, warnings: [] }
@@ -86,10 +96,16 @@ export function prepareUndo(
         ]),
     ...(isEmpty ? [`no ConfigSet declares a value of job ${job.id}, and no group has one committed`] : []),
     ...remaining,
+    ...reasons,
     ...specs.obstacles.slice(0, OBSTACLES_NAMED_MAX).map(({ reason }) => reason),
   ]
   const earlier = isEmpty ? (undoOf(view, job.id) ?? openUndoOf(view, patches))?.id : undefined
-  return { ...prepareRestorations(preparation, request, undo, specs.documents), warnings, earlier }
+  const skipped = kept.flatMap(({ isRolledBack, ...one }) => (isRolledBack ? [] : one))
+  const prepared = prepareRestorations(preparation, request, undo, specs.documents, skipped)
+  const changed = changedLayers(preparation, groups, prepared)
+  if (changed.length > 0 && authorizeCommand(preparation, prepared.input) === undefined)
+    return prepareUndo(preparation, request, [...kept, ...changed])
+  return { ...prepared, warnings, earlier }
 }
 
 /** Returns an unfinished undo of a path or of another job that removes one of these patches. */

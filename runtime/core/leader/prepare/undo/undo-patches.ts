@@ -30,6 +30,7 @@ import { isStillRestoring } from '../plan/replacing-plans.ts'
 import { entriesIn, ranBefore } from '../versions/ran-before.ts'
 import { deliveredPatches, type Restoration, restorationOf } from '../versions/restoration.ts'
 import { type Split, WholeJobs } from '../checks/whole-jobs.ts'
+import type { SkippedGroup } from '../../../../../actors/job/context.ts'
 
 export interface Undo {
   readonly patches: readonly Patch[]
@@ -178,6 +179,7 @@ export function prepareRestorations(
   request: JobRequest,
   undo: Undo,
   others: readonly ManifestDocument[] = [],
+  skipped: readonly SkippedGroup[] = [],
 ): PreparedApply {
   const { view } = preparation
   const restorations = undo.restorations
@@ -189,15 +191,17 @@ export function prepareRestorations(
     ...editedSet(preparation, edit),
     labels: contextAt(view, configSetAddress(edit.path))?.labels ?? {},
   }))
-  const differing = restorations.flatMap(({ path, head, keys, groups }) =>
-    [...new Set(groups.values())]
-      .filter(entries => keys.some(key => !agreeAt(preparation, path)(key, entries, head)))
-      .map(entries => ({
-        path,
-        groups: [...groups.keys()].filter(group => groups.get(group) === entries),
-        ...canonicalForm(editTo(entries, keys).set),
-      })),
-  )
+  const differing = restorations
+    .map(one => withSkippedGroups(preparation, one, skipped))
+    .flatMap(({ path, head, keys, groups }) =>
+      [...new Set(groups.values())]
+        .filter(entries => keys.some(key => !agreeAt(preparation, path)(key, entries, head)))
+        .map(entries => ({
+          path,
+          groups: [...groups.keys()].filter(group => groups.get(group) === entries),
+          ...canonicalForm(editTo(entries, keys).set),
+        })),
+    )
   const blobs = differing.map(({ digest, bytes }) => ({ digest, bytes }))
   const broughtBack = (request.undoes === undefined ? sets : []).flatMap(({ path, entries }) => {
     const { digest } = canonicalForm(entries)
@@ -215,6 +219,7 @@ export function prepareRestorations(
       groupValues: differing.map(({ path, groups, digest }) => ({ path, groups, digest })),
     }),
     ...(broughtBack.length > 0 && { broughtBack }),
+    ...(skipped.length > 0 && { skipped }),
   }
   const prepared = prepareApply(
     {
@@ -236,6 +241,20 @@ export function prepareRestorations(
     ...(prepared.from && { from: { ...prepared.from, warnings } }),
     blobs: [...(prepared.blobs ?? []), ...blobs],
   }
+}
+
+/** A skipped group keeps the job's values too, because they may replace those of a removed layer. */
+function withSkippedGroups(
+  preparation: Preparation,
+  restoration: Restoration,
+  skipped: readonly SkippedGroup[],
+): Restoration {
+  const groups = new Map(restoration.groups)
+  for (const { group } of skipped) {
+    const running = entriesIn(preparation, groupNamed(preparation.view, group)?.committed, restoration.path)
+    if (running !== undefined) groups.set(group, running)
+  }
+  return { ...restoration, groups }
 }
 
 function differenceWarning(
