@@ -9,7 +9,7 @@ import { manifestDocument, markerKeyOf } from '../cluster/topology.ts'
 import { describeValues, type Wanted } from '../drills/incidents/incident-stage.ts'
 import type { AdminRequest } from '../workload/request-of.ts'
 import type { Change, Ending, PromiseChecker } from './promises.ts'
-import { AUTHOR, BILLING, groupsUsing, NAMESPACE, REVIEWER, SHARED, SHOP } from './setup.ts'
+import { AUTHOR, BILLING, groupsUsing, NAMESPACES, PIPELINE, REVIEWER, SHARED, SHOP } from './setup.ts'
 
 const POLL_MS = 5_000
 /** A change takes about five minutes. After this time, a person looks at it. */
@@ -34,6 +34,7 @@ export class Operator {
     [SHOP, {}],
   ])
   #commands = 0
+  #pipeline = 'admin'
 
   constructor(cluster: Cluster, checker: PromiseChecker) {
     this.#cluster = cluster
@@ -41,12 +42,13 @@ export class Operator {
   }
 
   async requireApprovals(): Promise<void> {
-    for (const name of [AUTHOR, REVIEWER])
+    this.#pipeline = PIPELINE
+    for (const name of [AUTHOR, PIPELINE, REVIEWER])
       await this.#run(`key create ${name}`, (control, caller) =>
         control.createApiKey({ name, teams: [name] }, caller),
       )
     await this.#run('apply', (control, caller) =>
-      control.apply([{ file: 'teams', text: NAMESPACE }], {}, caller),
+      control.apply([{ file: 'teams', text: NAMESPACES }], {}, caller),
     )
   }
 
@@ -59,10 +61,29 @@ export class Operator {
         manifestDocument('ConfigSet', { path: at }, { entries: { [markerKeyOf(at)]: 0, ...own } }),
       )
       .join('')
-    const { id } = await this.#run(`merge ${describeValues(values) || 'of code'}`, (control, caller) =>
-      control.apply([{ file: 'config', text }], { keepEdits: true, skipRejected: true }, caller),
+    const made = await this.#run(
+      `merge ${describeValues(values) || 'of code'}`,
+      (control, caller) =>
+        control.applyOrRequest([{ file: 'config', text }], { keepEdits: true, skipRejected: true }, caller),
+      this.#pipeline,
     )
-    return { job: id, changes: files.map(([at, own]) => changeOf(at, own)) }
+    const job = 'job' in made ? made.job.id : await this.#review(made.request.id)
+    return { job, changes: files.map(([at, own]) => changeOf(at, own)) }
+  }
+
+  /** Approves and publishes the pipeline's request. Returns its job. */
+  async #review(id: string): Promise<string> {
+    await this.#run(
+      'request approve',
+      (control, caller) => control.stepRequest(id, 'approve', {}, caller),
+      REVIEWER,
+    )
+    const { job = '' } = await this.#run(
+      'request publish',
+      (control, caller) => control.publishRequest(id, {}, caller),
+      REVIEWER,
+    )
+    return job
   }
 
   /** Returns a function that publishes the approved request. That function returns the error if it cannot. */
@@ -90,12 +111,14 @@ export class Operator {
   }
 
   async setUrgently(path: string, set: Readonly<Record<string, string>>): Promise<string> {
-    const change = { path, set, remove: [], urgent: true }
-    return (
-      await this.#run(`config set --urgent ${describeValues(set)}`, (control, caller) =>
-        control.changeEntries(change, caller),
-      )
-    ).id
+    const content = { changes: [{ path, set, remove: [] }], sources: [] }
+    const { id } = await this.#run(`request create ${describeValues(set)}`, (control, caller) =>
+      control.createRequest(content, caller),
+    )
+    const { job = '' } = await this.#run('request publish --urgent --break-glass', (control, caller) =>
+      control.publishRequest(id, { urgent: true, breakGlass: 'outage' }, caller),
+    )
+    return job
   }
 
   async undo(job: string): Promise<string> {

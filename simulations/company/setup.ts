@@ -4,11 +4,12 @@ import { type GroupPlan, manifestDocument, type PolicyPlan, type Topology } from
 import type { OrdinaryEvent } from '../drills/ordinary-events.ts'
 import { platformNodes, SERVICE } from '../drills/platforms.ts'
 
-/** The pipeline applies the first two ConfigSets. The third changes only through approved requests. */
+/** The pipeline applies the first two ConfigSets. People request changes of the third. All need approval. */
 export const SHARED = '/shared'
 export const SHOP = '/shop'
 export const BILLING = '/billing'
 export const AUTHOR = 'author'
+export const PIPELINE = 'pipeline'
 export const REVIEWER = 'reviewer'
 
 export interface Service {
@@ -74,11 +75,15 @@ export const TOPOLOGY: Topology = {
   ]),
 }
 
-export const NAMESPACE = manifestDocument(
-  'Namespace',
-  { path: BILLING },
-  { approvals: 1, roles: { editor: [AUTHOR], publisher: [REVIEWER] } },
-)
+export const NAMESPACES = [SHARED, SHOP, BILLING]
+  .map(path =>
+    manifestDocument(
+      'Namespace',
+      { path },
+      { approvals: 1, roles: { editor: [AUTHOR], publisher: [REVIEWER, PIPELINE] } },
+    ),
+  )
+  .join('')
 
 export function groupsUsing(path: string): readonly string[] {
   return TOPOLOGY.groups.flatMap(({ name, sets }) => (sets.includes(path) ? name : []))
