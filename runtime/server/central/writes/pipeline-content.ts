@@ -1,5 +1,7 @@
 // Turns a pipeline's files into the content of a change request, or names what must happen first.
 
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import type { DeclareBody, DocumentChange } from '../../../core/leader/commands/declare-body.ts'
@@ -39,7 +41,7 @@ export function requestableSources(sources: readonly ManifestSource[]): readonly
 export function refuseDirectChanges(
   view: StateView,
   sources: readonly ManifestSource[],
-  { sets, documents = [] }: DeclareBody,
+  { sets, job, documents = [] }: DeclareBody,
 ): void {
   const changed = documents.filter(({ kind }) => !isRequestable(kind))
   const deleted = sets.flatMap(({ path, declare }) => (declare === null ? path : []))
@@ -50,7 +52,7 @@ export function refuseDirectChanges(
   if (obstacles.length > 0)
     throw new KonorError(
       'KONOR_ENGINE_NOT_POSSIBLE',
-      `these files need a change request. ${obstacles.join('. ')}`,
+      `these files need a change request. ${[obstacles.join('. '), ...continuingJobWarnings(view, job)].join('; ')}`,
     )
 }
 
@@ -83,4 +85,12 @@ function deletionAdvice(view: StateView, paths: readonly string[]): string {
     ? 'Keep each file until the removal from its groups has committed, and delete it in a later merge. Or, as an operator'
     : 'As an admin'
   return `A request cannot delete ${keysText(paths)}. ${how}, first run \`${command}\`, and try again`
+}
+
+/** A revert that waits for its review does not stop the job that it reverts. */
+export function continuingJobWarnings(view: StateView, job: DeclareBody['job']): readonly string[] {
+  const reader = readerOf(view, job.by)
+  return (job.replaces ?? [])
+    .filter(id => reader.mayList(jobAddress(id)))
+    .map(id => `job ${id} continues meanwhile. To stop it now, a publisher runs: konor job undo ${id}`)
 }

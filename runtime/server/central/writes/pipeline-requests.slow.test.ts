@@ -10,8 +10,9 @@ const SCHEMA = 'Schema /shop/schema { schema: { type: object } }'
 async function startShop(t: ExecutionContext, role = 'publisher') {
   const central = await startTestCentral(t, { access: { strict: true, operators: 'ops' } })
   const { root, person, withKey } = central
+  const roles = role === 'admin' ? 'admin: [ci, leads]' : `${role}: [ci], admin: [leads]`
   const namespace = (approvals: number): string =>
-    `Namespace /shop { approvals: ${approvals}, roles: { ${role}: [ci], admin: [leads] } }`
+    `Namespace /shop { approvals: ${approvals}, roles: { ${roles} } }`
   const files = (entries: object, soak = '1h', approvals = 1): string[] => [
     namespace(approvals),
     `ConfigSet /shop/app ${JSON.stringify({ entries: { limit: 1, ...entries } })}`,
@@ -154,4 +155,45 @@ test('diff announces a request to both keys, and fails like the apply', async t 
   t.is((await ci('POST', 'apply', manifests(...lines))).body.code, 'KONOR_REQUEST_NEEDED')
   t.is((await reader('POST', 'apply?request=true', manifests(...lines))).status, 403)
   t.deepEqual((await ci('GET', 'requests')).body.items, [])
+})
+
+test('a request carries a sealed value beside an unchanged Schema', async t => {
+  const { root, apply, files, publish, lead, ci } = await startShop(t)
+  const schema = 'Schema /shop/schema { schema: { properties: { token: { x-confman-encrypted: true } } } }'
+  const namespace = 'Namespace /shop/app { schema: /shop/schema }'
+  t.is((await root('POST', 'apply', manifests(schema, namespace))).status, 202)
+  const merge = (token: string) => apply([...files({ token }), schema, namespace])
+  const { id } = await merge('first-secret')
+  t.is((await merge('first-secret')).id, id)
+  const next = await merge('second-secret')
+  t.not(next.id, id)
+  t.notRegex(JSON.stringify(await lead('GET', `requests/${next.id}/diff`)), /second-secret/)
+  await publish(next.id)
+  t.false((await ci('POST', 'diff', manifests(...files({ token: 'second-secret' })))).body.changed)
+})
+
+test('the revert of a layer is an undo, and that of a new ConfigSet names one', async t => {
+  const { apply, files, merge, publish, lead } = await startShop(t, 'admin')
+  const layered = (path: string) => files({}).map(line => line.replace('[/shop/app]', `[/shop/app, ${path}]`))
+  await publish((await apply(layered('/shop/spare'))).id)
+  t.is((await merge({})).kind, 'apply')
+  const job = await publish(
+    (await apply([...layered('/shop/new'), 'ConfigSet /shop/new { entries: { pool: 1 } }'])).id,
+  )
+  t.regex((await merge({})).detail, new RegExp(`konor job undo ${job}`))
+  await lead('POST', `jobs/${job}/undo`, {}, { prefer: 'wait=20' })
+  const revert = await merge({})
+  t.is(revert.kind, 'apply', revert.detail)
+})
+
+test('an undone value returns through a request with redeliver', async t => {
+  const { ci, lead, files, merge, publish, person } = await startShop(t)
+  const job = await publish((await merge({ limit: 2 })).id)
+  await lead('POST', `jobs/${job}/undo`, {}, { prefer: 'wait=20' })
+  const { body } = await (
+    await person('ana', 'ci')
+  )('POST', `apply?request=true&${FLAGS}&redeliver=${job}`, manifests(...files({ limit: 2 })))
+  t.is((await merge({ limit: 2 })).kind, 'apply')
+  await publish(body.id)
+  t.false((await ci('POST', 'diff', manifests(...files({ limit: 2 })))).body.changed)
 })

@@ -1,13 +1,11 @@
 // Implements `apply --request`. A branch has one current state, so each apply replaces its caller's earlier requests.
 
 import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
-import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { RequestView } from '../../../core/contract/request-views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
-import { readerOf } from '../../../core/governance/reader.ts'
 import { sameIdentityAs } from '../../../core/governance/user.ts'
 import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -30,7 +28,7 @@ import {
 import { findMap } from '../../../lib/collections/find-map.ts'
 import { editWarnings } from './edit-warnings.ts'
 import { readerWith } from './parse-ahead.ts'
-import { refuseDirectChanges, requestableSources } from './pipeline-content.ts'
+import { continuingJobWarnings, refuseDirectChanges, requestableSources } from './pipeline-content.ts'
 import {
   compileDraft,
   contentOf,
@@ -93,7 +91,7 @@ export async function applyOrRequest(
   if (request === undefined) return { job: await submit(amend) }
   return {
     request: withWarnings(request, [
-      ...(prepared ? continuingJobWarnings(leader.view, prepared) : []),
+      ...(prepared ? continuingJobWarnings(leader.view, declarationOf(prepared.input).job) : []),
       ...(await editWarnings(leader, caller.principal, prepared?.from?.merges)),
       ...(prepared?.from?.warnings ?? []),
       ...(await plainSecrets(prepared?.from?.declared.filter(one => one.kind === 'ConfigSet') ?? [])),
@@ -106,17 +104,6 @@ function wasRequested(view: StateView, { caller }: JobRequest): boolean {
   const idempotency = idempotencyOf(caller)
   const receipt = idempotency && receiptOf(view, caller.principal, idempotency.key)
   return receipt ? 'request' in contextOf(receipt).answer : false
-}
-
-/** A revert that waits for its review does not stop the job that it reverts. */
-export function continuingJobWarnings(view: StateView, { input }: PreparedApply): readonly string[] {
-  const reader = readerOf(view, input.by)
-  return (declarationOf(input).job.replaces ?? [])
-    .filter(id => reader.mayList(jobAddress(id)))
-    .map(
-      id =>
-        `job ${id} continues until the request is published. To stop it now, a publisher runs: konor job undo ${id}`,
-    )
 }
 
 /** Returns the step that submits the apply for review, or that keeps an equal request. */

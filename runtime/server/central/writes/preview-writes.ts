@@ -18,8 +18,8 @@ import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
 import { declarationOf, inputOf } from '../../../core/leader/input-of.ts'
 import { directDeclaration } from '../../../core/leader/prepare/review/route-apply.ts'
-import { refuseDirectChanges } from './pipeline-content.ts'
-import { continuingJobWarnings, proposalFor } from './pipeline-requests.ts'
+import { continuingJobWarnings, refuseDirectChanges } from './pipeline-content.ts'
+import { proposalFor } from './pipeline-requests.ts'
 import { undoWarnings } from './undo-warnings.ts'
 import { previewWaves } from '../../../core/leader/prepare/delivery/preview-waves.ts'
 import { unprotectedWarnings } from '../reads/request-coverage.ts'
@@ -189,7 +189,9 @@ async function withWarnings(
   const { view } = context.leader
   const { principal } = caller
   const warnings = [
-    ...(made.needsRequest ? [NEEDS_REQUEST, ...continuingJobWarnings(view, made)] : []),
+    ...(made.needsRequest
+      ? [NEEDS_REQUEST, ...continuingJobWarnings(view, declarationOf(made.input).job)]
+      : []),
     ...(await undoWarnings(view, principal, made)(context.leader)),
     ...(preview.diff.warnings ?? []),
     ...(await existingValueWarnings(context, caller, documents, rulesChanged(view, documents))),
