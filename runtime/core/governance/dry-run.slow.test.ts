@@ -74,6 +74,9 @@ const REFUSED: readonly (readonly [who: string, what: string, code: string, ...l
   ],
 ]
 
+/** A change request can make these changes, so `diff` and `plan` show them. */
+const REQUESTED = ['a policy that a group of others uses', 'a value that others have to agree to']
+
 test('dry run, diff and plan fail with the same error as the apply', async t => {
   const { root, person, withNewKey } = await startTestCentral(t)
   const people = { root, ana: await person('ana', 'devs'), vic: await person('vic') }
@@ -102,14 +105,18 @@ test('dry run, diff and plan fail with the same error as the apply', async t => 
   for (const [who, what, code, ...lines] of REFUSED) {
     const ask = people[who as keyof typeof people]
     const text = manifests(...lines)
-    const dry = [
-      await ask('POST', 'apply?dryRun=true', text),
-      await ask('POST', 'diff', text),
-      await ask('POST', 'plan', text),
-    ]
+    const dry = [await ask('POST', 'diff', text), await ask('POST', 'plan', text)]
     const real = said(await ask('POST', 'apply', text))
     t.is(real.code, code, `${what}: ${JSON.stringify(real)}`)
-    for (const one of dry) t.deepEqual(said(one), real, what)
+    t.deepEqual(said(await ask('POST', 'apply?dryRun=true', text)), real, what)
+    const requested = said(await ask('POST', 'apply?request=true', text))
+    if (REQUESTED.includes(what))
+      t.deepEqual(
+        [requested, ...dry].map(one => one.status),
+        [201, 200, 200],
+        what,
+      )
+    else for (const one of [requested, ...dry.map(said)]) t.deepEqual(one, real, what)
   }
   const fine = manifests('ConfigSet /open { entries: { limit: 7 } }')
   const other = `plan=${'0'.repeat(64)}`

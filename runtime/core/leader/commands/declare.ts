@@ -87,9 +87,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler<Decl
         ...supersedeWaits(view, input.by, body, position.foldVersion),
         ...stopReplaced(body),
         ...updateOpenRequests(view, body, input.by),
-        ...(position.foldVersion >= SINCE.requestSuccessors
-          ? withdrawReplaced(view, body.withdraws ?? [], input.by, `job/${body.job.id}`)
-          : []),
+        ...withdrawReplaced(view, body.withdraws ?? [], input.by, `job/${body.job.id}`),
         ...acceptJob(view, body.job),
         ...(body.ahead ?? []).map(({ job, ownVersions }) =>
           send(jobAddress(job), { type: 'QUEUED_BEHIND', by: body.job.id, ownVersions }),

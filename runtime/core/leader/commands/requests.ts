@@ -82,7 +82,7 @@ export const requestCommand: CommandHandler<RequestStepBody> = idempotent((view,
     return { instructions: [], reply: { request: id } }
   const { by } = input
   if (step === 'create') {
-    const replaced = position.foldVersion >= SINCE.requestSuccessors ? body.withdraws : undefined
+    const replaced = body.withdraws
     const room = replaced?.length ? [] : requestsToWithdraw(view, by, position.foldVersion)
     if ('code' in room) return { refuse: room, audit }
     const title = body.title ?? ''

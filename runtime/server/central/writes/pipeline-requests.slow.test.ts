@@ -91,7 +91,7 @@ test('the same changes keep an approval and a rejection', async t => {
   t.is(new Set([id, more.id, (await merge({ limit: 2 })).id]).size, 3)
 })
 
-test('a repeated call returns its request, which nobody can edit', async t => {
+test('a repeated call returns its request, which no user can edit', async t => {
   const { apply, files, merge, lead } = await startShop(t)
   const send = () => apply(files({ limit: 2 }), { 'idempotency-key': 'one' })
   const [{ id }, tip] = [await send(), await merge({ limit: 3 })]
