@@ -9,6 +9,7 @@ import { avaCommand, computingCommand } from './run-queue.mjs'
  */
 const TESTS = [
   ['environments', 'simulations/end-to-end/manual-path'],
+  ['git', 'simulations/end-to-end/production-example'],
   ['go', 'runtime/go/modules'],
   ['go', 'agent/go/modules'],
   ['helm', 'agent/engines/kubernetes/helm'],

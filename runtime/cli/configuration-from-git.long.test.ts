@@ -4,7 +4,11 @@ import { join } from 'node:path'
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import test, { type ExecutionContext } from 'ava'
-import { blockOfPage, scriptsOfPipeline } from '../../simulations/kit/tutorial-shell.test.kit.ts'
+import {
+  blockOfPage,
+  exampleWorkflow,
+  scriptsOfPipeline,
+} from '../../simulations/kit/tutorial-shell.test.kit.ts'
 import { tempDir } from '../../simulations/kit/temp-dir.test.kit.ts'
 import { manifests, startTestCentral } from '../../simulations/kit/central.test.kit.ts'
 import { CONFIG_MAPS, CONSUL_EXPORT } from './formats/exports.test.kit.ts'
@@ -17,7 +21,7 @@ const GUIDE = 'docs/guides/operate/configuration-from-git.md'
 const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
 
 const blockWith = (text: string): string => blockOfPage('docs/reference/applying-manifests.md', text)
-const PIPELINE = scriptsOfPipeline(blockOfPage(GUIDE, '# .github/workflows'))
+const PIPELINE = exampleWorkflow()
 /** These tests need no bakes. */
 const MANIFESTS = blockWith('# config/shop.yaml').replace('policy: guarded', 'policy: eventual')
 

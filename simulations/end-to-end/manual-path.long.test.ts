@@ -5,20 +5,30 @@ import test, { type ExecutionContext } from 'ava'
 import type { JobView } from '../../runtime/core/contract/job-views.ts'
 import { freePort } from '../kit/free-port.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
-import { blockOfPage, scriptsOfPipeline, stepsOfPage, TutorialShell } from '../kit/tutorial-shell.test.kit.ts'
+import {
+  blockOfPage,
+  exampleWorkflow,
+  readExample,
+  stepsOfPage,
+  TutorialShell,
+} from '../kit/tutorial-shell.test.kit.ts'
 import { MANUAL_PATH } from '../tidy/manual-path.ts'
 import { findProjectRoot } from '../tidy/project-files.ts'
 
 /** The README's commands install Konorkestra, which `openTerminal` replaces with a link to this checkout. */
 const STEPS = MANUAL_PATH.slice(1).flatMap(stepsOfPage)
 const CLEAN_UP = blockOfPage('docs/tutorials/first-rollout.md', 'kill $(jobs -p)')
-const PIPELINE = scriptsOfPipeline(blockOfPage('docs/guides/operate/configuration-from-git.md', '# .github'))
+const PIPELINE = exampleWorkflow()
 const KILL_SWITCH = blockOfPage('docs/guides/operate/stop-a-change.md', '--urgent')
 const UNDO = blockOfPage('docs/guides/operate/stop-a-change.md', 'konor job undo')
-const PRODUCTION = blockOfPage('docs/guides/operate/production-checklist.md', 'kind: Policy')
-  .replace('bake: 5m', 'bake: 2s')
-  .replace('bake: 10m', 'bake: 10s')
-  .replace('soak: 30m', 'soak: 5s')
+/** The example's policies and production group. The path's shop has no Namespace, and no layer for production. */
+const PRODUCTION =
+  `${readExample('config/policies.yaml')}---\n${readExample('config/prod.yaml').split('---')[0]}`
+    .replaceAll(', namespace: /shop', '')
+    .replace(', /shop/prod', '')
+    .replace('bake: 5m', 'bake: 2s')
+    .replace('bake: 10m', 'bake: 10s')
+    .replace('soak: 30m', 'soak: 5s')
 
 /** Runs commands, checks that their standard output contains `expected`, and returns that output. */
 type Run = (commands: string, expected?: string) => Promise<string>

@@ -43,6 +43,17 @@ export function scriptsOfPipeline(yaml: string): Readonly<Record<'diff' | 'apply
   }
 }
 
+export const PRODUCTION_EXAMPLE = 'docs/examples/production'
+
+export function readExample(file: string): string {
+  return readPage(`${PRODUCTION_EXAMPLE}/${file}`)
+}
+
+/** Returns the scripts of the production example's workflow. */
+export function exampleWorkflow(): ReturnType<typeof scriptsOfPipeline> {
+  return scriptsOfPipeline(readExample('.github/workflows/config.yaml'))
+}
+
 function readPage(path: string): string {
   return readFileSync(join(findProjectRoot(), path), 'utf8')
 }

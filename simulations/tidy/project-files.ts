@@ -19,8 +19,8 @@ export interface SourceFile extends ProjectFile, Blanked {
 const IGNORED = new Set(['node_modules', 'build', '.git', 'data', 'target', 'dist', '__pycache__'])
 /** Logs, generated Go and `npm pack` output. */
 const IGNORED_FILES = /\.log$|\.gen\.go$|^konorkestra-[^/]+\.tgz$/
-/** The only dot folder that contains programs. */
-const DOT_FOLDERS = new Set(['.ci'])
+/** The dot folders that contain programs or workflows. */
+const DOT_FOLDERS = new Set(['.ci', '.github'])
 
 /** Returns the nearest folder above this file that has a package.json. */
 export function findProjectRoot(): string {

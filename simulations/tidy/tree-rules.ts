@@ -18,6 +18,7 @@ const GENERIC_NAMES = new Set([
 ])
 /** File names that tools require. */
 const TOOL_FILE_NAMES = new Set([
+  '.github',
   'README.md',
   'CHANGELOG.md',
   'CONTRIBUTING.md',

@@ -1,0 +1,2 @@
+self-hosted-runner:
+  labels: [konor-diff, konor-apply, konor-wait]
