@@ -133,7 +133,8 @@ type RequestEvent = NotifyingEvent &
     | ({ readonly type: 'EDIT' | 'SUBMIT' } & Edited)
     | ({ readonly type: 'APPROVE' | 'ADD_APPROVAL' } & Approved)
     | { readonly type: 'PUBLISH' | 'FORCE'; readonly job: string }
-    | { readonly type: 'REJECT' | 'WITHDRAW' | 'MOVED'; readonly successor?: string }
+    // `successor` is null if the replacement lacks some of the request's changed documents.
+    | { readonly type: 'REJECT' | 'WITHDRAW' | 'MOVED'; readonly successor?: string | null }
   )
 
 declare module '../domain/instruction.ts' {
@@ -245,7 +246,7 @@ export const requestStatechart = defineStatechart<RequestContext>()({
     },
     dropApprovals: () => ({ approvals: [] }),
     setReason: (_, { reason, successor, at }: On<RequestEvent, 'REJECT' | 'WITHDRAW' | 'MOVED'>) => ({
-      ...(successor !== undefined && { successor }),
+      ...(typeof successor === 'string' && { successor }),
       reason: reason ?? null,
       changedAtMs: at.wallMs,
     }),

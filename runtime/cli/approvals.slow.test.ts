@@ -4,7 +4,7 @@ import { konorWithServer, manifests } from '../../simulations/kit/central.test.k
 const EMERGENCY = '--urgent --break-glass --message outage'
 
 async function startBank(t: ExecutionContext) {
-  const { root, konor } = await konorWithServer(t)
+  const { root, konor, withKey } = await konorWithServer(t)
   const documents = manifests(
     'Namespace /bank { approvals: 1, roles: { publisher: [publisher], admin: [admin] } }',
     'ConfigSet /bank/app { entries: { limit: 1, checkout: true } }',
@@ -14,7 +14,8 @@ async function startBank(t: ExecutionContext) {
   await root('POST', 'apply', documents, { prefer: 'wait=30' })
   const user = async (name: string) => {
     const { body } = await root('POST', 'keys', { name: `bank-${name}`, teams: [name] })
-    return (line: string) => konor(line.split(' '), { env: { KONOR_API_KEY: body.key } })
+    const run = (line: string) => konor(line.split(' '), { env: { KONOR_API_KEY: body.key } })
+    return Object.assign(run, { ask: withKey(body.key) })
   }
   return { root, publisher: await user('publisher'), admin: await user('admin') }
 }
@@ -51,4 +52,18 @@ test('the printed approval fails after an edit that leaves the plan unchanged', 
   const forced = await root('POST', `requests/${id}/publish`, { review, breakGlass: 'outage' })
   t.is(forced.body.code, 'KONOR_ENGINE_PLAN_MOVED')
   t.regex((await publisher(await printed())).out, /approved/)
+})
+
+test("an admin's kill switch has a bounded reserve beyond the limit of open requests", async t => {
+  const { publisher, admin } = await startBank(t)
+  const draft = { changes: [{ path: '/bank/app', set: { limit: 3 } }] }
+  const accepted = async ({ ask }: typeof admin, length: number, body: object): Promise<number> => {
+    const answers = await Promise.all(Array.from({ length }, () => ask('POST', 'requests', body)))
+    return answers.filter(({ status }) => status === 201).length
+  }
+  for (const user of [admin, publisher]) t.is(await accepted(user, 101, draft), 100)
+  const done = await admin(`config set /bank/app checkout=false ${EMERGENCY}`)
+  t.is(done.code, 0, done.err)
+  t.is(await accepted(admin, 11, { ...draft, emergency: true }), 10)
+  t.is(await accepted(publisher, 1, { ...draft, emergency: true }), 0)
 })

@@ -27,7 +27,7 @@ export async function breakGlass(
 ): Promise<JobView> {
   const change = { path: absolute(path), set, remove, seal, unseal, from: from && Number(from) }
   // A draft is judged at the regular pace, so its problems need not stop an urgent publication.
-  const draft = await client.post<RequestView>('/api/v1/requests', { changes: [change] })
+  const draft = await client.post<RequestView>('/api/v1/requests', { changes: [change], emergency: true })
   const route = `/api/v1/requests/${draft.id}`
   const reason = Array.from((settings.text('message') ?? '').trim())
     .slice(0, REASON_LENGTH_MAX)

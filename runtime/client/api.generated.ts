@@ -2841,6 +2841,8 @@ export interface PostRequestsBody {
   readonly submit?: boolean
   /** for one Group or Policy: fail with 412 unless it still has this `specDigest` */
   readonly ifSpec?: string
+  /** lets an admin's break-glass draft exceed the limit of open requests */
+  readonly emergency?: boolean
 }
 
 export interface RequestPage {

@@ -6,7 +6,7 @@ export const requestErrors = errorTable({
     exit: 4,
     retryable: false,
     title: 'This change requires approval',
-    help: 'The Namespace requires approvals. Create a change request with `konor request create PATH KEY=VALUE --submit`, or with `konor apply -f FILE --request` for manifests. In an emergency, a Namespace admin can skip approvals and all waits with `konor config set PATH KEY=VALUE --urgent --break-glass --message TEXT`.',
+    help: 'The Namespace requires approvals. Create a change request with `konor request create PATH KEY=VALUE --submit`, or add `--request` to your `konor apply` command. In an emergency, a Namespace admin can skip approvals and all waits with `konor config set PATH KEY=VALUE --urgent --break-glass --message TEXT`.',
   },
   KONOR_REQUEST_OWN: {
     status: 403,

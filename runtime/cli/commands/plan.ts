@@ -1,3 +1,4 @@
+import { RemoteError } from '../../client/remote-error.ts'
 import type { DiffView, PlanView } from '../../core/contract/views.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderPlan, printPlanEffects } from '../output/plan-text.ts'
@@ -25,7 +26,13 @@ export function declarePlan(program: CliCommand): void {
       const isQuiet = session.settings.isOn('quiet')
       const needsDiff = !isQuiet || session.format === 'table'
       const diff = needsDiff
-        ? await client.write<DiffView>('POST', '/api/v1/diff', { body, query })
+        ? await client.write<DiffView>('POST', '/api/v1/diff', { body, query }).catch((error: unknown) => {
+            // Files that no request can hold have a plan, but no diff.
+            if (!(error instanceof RemoteError) || error.problem.code !== 'KONOR_ENGINE_NOT_POSSIBLE')
+              throw error
+            printWarnings(session.io, { warnings: [error.message] })
+            return undefined
+          })
         : undefined
       const { stringify } = await import('yaml')
       await session.print({

@@ -27,7 +27,7 @@ export interface DeclarationWrites {
   preview(
     sources: readonly ManifestSource[],
     caller: Caller,
-    options?: Pick<ApplyOptions, 'prune'> & MergeOptions,
+    options?: Pick<ApplyOptions, 'prune' | 'request'> & MergeOptions,
   ): Promise<DryRunView>
   changeEntries(change: EntryChange, caller: Caller): Promise<JobView>
   /** Returns what `changeEntries` would change now, or throws the same errors. Writes nothing. */
@@ -151,7 +151,8 @@ export interface RequestWrites {
     caller: Caller,
   ): Promise<{ readonly job: JobView } | { readonly request: RequestView }>
   createRequest(
-    content: RequestContent & Pick<ApplyOptions, 'ifSpec'> & { readonly title?: string },
+    content: RequestContent &
+      Pick<ApplyOptions, 'ifSpec'> & { readonly title?: string; readonly isEmergency?: true },
     caller: Caller,
   ): Promise<RequestView>
   /** Returns the diff that a new request would have. Requires the same role as creating it. */

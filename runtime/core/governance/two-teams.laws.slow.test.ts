@@ -95,7 +95,7 @@ const command = oneof(
   { weight: 2, arbitrary: call('POST', oneOf('requests'), record({ documents, submit: fc.boolean() })) },
   call('POST', drawn`requests/{request}/${oneOf('submit', 'approve', 'publish')}`, fc.constant({})),
   call('POST', oneOf('requests/{request}/publish'), fc.constant({ breakGlass: 'now' })),
-  call('GET', oneOf('requests/{request}', 'requests/{request}/diff')),
+  call('GET', oneOf('requests/{request}', 'requests/{request}/diff', 'requests/{request}/progress')),
   call('DELETE', drawn`${resource}?force=true`),
   call(
     'POST',

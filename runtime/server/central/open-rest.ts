@@ -120,7 +120,7 @@ function openRehearsals(
       isGoverned(leader.view) ? userOf(leader.view, principal) : { identity: '', isOperator: true },
     async setupOf(sources, principal) {
       const documents = parseManifests(sources, registry.kinds, { deferChecks: true })
-      const { diff } = await control.preview(sources, { principal, scopes: ['read'] })
+      const { diff } = await control.preview(sources, { principal, scopes: ['read'] }, { request: false })
       const scene = rehearsalSetup(leader.view, documents, diff)
       if (gossip === undefined) return scene
       const clusterNodes = leader.view.count('node') - leader.view.ended('node').length

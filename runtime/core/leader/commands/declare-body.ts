@@ -10,7 +10,7 @@ import {
   WIDE_PLAN_GROUPS,
 } from '../../../../actors/job/context.ts'
 import type { DeploymentOperation } from '../../../../actors/deployment/context.ts'
-import { type Address, documentAddress } from '../../../../actors/domain/address.ts'
+import { type Address, documentAddress, configSetAddress } from '../../../../actors/domain/address.ts'
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
@@ -118,7 +118,14 @@ export interface AddedReference extends Reference {
   readonly from: Address
 }
 
-export interface DeclareBody {
+/** The caller's change requests that a pipeline's job or request replaces. Since fold version 31. */
+export interface Withdrawals {
+  readonly withdraws?: readonly string[]
+  /** By request, a text that names its changed documents that the new files lack. */
+  readonly omits?: Readonly<Record<string, string>>
+}
+
+export interface DeclareBody extends Withdrawals {
   readonly job: JobInput
   readonly sets: readonly SetChange[]
   /** The records that change, with or without a new version. Omitted if empty, and before fold version 27. */
@@ -150,8 +157,6 @@ export interface DeclareBody {
   readonly ahead?: readonly { readonly job: string; readonly ownVersions: readonly OwnVersion[] }[]
   /** The unfinished jobs whose change a new group starts without, and then waits for. */
   readonly joins?: readonly { readonly job: string; readonly order: GroupOrder }[]
-  /** The caller's change requests that this job replaces. Since fold version 31. */
-  readonly withdraws?: readonly string[]
   /** The change request that this job publishes, and why. `force` is the admin's reason for bypassing approvals. */
   readonly request?: {
     readonly id: string
@@ -180,6 +185,12 @@ export interface DocumentChange {
 /** Returns the head version of a plain document, or 0 if it never existed. */
 export function versionOf(view: StateView, address: Address<'document'>): number {
   return contextAt(view, address)?.head.version ?? 0
+}
+
+export function recordManifests({ manifests = [] }: Pick<DeclareBody, 'manifests'>): readonly Instruction[] {
+  return manifests.map(({ path, digest }) =>
+    send(configSetAddress(path), { type: 'RECORD_MANIFEST', digest }),
+  )
 }
 
 export function declareDocument(

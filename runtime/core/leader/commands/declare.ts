@@ -22,6 +22,7 @@ import {
   type SetChange,
   unpackPlan,
   versionOf,
+  recordManifests,
 } from './declare-body.ts'
 import { storeReceipt, idempotent } from './idempotency.ts'
 import { recordClaims } from './open-groups.ts'
@@ -72,9 +73,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler<Decl
         ...body.sets.map(change =>
           declareSet(view, change, authorOf(input.by, body.job, position.foldVersion)),
         ),
-        ...(body.manifests ?? []).map(({ path, digest }) =>
-          send(configSetAddress(path), { type: 'RECORD_MANIFEST', digest }),
-        ),
+        ...recordManifests(body),
         ...body.groups.map(group => declareGroup(view, group, at, position.foldVersion)),
         ...recordClaims(view, input.by, body.groups, position.foldVersion),
         ...moveNodes(view, moves),
@@ -87,7 +86,7 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler<Decl
         ...supersedeWaits(view, input.by, body, position.foldVersion),
         ...stopReplaced(body),
         ...updateOpenRequests(view, body, input.by),
-        ...withdrawReplaced(view, body.withdraws ?? [], input.by, `job/${body.job.id}`),
+        ...withdrawReplaced(view, body, input.by, `job/${body.job.id}`),
         ...acceptJob(view, body.job),
         ...(body.ahead ?? []).map(({ job, ownVersions }) =>
           send(jobAddress(job), { type: 'QUEUED_BEHIND', by: body.job.id, ownVersions }),

@@ -10,26 +10,30 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 export const PROPOSALS_OPEN_MAX = 1_000
 /** The limit per user, in a cluster with access control. */
 export const PROPOSALS_PER_PERSON_MAX = 100
+/** The number of break-glass drafts by which both limits may be exceeded. */
+const PROPOSALS_RESERVE = 10
 
 /** Returns the change requests to withdraw so that `by` can open a new one, or a refusal. */
 export function requestsToWithdraw(
   view: StateView,
   by: string,
   foldVersion: number,
+  hasReserve: boolean,
 ): readonly Address<'proposal'>[] | InputRefusal {
+  const reserve = hasReserve ? PROPOSALS_RESERVE : 0
   const open = view.list('proposal').filter(record => !isDone(record))
   if (foldVersion >= SINCE.limitsPerUser && isGoverned(view)) {
     const isTheirs = sameIdentityAs(view, by)
     const own = open.filter(record => isTheirs(contextOf(record).authors[0] ?? ''))
     // The new request replaces one of the user's own, so the cluster's total does not grow.
-    if (own.length >= PROPOSALS_PER_PERSON_MAX)
+    if (own.length >= PROPOSALS_PER_PERSON_MAX + reserve)
       return (
-        makeRoom(own, PROPOSALS_PER_PERSON_MAX, foldVersion) ??
+        makeRoom(own, PROPOSALS_PER_PERSON_MAX + reserve, foldVersion) ??
         limitRefusal(' per user', 'PROPOSALS_PER_PERSON_MAX', PROPOSALS_PER_PERSON_MAX)
       )
   }
   return (
-    makeRoom(open, PROPOSALS_OPEN_MAX, foldVersion) ??
+    makeRoom(open, PROPOSALS_OPEN_MAX + reserve, foldVersion) ??
     limitRefusal('', 'PROPOSALS_OPEN_MAX', PROPOSALS_OPEN_MAX)
   )
 }

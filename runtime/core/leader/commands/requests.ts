@@ -35,7 +35,13 @@ import type { Audit, CommandHandler, CommandResult } from '../../kernel/input.ts
 import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Role } from '../../governance/vocabulary.ts'
 import { affectedBy } from './approvals.ts'
-import { changesPolicy, type DeclareBody } from './declare-body.ts'
+import {
+  changesPolicy,
+  type DeclareBody,
+  type ManifestRecord,
+  recordManifests,
+  type Withdrawals,
+} from './declare-body.ts'
 import { requireRole, checkPaths } from './role-checks.ts'
 import { type Idempotency, storeReceipt, idempotent } from './idempotency.ts'
 import { notFound, refuse } from './refusals.ts'
@@ -48,7 +54,7 @@ export const NOTIFICATIONS_WAITING_MAX = 1_000
 /** Publishing uses the `declare` command instead. `moved` marks a request stale. */
 export type RecordedRequestStep = 'create' | 'edit' | 'submit' | 'approve' | 'reject' | 'withdraw' | 'moved'
 
-export interface RequestStepBody {
+export interface RequestStepBody extends Withdrawals {
   readonly step: RecordedRequestStep
   readonly id: string
   /** For `create`, `edit` and `submit`: the proposed change, prepared against the state at this record. */
@@ -56,6 +62,10 @@ export interface RequestStepBody {
   readonly title?: string
   /** Set by a pipeline's `create`, which also submits the request. Lists the requests that it replaces. */
   readonly withdraws?: readonly string[]
+  /** For a pipeline's `create` and `moved`: the records that end the edits which its files adopt. */
+  readonly manifests?: readonly ManifestRecord[]
+  /** For `create`: an admin's draft may use the reserve for break-glass. Since fold version 31. */
+  readonly isEmergency?: true
   readonly reason?: string
   readonly idempotency?: Idempotency | null
   /** The plan being approved, or the plan that the request had when it became stale. */
@@ -79,18 +89,20 @@ export const requestCommand: CommandHandler<RequestStepBody> = idempotent((view,
     position.foldVersion >= SINCE.requestsReviewedAsWritten &&
     !isReviewedAs(found, body.digest)
   )
-    return { instructions: [], reply: { request: id } }
+    return { instructions: recordManifests(body), reply: { request: id } }
   const { by } = input
   if (step === 'create') {
     const replaced = body.withdraws
-    const room = replaced?.length ? [] : requestsToWithdraw(view, by, position.foldVersion)
+    const draft = contentFields(view, wording) as RequestDraft
+    const hasReserve = body.isEmergency === true && mayBreakGlass(view, person, draft)
+    const room = replaced?.length ? [] : requestsToWithdraw(view, by, position.foldVersion, hasReserve)
     if ('code' in room) return { refuse: room, audit }
     const title = body.title ?? ''
-    const draft = contentFields(view, wording) as RequestDraft
     const created = spawn(address, { id, by, title, ...draft })
     const submitted = replaced
       ? [
-          ...withdrawReplaced(view, replaced, by, `request/${id}`),
+          ...recordManifests(body),
+          ...withdrawReplaced(view, body, by, `request/${id}`),
           send(address, { type: 'SUBMIT', by, ...draft, ...notificationFields(view, [draft]) }),
         ]
       : []
@@ -139,6 +151,11 @@ export const requestCommand: CommandHandler<RequestStepBody> = idempotent((view,
   return { audit, instructions: [send(address, { ...event, type, digest, isEnough, instead })], whenAccepted }
 })
 
+function mayBreakGlass(view: StateView, person: User, draft: RequestDraft): boolean {
+  const paths = reviewPaths(view, draft).filter(path => namespacesOf(view, path).length > 0)
+  return person.isOperator || (paths.length > 0 && checkPaths(view, person, paths, 'admin') === undefined)
+}
+
 /**
  * Returns true if this plan is still under review. A request that was resubmitted or closed does not become stale with
  * it.
@@ -151,17 +168,18 @@ function isReviewedAs(request: ActorRecord<'proposal'> | undefined, plan: Digest
 /** Withdraws the requests that a pipeline's newer request or job replaces. */
 export function withdrawReplaced(
   view: StateView,
-  ids: readonly string[],
+  { withdraws = [], omits = {} }: Withdrawals,
   by: string,
   successor: string,
 ): readonly Instruction[] {
-  return ids.map(requestAddress).map(address =>
-    send(address, {
+  return withdraws.map(id =>
+    send(requestAddress(id), {
       type: 'WITHDRAW',
       by,
-      successor,
-      reason: `replaced by ${successor}`,
-      ...notificationFields(view, [contextAt(view, address)]),
+      ...(omits[id] === undefined
+        ? { successor, reason: `replaced by ${successor}` }
+        : { successor: null, reason: `replaced by ${successor}, which omits ${omits[id]}` }),
+      ...notificationFields(view, [contextAt(view, requestAddress(id))]),
     }),
   )
 }

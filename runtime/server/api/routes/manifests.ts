@@ -172,15 +172,22 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
     body,
     config: { takesManifests: true, isPreview: true },
   } as const
-  const preview = (request: FastifyRequest<{ Body: ManifestBody; Querystring: ManifestQuery }>) =>
-    control.preview(request.body.sources, callerOf(request), manifestOptions(request.query))
+  const preview = (
+    request: FastifyRequest<{ Body: ManifestBody; Querystring: ManifestQuery }>,
+    asRequest = true,
+  ) =>
+    control.preview(request.body.sources, callerOf(request), {
+      ...manifestOptions(request.query),
+      request: asRequest,
+    })
 
   addRoute(app, 'POST', '/api/v1/plan', {
     ...common,
     summary: 'Compile manifests into a plan, and return it with its digest',
     answers: { 200: ref('Plan') },
     async handler(request) {
-      const { plan } = await preview(request)
+      // A read-only key also gets the plan of files that no request can hold.
+      const { plan } = await preview(request, callerOf(request).scopes.includes('admin'))
       return shownPlan(control, readerOf(context, request), plan)
     },
   })

@@ -45,6 +45,10 @@ const tag = 'requests'
 const params = { id: text() }
 const reason = { ...text(), maxLength: 1_000 }
 const review = { ...digest, description: 'fail unless the request still has this `review`' }
+const emergency = {
+  ...boolean,
+  description: "lets an admin's break-glass draft exceed the limit of open requests",
+}
 /** Maximum paths that one request may edit by key. */
 const CHANGES_MAX = 100
 /** A change request accepts manifests as large as an apply does. */
@@ -75,14 +79,19 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: 'Create a change request. With `submit`, also submit it for review',
     query: query(keepEditsQuery),
-    body: closed({}, { ...fields, ifSpec }),
+    body: closed({}, { ...fields, ifSpec, emergency }),
     answers: { 201: ref('Request') },
     bodyLimit,
     async handler(request, reply) {
       const caller = callerOf(request)
       const condition = request.body.ifSpec && { ifSpec: request.body.ifSpec }
       const made = await control.createRequest(
-        { ...contentOf(request.body), ...request.query, ...condition },
+        {
+          ...contentOf(request.body),
+          ...request.query,
+          ...condition,
+          ...(request.body.emergency && { isEmergency: true }),
+        },
         caller,
       )
       return respondWithRequest(
@@ -233,11 +242,14 @@ function readRoutes(app: FastifyInstance, context: ApiContext): void {
       // A document that does not exist yet hides nothing, so the Namespaces that approve it decide.
       const subjects = changed.some(isPath) ? changed : [...changed, ...affects]
       const readsAll = subjects.some(isPath) && !reader.mentionsHidden(subjects)
-      if (!readsAll && reader.mentionsHidden(requestAddress(id))) throw viewDenied(`request ${id}`)
+      const isHidden = reader.mentionsHidden(requestAddress(id))
+      if (!readsAll && isHidden) throw viewDenied(`request ${id}`)
+      // The reason of a stale request can be a compile error, which may quote its content.
+      const why = isHidden && state === 'stale' ? undefined : found.reason
       return {
         id,
         state,
-        ...(found.reason && { reason: found.reason }),
+        ...(why && { reason: why }),
         ...(job && { job }),
         ...(successor && { successor }),
       }

@@ -1,6 +1,12 @@
 // Turns a pipeline's files into the content of a change request, or names what must happen first.
 
+import { addressNamed } from '../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
+import { FOLD_VERSION } from '../../../../actors/domain/fold-version.ts'
+import { namespacePaths, namespacesOf } from '../../../core/governance/namespaces.ts'
+import { EVERYONE, memberOf, userOf } from '../../../core/governance/user.ts'
+import { checkDeclared, checkUndo } from '../../../core/leader/commands/declare-rights.ts'
+import type { FoldHooks } from '../../../core/leader/commands/command.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
@@ -40,13 +46,15 @@ export function requestableSources(sources: readonly ManifestSource[]): readonly
 /** Throws if an apply that needs approval also deletes something, or changes a kind that no request can hold. */
 export function refuseDirectChanges(
   view: StateView,
+  hooks: readonly FoldHooks[],
   sources: readonly ManifestSource[],
-  { sets, job, documents = [] }: DeclareBody,
+  body: DeclareBody,
 ): void {
+  const { sets, job, documents = [] } = body
   const changed = documents.filter(({ kind }) => !isRequestable(kind))
   const deleted = sets.flatMap(({ path, declare }) => (declare === null ? path : []))
   const obstacles = [
-    ...(changed.length > 0 ? [changeAdvice(sources, changed)] : []),
+    ...(changed.length > 0 ? [changeAdvice(sources, changed, roleFor(view, hooks, body, changed))] : []),
     ...(deleted.length > 0 ? [deletionAdvice(view, deleted)] : []),
   ]
   if (obstacles.length > 0)
@@ -56,7 +64,26 @@ export function refuseDirectChanges(
     )
 }
 
-function changeAdvice(sources: readonly ManifestSource[], changed: readonly DocumentChange[]): string {
+/** Tries the direct change as a member of every admin team. */
+function roleFor(
+  view: StateView,
+  hooks: readonly FoldHooks[],
+  body: DeclareBody,
+  documents: readonly DocumentChange[],
+): string {
+  const teams = namespacePaths(view).flatMap(path => namespacesOf(view, path)[0]?.spec.roles?.admin ?? [])
+  const admin = { ...userOf(view, memberOf(EVERYONE)), teams: new Set([EVERYONE, ...teams]) }
+  const addresses = new Set<string>(documents.map(({ kind, name }) => addressNamed(kind, name)))
+  const references = (body.references ?? []).filter(({ from }) => addresses.has(from))
+  const direct = { ...body, sets: [], groups: [], policies: [], documents, references }
+  return checkDeclared(hooks, view, admin, direct, FOLD_VERSION) ? 'an operator' : 'an admin'
+}
+
+function changeAdvice(
+  sources: readonly ManifestSource[],
+  changed: readonly DocumentChange[],
+  role: string,
+): string {
   const names = new Set(changed.map(({ kind, name }) => `${kind} ${name}`))
   const files = sources
     .map(source => ({ file: source.file, all: rawDocuments(source) }))
@@ -65,9 +92,9 @@ function changeAdvice(sources: readonly ManifestSource[], changed: readonly Docu
     )
   const what = `A request cannot change ${keysText([...names])}`
   if (files.some(({ all }) => all.some(({ kind }) => isRequestable(kind))))
-    return `${what}. Move each such document to a separate file. As an admin, first run \`konor apply -f FILE\`, and try again`
+    return `${what}. Move each such document to a separate file. As ${role}, first run \`konor apply -f FILE\`, and try again`
   const flags = files.slice(0, USERS_NAMED_MAX).map(({ file }) => `-f ${shellWord(file)}`)
-  return `${what}. As an admin, first run \`konor apply ${flags.join(' ')}\`, and try again`
+  return `${what}. As ${role}, first run \`konor apply ${flags.join(' ')}\`, and try again`
 }
 
 /** A file name comes from a pull request, and an admin pastes the command. */
@@ -92,5 +119,10 @@ export function continuingJobWarnings(view: StateView, job: DeclareBody['job']):
   const reader = readerOf(view, job.by)
   return (job.replaces ?? [])
     .filter(id => reader.mayList(jobAddress(id)))
-    .map(id => `job ${id} continues meanwhile. To stop it now, a publisher runs: konor job undo ${id}`)
+    .map(id =>
+      // Only `rollback: approval` denies an undo to central itself.
+      checkUndo(view, userOf(view, 'system'), id) === undefined
+        ? `job ${id} continues meanwhile. To stop it now, a publisher runs: konor job undo ${id}`
+        : `job ${id} continues meanwhile, and rollback: approval forbids job undo. To keep it from further groups, a publisher runs: konor job cancel ${id}`,
+    )
 }

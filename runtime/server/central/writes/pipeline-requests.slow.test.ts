@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { runKonor } from '../../../../simulations/kit/spawn-konor.test.kit.ts'
@@ -8,7 +10,10 @@ const SCHEMA = 'Schema /shop/schema { schema: { type: object } }'
 
 /** Starts a strict cluster in which the pipeline's two keys have this role. A publication soaks for an hour. */
 async function startShop(t: ExecutionContext, role = 'publisher') {
-  const central = await startTestCentral(t, { access: { strict: true, operators: 'ops' } })
+  const central = await startTestCentral(t, {
+    access: { strict: true, operators: 'ops' },
+    rehearser: { run: async () => {} },
+  })
   const { root, person, withKey } = central
   const roles = role === 'admin' ? 'admin: [ci, leads]' : `${role}: [ci], admin: [leads]`
   const namespace = (approvals: number): string =>
@@ -40,15 +45,20 @@ async function startShop(t: ExecutionContext, role = 'publisher') {
     return body.job
   }
   const home = tempDir(t)
+  const konor = (...words: string[]) =>
+    runKonor(home, words, { env: { KONOR_URL: central.url, KONOR_API_KEY: readKey } })
   const wait = (id: string, timeout = '60s') =>
-    runKonor(home, ['wait', `request/${id}`, '--for=committed', '--timeout', timeout], {
-      env: { KONOR_URL: central.url, KONOR_API_KEY: readKey },
-    })
+    konor('wait', `request/${id}`, '--for=committed', '--timeout', timeout)
+  const hotfix = async (set: object): Promise<void> => {
+    const { body } = await lead('POST', 'requests', { changes: [{ path: '/shop/app', set }] })
+    const route = `requests/${body.id}/publish?urgent=true`
+    t.is((await lead('POST', route, { breakGlass: 'outage' }, { 'konor-message': 'outage' })).status, 200)
+  }
   const merge = (entries: object) => apply(files(entries))
-  return { ...central, ci, lead, reader: withKey(readKey), files, apply, merge, publish, wait }
+  return { ...central, ci, lead, reader: withKey(readKey), files, apply, merge, publish, wait, konor, hotfix }
 }
 
-test('a read-only key follows a replaced request to the job that has the message', async t => {
+test.serial('a read-only key follows a replaced request to the job that has the message', async t => {
   const { merge, publish, wait, lead, reader, person } = await startShop(t)
   const [typo, tip] = [await merge({ limit: 4 }), await merge({ limit: 400 })]
   t.like(tip, { state: 'pending-review', title: 'abc Ana: Raise', documents: undefined })
@@ -65,7 +75,7 @@ test('a read-only key follows a replaced request to the job that has the message
   t.is((await wait(typo.id)).code, 0)
 })
 
-test("an empty job withdraws only its caller's pipeline requests", async t => {
+test.serial("an empty job withdraws only its caller's pipeline requests", async t => {
   const { merge, ci, lead, files } = await startShop(t)
   const documents = manifests(...files({ limit: 3 }).slice(1))
   const others = [
@@ -77,7 +87,7 @@ test("an empty job withdraws only its caller's pipeline requests", async t => {
   for (const { body } of others) t.is((await lead('GET', `requests/${body.id}`)).body.state, 'pending-review')
 })
 
-test('the same changes keep an approval and a rejection', async t => {
+test.serial('the same changes keep an approval and a rejection', async t => {
   const { merge, lead, wait } = await startShop(t)
   const { id } = await merge({ limit: 2 })
   await lead('POST', `requests/${id}/approve`, {})
@@ -91,7 +101,7 @@ test('the same changes keep an approval and a rejection', async t => {
   t.is(new Set([id, more.id, (await merge({ limit: 2 })).id]).size, 3)
 })
 
-test('a repeated call returns its request, which no user can edit', async t => {
+test.serial('a repeated call returns its request, which no user can edit', async t => {
   const { apply, files, merge, lead } = await startShop(t)
   const send = () => apply(files({ limit: 2 }), { 'idempotency-key': 'one' })
   const [{ id }, tip] = [await send(), await merge({ limit: 3 })]
@@ -102,7 +112,7 @@ test('a repeated call returns its request, which no user can edit', async t => {
   t.regex(edited.body.detail, /change its files/)
 })
 
-test('the replacement of a stale request names the edit that it overwrites', async t => {
+test.serial('the replacement of a stale request names the edit that it overwrites', async t => {
   const { merge, lead } = await startShop(t)
   const { id } = await merge({ limit: 2 })
   const fix = await lead('POST', 'requests', { changes: [{ path: '/shop/app', set: { limit: 0 } }] })
@@ -115,7 +125,7 @@ test('the replacement of a stale request names the edit that it overwrites', asy
   )
 })
 
-test('a revert of an unfinished job is an undo, unless it has another change', async t => {
+test.serial('a revert of an unfinished job is an undo, unless it has another change', async t => {
   const { merge, apply, files, publish, lead } = await startShop(t)
   await publish((await merge({ limit: 2 })).id)
   const spare = 'ConfigSet /shop/spare { entries: { a: 2 } }'
@@ -126,7 +136,7 @@ test('a revert of an unfinished job is an undo, unless it has another change', a
   t.false((await lead('POST', 'diff', manifests(...files({})))).body.changed)
 })
 
-test("an editor's revert is a request that names job undo", async t => {
+test.serial("an editor's revert is a request that names job undo", async t => {
   const { merge, publish } = await startShop(t, 'editor')
   const job = await publish((await merge({ limit: 2 })).id)
   const { id, warnings } = await merge({})
@@ -134,7 +144,7 @@ test("an editor's revert is a request that names job undo", async t => {
   await publish(id)
 })
 
-test('diff announces a request to both keys, and fails like the apply', async t => {
+test.serial('diff announces a request to both keys, and fails like the apply', async t => {
   const { ci, reader, files } = await startShop(t)
   const lines = files({ limit: 2 })
   for (const key of [ci, reader])
@@ -157,7 +167,7 @@ test('diff announces a request to both keys, and fails like the apply', async t 
   t.deepEqual((await ci('GET', 'requests')).body.items, [])
 })
 
-test('a request carries a sealed value beside an unchanged Schema', async t => {
+test.serial('a request carries a sealed value beside an unchanged Schema', async t => {
   const { root, apply, files, publish, lead, ci } = await startShop(t)
   const schema = 'Schema /shop/schema { schema: { properties: { token: { x-confman-encrypted: true } } } }'
   const namespace = 'Namespace /shop/app { schema: /shop/schema }'
@@ -172,7 +182,7 @@ test('a request carries a sealed value beside an unchanged Schema', async t => {
   t.false((await ci('POST', 'diff', manifests(...files({ token: 'second-secret' })))).body.changed)
 })
 
-test('the revert of a layer is an undo, and that of a new ConfigSet names one', async t => {
+test.serial('the revert of a layer is an undo, and that of a new ConfigSet names one', async t => {
   const { apply, files, merge, publish, lead } = await startShop(t, 'admin')
   const layered = (path: string) => files({}).map(line => line.replace('[/shop/app]', `[/shop/app, ${path}]`))
   await publish((await apply(layered('/shop/spare'))).id)
@@ -186,7 +196,7 @@ test('the revert of a layer is an undo, and that of a new ConfigSet names one', 
   t.is(revert.kind, 'apply', revert.detail)
 })
 
-test('an undone value returns through a request with redeliver', async t => {
+test.serial('an undone value returns through a request with redeliver', async t => {
   const { ci, lead, files, merge, publish, person } = await startShop(t)
   const job = await publish((await merge({ limit: 2 })).id)
   await lead('POST', `jobs/${job}/undo`, {}, { prefer: 'wait=20' })
@@ -196,4 +206,116 @@ test('an undone value returns through a request with redeliver', async t => {
   t.is((await merge({ limit: 2 })).kind, 'apply')
   await publish(body.id)
   t.false((await ci('POST', 'diff', manifests(...files({ limit: 2 })))).body.changed)
+})
+
+for (const isPublished of [true, false])
+  test.serial(
+    `Git adopts a hotfix beside a request, and ends it ${isPublished ? 'after' : 'before'} the publication`,
+    async t => {
+      const { merge, hotfix, publish, lead, files } = await startShop(t)
+      await merge({ pool: 2 })
+      await hotfix({ limit: 0 })
+      const { id } = await merge({ pool: 2, limit: 0 })
+      t.is((await merge({ pool: 2, limit: 0 })).id, id)
+      if (isPublished) await publish(id)
+      await publish((await merge({ pool: 2, limit: 1 })).id)
+      t.false((await lead('POST', 'diff', manifests(...files({ pool: 2, limit: 1 })))).body.changed)
+    },
+  )
+
+test.serial('a kept request adopts a hotfix that has its value', async t => {
+  const { merge, hotfix, publish, lead, files } = await startShop(t)
+  const { id } = await merge({ pool: 2, limit: 0 })
+  await hotfix({ limit: 0 })
+  for (const run of ['adopts', 'repeats']) t.is((await merge({ pool: 2, limit: 0 })).id, id, run)
+  await publish((await merge({ pool: 2 })).id)
+  t.false((await lead('POST', 'diff', manifests(...files({ pool: 2 })))).body.changed)
+})
+
+test.serial('the wait fails if the next job or request omits a changed path', async t => {
+  const { merge, ci, wait } = await startShop(t)
+  for (const a of [1, 2]) {
+    const { id } = await merge({ limit: 2 })
+    await ci('POST', 'apply?request=true', manifests(`ConfigSet /shop/spare { entries: { a: ${a} } }`))
+    const { code, err } = await wait(id, '10s')
+    t.is(code, 1)
+    t.regex(err, /which omits \/shop\/app\./)
+  }
+})
+
+test.serial('a rehearsal and a read-only plan accept a new key with its Schema', async t => {
+  const { lead, files, konor } = await startShop(t)
+  const [file, text] = [join(tempDir(t), 'shop.yaml'), manifests(...files({ pool: 1 }), SCHEMA)]
+  // This check follows the preview.
+  t.regex((await lead('POST', 'rehearsals', { manifests: [{ file, text }] })).body.detail, /node/)
+  writeFileSync(file, text)
+  const { code, err } = await konor('plan', '-f', file)
+  t.is(code, 0, err)
+  t.regex(err, /A request cannot change schema/)
+})
+
+test.serial("the pipeline's redelivery lasts while the files have its values", async t => {
+  const { ci, lead, files, merge, publish } = await startShop(t)
+  const job = await publish((await merge({ limit: 2, pool: 2 })).id)
+  await lead('POST', `jobs/${job}/undo`, {}, { prefer: 'wait=20' })
+  const redeliver = async (pool: number): Promise<string> =>
+    (
+      await ci(
+        'POST',
+        `apply?request=true&${FLAGS}&redeliver=${job}`,
+        manifests(...files({ limit: 2, pool })),
+      )
+    ).body.id
+  await redeliver(3)
+  t.is((await merge({ limit: 2, pool: 2 })).kind, 'apply')
+  for (const pool of [2, 3]) t.is(await redeliver(pool), (await merge({ limit: 2, pool })).id)
+  const tip = { limit: 2, pool: 3, color: 'red' }
+  t.is((await ci('POST', `diff?${FLAGS}`, manifests(...files(tip)))).status, 200)
+  await publish((await merge(tip)).id)
+  t.false((await ci('POST', 'diff', manifests(...files(tip)))).body.changed)
+})
+
+test.serial('the advice for a denied apply keeps its flags', async t => {
+  const { ci, files } = await startShop(t)
+  const { body } = await ci('POST', `apply?${FLAGS}`, manifests(...files({ limit: 2 })))
+  t.regex(body.detail, /konor apply --request with the same files and flags/)
+})
+
+test.serial('the advice for a direct change names its role', async t => {
+  const { apply, files } = await startShop(t)
+  t.regex((await apply([...files({ limit: 2 }), SCHEMA])).detail, /As an admin/)
+  for (const lines of [files({ limit: 2 }, '1h', 0), [...files({ limit: 2 }), 'Team qa { members: [ana] }']])
+    t.regex((await apply(lines)).detail, /As an operator/)
+})
+
+test.serial('the advice for a revert works if an undo needs approval', async t => {
+  const { root, ci, apply, files, merge, publish } = await startShop(t)
+  const job = await publish((await merge({ limit: 2 })).id)
+  const lines = files({}).map(line => line.replace('approvals: 1', 'approvals: 1, rollback: approval'))
+  await root('POST', 'apply', manifests(...lines.slice(0, 1)))
+  const { id, warnings } = await apply(lines)
+  t.regex(String(warnings), new RegExp(`runs: konor job cancel ${job}`))
+  t.true((await ci('POST', `jobs/${job}/cancel`, {})).status < 300)
+  await publish(id)
+})
+
+test.serial('the advice for a refused publication names the next command', async t => {
+  const { root, lead, files, merge } = await startShop(t)
+  const { id } = await merge({ limit: 2 })
+  const help = async (): Promise<string> => (await lead('POST', `requests/${id}/publish`, {})).body.help
+  t.regex(await help(), new RegExp(`konor request show ${id}`))
+  await lead('POST', `requests/${id}/approve`, {})
+  await root('POST', 'apply', manifests(...files({}, '1h', 2).slice(0, 1)))
+  t.regex(await help(), new RegExp(`konor request show ${id}`))
+  await lead('POST', `requests/${id}/reject`, { reason: 'too high' })
+  t.regex(await help(), new RegExp(`konor request submit ${id}`))
+})
+
+test.serial('only readers of a request see why it is stale', async t => {
+  const { merge, hotfix, lead, reader } = await startShop(t)
+  const { id } = await merge({ limit: 2 })
+  await hotfix({ limit: 0 })
+  await lead('POST', `requests/${id}/approve`, {})
+  t.regex((await lead('GET', `requests/${id}/progress`)).body.reason, /another job/)
+  t.deepEqual((await reader('GET', `requests/${id}/progress`)).body, { id, state: 'stale' })
 })

@@ -1,37 +1,37 @@
 // Implements `apply --request`. A branch has one current state, so each apply replaces its caller's earlier requests.
 
-import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { RequestView } from '../../../core/contract/request-views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
-import { sameIdentityAs } from '../../../core/governance/user.ts'
-import { type ActorRecord, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { receiptOf } from '../../../core/leader/commands/idempotency.ts'
 import { declarationOf, idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import type { Registry } from '../../../core/leader/module.ts'
 import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
-import { isInScope } from '../../../core/leader/prepare/manifests/pruned-sets.ts'
+import { recordChanges } from '../../../core/leader/prepare/manifests/manifest-records.ts'
+import { adoptedRecord } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
-import { makesSameChanges } from '../../../core/leader/prepare/review/judge-review.ts'
-import type { Review } from '../../../core/leader/prepare/review/review.ts'
 import { isSubmitted } from '../../../core/leader/prepare/review/reviewed-state.ts'
 import { directDeclaration } from '../../../core/leader/prepare/review/route-apply.ts'
-import { mapInBlob } from '../../../core/manifest/canonical-entries.ts'
-import {
-  addressOfDocument,
-  type ManifestDocument,
-  type ManifestSource,
-} from '../../../core/manifest/manifest-document.ts'
+import { addressOfDocument } from '../../../core/manifest/manifest-document.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
+import {
+  continuedRedelivery,
+  earlierRequests,
+  hasSameEntries,
+  isEqual,
+  type PipelineApply,
+  withdrawalsOf,
+} from './earlier-requests.ts'
 import { editWarnings } from './edit-warnings.ts'
 import { readerWith } from './parse-ahead.ts'
 import { continuingJobWarnings, refuseDirectChanges, requestableSources } from './pipeline-content.ts'
+import { withBlobs } from './preview.ts'
 import {
   compileDraft,
-  contentOf,
   draftRequest,
   isRequestable,
   optionsOf,
@@ -44,12 +44,6 @@ import { plainSecrets, withWarnings } from './warnings.ts'
 import type { WritesContext } from './writes-context.ts'
 
 const TITLE_LENGTH_MAX = 200
-
-export interface PipelineApply {
-  readonly submission: JobRequest
-  readonly sources: readonly ManifestSource[]
-  readonly documents: readonly ManifestDocument[]
-}
 
 /** Changes a prepared apply before it is submitted. */
 export type AmendApply = (preparation: Preparation, prepared: PreparedApply) => PreparedApply
@@ -67,22 +61,28 @@ export async function applyOrRequest(
     const body = directDeclaration(preparation, prepared)
     // The fold would audit this as a denial.
     if (body === undefined) throw new KonorError('KONOR_REQUEST_NEEDED', 'this change needs a change request')
-    const withdraws = earlierRequests(preparation, apply).map(one => contextOf(one).id)
+    const earlier = earlierRequests(preparation, apply)
     return {
       ...prepared,
-      input: inputOf(caller, 'declare', { ...body, ...(withdraws.length > 0 && { withdraws }) }),
+      input: inputOf(caller, 'declare', {
+        ...body,
+        ...(earlier.length > 0 && withdrawalsOf(earlier, apply)),
+      }),
     }
   }
+  const redelivery = await withBlobs(leader, one => continuedRedelivery(one, apply), caller.principal)
   try {
-    if (!wasRequested(leader.view, submission)) return { job: await submit(amend) }
+    if (redelivery === undefined && !wasRequested(leader.view, submission))
+      return { job: await submit(amend) }
   } catch (thrown) {
     if (!isKonorError(thrown, 'KONOR_REQUEST_NEEDED') && !wasRequested(leader.view, submission)) throw thrown
   }
   let prepared: PreparedApply | undefined
   const request = await propose(context, caller, preparation => {
-    prepared = prepareApply(preparation, submission, documents)
+    const current = continuedRedelivery(preparation, apply) ?? apply
+    prepared = prepareApply(preparation, current.submission, documents)
     if (directDeclaration(preparation, prepared) === undefined)
-      return proposalFor(leader.registry, preparation, apply, prepared)
+      return proposalFor(leader.registry, preparation, current, prepared)
     throw new KonorError('KONOR_ENGINE_VERSION_MOVED', 'this change no longer needs a change request')
   }).catch((thrown: unknown) => {
     if (!isKonorError(thrown, 'KONOR_ENGINE_VERSION_MOVED')) throw thrown
@@ -116,7 +116,7 @@ export function proposalFor(
   const { view } = preparation
   const { id, caller, options } = apply.submission
   const body = declarationOf(prepared.input)
-  refuseDirectChanges(view, apply.sources, body)
+  refuseDirectChanges(view, registry.foldHooks, apply.sources, body)
   const refusal = findMap(registry.foldHooks, hook => hook.admit?.(view, caller.principal, body))
   if (refusal) throw new KonorError(refusal.code, refusal.message, { details: refusal.details ?? {} })
   if (options.urgent === true || options.supersede === true || options.onFailure === 'rollback-all')
@@ -136,15 +136,26 @@ export function proposalFor(
   const content: RequestContent = { changes: [], sources, ...optionsOf(options), pipeline }
   const earlier = earlierRequests(preparation, apply)
   const [last] = earlier
-  if (last && earlier.length === 1 && isEqual(preparation, last, prepared, labels)) {
+  // A later commit may change an adopted key again before any publication. That must not look like a kept edit.
+  const merges = (body.manifests ?? []).flatMap(({ path }) => prepared.from?.merges?.get(path) ?? [])
+  const adopted = recordChanges(
+    view,
+    merges.flatMap(one => adoptedRecord(preparation, one)),
+  )
+  if (
+    last &&
+    earlier.length === 1 &&
+    isEqual(preparation, last, prepared, labels) &&
+    hasSameEntries(preparation, read, last, documents)
+  ) {
     const isStale = (): boolean =>
       isKonorError(
         orRefusal(() => prepareReviewed(preparation, read, last, draftRequest(UNRESTRICTED))),
         'KONOR_REQUEST_STALE',
       )
-    // Without a digest, this step only returns the request.
+    // Without a digest, this step leaves the request unchanged.
     if (isInState(last, 'rejected') || (isSubmitted(last) && !isStale()))
-      return { step: 'moved', id: contextOf(last).id }
+      return { step: 'moved', id: contextOf(last).id, ...adopted.field, blobs: adopted.blobs }
   }
   const draft = compileDraft(preparation, read, caller, content)
   if (draft.wording.plan === null)
@@ -154,44 +165,6 @@ export function proposalFor(
   const title = Array.from(message.split('\n', 1)[0] ?? '')
     .slice(0, TITLE_LENGTH_MAX)
     .join('')
-  return { step: 'create', id, title, ...draft, withdraws: earlier.map(one => contextOf(one).id) }
-}
-
-function isEqual(
-  preparation: Preparation,
-  request: ActorRecord<'proposal'>,
-  { from, input }: PreparedApply,
-  labels: string,
-): boolean {
-  const { review } = contextOf(request)
-  if (review === undefined || from === undefined) return false
-  return (
-    contentOf(preparation, request).pipeline?.labels === labels &&
-    makesSameChanges(preparation, mapInBlob(preparation.blob(review)) as Review, {
-      ...from,
-      job: declarationOf(input).job,
-    })
-  )
-}
-
-/** Returns the caller's open requests from `apply --request` that contain a submitted document or a pruned path. */
-function earlierRequests(
-  preparation: Preparation,
-  {
-    submission: {
-      caller,
-      options: { prune },
-    },
-    documents,
-  }: PipelineApply,
-): readonly ActorRecord<'proposal'>[] {
-  const isOwn = sameIdentityAs(preparation.view, caller.principal)
-  const submitted = new Set(documents.map(addressOfDocument))
-  const isCovered = (address: Address): boolean =>
-    submitted.has(address) ||
-    (prune !== undefined && kindOf(address) === 'configset' && isInScope(prune, `/${pathAfterKind(address)}`))
-  return preparation.view
-    .list('proposal')
-    .filter(one => !isDone(one) && isOwn(contextOf(one).authors[0] ?? ''))
-    .filter(one => contentOf(preparation, one).pipeline?.contains.some(isCovered))
+  const blobs = [...(draft.blobs ?? []), ...adopted.blobs]
+  return { step: 'create', id, title, ...draft, ...withdrawalsOf(earlier, apply), ...adopted.field, blobs }
 }

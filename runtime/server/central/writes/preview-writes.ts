@@ -19,6 +19,7 @@ import type { JobRequest, Preparation } from '../../../core/leader/preparation.t
 import { declarationOf, inputOf } from '../../../core/leader/input-of.ts'
 import { directDeclaration } from '../../../core/leader/prepare/review/route-apply.ts'
 import { continuingJobWarnings, refuseDirectChanges } from './pipeline-content.ts'
+import { continuedRedelivery, type PipelineApply } from './earlier-requests.ts'
 import { proposalFor } from './pipeline-requests.ts'
 import { undoWarnings } from './undo-warnings.ts'
 import { previewWaves } from '../../../core/leader/prepare/delivery/preview-waves.ts'
@@ -32,6 +33,7 @@ export type CheckSources = (
 
 type Previewed = PreparedApply & {
   readonly preview: DryRunView | undefined
+  readonly apply: PipelineApply
   readonly needsRequest: boolean
 }
 
@@ -52,13 +54,17 @@ export function previewWrites(
   ) => {
     const submission = jobRequest(context, previewingCaller(caller), 'apply', options)
     const prepare = (preparation: Preparation): Previewed => {
-      const prepared = prepareApply(preparation, submission, documents)
+      const given = { submission, sources, documents }
+      const apply = options.request === true ? (continuedRedelivery(preparation, given) ?? given) : given
+      const prepared = prepareApply(preparation, apply.submission, documents)
       const body = declarationOf(prepared.input)
       const direct = options.request === true ? directDeclaration(preparation, prepared) : body
-      if (direct === undefined) refuseDirectChanges(preparation.view, sources, body)
+      if (direct === undefined)
+        refuseDirectChanges(preparation.view, leader.registry.foldHooks, sources, body)
       return {
         ...prepared,
         input: inputOf(submission.caller, 'declare', direct ?? body),
+        apply,
         needsRequest: direct === undefined,
         preview: prepared.from && previewOf(preparation, documents, prepared.from),
       }
@@ -72,12 +78,7 @@ export function previewWrites(
     const { made } = await dryRunJob(context, submission, preparation => {
       const previewed = prepare(preparation)
       if (!previewed.needsRequest) return { ...previewed, made: previewed }
-      const { blobs = [], ...step } = proposalFor(
-        leader.registry,
-        preparation,
-        { submission, sources, documents },
-        previewed,
-      )
+      const { blobs = [], ...step } = proposalFor(leader.registry, preparation, previewed.apply, previewed)
       return { input: inputOf(submission.caller, 'propose', step), blobs, made: previewed }
     })
     return completePreview(context, caller, documents, made)
@@ -85,7 +86,7 @@ export function previewWrites(
   return {
     dryRun,
     async preview(sources, caller, given = {}) {
-      const options = { ...given, request: true }
+      const options = { request: true, ...given }
       if (caller.scopes.includes('admin')) return dryRun(sources, options, caller)
       const documents = await check(sources, { scopes: ['admin'] })
       const made = await readOnlyPreview(

@@ -1,7 +1,7 @@
 import { requestAddress } from '../../../../actors/domain/addresses.ts'
 import { readerOf, viewDenied } from '../../../core/governance/reader.ts'
 import type { DraftProblem } from '../../../../actors/request/statechart.ts'
-import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { stepBlockers } from '../../../core/leader/prepare/checks/blockers.ts'
 import { refuseUnexplainedUrgency } from '../../../core/leader/prepare/plan/immediate-jobs.ts'
@@ -59,8 +59,13 @@ export type Proposed = RequestStepBody & Pick<Prepared, 'blobs'>
 export function requestWrites(context: WritesContext): RequestWrites {
   const { clock, random, reads } = context
   return {
-    async createRequest({ title = '', ifSpec, ...content }, caller) {
-      const create = { step: 'create', id: newId(clock, random), title } as const
+    async createRequest({ title = '', ifSpec, isEmergency, ...content }, caller) {
+      const create = {
+        step: 'create',
+        id: newId(clock, random),
+        title,
+        ...(isEmergency && { isEmergency }),
+      } as const
       const read = await parseAhead(context, content.sources)
       const draft = await propose(context, caller, preparation => {
         if (ifSpec !== undefined)
@@ -115,7 +120,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
         })
       } catch (thrown) {
         await markStale(context, caller, thrown)
-        throw thrown
+        throw withNextStep(thrown, context.leader.view.get(requestAddress(id)))
       }
       return withWarnings(await reads.request(id), [
         ...(job.warnings ?? []),
@@ -126,6 +131,23 @@ export function requestWrites(context: WritesContext): RequestWrites {
     requestDiff: (id, principal, review) => requestDiff(context, id, principal, review),
     previewRequest: (content, caller) => previewRequest(context, content, caller),
   }
+}
+
+/** Adds the next command to the refusal of a publication that lacks approvals. */
+function withNextStep(thrown: unknown, request: ActorRecord<'proposal'> | undefined): unknown {
+  if (request === undefined || !isKonorError(thrown)) return thrown
+  const { code, message, details } = thrown
+  const isUnapproved = code === 'KONOR_ENGINE_NOT_POSSIBLE' && 'request' in details
+  if (!isUnapproved && !(code === 'KONOR_REQUEST_NEEDED' && 'found' in details)) return thrown
+  return new KonorError(code, message, { details, help: nextStep(request), cause: thrown })
+}
+
+function nextStep(request: ActorRecord<'proposal'>): string {
+  const { id } = contextOf(request)
+  if (isDone(request)) return `The request is closed. See its outcome with \`konor request show ${id}\`.`
+  return isSubmitted(request)
+    ? `A publisher who is not an author runs \`konor request show ${id}\`, which prints the command to approve it.`
+    : `Submit it for review with \`konor request submit ${id}\`.`
 }
 
 /** A pipeline that waits for an edited request would report success for values that are not in its files. */

@@ -51,6 +51,8 @@ export interface Merge {
   readonly skipped: readonly MissingValue[]
   /** With `keepEdits`, the stopped keys that the job delivers, because it corrects or redelivers their job. */
   readonly resumed: readonly string[]
+  /** The keys whose head value the manifest copies. Omits those that may be the reason to resume a job. */
+  readonly adopted: readonly string[]
 }
 
 export type Merges = ReadonlyMap<string, Merge>
@@ -97,6 +99,7 @@ export function mergeManifests(
         return (own ? patchOf(preparation, path, own).keys : []).filter(isNew).map(key => ({ path, key }))
       }),
   )
+  const isResuming = redeliver !== undefined || [...decisions.values()].includes('resumed')
   const merges = all.map(({ path, values, displaced }): Merge => {
     const decided = (decision: Decision): readonly MergedValue[] =>
       values.filter(one => decisions.get(one) === decision)
@@ -120,6 +123,9 @@ export function mergeManifests(
       rollbacks,
       skipped: decided('skipped').filter(({ key, state }) => state !== 'held' || !rolledBack.has(key)),
       resumed: keepEdits ? resumed : [],
+      adopted: keysOf(
+        values.filter(one => one.manifest === 'adopts' && (one.state === 'edited' || !isResuming)),
+      ),
     }
   })
   return { merges: new Map(merges.map(one => [one.path, one])), layers: layerMergeOf(layers, decisions) }
@@ -185,6 +191,14 @@ export function withKeptEdits(
 /** Returns the entries that a manifest submitted, in their stored form. `merged` is the sealed new head. */
 export function submittedEntries(preparation: Preparation, merge: Merge, merged: Entries): Entries {
   return withValuesOf(merged, recordedEntries(preparation, merge.path) ?? NO_ENTRIES, undeclaredKeys(merge))
+}
+
+/** Returns the last manifest with the adopted keys, if there are any. */
+export function adoptedRecord(preparation: Preparation, { path, adopted }: Merge): PathEntries[] {
+  const record = adopted.length === 0 ? undefined : recordedEntries(preparation, path)
+  return record
+    ? [{ path, entries: withValuesOf(record, declaredSet(preparation, path).entries, adopted) }]
+    : []
 }
 
 /** Returns the keys whose declared values the job must not deliver. */

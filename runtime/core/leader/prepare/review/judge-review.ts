@@ -63,11 +63,8 @@ export function whyExceeded(
   review: Review,
   apply: ReviewedApply,
 ): string | undefined {
-  const [found, after] = [reviewOf(preparation, apply), entriesAfter(preparation, apply)]
-  const hasReviewedValues = Object.entries(review.sets).every(([path, { keys, values }]) => {
-    const [agree, entries] = [agreeAt(preparation, path), after(path)]
-    return keys.every(key => agree(key, values, entries))
-  })
+  const found = reviewOf(preparation, apply)
+  const hasReviewedValues = declaresReviewedValues(preparation, review, apply)
   const hasReviewedDocuments = Object.entries(found.documents).every(
     ([address, one]) => one.after === review.documents[address]?.after,
   )
@@ -79,21 +76,28 @@ export function whyExceeded(
   return isWithin ? undefined : 'it needs values or layers of another job, which the review did not show'
 }
 
-/** Whether newer manifests ask for the reviewed values and documents. Another job may have set some of the values. */
+/** Whether a later apply of the same entries has the reviewed effect. Another job may have set some of the values. */
 export function makesSameChanges(preparation: Preparation, review: Review, apply: ReviewedApply): boolean {
-  const [found, after] = [reviewOf(preparation, apply), entriesAfter(preparation, apply)]
+  const found = reviewOf(preparation, apply)
   const documentsOf = (one: Review): string =>
     digestOf(Object.fromEntries(changedDocuments(one).map(at => [at, one.documents[at]?.after ?? null])))
   return (
     documentsOf(found) === documentsOf(review) &&
     Object.entries(found.sets).every(([path, { keys }]) => isSubset(keys, review.sets[path]?.keys)) &&
-    Object.entries(review.recorded).every(([path, keys]) => isSubset(keys, found.recorded[path])) &&
-    Object.entries(review.sets).every(([path, { keys, values }]) => {
-      const [agree, entries] = [agreeAt(preparation, path), after(path)]
-      const asked = [...(found.sets[path]?.keys ?? []), ...(found.recorded[path] ?? [])]
-      return isSubset(keys, asked) && keys.every(key => agree(key, values, entries))
-    })
+    declaresReviewedValues(preparation, review, apply)
   )
+}
+
+export function declaresReviewedValues(
+  preparation: Preparation,
+  review: Review,
+  apply: Pick<ReviewedApply, 'declared'>,
+): boolean {
+  const after = entriesAfter(preparation, apply)
+  return Object.entries(review.sets).every(([path, { keys, values }]) => {
+    const [agree, entries] = [agreeAt(preparation, path), after(path)]
+    return keys.every(key => agree(key, values, entries))
+  })
 }
 
 function isSubset(part: readonly string[], whole: readonly string[] | undefined): boolean {

@@ -49,7 +49,7 @@ interface Delivered {
 /** Returns the lookup of each path's entries after the apply. */
 export function entriesAfter(
   preparation: Preparation,
-  { declared }: ReviewedApply,
+  { declared }: Pick<ReviewedApply, 'declared'>,
 ): (path: string) => Entries {
   const sets = setsIn(declared)
   return path => (sets.get(path) ?? declaredSet(preparation, path)).entries
