@@ -197,6 +197,8 @@ export const SINCE = {
   // A pipeline's request is submitted as it is created. A later request or job withdraws it, as its successor.
   /** A wave that waits for stopped processes selects again when its last open place fills. */
   depletionEnds: 31,
+  /** A rejection has an outcome for each process. An unknown outcome counts for neither side. */
+  rejectionsHaveOutcomes: 31,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

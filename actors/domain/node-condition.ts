@@ -2,6 +2,7 @@
 
 import type { ProcessReport } from './report.ts'
 import type { Revision } from './revision.ts'
+import { isFailure, type OutcomeCode, type ProcessOutcome } from './process-outcome.ts'
 
 /**
  * - `missing`: a process is gone, or cannot receive changes.
@@ -39,6 +40,8 @@ export type NodeCondition = {
   /** The baking processes that `spec.processes` omits. They may end at any time. */
   readonly unlisted?: readonly string[]
   readonly faults?: readonly Fault[]
+  /** Set while the node rejects its revision, even if it is empty. Absent before fold version 31. */
+  readonly outcomes?: readonly ProcessOutcome[]
   /** The processes outside `spec.processes` that are gone. Each has the last revision that it may have run. */
   readonly gone?: readonly { readonly process: string; readonly since: Revision }[]
   /** The processes that have ended cleanly on the active revision, such as cron jobs. */
@@ -69,22 +72,24 @@ export function isRetired({ unlisted, state, baking, revision }: ProcessReport, 
   return unlisted === true && state === 'gone' && baking !== true && revision !== active
 }
 
-/** Whether a rejection only repeats a fault. The fold depends on these texts of the agent, so they must not change. */
-export function isSymptom(reason: string, { cause, process }: Omit<Fault, 'since'>): boolean {
-  if (cause === 'unhealthy') return reason.startsWith(`${process} did not become healthy in time: `)
-  if (cause === 'hung') return reason.startsWith(`${process} did not acknowledge in time`)
-  const subject = reason.replace(/^crash-loop: /, '')
-  const isCrash = subject !== reason || reason.startsWith(`${process} disconnected `)
-  return (
-    (cause === 'failing' || (cause === 'crashing' && isCrash)) &&
-    (subject.startsWith(`${process}: `) || subject.startsWith(`${process} `))
-  )
+const SYMPTOMS: Readonly<Partial<Record<FaultCause, readonly OutcomeCode[]>>> = {
+  unhealthy: ['unhealthy'],
+  hung: ['unacknowledged'],
+  crashing: ['disconnected', 'crash-loop', 'host-crash'],
 }
 
-/** The `NODE: REASON` of a process that timed out. The fold depends on this pattern, so it must not change. */
-export const SILENT_PROCESS = /^\S+: (?:unacknowledged: |(?:(?!: ).)+ did not (?:acknowledge|answer) in time)/
+export function repeatsFault(outcome: ProcessOutcome, { cause, process }: Fault): boolean {
+  if (outcome.process !== process) return false
+  return cause === 'failing' ? isFailure(outcome) : SYMPTOMS[cause]?.includes(outcome.code) === true
+}
 
-/** Whether a rejection is that of a process. The reason of an agent's fallback precedes the name. */
-export function namesProcess(reason: string, process: string): boolean {
-  return isSymptom(reason.replace(/^(?:unhealthy|unacknowledged): /, ''), { cause: 'failing', process })
+/** Returns the failures that the faults do not explain. Any fault explains why its process gave no answer. */
+export function newFailures(
+  outcomes: readonly ProcessOutcome[],
+  faults: readonly Fault[],
+): readonly ProcessOutcome[] {
+  const explains = (fault: Fault, one: ProcessOutcome): boolean =>
+    repeatsFault(one, fault) ||
+    (fault.process === one.process && (one.code === 'unacknowledged' || one.code === 'disconnected'))
+  return outcomes.filter(one => isFailure(one) && !faults.some(fault => explains(fault, one)))
 }

@@ -1,6 +1,7 @@
 import type { Digest } from './canonical/digest.ts'
 import type { RequestCount } from './request-counts.ts'
 import type { Revision } from './revision.ts'
+import type { ProcessOutcome } from './process-outcome.ts'
 
 /**
  * An agent's complete state for one group. The latest report wins. The agent sends it when the link connects and on
@@ -16,6 +17,8 @@ export interface GroupReport {
   readonly activation: number
   /** The node's progress with the newest desired revision. */
   readonly progress: Progress | null
+  /** Set if `progress` is a rejection. Agents up to release 0.7.0 omit it. */
+  readonly outcomes?: readonly ProcessOutcome[]
   /** Set if the agent fell back to an older generation without central. */
   readonly fallback: { readonly from: Revision; readonly reason: string } | null
   /** Number of processes registered for the group. */

@@ -5,6 +5,7 @@ import type { ResolvedPolicy } from '../domain/group-plan.ts'
 import type { Excuse, ProcessFault } from '../domain/node-condition.ts'
 import type { Departure, Losses, Place } from '../domain/places.ts'
 import type { Revision } from '../domain/revision.ts'
+import type { OutcomeCode } from '../domain/process-outcome.ts'
 
 /** What a rollout knows about the members that went offline. */
 export interface Roster {
@@ -71,6 +72,8 @@ export interface RolloutContext {
   readonly reason: string | null
   /** The first few nodes that rejected the revision, with their reasons. */
   readonly refusals: readonly string[]
+  /** The distinct codes of all rejections. Absent before fold version 31. */
+  readonly refusalCodes?: readonly OutcomeCode[]
   /** What the rollout still waited for at the timeout that rolled it back. */
   readonly blockers?: string
   readonly startedAtMs: number

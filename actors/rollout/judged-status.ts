@@ -9,8 +9,9 @@
 import type { Cohort } from '../domain/cohort.ts'
 import { type CountedNode, NO_COUNTS, phaseFor, recount, type RevisionRef } from '../domain/counts.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
-import { type Excuse, type Fault, faultKind, isSymptom } from '../domain/node-condition.ts'
+import { type Excuse, type Fault, faultKind, newFailures, repeatsFault } from '../domain/node-condition.ts'
 import type { On } from '../domain/statechart.ts'
+import { legacyIsSymptom } from '../domain/legacy-reasons.ts'
 import type { RolloutContext, RolloutEvent } from './context.ts'
 
 /** Maximum number of processes that a rollout names because it did not wait for them. */
@@ -30,8 +31,15 @@ export function wasBroken(candidate: RevisionRef, status: CountedNode): boolean 
   // A full disk may have stopped the service long before the agent notices it.
   if (!faults?.some(isOld) || faults.some(one => !isOld(one) && one.cause !== 'unwritable')) return false
   if (status.condition?.isUnstable && status.active === candidate.revision) return false
-  const reason = status.progress?.reason ?? ''
-  return phaseFor(status, candidate) !== 'rejected' || faults.some(fault => isSymptom(reason, fault))
+  return phaseFor(status, candidate) !== 'rejected' || onlyRepeats(status, faults)
+}
+
+/** Whether a node's rejection repeats one of the faults, and shows nothing new. */
+function onlyRepeats({ condition, progress }: CountedNode, faults: readonly Fault[]): boolean {
+  const outcomes = condition?.outcomes
+  if (outcomes === undefined) return faults.some(fault => legacyIsSymptom(progress?.reason ?? '', fault))
+  const isRepeated = faults.some(fault => outcomes.some(one => repeatsFault(one, fault)))
+  return isRepeated && newFailures(outcomes, faults).length === 0
 }
 
 /** An excuse ends at once when the node recovers or gets worse. The next selection updates the list. */
@@ -52,9 +60,8 @@ export function isExcusedFromMitigation(mitigation: RevisionRef, status: Counted
   if (phase !== 'rejected')
     return progress?.phase === 'applied' || faults.some(({ cause }) => cause === 'unwritable')
   // A wave excuses any rejection of a process that cannot start. Here, its listener's rejection counts.
-  const repeats = (fault: Fault): boolean =>
-    isSymptom(progress?.reason ?? '', { ...fault, cause: faultKind(fault.cause) ?? fault.cause })
-  return faults.some(repeats)
+  const kinds = faults.map(fault => ({ ...fault, cause: faultKind(fault.cause) ?? fault.cause }))
+  return onlyRepeats(status, kinds)
 }
 
 export function isVacated(rollout: Judge, status: CountedNode): boolean {

@@ -17,14 +17,10 @@ import {
   type RevisionRef,
 } from '../domain/counts.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
-import {
-  faultKind,
-  isSymptom,
-  OLD_FAULTS_MAX,
-  type ProcessFault,
-  SILENT_PROCESS,
-} from '../domain/node-condition.ts'
+import { faultKind, OLD_FAULTS_MAX, type ProcessFault } from '../domain/node-condition.ts'
 import type { On } from '../domain/statechart.ts'
+import { legacyRejectsValues } from '../domain/legacy-reasons.ts'
+import { failureCodes } from '../domain/process-outcome.ts'
 import type { CensusResult, FaultSpread, Mitigation, RolloutContext, RolloutEvent } from './context.ts'
 import { countAwaitedNodes, isExcusedFromMitigation, judgedStatus } from './judged-status.ts'
 import { judgeProcesses, withProcessesTallied } from './trouble.ts'
@@ -177,17 +173,9 @@ function withSpread(
 /** Distinguishes a listener's rejection from the one that an agent reports for a fault. */
 function rejectsValues(rollout: RevisionRef, node: string, status: CountedNode | null): boolean {
   if (status === null || phaseFor(status, rollout) !== 'rejected') return false
-  const reason = status.progress?.reason ?? ''
-  // The reason of a process that did not return quotes its last output.
-  if (
-    status.condition?.faults?.some(
-      ({ cause, process }) => cause === 'missing' && reason.startsWith(`${process}: `),
-    )
-  )
-    return false
-  const isFault = (process: string): boolean =>
-    (['unhealthy', 'crashing'] as const).some(cause => isSymptom(reason, { cause, process }))
-  return !SILENT_PROCESS.test(`${node}: ${reason}`) && status.condition?.services.some(isFault) !== true
+  const { condition, progress } = status
+  if (condition?.outcomes === undefined) return legacyRejectsValues(node, progress?.reason ?? '', condition)
+  return failureCodes(condition.outcomes).includes('rejected')
 }
 
 /** A process that hung before the undone change arrived never had its values. */

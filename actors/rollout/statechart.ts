@@ -4,7 +4,6 @@ import { type Cohort, isOffered, isRepeating, needsMoreMembers, type WaveList } 
 import { NO_COUNTS, recount, recountProcesses } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { PAUSED_BY_USER } from '../domain/start-group.ts'
-import { SILENT_PROCESS } from '../domain/node-condition.ts'
 import { isOpen, nameOf } from '../domain/places.ts'
 import { reasonExcerpt } from '../domain/reason-excerpt.ts'
 import { emit, type Instruction, type Stamp, send, spawn } from '../domain/instruction.ts'
@@ -30,6 +29,8 @@ import {
 } from './mitigation.ts'
 import { policyCounts, toleratedField, withEvidenceOfNode } from './wave-evidence.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
+import { legacyRefusalCode } from '../domain/legacy-reasons.ts'
+import { failureCodes, type OutcomeCode } from '../domain/process-outcome.ts'
 
 /** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
 const RESTORE_SETTLE_MS = 60_000
@@ -46,8 +47,6 @@ const REJECTION_LENGTH_MAX = 400
 const OLD_REJECTION_LENGTH_MAX = 200
 /** Policy reasons to which the nodes' rejection reasons and the lost nodes are appended. */
 const REASONS_WITH_REJECTIONS = new Set(['rejected', 'apply-failure', 'progress-timeout', 'stage-timeout'])
-/** The end of the reason of a node that was lost, and has rebooted. It must not change either. */
-const HOST_CRASH = ', together with its host or agent'
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
 
@@ -415,10 +414,15 @@ function spawnPolicyRun(context: RolloutContext): Instruction | [] {
 }
 
 /** Whether a policy rolls back because a process or a check rejected the revision, and no node is lost. */
-function isRejection({ refusals, roster }: RolloutContext, reason: string): boolean {
-  if (reason === 'aborted' || roster?.losses.status === 'lost') return false
-  if (refusals.some(one => one.endsWith(HOST_CRASH))) return false
-  return reason.startsWith('check-failed') || refusals.some(one => !SILENT_PROCESS.test(one))
+function isRejection(context: RolloutContext, reason: string): boolean {
+  if (reason === 'aborted' || context.roster?.losses.status === 'lost') return false
+  const codes = refusalCodesOf(context)
+  if (codes.includes('host-crash')) return false
+  return reason.startsWith('check-failed') || codes.some(code => code !== 'unacknowledged')
+}
+
+function refusalCodesOf({ refusals, refusalCodes }: RolloutContext): readonly OutcomeCode[] {
+  return refusalCodes ?? refusals.map(legacyRefusalCode)
 }
 
 /** Sends no facts during cohort selection, because the policy would advance without the next members. */
@@ -518,10 +522,15 @@ function recordRejection(
   { node, after, at }: SubscriptionChanged,
 ): Partial<RolloutContext> {
   const { refusals } = context
-  if (!hasRejected(context, node, after) || refusals.length >= REJECTIONS_KEPT_MAX) return {}
+  if (!hasRejected(context, node, after)) return {}
+  const outcomes = after?.condition?.outcomes
+  const codes = outcomes && {
+    refusalCodes: [...new Set([...refusalCodesOf(context), ...failureCodes(outcomes)])],
+  }
+  if (refusals.length >= REJECTIONS_KEPT_MAX) return { ...codes }
   const reason = after?.progress?.reason ?? 'no reason given'
   const text = `${node}: ${shortened(reason, at.fold)}`
-  return { refusals: refusals.includes(text) ? refusals : [...refusals, text] }
+  return { ...codes, refusals: refusals.includes(text) ? refusals : [...refusals, text] }
 }
 
 function shortened(reason: string, fold: number): string {

@@ -3,8 +3,10 @@
 import type { Amount, ProcessTally, TroubleVerdict } from '../domain/cohort.ts'
 import { type CountedNode, phaseFor, type RevisionRef } from '../domain/counts.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
-import { namesProcess } from '../domain/node-condition.ts'
+import { newFailures } from '../domain/node-condition.ts'
 import { isWidespread } from '../domain/process-health.ts'
+import { legacyNamesProcess } from '../domain/legacy-reasons.ts'
+import { isFailure } from '../domain/process-outcome.ts'
 
 /** Maximum number of process names in a tally. Any further one only uses the failure budget. */
 const PROCESSES_MAX = 64
@@ -17,25 +19,46 @@ export function owesResponse(wanted: RevisionRef, status: CountedNode): boolean 
 
 /** Returns the processes because of which a node rejects the revision, or has not proved it. */
 export function troubledProcesses(wanted: RevisionRef, status: CountedNode): readonly string[] {
-  const { services = [], faults = [], unbaked = services, gone = [], isUnstable } = status.condition ?? {}
+  const { services = [], faults = [], unbaked = services, isUnstable } = status.condition ?? {}
   if (owesResponse(wanted, status)) return services
   const phase = phaseFor(status, wanted)
-  if (phase === 'rejected')
-    return [...services, ...gone.map(({ process }) => process)].filter(process =>
-      namesProcess(status.progress?.reason ?? '', process),
-    )
+  if (phase === 'rejected') return rejectingProcesses(wanted, status)
   // An earlier crash loop ends later than the bake that its fix has finished.
   if (phase === 'applied' && status.owes === undefined) return []
   return [...faults.flatMap(({ process }) => process ?? []), ...(isUnstable ? unbaked : [])]
 }
 
-/** Includes the scripts that have succeeded with the revision. One failed run would otherwise be their only one. */
-export function processesOf(
+/** If a process newly fails, the old faults of the node's other processes do not count against the revision. */
+function rejectingProcesses(
   { revision }: RevisionRef,
-  { active, condition }: CountedNode,
+  { condition, progress }: CountedNode,
 ): readonly string[] {
-  const { services = [], finished = [] } = condition ?? {}
-  return active === revision ? [...services, ...finished] : services
+  const { services = [], gone = [], faults = [], outcomes } = condition ?? {}
+  const known = [...services, ...gone.map(({ process }) => process)]
+  if (outcomes === undefined)
+    return known.filter(process => legacyNamesProcess(progress?.reason ?? '', process))
+  const oldFaults = faults.filter(({ since }) => since < revision)
+  const added = newFailures(outcomes, oldFaults)
+  const failures = added.length > 0 ? added : outcomes.filter(isFailure)
+  return known.filter(process => failures.some(one => one.process === process))
+}
+
+/**
+ * Includes the scripts that have succeeded with the revision. One failed run would otherwise be their only one.
+ * On a node that rejects the revision, it omits the processes whose outcome is unknown.
+ */
+export function processesOf(wanted: RevisionRef, status: CountedNode): readonly string[] {
+  const { services = [], finished = [], outcomes } = status.condition ?? {}
+  const counted =
+    outcomes !== undefined && phaseFor(status, wanted) === 'rejected'
+      ? services.filter(process => outcomes.some(one => one.process === process))
+      : services
+  return status.active === wanted.revision ? [...counted, ...finished] : counted
+}
+
+/** Whether a process has yet to answer, on a node on which another one has rejected the revision. */
+function isPending({ condition }: CountedNode, process: string): boolean {
+  return condition?.outcomes?.some(one => one.process === process && one.code === 'pending') === true
 }
 
 /** Adds or removes one node. An offline node counts for no process. */
@@ -57,7 +80,7 @@ export function withProcessesTallied<Tally extends ProcessTally>(
     processes[found < 0 ? processes.length : found] = {
       process,
       nodes: known.nodes + by,
-      troubled: known.troubled + change,
+      troubled: known.troubled + (isRejected && isPending(status, process) ? by : change),
       rejected: known.rejected + (isRejected ? change : 0),
     }
   }

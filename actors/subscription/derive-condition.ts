@@ -3,9 +3,11 @@
 
 import type { CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
-import { type Fault, type FaultCause, isSymptom, type NodeCondition } from '../domain/node-condition.ts'
+import { type Fault, type FaultCause, type NodeCondition, repeatsFault } from '../domain/node-condition.ts'
 import { faultOf, works } from '../domain/process-health.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
+import { legacyIsSymptom } from '../domain/legacy-reasons.ts'
+import { outcomesOf } from './reported-outcomes.ts'
 
 /** Maximum number of finished processes that a node's condition names. */
 const FINISHED_MAX = 16
@@ -14,6 +16,7 @@ const FINISHED_MAX = 16
 interface Reported extends Pick<GroupReport, 'active' | 'progress'> {
   readonly known?: readonly ProcessReport[] | undefined
   readonly faults?: readonly Fault[]
+  readonly outcomes?: NodeCondition['outcomes']
   readonly ended?: readonly string[] | undefined
   readonly finished?: readonly string[] | undefined
   readonly rebakeMs?: number | undefined
@@ -30,7 +33,7 @@ export function faultsAfter(before: Reported, report: GroupReport, fold: number)
     const instances = suspects.filter(one => one.process === process)
     const [cause, known] = [instances.map(faultOf).find(Boolean), earlier.get(process)]
     // The rejection outlasts the fault that caused it, and must not become evidence against the candidate.
-    if (known && cause === undefined && explainsRejection(known, report)) return known
+    if (known && cause === undefined && explainsRejection(known, report, fold)) return known
     if (cause === undefined) return known && instances.every(({ revision }) => revision === null) ? known : []
     if (known === undefined) return { cause, process, since: received }
     if (isCrashLoop(known.cause)) return cause === 'failing' ? { ...known, cause } : known
@@ -44,12 +47,11 @@ export function faultsAfter(before: Reported, report: GroupReport, fold: number)
     : faults
 }
 
-function explainsRejection(fault: Fault, { progress }: GroupReport): boolean {
-  return (
-    progress?.phase === 'rejected' &&
-    fault.since < progress.revision &&
-    isSymptom(progress.reason ?? '', fault)
-  )
+function explainsRejection(fault: Fault, report: GroupReport, fold: number): boolean {
+  const { progress } = report
+  if (progress?.phase !== 'rejected' || fault.since >= progress.revision) return false
+  if (fold < SINCE.rejectionsHaveOutcomes) return legacyIsSymptom(progress.reason ?? '', fault)
+  return outcomesOf(report)?.some(one => repeatsFault(one, fault)) === true
 }
 
 export function isCrashLoop(cause: FaultCause): boolean {
@@ -65,6 +67,7 @@ export function conditionOf({
   faults = [],
   ended = [],
   finished,
+  outcomes,
   rebakeMs,
 }: Reported): NodeCondition {
   const services = known.filter(one => !isGoneScript(one))
@@ -89,6 +92,7 @@ export function conditionOf({
     ...(faults.length > 0 && { faults }),
     ...(gone.length > 0 && { gone }),
     ...(finished && { finished }),
+    ...(outcomes && { outcomes }),
     ...(isYoung && { isYoung }),
     ...(isUnstable && { isUnstable }),
     ...(services.length > 0 && services.every(({ stopped }) => stopped) && { isVacated: true }),

@@ -17,6 +17,7 @@ import type { Departure } from '../domain/places.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
 import { conditionOf, faultsAfter, finishedAfter, isCrashLoop, serviceOf } from './derive-condition.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
+import { outcomesOf } from './reported-outcomes.ts'
 
 export interface SubscriptionContext extends Omit<
   CountedNode,
@@ -49,6 +50,7 @@ export interface SubscriptionContext extends Omit<
   readonly countsService?: true
   /** As in `NodeCondition`. */
   readonly finished?: readonly string[] | undefined
+  readonly outcomes?: GroupReport['outcomes']
   /** As in `GroupReport`. */
   readonly ended?: readonly string[] | undefined
   /** The last records in which the node lost its last process, and in which it got one while it had none. */
@@ -341,6 +343,7 @@ function recordReport(
     ...processes,
     ...rebakeRequirement(rebakeMs),
     ...exitsAfter(exits, received),
+    ...(at.fold >= SINCE.rejectionsHaveOutcomes && { outcomes: outcomesOf(received) }),
     ...((pendingRestarts !== undefined || received.programs?.some(one => one.restartRequired)) && {
       pendingRestarts: pendingRestartsAfter({ active, pendingRestarts }, received),
     }),
@@ -462,7 +465,7 @@ function isSame(a: CountedNode, b: CountedNode): boolean {
     a.progress?.phase === b.progress?.phase &&
     a.progress?.excused === b.progress?.excused &&
     isSameData(a.condition, b.condition) &&
-    // The reason decides whether a rejection only repeats a fault.
+    // A rollout quotes the reason. Before fold version 31, it also decides whether a rejection only repeats a fault.
     ((a.condition?.faults ?? a.service) === undefined || a.progress?.reason === b.progress?.reason)
   )
 }

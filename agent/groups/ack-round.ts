@@ -1,4 +1,5 @@
 import { clipText } from '../../runtime/network/links/clip-text.ts'
+import type { ProcessOutcome } from '../../actors/domain/process-outcome.ts'
 
 /**
  * One round of collecting acknowledgements. It ends when every instance has acknowledged, one rejects, or the deadline
@@ -26,6 +27,8 @@ export interface AckRound {
   /** The instances that restart for this activation, by key. See `restart-turns.ts`. */
   readonly restarts: ReadonlyMap<string, Restart>
   readonly result: RoundResult | null
+  /** The rejection that ended the round and the responses after it, by instance key. See `failed-round.ts`. */
+  readonly answers: ReadonlyMap<string, ProcessOutcome>
   /** The round has already reported a failure. Later responses can only clear it. */
   readonly isLate: boolean
 }
@@ -37,7 +40,7 @@ export interface Restart {
 
 export type RoundResult =
   | { readonly ok: true }
-  | { readonly ok: false; readonly reason: string; readonly isTimeout?: true }
+  | { readonly ok: false; readonly reason: string; readonly timeouts?: readonly ProcessOutcome[] }
 
 /** Maximum length of a stored and reported reason, including the process name. It is below the link's limit. */
 const STORED_REASON_LENGTH_MAX = 1000
@@ -70,6 +73,7 @@ export function openRound(
     acceptedBy: new Set(),
     orphaned: new Map(),
     restarts: new Map(),
+    answers: new Map(),
     absences: [...absences, ...expected],
     result: null,
     isLate: false,
@@ -81,7 +85,7 @@ export function openRound(
  * served, for example minutes later after an update or a database outage.
  */
 export function reopenRound(round: AckRound): AckRound {
-  return { ...round, deadlineMs: Infinity, absences: [], result: null, isLate: true }
+  return { ...round, deadlineMs: Infinity, absences: [], answers: new Map(), result: null, isLate: true }
 }
 
 /**
@@ -128,9 +132,14 @@ export function withoutWaitingFor(
 
 export function withInstanceResponse(round: AckRound, key: string, result: RoundResult): AckRound {
   const process = round.pending.get(key)
-  if (round.result !== null || process === undefined) return round
+  if (process === undefined) return round
+  const withAnswer = (): AckRound => ({
+    ...round,
+    answers: new Map(round.answers).set(key, { process, code: result.ok ? 'accepted' : 'rejected' }),
+  })
+  if (round.result !== null) return round.answers.has(key) ? round : withAnswer()
   if (!result.ok)
-    return { ...round, result: { ok: false, reason: clipReason(`${process}: ${result.reason}`) } }
+    return { ...withAnswer(), result: { ok: false, reason: clipReason(`${process}: ${result.reason}`) } }
   const settled = new Set(round.settled).add(key)
   const acceptedBy = new Set(round.acceptedBy).add(process)
   return finished({ ...round, pending: without(round.pending, key), settled, acceptedBy })
@@ -205,9 +214,21 @@ export function advanceRound(
     result: {
       ok: false,
       reason: clipReason([...all.slice(0, NAMED_MAX), ...more].join('; ')),
-      isTimeout: true,
+      timeouts: timeoutsOf(round, unhealthy),
     },
   }
+}
+
+function timeoutsOf(round: AckRound, unhealthy: ReadonlyMap<string, string>): readonly ProcessOutcome[] {
+  const silent = [...round.pending.values()].map((process): ProcessOutcome => ({
+    process,
+    code: unhealthy.has(process) ? 'unhealthy' : 'unacknowledged',
+  }))
+  const gone = unresolvedProcesses(round).map((process): ProcessOutcome => ({
+    process,
+    code: 'disconnected',
+  }))
+  return [...silent, ...gone]
 }
 
 function finished(round: AckRound): AckRound {

@@ -13,7 +13,6 @@ import {
   unexpiredAbsences,
   advanceRound,
   withAbsence,
-  withInstanceResponse,
   withInstanceDisconnected,
   withAckWaived,
   withInstanceJoined,
@@ -74,6 +73,7 @@ import { isolationAtStart, isolationFor } from './lease.ts'
 import { beginMitigation, excuseStop, mayBeUnhealthy, oldFaultsFor, presentFaults } from './old-faults.ts'
 import { isLeaving, queueRestart, withReplacement } from './restart-turns.ts'
 import type { Registration } from './group-service.ts'
+import { answerRounds } from './failed-round.ts'
 
 /** Inputs from local processes. */
 type ProcessInput = InputOf<'REGISTERED' | 'ACKNOWLEDGED' | 'STATUS' | 'ANSWERED' | 'BYE' | 'DISCONNECTED'>
@@ -479,17 +479,14 @@ function onAcknowledged(draft: Draft, input: InputOf<'ACKNOWLEDGED'>): void {
   const { activation, phase, outcome, reason } = input.acknowledgement
   const key = instanceKey(input.registration)
   const result: RoundResult = outcome === 'ok' ? { ok: true } : { ok: false, reason: reason ?? 'rejected' }
-  const { applying, preparing, programs } = draft.state
+  const { programs } = draft.state
   const connected = programs.connected.get(key)
   const mustRecover =
     connected?.status?.unhealthy !== undefined && !mayBeUnhealthy(draft.state, connected.process)
   if (phase === 'applied' && result.ok && mustRecover)
     return change(draft, { programs: withDeferredAck(programs, connected, activation) })
   if (phase === 'applied') recordResponse(draft, input.registration, activation, result)
-  if (phase === 'applied' && applying?.activation === activation)
-    change(draft, { applying: withInstanceResponse(applying, key, result) })
-  if (phase === 'prepare' && preparing?.round.activation === activation)
-    change(draft, { preparing: { ...preparing, round: withInstanceResponse(preparing.round, key, result) } })
+  answerRounds(draft, key, input.acknowledgement, result)
 }
 
 /**

@@ -104,7 +104,9 @@ export function wakeAtMs(state: GroupState): number | undefined {
   const programs = member ? processesDueAtMs(state.programs) : Infinity
   const names = member ? state.namesDueMs : Infinity
   // A write postpones every decision. Its completion is the next input, so no timer is needed until then.
-  const postponed = state.writing === null ? [names, state.bake ? bakeDueAtMs(state.bake) : Infinity] : []
+  const answers = state.failedRound?.round.deadlineMs ?? Infinity
+  const postponed =
+    state.writing === null ? [names, answers, state.bake ? bakeDueAtMs(state.bake) : Infinity] : []
   const leaseMs = leaseMsOf(state)
   const lease =
     state.isolation && leaseMs !== undefined ? isolationDueAtMs(state.isolation, leaseMs) : Infinity
@@ -178,6 +180,7 @@ function hasReportChanged(before: GroupState, after: GroupState): boolean {
     before.record === after.record &&
     before.desire === after.desire &&
     before.prepared === after.prepared &&
+    before.failedRound === after.failedRound &&
     before.mitigation === after.mitigation &&
     rejectionReason(before.programs) === rejectionReason(after.programs)
   return !isSame && differs(revisionReportOf(before), revisionReportOf(after))

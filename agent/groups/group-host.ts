@@ -276,8 +276,10 @@ export class GroupHost implements GroupService {
     const runtime = this.#member(registration.group)
     runtime.answered(registration, 'revision')
     const { activation, phase } = acknowledgement
-    const { record, preparing, prepared, registrations } = runtime.state
-    const prepares = [preparing?.round.activation, prepared?.activation, record.active?.activation]
+    const { record, preparing, prepared, failedRound, registrations } = runtime.state
+    const prepares = [preparing?.round, failedRound?.round, prepared, record.active].map(
+      one => one?.activation,
+    )
     const isAwaited =
       phase === 'applied' ? record.active?.activation === activation : prepares.includes(activation)
     if (!isAwaited || !registrations.has(instanceKey(registration)))

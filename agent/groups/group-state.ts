@@ -14,6 +14,7 @@ import {
   PINNED_PROCESSES_MAX,
   type PinnedAcks,
   refusalOf,
+  type Rejection,
   sameGeneration,
 } from '../store/group-record.ts'
 import type { Absence, AckRound } from './ack-round.ts'
@@ -89,6 +90,8 @@ export interface GroupState {
   readonly inherited: ReadonlyMap<string, number>
   /** The round that collects acknowledgements of the active generation, even if it was rejected. */
   readonly applying: AckRound | null
+  /** Set from a rejection until the record has the outcomes of the round's other processes. */
+  readonly failedRound: FailedRound | null
   readonly guard: BootLoopGuard | null
   /** Set while the active generation is a candidate whose policy has a bake. */
   readonly bake: Bake | null
@@ -129,12 +132,20 @@ export interface BundleProgress {
   readonly isInlined?: boolean
 }
 
+export interface FailedRound {
+  readonly generation: HeldGeneration
+  readonly phase: 'prepare' | 'applied'
+  readonly round: AckRound
+  /** When it failed, in monotonic milliseconds. */
+  readonly atMs: number
+}
+
 export interface FallbackProgress {
   readonly from: Revision
   readonly reason: string
   /** Set if the revision must be quarantined. `verdict` is the reason. */
   readonly quarantine: HeldGeneration | null
-  readonly verdict?: string
+  readonly verdict?: Rejection
   readonly retry?: OwnRetry | undefined
   /** Generations that proved unreadable during this fallback. */
   readonly unreadable: ReadonlySet<Digest>
@@ -166,6 +177,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     bake: null,
     falling: null,
     failedBake: null,
+    failedRound: null,
     exposure: null,
     mitigation: record.mitigation,
     probeDueMs: Infinity,

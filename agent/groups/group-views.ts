@@ -7,6 +7,7 @@ import {
   type Progress,
   DRIFTED_FILES_MAX,
 } from '../../actors/domain/report.ts'
+import { mergeOutcomes } from '../../actors/domain/process-outcome.ts'
 import { clipText } from '../../runtime/network/links/clip-text.ts'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { endedField, withBakeStatus } from './bake-status.ts'
@@ -15,7 +16,7 @@ import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
 import { markOf } from './mark-revision.ts'
 import { hadFault, isStillHung, wasCrashing } from './old-faults.ts'
-import { awaitsReturningProcess, listProcesses, rejectionReason } from './process-table.ts'
+import { awaitsReturningProcess, listProcesses, rejectionReason, servedOutcomes } from './process-table.ts'
 import { withRequestStatus } from './request-status.ts'
 
 /** Returns the active generation as processes see it, or undefined if none is readable. */
@@ -43,6 +44,7 @@ export function digestOfActivation(state: GroupState, activation: number | undef
   if (!member) return undefined
   if (activation === undefined || activation === active?.activation) return active?.digest
   if (activation === state.preparing?.round.activation) return state.preparing.candidate.digest
+  if (activation === state.failedRound?.round.activation) return state.failedRound.generation.digest
   if (activation === state.prepared?.activation) return state.prepared?.candidate.digest
   return activation === state.superseded?.activation ? state.superseded.digest : undefined
 }
@@ -79,12 +81,14 @@ export function reportOfGroup(state: GroupState): GroupReport {
  */
 export function revisionReportOf(state: GroupState): Omit<GroupReport, 'processes' | 'programs'> {
   const { group, active, activation, fallback } = state.record
+  const progress = progressOf(state)
   return {
     group,
     active: active?.revision ?? null,
     digest: active?.digest ?? null,
     activation: active?.activation ?? activation,
-    progress: progressOf(state),
+    progress,
+    ...(progress?.phase === 'rejected' && outcomesField(state)),
     fallback,
   }
 }
@@ -121,6 +125,22 @@ function progressOf(state: GroupState): Progress | null {
     return { revision, phase: active.outcome === 'pending' ? 'activated' : 'staged' }
   }
   return { revision, phase: isPrepared(state, wanted) ? 'staged' : 'staging' }
+}
+
+/** Central translates the reason of a rejection that was stored without outcomes. */
+function outcomesField(state: GroupState): Pick<GroupReport, 'outcomes'> {
+  const { record, programs, failedRound } = state
+  const wanted = candidateOf(state) ?? committedOf(state)
+  if (wanted === null) return {}
+  const { outcomes } = refusalOf(record, wanted) ?? { outcomes: [] }
+  if (outcomes === undefined) return {}
+  // After a restart, the agent waits for no answer.
+  const isOpen = sameGeneration(failedRound?.generation ?? null, wanted)
+  const stored = outcomes.filter(({ code }) => isOpen || code !== 'pending')
+  const served = sameGeneration(record.active, wanted)
+    ? servedOutcomes(programs, wanted.revision, process => wasCrashing(state, process))
+    : []
+  return { outcomes: mergeOutcomes([...stored, ...served]) }
 }
 
 /** The round of a mitigation can end without broken processes. The node has not applied it until they have. */

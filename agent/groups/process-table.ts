@@ -1,5 +1,6 @@
 import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
+import type { ProcessOutcome } from '../../actors/domain/process-outcome.ts'
 import type { Now } from './group-input.ts'
 import type { ProgramStatus } from './group-service.ts'
 import { clipReason, RECONNECT_MS } from './ack-round.ts'
@@ -308,16 +309,38 @@ export function processesDueAtMs({ missed }: ProcessTable): number {
  * @param mayExit whether the exits of a process at its startup are no rejection.
  */
 export function rejectionReason(
-  { connected, missed }: ProcessTable,
+  table: ProcessTable,
   mayExit?: (process: string) => boolean,
 ): string | undefined {
+  const [first] = rejectingInstances(table, mayExit)
+  return first && clipReason(`${first.process}: ${first.said ?? 'rejected'}`)
+}
+
+/** Returns the responses to the served revision. `mayExit` is as in `rejectionReason`. */
+export function servedOutcomes(
+  table: ProcessTable,
+  revision: Revision,
+  mayExit: (process: string) => boolean,
+): readonly ProcessOutcome[] {
+  const accepting = [...table.connected.values()].filter(one => one.revision === revision)
+  return [
+    ...rejectingInstances(table, mayExit).map(({ process }) => ({ process, code: 'rejected' as const })),
+    ...accepting.map(({ process }) => ({ process, code: 'accepted' as const })),
+  ]
+}
+
+function rejectingInstances(
+  { connected, missed }: ProcessTable,
+  mayExit?: (process: string) => boolean,
+): readonly (ConnectedInstance | MissingProcess)[] {
+  const rejecting = []
   for (const table of [connected, missed])
     for (const one of table.values()) {
       if (one.state !== 'refused') continue
       const isExcused = 'exitsWithoutAck' in one && one.exitsWithoutAck > 0 && mayExit?.(one.process) === true
-      if (!isExcused) return clipReason(`${one.process}: ${one.said ?? 'rejected'}`)
+      if (!isExcused) rejecting.push(one)
     }
-  return undefined
+  return rejecting
 }
 
 /** Whether a process that missed this revision is listed as running, although it has yet to acknowledge. */

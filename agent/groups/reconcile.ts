@@ -10,6 +10,12 @@ import {
 } from '../store/group-record.ts'
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { Generation } from '../../actors/domain/revision.ts'
+import {
+  isFailure,
+  mergeOutcomes,
+  type OutcomeCode,
+  type ProcessOutcome,
+} from '../../actors/domain/process-outcome.ts'
 import { backoffMs } from '../../runtime/lib/io/backoff.ts'
 import { bakeFailure, HUNG_AFTER_POLLS } from './bake.ts'
 import { loopingProcess } from './boot-loop-guard.ts'
@@ -20,6 +26,7 @@ import {
   change,
   committedOf,
   type Draft,
+  type FailedRound,
   type GroupState,
   isUnlisted,
   leaseMsOf,
@@ -33,6 +40,7 @@ import { type AckRound, clipReason, reopenRound, type RoundResult } from './ack-
 import { crashingProcesses } from './crash-counts.ts'
 import { wasCrashing } from './old-faults.ts'
 import type { ObtainFailure } from './group-input.ts'
+import { outcomesOfRound, persistOutcomes } from './failed-round.ts'
 
 const STEPS = [
   joinOrLeave,
@@ -48,6 +56,7 @@ const STEPS = [
   refuse,
   stage,
   activate,
+  persistOutcomes,
   persistProof,
   persistProcesses,
 ]
@@ -78,7 +87,12 @@ function settleApplying(draft: Draft): void {
   if (!applying.result.ok) {
     change(draft, { applying: reopenRound(applying) })
     const rejected = { ...record, active: { ...active, outcome: 'rejected' as const }, pinned: null }
-    return write(draft, withFailedRound(rejected, active, applying.result), 'rejected')
+    return writeFailedRound(
+      draft,
+      rejected,
+      { generation: active, phase: 'applied', round: applying },
+      applying.result,
+    )
   }
   change(draft, { applying: null })
   writeApplied(draft, record, active)
@@ -113,15 +127,19 @@ function settlePreparing(draft: Draft): void {
   const { result } = preparing.round
   change(draft, { preparing: null })
   if (result.ok) return change(draft, { prepared: { candidate, activation: round.activation } })
-  write(draft, withFailedRound(record, candidate, result), 'rejected')
+  writeFailedRound(draft, record, { generation: candidate, phase: 'prepare', round }, result)
 }
 
-function withFailedRound(
+function writeFailedRound(
+  draft: Draft,
   record: GroupRecord,
-  generation: HeldGeneration,
-  { reason, isTimeout }: Extract<RoundResult, { readonly ok: false }>,
-): GroupRecord {
-  return withRefusal(record, generation, reason, false, isTimeout && {})
+  failed: Omit<FailedRound, 'atMs'>,
+  { reason, timeouts }: Extract<RoundResult, { readonly ok: false }>,
+): void {
+  const failedRound = { ...failed, atMs: draft.now.monotonicMs }
+  const rejection = { reason, outcomes: outcomesOfRound(draft, failedRound) }
+  change(draft, { failedRound })
+  write(draft, withRefusal(record, failed.generation, rejection, false, timeouts && {}), 'rejected')
 }
 
 function guardAgainstLoops(draft: Draft): void {
@@ -158,6 +176,19 @@ function checkBake(draft: Draft): void {
   quarantine(draft, process, failure.is, crashText(process, failure.crashes) + details)
 }
 
+/** Returns every process that has failed the bake. The fallback leaves the outcome of the others unknown. */
+function bakeFailures({ state: { bake, programs }, now }: Draft): readonly ProcessOutcome[] {
+  if (bake === null) return []
+  const unhealthy = unhealthyProcesses(programs)
+  return [...bake.processes].flatMap((entry): ProcessOutcome | [] => {
+    const failure = bakeFailure({ ...bake, processes: new Map([entry]) }, now)
+    if (failure === undefined) return []
+    const { process, is: code } = failure
+    const isUnhealthy = code === 'hung' || (code !== 'crash-loop' && unhealthy.has(process))
+    return { process, code: isUnhealthy ? 'unhealthy' : code }
+  })
+}
+
 function crashText(process: string, crashes: number): string {
   return `${process} crashed ${crashes === 1 ? 'once' : `${crashes} times`} during the bake`
 }
@@ -166,9 +197,12 @@ function crashText(process: string, crashes: number): string {
 function refuseHostCrashes(draft: Draft): void {
   const { exposure, record, falling } = draft.state
   if (exposure === null || falling !== null || sameGeneration(record.active, exposure.candidate)) return
-  const looping = [...exposure.crashes].find(([, crashes]) => crashes > exposure.rules.maxRestarts)
-  if (looping === undefined) return
-  const verdict = clipReason(`crash-loop: ${crashText(...looping)}, together with its host or agent`)
+  const looping = [...exposure.crashes].filter(([, crashes]) => crashes > exposure.rules.maxRestarts)
+  if (looping[0] === undefined) return
+  const verdict = {
+    reason: clipReason(`crash-loop: ${crashText(...looping[0])}, together with its host or agent`),
+    outcomes: mergeOutcomes(looping.map(([process]) => ({ process, code: 'host-crash' }))),
+  }
   if (sameGeneration(candidateOf(draft.state), exposure.candidate))
     change(draft, { preparing: null, prepared: null })
   write(draft, withRefusal(record, exposure.candidate, verdict, true), 'rejected')
@@ -203,13 +237,15 @@ function enforceLease(draft: Draft): void {
 }
 
 /** Rejects the active generation, and falls back to the one before it. Only new crashes rule out a retry. */
-function quarantine(draft: Draft, process: string, reason: string, details: string): void {
+function quarantine(draft: Draft, process: string, reason: OutcomeCode, details: string): void {
   const { record, bake, desire, brokenAtActivation } = draft.state
   const { active } = record
   if (active === null) return
   const mayRetry = reason !== 'crash-loop' || desire?.excused === true || brokenAtActivation.includes(process)
   const retry = mayRetry ? { ...(bake && { bake: bake.rules }) } : undefined
-  const verdict = clipReason(`${reason}: ${details}`)
+  const earlier = refusalOf(record, active)?.outcomes?.filter(isFailure) ?? []
+  const outcomes = mergeOutcomes([{ process, code: reason }, ...bakeFailures(draft), ...earlier])
+  const verdict = { reason: clipReason(`${reason}: ${details}`), outcomes }
   const falling = {
     from: active.revision,
     reason,
@@ -228,7 +264,7 @@ function quarantine(draft: Draft, process: string, reason: string, details: stri
 function fallBack(draft: Draft): void {
   const { falling, record } = draft.state
   if (falling === null) return
-  const { from, reason, quarantine, verdict = reason, retry, unreadable } = falling
+  const { from, reason, quarantine, verdict = { reason, outcomes: [] }, retry, unreadable } = falling
   const refusing =
     quarantine === null ? record : { ...withRefusal(record, quarantine, verdict, true, retry), pinned: null }
   const usable = [record.good, record.previous].filter(
@@ -302,7 +338,7 @@ function refuse(draft: Draft): void {
   for (const wanted of [candidateOf(draft.state), committedOf(draft.state)]) {
     const refusal = wanted === null ? undefined : bundles.get(wanted.digest)?.refusal
     if (wanted === null || typeof refusal !== 'string' || refusalOf(record, wanted) !== undefined) continue
-    return write(draft, withRefusal(record, wanted, refusal, false), 'rejected')
+    return write(draft, withRefusal(record, wanted, { reason: refusal, outcomes: [] }, false), 'rejected')
   }
 }
 

@@ -3,6 +3,7 @@ import type { ProcessFault } from '../../actors/domain/node-condition.ts'
 import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { Generation, Revision } from '../../actors/domain/revision.ts'
 import type { RequestCount } from '../../actors/domain/request-counts.ts'
+import type { ProcessOutcome } from '../../actors/domain/process-outcome.ts'
 
 /**
  * A generation with the timeline that announced it. A restored central starts a new timeline and may reuse a revision
@@ -25,11 +26,15 @@ export interface RefusedRevision {
   readonly timeline: number
   readonly revision: Revision
   readonly reason: string
+  /** Only the newest rejection and that of the committed revision keep them. Absent up to release 0.7.0. */
+  readonly outcomes?: readonly ProcessOutcome[]
   /** True if the node fell back from it. It does not run here even while the group has it committed. */
   readonly quarantined: boolean
   /** Set after a timeout or an old fault. If the revision commits, the node retries it once its processes work. */
   readonly retry?: OwnRetry
 }
+
+export type Rejection = Required<Pick<RefusedRevision, 'reason' | 'outcomes'>>
 
 /** A revision that failed a bake must pass that bake in its retry. */
 export interface OwnRetry {
@@ -224,13 +229,17 @@ export function refusalOf(record: GroupRecord, generation: HeldGeneration): Refu
 export function withRefusal(
   record: GroupRecord,
   generation: HeldGeneration,
-  reason: string,
+  rejection: Rejection,
   quarantined: boolean,
   retry?: OwnRetry,
 ): GroupRecord {
   const { timeline, revision } = generation
-  const others = record.refused.filter(one => one.revision !== revision || one.timeline !== timeline)
-  const refusal = { timeline, revision, reason, quarantined, ...(retry && { retry }) }
+  const others = record.refused
+    .filter(one => one.revision !== revision || one.timeline !== timeline)
+    .map(({ outcomes, ...one }) =>
+      outcomes && one.revision === record.committed?.revision ? { ...one, outcomes } : one,
+    )
+  const refusal = { timeline, revision, ...rejection, quarantined, ...(retry && { retry }) }
   return { ...record, refused: [...others, refusal].slice(-REFUSALS_MAX) }
 }
 

@@ -359,7 +359,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     consequence: 'processes that never acknowledged count as applied',
     guarantee: 3,
     file: 'agent/groups/ack-round',
-    before: 'isTimeout: true,',
+    before: 'timeouts: timeoutsOf(round, unhealthy),',
     after: 'ok: true,',
     detectedBy: 'agent/groups/group-core',
   },

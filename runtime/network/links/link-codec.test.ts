@@ -5,6 +5,7 @@ import { decodeCbor } from '../../../actors/domain/canonical/decode-cbor.ts'
 import { type Digest, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonical.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { OUTCOME_CODES } from '../../../actors/domain/process-outcome.ts'
 import {
   decodeAgentMessage,
   decodeCentralMessage,
@@ -57,8 +58,14 @@ const programs = fc.array(
     maxLength: 3,
   },
 )
+const outcomes = fc.array(fc.record({ process: text, code: fc.constantFrom(...OUTCOME_CODES) }), {
+  maxLength: 3,
+})
 // Older agents and centrals omit the fields that they do not know.
-const groupReport = fc.oneof(fc.record(groupReportFields), fc.record({ ...groupReportFields, programs }))
+const groupReport = fc.oneof(
+  fc.record(groupReportFields),
+  fc.record({ ...groupReportFields, programs, outcomes }),
+)
 
 const desireFields = {
   group: name,
@@ -286,6 +293,23 @@ test('the error names the field', t => {
     const thrown = t.throws(() => decodeCentralMessage(encodeCanonical({ t: 'desire', desire })))
     t.true(isKonorError(thrown) && thrown.details.pointer === `/desire/candidate/${field}`)
   }
+})
+
+test('drops an outcome whose code is unknown', t => {
+  const group = {
+    group: 'g',
+    active: null,
+    digest: null,
+    activation: 0,
+    progress: null,
+    fallback: null,
+    processes: 0,
+  }
+  const report = { t: 'report', seq: 1, groups: [{ ...group, outcomes: [{ process: 'a', code: 'newer' }] }] }
+  t.deepEqual(decodeAgentMessage(encodeCanonical(report)), {
+    ...report,
+    groups: [{ ...group, outcomes: [] }],
+  })
 })
 
 test('drops an invalid trace context', t => {

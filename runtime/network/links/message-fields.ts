@@ -31,6 +31,7 @@ import {
   REQUEST_COUNTING,
 } from '../../../actors/domain/report.ts'
 import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
+import { OUTCOME_CODES, OUTCOMES_MAX, type ProcessOutcome } from '../../../actors/domain/process-outcome.ts'
 import {
   LINK_APP_SERVICES_MAX,
   LINK_APPS_MAX,
@@ -302,6 +303,7 @@ export function decodeGroupReport(fields: MessageFields): GroupReport {
     digest: fields.nullable('digest', name => fields.digest(name)),
     activation: fields.integer('activation'),
     progress: fields.nullable('progress', name => fields.map(name, decodeProgress)),
+    ...(fields.has('outcomes') && { outcomes: fields.maps('outcomes', OUTCOMES_MAX, decodeOutcome).flat() }),
     fallback: fields.nullable('fallback', name => fields.map(name, decodeFallback)),
     processes: fields.integer('processes'),
     ...(fields.has('programs')
@@ -360,6 +362,13 @@ function decodeProgress(fields: MessageFields): Progress {
     ...(fields.has('reason') ? { reason: fields.text('reason', LINK_REASON_LENGTH_MAX) } : {}),
     ...fields.flags('excused'),
   }
+}
+
+/** A code of a newer agent is an unknown outcome. */
+function decodeOutcome(fields: MessageFields): readonly ProcessOutcome[] {
+  const reported = fields.text('code', LINK_TEXT_LENGTH_MAX)
+  const code = OUTCOME_CODES.find(one => one === reported)
+  return code === undefined ? [] : [{ process: fields.text('process', LINK_TEXT_LENGTH_MAX), code }]
 }
 
 function decodeFallback(fields: MessageFields): NonNullable<GroupReport['fallback']> {

@@ -22,6 +22,8 @@ export class Host {
   /** The processes that reject every further revision. */
   readonly rejecting = new Set<string>()
   isOnline = true
+  /** The processes that do not answer. */
+  readonly silent = new Set<string>()
   readonly #acknowledged = new Map<Registration, number>()
   #instances = 0
 
@@ -65,7 +67,7 @@ export class Host {
   acknowledge(): void {
     const activation = this.agent.served?.activation ?? 0
     for (const one of this.running.values()) {
-      if ((this.#acknowledged.get(one) ?? 0) === activation) continue
+      if ((this.#acknowledged.get(one) ?? 0) === activation || this.silent.has(one.process)) continue
       this.#acknowledged.set(one, activation)
       this.agent.acknowledge(
         one,

@@ -70,6 +70,30 @@ for (const [nodes, outcome] of [
     })
 }
 
+for (const urgent of [false, true])
+  for (const [nodes, outcome] of [
+    [1, 'committed'],
+    [2, 'rolled-back'],
+  ] as const)
+    test(`an ${urgent ? 'urgent' : 'ordinary'} change is ${outcome} if ${nodes} of 2 mailers reject it after another process`, async t => {
+      const fleet = await start(t, 5, { failureBudget: '40%' })
+      const hosts = fleet.hosts.slice(-2)
+      for (const host of hosts) host.start('mailer')
+      await fleet.sync()
+      for (const host of hosts) {
+        host.rejecting.add('web')
+        host.silent.add('mailer')
+      }
+      for (const host of hosts.slice(0, nodes)) host.rejecting.add('mailer')
+      await fleet.write('/living', { urgent })
+      for (const host of hosts) {
+        t.is(fleet.outcome, 'pending')
+        host.silent.clear()
+        await fleet.sync()
+      }
+      t.is(await fleet.finish(LONG_MS), outcome)
+    })
+
 test('stopped services keep their places, so the budget does not replace the two thirds', async t => {
   const fleet = await start(t, 4, { failureBudget: 2 })
   await fleet.write()
