@@ -2,10 +2,8 @@ import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
-import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
-import type { Clock } from '../../runtime/lib/ports/clock.ts'
-import type { ResolvedSecrets } from '../sdk/resolved-secrets.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
+import type { ApplierOptions } from './applier-options.ts'
 import {
   canCheckStagedFiles,
   checkStagedFiles,
@@ -15,12 +13,11 @@ import {
 } from './check-staged-files.ts'
 import { type Cause, ContentHistory } from './content-history.ts'
 import { type Entries, withoutKeys } from './entries-as-environment.ts'
+import { responseTo } from './failure-response.ts'
 import { keysInFolders } from './folders/folder-spec.ts'
-import type { HealthMonitor } from './health-monitor.ts'
 import { type HookContext, runHook, variablesKeptFromHooks } from './hook-command.ts'
 import { ManagedFiles, type ReplacedFiles, singleFiles } from './managed-files.ts'
-import { failedStepOf, type OldFault, type Step } from './old-fault.ts'
-import type { OutputMask } from './output-mask.ts'
+import { failedStepOf, type Step } from './old-fault.ts'
 import {
   entriesInUse,
   listKeys,
@@ -31,7 +28,7 @@ import {
 import { readFormerKeys } from './read-group.ts'
 import { anyFileDiffers, type RenderedFile, renderFiles } from './rendered-files.ts'
 import { devVariables } from './dev-variables.ts'
-import { type FileSpec, renderFileSpec } from './run-command-options.ts'
+import { renderFileSpec } from './run-command-options.ts'
 import { fingerprintOf } from './run-state.ts'
 import { TemplateRenderer } from './templates/template-renderer.ts'
 import { Verifier, type Watch, watchUntil } from './verifier.ts'
@@ -83,41 +80,6 @@ export interface Target {
   /** Whether the process must survive the settle time even without `--verify`. */
   readonly settles: boolean
   readonly watch: Watch
-}
-
-export interface ApplierOptions {
-  /** Templates see the group's name, and ask the agent at `socket` about the node. */
-  readonly group?: string
-  readonly socket?: string | undefined
-  readonly files: readonly FileSpec[]
-  /** The entries in the folders of other services are not variables either. */
-  readonly otherFiles?: readonly FileSpec[] | undefined
-  /** Whether `konor run` starts the process. */
-  readonly hasCommand: boolean
-  readonly isDev?: boolean | undefined
-  readonly newFileMode?: number
-  readonly check?: string | undefined
-  readonly kindOf?: (activation: number) => RevisionMark['kind']
-  /** Replaces `kindOf` under `--once`, where only the first run after a mitigation may skip the check. */
-  readonly followsMitigation?: () => boolean
-  readonly hasQueuedRevision?: () => boolean
-  readonly reload?: string | undefined
-  readonly verify?: string | undefined
-  readonly monitor?: HealthMonitor | undefined
-  readonly oldFault?: OldFault | undefined
-  readonly outputMask?: OutputMask | undefined
-  /** The arguments of `--resolve`. */
-  readonly resolve?: readonly string[] | undefined
-  readonly secrets?: ResolvedSecrets | undefined
-  readonly settleMs?: number | undefined
-  /** The base environment that the entries are added to. */
-  readonly environment: NodeJS.ProcessEnv
-  readonly clock: Clock
-  /** Aborted when `konor run` is stopping. A running hook is then killed, and its failure is ignored. */
-  readonly ending?: AbortSignal
-  readonly warn: (message: string) => void
-  /** Called after each revision with the files that are now on disk. */
-  readonly onWritten?: (files: readonly RenderedFile[]) => void
 }
 
 /**
@@ -229,50 +191,84 @@ export class RevisionApplier {
     target: Target,
     before: FailedBefore,
   ): Promise<void> {
-    const { verify, monitor, oldFault } = this.#options
+    const result = await this.#applyOnce(snapshot, next, target, before)
+    // The mitigation is not the cause, so it replaces the earlier values again.
+    if (result === 'earlier-values-fail') await this.#applyOnce(snapshot, next, target, EVERY_STEP)
+  }
+
+  async #applyOnce(
+    snapshot: Snapshot,
+    next: RenderedRevision,
+    target: Target,
+    before: FailedBefore,
+  ): Promise<'earlier-values-fail' | void> {
+    const { oldFault } = this.#options
     const replaced = await this.#checkAndReplace(next, target, this.#causeOf(snapshot, next))
     if (replaced === undefined) return
     this.#failedRestore = undefined
     try {
-      const needsLoad = this.#isRestorePending || oldFault?.step === 'reload'
-      const loaded = this.#written === this.#lastGood && !needsLoad ? this.#lastGood : undefined
-      const hasSameFiles = !replaced.hasChanged && isDeepStrictEqual(next.files, loaded?.files)
-      const isAdopted = loaded !== undefined && hasSameFiles && target.adopt?.(next, loaded) === true
-      this.#activeValues = next.values
-      this.#setWritten(next)
-      if (!isAdopted) await this.#activate(target, next, replaced.hasChanged)
-      this.#isRestorePending = false
-      if ((target.settles && !isAdopted) || (verify ?? monitor) !== undefined)
-        await this.#settle(next, target)
-      await this.#checkHealth(next, target)
-      await this.#recordGood(next, target)
+      await this.#loadAndVerify(next, target, replaced)
       oldFault?.clear(snapshot)
     } catch (thrown) {
       const step = failedStepOf(thrown)
-      const isHung = this.#mayHang && isKonorError(thrown) && thrown.details?.['timedOut'] === true
-      const isOld = step !== undefined && (before[step] ?? (isHung || undefined))
-      const canRestore = this.#canRestore(next, replaced)
-      if (isOld ?? !canRestore) return this.#excuse(next, target, thrown as Error)
-      const needsRestore = isOld === undefined || (isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code))
-      if (!canRestore || !needsRestore) throw thrown
-      let failure = await this.#restore(next, replaced, target)
-      if (isOld === undefined) {
-        // If the earlier values fail in the same way, the mitigation is not the cause and replaces them again.
-        failure ??= await this.#settle(
-          this.#lastGood ?? next,
-          this.#untilReplaced(target),
-          step === 'verify',
-        ).catch((again: unknown) => again)
-        if ([step, 'start'].includes(failedStepOf(failure)))
-          return this.#apply(snapshot, next, target, EVERY_STEP)
-        // The command runs again, so its supervisor must not take this for a crash.
-        if (step === 'start') throw new KonorError('KONOR_RUN_START_FAILED', (thrown as Error).message)
-      } else if (step !== undefined && snapshot.activation !== this.#mitigation) {
-        oldFault?.recordRejection(snapshot)
-        if (failedStepOf(failure) === 'reload') oldFault?.record(failure as Error)
+      const response = responseTo({
+        step,
+        failedBefore: step && before[step],
+        isHung: this.#mayHang && isKonorError(thrown) && thrown.details?.['timedOut'] === true,
+        canRestore: this.#canRestore(next, replaced),
+        mayBeLoaded: isKonorError(thrown) && NEEDS_RESTORE.has(thrown.code),
+      })
+      switch (response) {
+        case 'excuse':
+          return this.#excuse(next, target, thrown as Error)
+        case 'reject':
+          throw thrown
+        case 'restore': {
+          const failure = await this.#restore(next, replaced, target)
+          if (step === undefined || snapshot.activation === this.#mitigation) throw thrown
+          oldFault?.recordRejection(snapshot)
+          if (failedStepOf(failure) === 'reload') oldFault?.record(failure as Error)
+          throw thrown
+        }
+        case 'compare':
+          if (await this.#failsAfterRestore(next, replaced, target, step)) return 'earlier-values-fail'
+          // The command runs again, so its supervisor must not take this for a crash.
+          throw step === 'start'
+            ? new KonorError('KONOR_RUN_START_FAILED', (thrown as Error).message)
+            : thrown
       }
-      throw thrown
     }
+  }
+
+  async #loadAndVerify(next: RenderedRevision, target: Target, replaced: ReplacedFiles): Promise<void> {
+    const { verify, monitor, oldFault } = this.#options
+    const needsLoad = this.#isRestorePending || oldFault?.step === 'reload'
+    const loaded = this.#written === this.#lastGood && !needsLoad ? this.#lastGood : undefined
+    const hasSameFiles = !replaced.hasChanged && isDeepStrictEqual(next.files, loaded?.files)
+    const isAdopted = loaded !== undefined && hasSameFiles && target.adopt?.(next, loaded) === true
+    this.#activeValues = next.values
+    this.#setWritten(next)
+    if (!isAdopted) await this.#activate(target, next, replaced.hasChanged)
+    this.#isRestorePending = false
+    if ((target.settles && !isAdopted) || (verify ?? monitor) !== undefined) await this.#settle(next, target)
+    await this.#checkHealth(next, target)
+    await this.#recordGood(next, target)
+  }
+
+  /** Restores the earlier values. Returns whether they fail at the same step, or cannot start. */
+  async #failsAfterRestore(
+    next: RenderedRevision,
+    replaced: ReplacedFiles,
+    target: Target,
+    step: Step | undefined,
+  ): Promise<boolean> {
+    let failure = await this.#restore(next, replaced, target)
+    failure ??= await this.#settle(
+      this.#lastGood ?? next,
+      this.#untilReplaced(target),
+      step === 'verify',
+    ).catch((again: unknown) => again)
+    return [step, 'start'].includes(failedStepOf(failure))
   }
 
   /** Runs the last step of `apply` for a process that already runs with the revision. */

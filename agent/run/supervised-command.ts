@@ -4,17 +4,12 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor, type DriftOptions } from './drift-monitor.ts'
 import type { Entries } from './entries-as-environment.ts'
 import { keysInNoFile, listKeys } from './process-variables.ts'
-import {
-  type ApplierOptions,
-  isSameRevision,
-  type RenderedRevision,
-  RevisionApplier,
-  type Target,
-} from './revision-applier.ts'
+import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
 import { STEADY_MS } from './restart-budget.ts'
 import type { Delivery } from './run-command-options.ts'
 import { type CommandExit, exitText, isExecutableUnavailable, RunningCommand } from './running-command.ts'
 import { SETTLE_DEFAULT_MS } from './verifier.ts'
+import type { ApplierOptions } from './applier-options.ts'
 
 /** How long a change waits for an executable that is being replaced, and how often it retries. */
 const REPLACING_MS = 10_000
