@@ -44,27 +44,63 @@ function isClear(losses: Losses | undefined): boolean {
   return losses === undefined || losses.status === 'clear'
 }
 
+/** How the losses in new facts differ from the earlier ones. */
+interface LossChange {
+  /** More processes have stopped late, so this wave must outlive them. */
+  readonly isOutliving: boolean
+  /** The agents cannot measure the bake that is now needed. */
+  readonly isUnmeasured: boolean
+  /** The other nodes can finish the bake. */
+  readonly isMinor: boolean
+  /** The wait for the first wave is over. */
+  readonly hasStarted: boolean
+  /** A node has taken an open place. */
+  readonly isRefilled: boolean
+}
+
+function lossChangeOf(context: PolicyContext, facts: Facts): LossChange {
+  const [before, losses] = [context.losses, facts.losses]
+  const isOutliving = before !== undefined && (losses?.lateExits ?? 0) > (before.lateExits ?? 0)
+  const isUnmeasured = isOutliving || hasLostLastProcess(context, facts)
+  return {
+    isOutliving,
+    isUnmeasured,
+    isMinor: losses?.isMinor === true && !isUnmeasured && !awaitsFirstWave(losses),
+    hasStarted: before?.status === 'held' || (before?.status === 'offline' && losses?.status !== 'offline'),
+    isRefilled: !isClear(before) && facts.isRefilled === true,
+  }
+}
+
 function observeLosses(run: Run, facts: Facts): void {
   const [before, losses] = [run.context.losses, facts.losses]
-  const isOutliving = before !== undefined && (losses?.lateExits ?? 0) > (before.lateExits ?? 0)
-  const isUnmeasured = isOutliving || hasLostLastProcess(run.context, facts)
-  const isMinor = losses?.isMinor === true && !isUnmeasured && !awaitsFirstWave(losses)
+  const change = lossChangeOf(run.context, facts)
+  const { isOutliving, isUnmeasured, isMinor, hasStarted, isRefilled } = change
+  const hasBegun = isClear(before) && (!isClear(losses) || isUnmeasured)
   const hasGrown = !isClear(before) && before?.isMinor === true && !isMinor
-  if (hasGrown || (isClear(before) && (!isClear(losses) || isUnmeasured))) close(run, isMinor)
+  if (hasBegun || hasGrown) close(run, isMinor)
   if (isOutliving) extendBake(run)
   if (before !== losses) run.update({ losses })
-  const hasStarted =
-    before?.status === 'held' || (before?.status === 'offline' && losses?.status !== 'offline')
-  const isRestarted = hasStarted || (!isClear(before) && facts.isRefilled === true)
   // A node that takes a place gets the whole timeout and the whole bake, unless the other nodes can finish it.
-  if (hasStarted || (isRestarted && !isMinor))
+  if (hasStarted || (isRefilled && !isMinor))
     for (const { id, delayMs } of run.stateTimers()) run.setTimer(id, delayMs)
   deliver(run, facts as unknown as ActorEvent)
-  if ((isClear(before) && !isUnmeasured) || isStopped(losses)) return
-  const hasImproved =
-    isRestarted || isStopped(before) || isClear(losses) || (losses?.left ?? 0) < (before?.left ?? 0)
-  if (hasImproved && run.context.gate?.isTimedOut === true) deliver(run, { type: 'RESUME' })
-  if (!isClear(losses)) return
+  const recovery = recoveryOf(before, losses, change)
+  if (recovery !== 'none' && run.context.gate?.isTimedOut === true) deliver(run, { type: 'RESUME' })
+  if (recovery === 'complete') openOrRebake(run, facts)
+}
+
+function recoveryOf(
+  before: Losses | undefined,
+  losses: Losses | undefined,
+  { isUnmeasured, hasStarted, isRefilled }: LossChange,
+): 'none' | 'partial' | 'complete' {
+  if ((isClear(before) && !isUnmeasured) || isStopped(losses)) return 'none'
+  if (isClear(losses)) return 'complete'
+  const hasShrunk = (losses?.left ?? 0) < (before?.left ?? 0)
+  return hasStarted || isRefilled || isStopped(before) || hasShrunk ? 'partial' : 'none'
+}
+
+function openOrRebake(run: Run, facts: Facts): void {
   const { options, gate } = run.context
   const doAgentsMeasure = bakeRulesOf(options) !== undefined && (facts.offered?.programs?.known ?? 0) > 0
   // A policy with a deferred event has shown that it does not wait for the agents.
