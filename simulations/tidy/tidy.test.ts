@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test from 'ava'
 import { expectNone } from './expect-none.ts'
 import { checkLinks, checkShippedLinks } from './links.ts'
@@ -29,6 +31,22 @@ test('core code does I/O only through ports', t => {
 
 test('the adapter list has no unused entry', t => {
   expectNone(t, 'These no longer do I/O: remove them from ADAPTERS.', findUnusedAdapters(sources))
+})
+
+test('the exceptions to the complexity limit only shrink', t => {
+  const { overrides } = JSON.parse(readFileSync(join(findProjectRoot(), '.oxlintrc.json'), 'utf8')) as {
+    overrides: { files: string[]; rules: object }[]
+  }
+  const excepted = overrides.filter(({ rules }) => 'complexity' in rules).flatMap(one => one.files)
+  t.is(
+    excepted.length,
+    20,
+    'Split a complex function instead of listing it. Lower this number after a removal.',
+  )
+  t.deepEqual(
+    excepted.filter(path => files.every(file => file.path !== path)),
+    [],
+  )
 })
 
 test('the top level has only the allowed files and folders', t => {
