@@ -21,6 +21,8 @@ interface JobPoll {
 
 export interface WaitResult {
   readonly verdict: ConditionState
+  /** The resource that the verdict is about, if it replaced the awaited one. */
+  readonly successor?: string | undefined
   /** Further fields of the JSON output. */
   readonly details?: object
 }

@@ -30,7 +30,8 @@ export async function waitForRequest(
     const [kind, next] = progress.successor?.split('/') ?? ['job', progress.job]
     if (next !== undefined && kind === 'job') {
       const { verdict, details } = await waitForSubmission({ io, timeoutMs: leftMs }, client, next)
-      return { verdict, details: { request: progress, job: next, ...details } }
+      const successor = progress.successor ?? (id === first ? undefined : `request/${id}`)
+      return { verdict, successor, details: { request: progress, job: next, ...details } }
     }
     if (next !== undefined) id = next
     else if (FAILED_STATES.has(progress.state)) return { verdict: 'never', details: { request: progress } }

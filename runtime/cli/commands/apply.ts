@@ -96,6 +96,7 @@ export function declareApply(program: CliCommand): void {
 async function finishRequest(session: Session, request: RequestView, { wait }: ApplyOptions): Promise<void> {
   const { io, timeoutMs } = session
   await printRequest(session, request)
+  if (wait !== true && request.state === 'rejected') return
   if (wait !== true) return io.note(`follow it with: konor wait request/${request.id} --for=committed`)
   const { verdict } = await waitForRequest(
     session,

@@ -1,4 +1,5 @@
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { NO_PLAN } from '../../core/contract/request-text.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 import type { DiffView, JobView } from '../../core/contract/views.ts'
 import { requestColumns } from '../output/columns.ts'
@@ -135,6 +136,13 @@ export async function showRequest(session: Session, id: string): Promise<void> {
   const text = (isWide: boolean): string => renderRequest(session, found, diff, isWide)
   await session.print({ data: { ...found, diff }, names: [`request/${id}`], text })
   if (diff !== undefined) printWarnings(session.io, diff)
+  const isSubmitted = found.state === 'pending-review' || found.state === 'approved'
+  if (isSubmitted && diff?.warnings?.includes(NO_PLAN) === true)
+    return session.io.note(
+      found.message === undefined
+        ? 'withdraw it and create a corrected request'
+        : "rerun the pipeline's konor apply --request, which replaces the request or names the problem",
+    )
   printNextStep(session, found, diff !== undefined)
 }
 
@@ -277,7 +285,7 @@ function declarePublish(request: CliCommand): void {
 
 function printNextStep(
   { io }: Session,
-  { id, state, needed, affects, approvals, plan, review, unless }: RequestView,
+  { id, state, needed, affects, approvals, plan, review, unless, reason }: RequestView,
   isDiffShown = false,
 ): void {
   // Each Namespace counts its own publishers, so a request can have `needed` approvals and still lack one.
@@ -293,7 +301,7 @@ function printNextStep(
         : `submit it with: konor request submit ${id}`,
     'pending-review': `needs ${left} more ${left === 1 ? 'approval' : 'approvals'}${whose}. A publisher who is not an author can ${how}`,
     approved: unless?.publish ?? `publish it with: konor request publish ${id}`,
-    rejected: `submit it again with: konor request submit ${id}`,
+    rejected: `the request was rejected${reason === undefined ? '' : `: ${reason}`}. Revert or correct the change, or submit it again with: konor request submit ${id}`,
     stale: `the request is stale; review it and submit it again with: konor request submit ${id}`,
     published: undefined,
     withdrawn: undefined,

@@ -52,7 +52,7 @@ export function declareWait(program: CliCommand, { resources }: ProgramParts): v
       const slash = target.indexOf('/')
       if (slash <= 0) throw usageError(`${JSON.stringify(target)}: expected KIND/NAME`)
       const kind = resourceTypeNamed(target.slice(0, slash), supportedBy('wait', resources))
-      const { verdict, details } = await withInterruptHint(
+      const { verdict, details, successor } = await withInterruptHint(
         session.io,
         `stopped waiting for ${target}; any running change continues`,
         () => waitFor(session, kind, target, options.for),
@@ -63,7 +63,7 @@ export function declareWait(program: CliCommand, { resources }: ProgramParts): v
         data,
         names,
         text: () =>
-          `${target} ${verdict === 'holds' ? options.for : `cannot meet the condition ${options.for}`}\n`,
+          `${successor ?? target} ${verdict === 'holds' ? options.for : `cannot meet the condition ${options.for}`}\n`,
       })
       if (verdict === 'never') throw new ExitWith(1)
     })

@@ -352,7 +352,18 @@ export interface RequestContent extends MergeOptions {
     readonly contains: readonly Address[]
     /** Identifies the new labels of the ConfigSets, which a review does not store. */
     readonly labels: Digest
+    readonly replaced?: readonly ReplacedRequest[]
   }
+}
+
+/** An earlier request of a pipeline. */
+export interface ReplacedRequest {
+  readonly id: string
+  readonly title: string
+  /** Names its changes that the successor still makes. */
+  readonly changes: readonly string[]
+  /** Set if it was rejected. The reason can be empty. */
+  readonly rejection?: string
 }
 
 /** The steps of a change request that create no job. */

@@ -1,6 +1,7 @@
 // Describes the state of a job's submitted values. Hidden paths and groups count, but the view does not name them.
 
 import { groupAddress, jobAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
+import { INCLUDED_TITLE } from '../../../core/contract/request-text.ts'
 import { isFailure, type JobContext, outcomeIn } from '../../../../actors/job/context.ts'
 import type { ValueReader } from '../../../core/contract/reads.ts'
 import type { GroupView, JobView, StoppedValues, SubmissionView } from '../../../core/contract/views.ts'
@@ -207,7 +208,7 @@ function stoppedValues(
   const command = isGone ? `konor config set ${path} KEY=VALUE` : commandFor(view, cluster, groups)
   const what = path === undefined ? 'the layers' : `${keysText(keys)} in ${path}`
   const where = groups.length > 0 ? keysText(groups) : 'a group that you cannot view'
-  const title = message ? ` (${JSON.stringify(message.split('\n', 1)[0])})` : ''
+  const title = message ? ` (${titlesText(message)})` : ''
   const reason = cause === 'rejected' || cause === 'failed' ? reasonText(view, reader, last, groups) : ''
   const details = last === undefined ? '' : ` (see konor job show ${last.id})`
   const origin = job === undefined ? 'An earlier job' : `Job ${job}${title}`
@@ -221,6 +222,15 @@ function stoppedValues(
     ...(message && { message }),
     command,
   }
+}
+
+/** A request can combine several commits, and any of them may have made the change. */
+function titlesText(message: string): string {
+  const [first, ...rest] = message.split('\n')
+  const included = rest
+    .filter(line => line.startsWith(INCLUDED_TITLE))
+    .map(line => line.slice(INCLUDED_TITLE.length))
+  return [first, ...included].map(title => JSON.stringify(title)).join(', ')
 }
 
 function commandFor(view: StateView, { job, state }: Cluster, groups: readonly string[]): string {

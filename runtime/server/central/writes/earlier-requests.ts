@@ -67,7 +67,7 @@ export function withdrawalsOf(earlier: readonly ChangeRequest[], apply: Pipeline
   }
 }
 
-function storedReview({ blob }: Preparation, request: ChangeRequest): Review | undefined {
+export function storedReview({ blob }: Preparation, request: ChangeRequest): Review | undefined {
   const { review } = contextOf(request)
   return review && (mapInBlob(blob(review)) as Review)
 }

@@ -47,6 +47,12 @@ async function startShop(t: ExecutionContext, role = 'publisher') {
   const home = tempDir(t)
   const konor = (...words: string[]) =>
     runKonor(home, words, { env: { KONOR_URL: central.url, KONOR_API_KEY: readKey } })
+  /** Returns the notes that the CLI prints to a new key of a team. */
+  const notesFor = async (name: string, team: string) => {
+    const key = String((await root('POST', 'keys', { name, teams: [team] })).body.key)
+    return async (...words: string[]): Promise<string> =>
+      (await runKonor(home, words, { env: { KONOR_URL: central.url, KONOR_API_KEY: key } })).err
+  }
   const wait = (id: string, timeout = '60s') =>
     konor('wait', `request/${id}`, '--for=committed', '--timeout', timeout)
   const hotfix = async (set: object): Promise<void> => {
@@ -55,7 +61,20 @@ async function startShop(t: ExecutionContext, role = 'publisher') {
     t.is((await lead('POST', route, { breakGlass: 'outage' }, { 'konor-message': 'outage' })).status, 200)
   }
   const merge = (entries: object) => apply(files(entries))
-  return { ...central, ci, lead, reader: withKey(readKey), files, apply, merge, publish, wait, konor, hotfix }
+  return {
+    ...central,
+    ci,
+    lead,
+    reader: withKey(readKey),
+    files,
+    apply,
+    merge,
+    publish,
+    wait,
+    konor,
+    hotfix,
+    notesFor,
+  }
 }
 
 test.serial('a read-only key follows a replaced request to the job that has the message', async t => {
@@ -318,4 +337,51 @@ test.serial('only readers of a request see why it is stale', async t => {
   await lead('POST', `requests/${id}/approve`, {})
   t.regex((await lead('GET', `requests/${id}/progress`)).body.reason, /another job/)
   t.deepEqual((await reader('GET', `requests/${id}/progress`)).body, { id, state: 'stale' })
+})
+
+test.serial('a successor names a rejection while it has the rejected value', async t => {
+  const { merge, lead } = await startShop(t)
+  const { id } = await merge({ limit: 300 })
+  await lead('POST', `requests/${id}/reject`, { reason: 'too high' })
+  const review = async (entries: object): Promise<string> =>
+    String((await lead('GET', `requests/${(await merge(entries)).id}/diff`)).body.warnings)
+  for (const pool of [1, 2])
+    t.regex(await review({ limit: 300, pool }), new RegExp(`limit in /shop/app.*${id}.*rejected: "too high"`))
+  t.notRegex(await review({ limit: 30, pool: 2 }), /rejected/)
+})
+
+test.serial('a successor that fails names the commits whose changes it has', async t => {
+  const { apply, files, publish, lead, wait } = await startShop(t)
+  const commit = (title: string, entries: object) => apply(files(entries), { 'konor-message': title })
+  await commit('Raise', { limit: 2 })
+  await commit('Typo', { limit: 2, pool: 99 })
+  const { id } = await commit('Pool', { limit: 2, pool: 9 })
+  await lead('POST', `jobs/${await publish(id)}/cancel`, {})
+  t.regex((await wait(id)).err, /\("Pool", "Raise"\)/)
+})
+
+test.serial('a successor that reverts a request is what committed', async t => {
+  const { merge, wait } = await startShop(t)
+  const [request, revert] = [await merge({ limit: 2 }), await merge({})]
+  t.like(await wait(request.id), { code: 0, out: `job/${revert.id} committed\n` })
+})
+
+test.serial('the CLI reports a kept rejection', async t => {
+  const { files, lead, notesFor } = await startShop(t)
+  const [notes, file] = [await notesFor('ana', 'ci'), join(tempDir(t), 'shop.yaml')]
+  writeFileSync(file, manifests(...files({ limit: 2 })))
+  await notes('apply', '--request', '-f', file)
+  const [{ id }] = (await lead('GET', 'requests')).body.items
+  await lead('POST', `requests/${id}/reject`, { reason: 'too high' })
+  t.regex(await notes('apply', '--request', '-f', file), /was rejected: too high/)
+})
+
+test.serial('the CLI offers no approval for a request without a plan', async t => {
+  const { root, merge, notesFor } = await startShop(t)
+  const { id } = await merge({ limit: 300 })
+  const schema = 'Schema /shop/schema { schema: { properties: { limit: { type: integer, maximum: 9 } } } }'
+  await root('POST', 'apply', manifests(schema, 'Namespace /shop/app { schema: /shop/schema }'))
+  const notes = await (await notesFor('bo', 'leads'))('request', 'show', id)
+  t.regex(notes, /cannot be published now.*rerun the pipeline/s)
+  t.notRegex(notes, /request approve/)
 })

@@ -30,6 +30,7 @@ import { editWarnings } from './edit-warnings.ts'
 import { readerWith } from './parse-ahead.ts'
 import { continuingJobWarnings, refuseDirectChanges, requestableSources } from './pipeline-content.ts'
 import { withBlobs } from './preview.ts'
+import { replacedRequests, withReplacedTitles } from './replaced-requests.ts'
 import {
   compileDraft,
   draftRequest,
@@ -132,9 +133,15 @@ export function proposalFor(
   const labels = digestOf(
     Object.fromEntries(documents.flatMap(one => (one.kind === 'ConfigSet' ? [[one.path, one.labels]] : []))),
   )
-  const pipeline = { message, labels, contains: apply.documents.map(addressOfDocument) }
-  const content: RequestContent = { changes: [], sources, ...optionsOf(options), pipeline }
   const earlier = earlierRequests(preparation, apply)
+  const replaced = replacedRequests(preparation, earlier, prepared)
+  const pipeline = {
+    message: withReplacedTitles(message, replaced),
+    labels,
+    contains: apply.documents.map(addressOfDocument),
+    replaced,
+  }
+  const content: RequestContent = { changes: [], sources, ...optionsOf(options), pipeline }
   const [last] = earlier
   // A later commit may change an adopted key again before any publication. That must not look like a kept edit.
   const merges = (body.manifests ?? []).flatMap(({ path }) => prepared.from?.merges?.get(path) ?? [])

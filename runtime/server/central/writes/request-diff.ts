@@ -2,6 +2,7 @@
 
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
+import { NO_PLAN } from '../../../core/contract/request-text.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
@@ -18,6 +19,7 @@ import { editWarnings } from './edit-warnings.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import type { ReadSources } from './parse-ahead.ts'
 import { type Diffed, diffOf, withBlobs } from './preview.ts'
+import { rejectionWarnings } from './replaced-requests.ts'
 import {
   documentsOf,
   draftRequest,
@@ -59,6 +61,7 @@ export async function contentDiff(
     const later = isOpen ? (planned?.compiled.plan.unchanged ?? []) : []
     const warnings = [
       ...general,
+      ...rejectionWarnings(preparation, principal, content),
       ...(review ? settledKeyWarnings(preparation, principal, review, diff) : []),
       ...laterGroupWarnings(preparation, principal, later),
       ...(planned ? weakerPolicyWarnings(preparation, principal, planned.declared, planned.compiled) : []),
@@ -82,8 +85,6 @@ export async function contentDiff(
   ])
   return withPlainSecrets(withWarnings<DiffView>(diff, [...all]))
 }
-
-const NO_PLAN = 'this request cannot be published now, so its diff shows no effects on groups'
 
 function laterGroupWarnings({ view }: Preparation, principal: string, groups: readonly string[]): string[] {
   const reader = readerOf(view, principal)
