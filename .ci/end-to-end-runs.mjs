@@ -28,6 +28,7 @@ const TESTS = [
   ['kube-sync', 'agent/kube-sync/canary', 'a full quota*'],
   ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
+  ['restore', 'runtime/cli/second-central', 'a frozen takeover*'],
   ['guarded', 'simulations/end-to-end/failed-requests'],
   ['guarded', 'runtime/server/api/nearby-jobs'],
   ['terraform', 'agent/engines/terraform/terraform'],

@@ -194,6 +194,7 @@ export const SINCE = {
   // A deployment can wait for the merge of a branch.
 
   // Version 31.
+  // The claim of a takeover can freeze the cluster.
   // A pipeline's request is submitted as it is created. A later request or job withdraws it, as its successor.
   /** A wave that waits for stopped processes selects again when its last open place fills. */
   depletionEnds: 31,

@@ -1,4 +1,4 @@
-import { cpSync, existsSync } from 'node:fs'
+import { cpSync, existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { connect } from '../../agent/sdk/index.ts'
@@ -115,6 +115,36 @@ test('a restored backup starts in recovery mode, and takeover is a rollout that 
   await pollUntil('it is committed', async () => (await get<GroupView>('groups/payments')).state === 'steady')
   await post('groups/payments/rollback')
   await run(2000, 2000)
+})
+
+test('a frozen takeover keeps a kill switch that was set after the backup', async t => {
+  const fleet = await startFleet(t)
+  const { up, konor, get, run } = fleet
+  const succeed = async (command: string): Promise<string> => {
+    const { code, out, err } = await konor(command.split(' '))
+    t.is(code, 0, out + err)
+    return out
+  }
+  t.is((await konor(['backup', 'monday', '--data', await fleet.journalOf()])).code, 0)
+  await succeed('config set /teams/payments rate-limit=0 --urgent --message outage --wait')
+  await run(0, 0)
+  await fleet.central.stop()
+  t.is((await fleet.restore('monday', 'restored')).code, 0)
+  if (isJournalInFiles()) await succeed('restore --take-over --frozen --data restored')
+  await up('restored', isJournalInFiles() ? [] : ['--take-over', '--frozen'])
+  await pollUntil('the revision is adopted', async () => (await get<FleetDiffView>('fleet/diff')).changed)
+  t.regex((await konor(['diff'])).out, /-rate-limit: 0\n\+rate-limit: 1000/)
+  for (const command of ['config set /teams/payments region=us', 'rollout undo payments'])
+    t.regex((await konor(command.split(' '))).err, /konor apply -f FILE --urgent/)
+
+  writeFileSync(join(fleet.home, 'current.yaml'), MANIFEST.replace('1000, region: eu', '0, region: us'))
+  const job = await succeed('apply -f current.yaml -o name')
+  const thawed = await succeed('thaw')
+  t.regex(thawed, /-region: "?eu"?\n\+region: "?us/)
+  t.notRegex(thawed, /rate-limit/)
+  await succeed(`wait ${job.trim()} --for=committed`)
+  await succeed('config set /teams/payments region=eu --wait')
+  t.false(fleet.given.includes(1000))
 })
 
 test('a copied journal stays in recovery mode across restarts until takeover', async t => {

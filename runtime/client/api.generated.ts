@@ -2198,6 +2198,8 @@ export interface GetFleetDiffAnswer {
     /** the revision that the group's nodes run */
     readonly running: number
     readonly changes?: ReadonlyArray<EntryDiff>
+    /** after a takeover, the unfinished job that makes these changes */
+    readonly job?: string
   }>
   readonly look?: {
     /** the number of nodes that reported their revisions */
@@ -3415,6 +3417,16 @@ export interface PostFreezeAnswer {
 
 export interface PostThawAnswer {
   readonly frozen: boolean
+  /** after a takeover, the running values that now change */
+  readonly reverts?: ReadonlyArray<{
+    readonly group: string
+    readonly policy: string
+    /** the revision that the group's nodes run */
+    readonly running: number
+    readonly changes?: ReadonlyArray<EntryDiff>
+    /** after a takeover, the unfinished job that makes these changes */
+    readonly job?: string
+  }>
 }
 
 export interface ActorPage {

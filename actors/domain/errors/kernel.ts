@@ -13,7 +13,7 @@ export const kernelErrors = errorTable({
     exit: 20,
     retryable: false,
     title: 'The journal uses a newer fold version',
-    help: 'Upgrade Konorkestra. This version does not have the logic to replay the newer journal records.',
+    help: 'Upgrade Konorkestra. This version does not have the logic to replay the newer journal records. To downgrade, restore the backup from before the upgrade.',
   },
   KONOR_KERNEL_DIVERGED: {
     status: 500,

@@ -28,6 +28,7 @@ import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import type { Session } from '../session.ts'
 import { checkKeys, countSealed, dataDirOf, journalChecks, printReport } from './journal.ts'
+import type { TakeOverFlags } from './up.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 import type { CheckOptions } from '../../journal/blob-references.ts'
@@ -78,34 +79,43 @@ function declareRestore(program: CliCommand): void {
     .argument('[file]', 'backup file, or - for standard input; omit it with --take-over to use existing data')
     .option('--data <dir>', 'data directory to create; it must be empty or not exist')
     .option('--take-over', 'end recovery mode, so that central accepts agents and writes at its next start')
+    .option(
+      '--frozen',
+      'with --take-over, freeze the cluster, so that nodes keep their values until konor thaw',
+    )
     .example(
       'konor restore monday.backup --data NEW-DIR',
       'Inspect a backup. The active central can keep running',
     )
-    .example('konor restore monday.backup --data NEW-DIR --take-over', 'Replace a lost central')
+    .example('konor restore monday.backup --data NEW-DIR --take-over --frozen', 'Replace a lost central')
     .example('konor restore - --data NEW-DIR < monday.backup', 'Restore a stream from konor backup -')
     .next('konor up --data NEW-DIR.')
-    .run(
-      async (session, file: string | undefined, options: DataOptions & { readonly takeOver?: boolean }) => {
-        const dataDir = dataDirOf(options)
-        if (file !== undefined) await restoreInto(session, file, dataDir)
-        else if (options.takeOver !== true) throw usageError('missing backup file: run konor restore FILE')
-        else if (!existsSync(journalPaths(dataDir).database))
-          throw new KonorError(
-            'KONOR_JOURNAL_MISSING',
-            `${dataDir} contains no journal: specify a backup file to restore`,
-          )
-        if (options.takeOver !== true)
-          return session.io.note(
-            'konor up --data DIR starts central in read-only recovery mode. Run konor diff to preview a takeover, then konor up --take-over to perform it',
-          )
-        const { writeTakeOver } = await import('../../server/central/history/start-mode.ts')
-        await writeTakeOver(dataDir)
-        session.io.note(
-          'central takes over the nodes at its next start. Stop every other central of this cluster, then run konor up --data DIR',
+    .run(async (session, file: string | undefined, options: DataOptions & TakeOverFlags) => {
+      const { frozen = false } = options
+      if (frozen && options.takeOver !== true) throw usageError('--frozen needs --take-over')
+      const dataDir = dataDirOf(options)
+      if (file !== undefined) await restoreInto(session, file, dataDir)
+      else if (options.takeOver !== true) throw usageError('missing backup file: run konor restore FILE')
+      else if (!existsSync(journalPaths(dataDir).database))
+        throw new KonorError(
+          'KONOR_JOURNAL_MISSING',
+          `${dataDir} contains no journal: specify a backup file to restore`,
         )
-      },
-    )
+      if (options.takeOver !== true)
+        return session.io.note(
+          'konor up --data DIR starts central in read-only recovery mode. Run konor diff to preview a takeover, then konor up --take-over --frozen to perform it',
+        )
+      const { writeTakeOver } = await import('../../server/central/history/start-mode.ts')
+      await writeTakeOver(dataDir, frozen)
+      session.io.note(
+        'central takes over the nodes at its next start. Stop every other central of this cluster, then run konor up --data DIR',
+      )
+      session.io.note(
+        frozen
+          ? 'the cluster starts frozen. Apply your current manifests, check konor diff, then run konor thaw'
+          : 'the takeover reverts every change since the backup. To prevent that, first run konor restore --take-over --frozen --data DIR',
+      )
+    })
 }
 
 async function backUpToFile(session: Session, dataDir: string, file: string): Promise<void> {

@@ -78,7 +78,7 @@ async function diffFleet(session: Session): Promise<void> {
   const diff = await session.client().get<FleetDiffView>('/api/v1/fleet/diff')
   const { changed, groups, look: recovery } = diff
   // A script that forgot `-f` must not get a "no changes" result.
-  if (recovery === undefined && !changed)
+  if (recovery === undefined && groups.length === 0)
     throw usageError(
       'specify manifests with -f: this central is the leader, and no node has reported a revision that it lacks',
     )

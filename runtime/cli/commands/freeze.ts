@@ -1,4 +1,6 @@
 import type { CliCommand } from '../cli-command.ts'
+import type { ThawView } from '../../core/contract/fleet-views.ts'
+import { renderFleetDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
 
 /** Declares `konor freeze` and `konor thaw`. */
@@ -16,17 +18,22 @@ export function declareFreeze(program: CliCommand): void {
   program
     .command('thaw')
     .summary('end a freeze')
-    .description('End a freeze. Rollouts resume with the time that remained on their deadlines.')
+    .description(
+      'End a freeze. Rollouts resume with the time that remained on their deadlines. After a takeover, the command prints the running values that will change. `konor diff` previews them.',
+    )
     .example('konor thaw', 'Resume rollouts')
     .next('konor get jobs.')
     .run(session => setFrozen(session, 'thaw'))
 }
 
 async function setFrozen(session: Session, action: 'freeze' | 'thaw'): Promise<void> {
-  const data = await session.client().post<{ frozen: boolean }>(`/api/v1/${action}`)
+  const data = await session.client().post<ThawView>(`/api/v1/${action}`)
+  const reverts = data.reverts
+    ? `these running values now change (to stop that, run konor rollout undo GROUP):\n${renderFleetDiff({ changed: true, groups: data.reverts }, session.io)}`
+    : ''
   await session.print({
     data,
     names: [data.frozen ? 'cluster/frozen' : 'cluster/thawed'],
-    text: () => (data.frozen ? 'the cluster is frozen\n' : 'the cluster is not frozen\n'),
+    text: () => (data.frozen ? 'the cluster is frozen\n' : `the cluster is not frozen\n${reverts}`),
   })
 }

@@ -25,7 +25,12 @@ import { usageError, invalidValue } from '../arguments.ts'
 
 const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
 const NEXT_IN_RECOVERY_MODE =
-  'central is in read-only recovery mode. next: run konor diff, then restart central once with --take-over'
+  'central is in read-only recovery mode. next: run konor diff, then restart central once with --take-over --frozen'
+
+export interface TakeOverFlags {
+  readonly takeOver?: boolean
+  readonly frozen?: boolean
+}
 
 /** `keyFile` is set for a non-default data directory, where the CLI does not find the root key. */
 function nextSteps(role: string | undefined, keyFile: string | undefined): string {
@@ -46,6 +51,10 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
       '--take-over',
       'take over the nodes after a restore or copy, or from another central. Pass this flag for one start only',
     )
+    .option(
+      '--frozen',
+      'with --take-over, freeze the cluster, so that nodes keep their values until konor thaw',
+    )
     .example('konor up', 'Listen on loopback only')
     .example(
       'konor up --http 0.0.0.0:7600 --tls-cert c.pem --tls-key k.pem --link 0.0.0.0:7601 --gossip 0.0.0.0:7602 --advertise konor:7601',
@@ -56,7 +65,8 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
       'Run one central of a high availability cluster',
     )
     .next('konor apply -f FILE, then konor token create GROUP for the first agent.')
-    .action(async ({ takeOver = false }: { readonly takeOver?: boolean }, command: Command) => {
+    .action(async ({ takeOver = false, frozen = false }: TakeOverFlags, command: Command) => {
+      if (frozen && !takeOver) throw usageError('--frozen needs --take-over')
       const reloads = new SignalledReloads()
       const session = await openSession(command)
       const settings = await sectionSettings(command, 'up')
@@ -77,6 +87,7 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
         rehearser: await simulator.rehearser(REHEARSALS_RUNNING_MAX),
         version: programVersion(),
         takeOver,
+        frozen,
         onDeposed: depose,
       }
       if (shared !== undefined) await checkNatsFilesAtReloads(shared.log, reloads)

@@ -97,6 +97,7 @@ export function renderFleetDiff({ groups, look: recovery }: FleetDiffView, io: I
     ] as const
     if (changes === undefined)
       return `${sides[0]}, differs from this central's data; no node has reported its values yet\n`
+    if (changes.length === 0) return `${title}: no running value changes\n`
     return section({ title, sides, changes }, io)
   })
   if (recovery === undefined) return parts.join('')

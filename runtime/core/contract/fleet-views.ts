@@ -26,9 +26,16 @@ const groupDiff = object(
   {
     /** The changes from that revision to this data. Omitted until a node has sent its bundle. */
     changes: entriesDiff,
+    job: text('after a takeover, the unfinished job that makes these changes'),
   },
 )
 export interface FleetGroupDiff extends Infer<typeof groupDiff> {}
+
+export const thawSchema = object(
+  { frozen: boolean },
+  { reverts: { ...array(groupDiff), description: 'after a takeover, the running values that now change' } },
+)
+export interface ThawView extends Infer<typeof thawSchema> {}
 
 /** In recovery mode, how much of the fleet this central has seen. */
 const recovery = object({

@@ -1,7 +1,6 @@
 import type { ClusterContext } from '../../../actors/cluster/statechart.ts'
 import { CLUSTER } from '../../../actors/domain/addresses.ts'
 import type { RevisionRef } from '../../../actors/domain/counts.ts'
-import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { compareOrder } from '../../../actors/domain/command-order.ts'
 import {
   type Claim,
@@ -9,8 +8,7 @@ import {
   containsMark,
   type RecoveryReason,
 } from '../../../actors/domain/history.ts'
-import type { ManifestDocument } from '../manifest/manifest-document.ts'
-import { groupNamed, groupsLayering } from './state-queries.ts'
+import { groupNamed } from './state-queries.ts'
 import type { PositionedState } from './leader.ts'
 import { contextOf } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
@@ -61,31 +59,6 @@ export function lacksRevision(view: StateView, group: string, { revision, digest
   if (revision < (revisions.at(-1)?.revision ?? Infinity)) return false
   return !revisions.some(
     one => one.revision === revision && bundleDigests(one).includes(digest) && one.outcome !== 'pending',
-  )
-}
-
-/**
- * Returns the groups of these ConfigSets that run an adopted bundle. Rejects a per-key edit while a group stays on
- * such a bundle. Its source ConfigSets are unknown, so the edit would revert all other keys to the restored data.
- */
-export function adoptedGroups(
-  view: StateView,
-  documents: readonly ManifestDocument[],
-  isEdit: boolean,
-): string[] {
-  const groups = documents
-    .flatMap(document => (document.kind === 'ConfigSet' ? groupsLayering(view, document.path) : []))
-    .filter(({ committed }) => committed?.adopted !== undefined)
-  const staying = isEdit ? groups.find(({ holder }) => holder === null) : undefined
-  if (staying === undefined) return groups.map(({ name }) => name)
-  const { name } = staying
-  throw new KonorError(
-    'KONOR_ENGINE_NOT_POSSIBLE',
-    `group ${name} still runs the configuration from before the takeover: changing single keys would revert its other keys to the restored data`,
-    {
-      details: { group: name },
-      help: `\`konor diff\` shows what differs. Apply whole manifests with \`konor apply -f\`, or roll the restored data out with \`konor rollout retry ${name}\`.`,
-    },
   )
 }
 

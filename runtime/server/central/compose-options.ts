@@ -92,6 +92,8 @@ export interface ComposeOptions {
 /** The start mode that the next claim must record. */
 export interface StartMode {
   readonly role: 'copied' | 'take-over' | undefined
+  /** Whether a takeover also freezes the cluster. */
+  readonly isFrozen?: boolean
   /** Called once the claim is durable. `role` is undefined afterwards, also across restarts. */
   recorded(): Promise<void>
 }

@@ -72,6 +72,8 @@ export interface CentralOptions extends RestOptions, CheckSettings {
   readonly reloads?: Reloads
   /** Takes over the fleet, regardless of which history it currently follows. */
   readonly takeOver?: boolean
+  /** Freezes the cluster as part of the takeover. */
+  readonly frozen?: boolean
   readonly faults: Faults
   /** Called when this central loses leadership. The caller should then stop it. */
   onDeposed?(cause: unknown): void

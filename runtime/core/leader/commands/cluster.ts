@@ -32,6 +32,8 @@ export interface AccessField {
 
 export interface ClaimBody extends AccessField {
   readonly role?: ClaimRole
+  /** Freezes the cluster in the record of a takeover, so that no failover can separate the two. */
+  readonly frozen?: true
   readonly timeline?: number
   readonly epoch?: number
 }
@@ -60,15 +62,20 @@ export const claimCommand: CommandHandler<ClaimBody> = (view, input, _, { timeli
   if (foldVersion < SINCE.freezeStopsDeadlines) return { instructions: [claimed] }
   const instructions = [claimed, send(CLUSTER, { type: 'CLAIMED' })]
   if (foldVersion < SINCE.takeOver) return { instructions }
-  const { role } = input.body
+  const { role, frozen } = input.body
   const mode = accessModeField(input, foldVersion)
   instructions.push(send(CLUSTER, { type: 'BEGAN', ...(role === undefined ? {} : { role }), ...mode }))
+  if (frozen) instructions.push(send(CLUSTER, { type: 'FREEZE', by: input.by }))
   const isChanged =
     view.get(CLUSTER) !== undefined && digestOf(mode.access ?? OPEN) !== digestOf(accessOf(view) ?? OPEN)
   const changed = isChanged ? { ...mode.access } : {}
   if (role === 'take-over')
     return {
-      audit: { action: 'cluster.take-over', resource: CLUSTER, detail: { timeline, ...changed } },
+      audit: {
+        action: 'cluster.take-over',
+        resource: CLUSTER,
+        detail: { timeline, ...changed, ...(frozen && { frozen }) },
+      },
       instructions,
     }
   if (!isChanged) return { instructions }

@@ -23,7 +23,7 @@ import {
   sealedDocuments,
 } from './versions/documents-to-changes.ts'
 import { documentAt, editedSet, type PathRequest, pathRequestOf, namedIn } from './versions/edited-set.ts'
-import { adoptedGroups } from '../own-history.ts'
+import { adoptedGroups, refuseOtherKeys } from '../adopted-groups.ts'
 import {
   type AddedReference,
   DRAFT_ACTION,
@@ -191,7 +191,7 @@ function validatedApply(
   const orders = registry.applyHooks.flatMap(
     hook => hook.validate?.(preparation, request, declared, edits) ?? [],
   )
-  const adopted = adoptedGroups(view, declared, edits.length > 0)
+  const adopted = declared.flatMap(one => (one.kind === 'ConfigSet' ? adoptedGroups(view, one.path) : []))
   // Reapplying a manifest must not reintroduce a rejected version, but setting a key again is an explicit retry.
   const retry = request.retries?.groups ?? [
     ...new Set(pathRequests.flatMap(one => groupsToRetry(preparation, one))),
@@ -309,6 +309,8 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): rea
   const { job, body, versions, repeated } = plan
   const { compiled, refusals, plan: steps } = plan.compiled
   const isUndo = job.immediate === 'undo'
+  if (isUndo || plan.intent.edits.length > 0)
+    refuseOtherKeys(view, plan.intent.changes, compiled.explanations)
   const paths = new Set([...versions.changedPaths, ...repeated])
   const violations = validateValues(preparation, request, { declared, compiled, pathRequests, isUndo }, paths)
   // No policy judges an undo, and an urgent change has no waves.

@@ -8,17 +8,19 @@ import { addRoute } from '../schemas/route-schema.ts'
 import { array, boolean, closed, object, ref, text } from '../../../core/manifest/json-schema.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { LINK_CENTRALS_MAX, LINK_TEXT_LENGTH_MAX } from '../../../network/links/message-bounds.ts'
-import { announcedSchema, type CentralView, handOverSchema } from '../../../core/contract/fleet-views.ts'
+import {
+  announcedSchema,
+  type CentralView,
+  handOverSchema,
+  thawSchema,
+} from '../../../core/contract/fleet-views.ts'
 
 const tag = 'cluster'
 const responses = { 200: object({ frozen: boolean }) }
-const FREEZE_ACTIONS = [
-  ['freeze', 'Freeze the cluster: pause all new rollouts'],
-  ['thaw', 'Thaw the cluster'],
-] as const
 
 /** Routes for the cluster-wide freeze, which blocks new staging but allows rollbacks. */
-export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): void {
+export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { control } = context
   addRoute(app, 'GET', '/api/v1/freeze', {
     access: 'authenticated',
     tag,
@@ -27,18 +29,33 @@ export function clusterRoutes(app: FastifyInstance, { control }: ApiContext): vo
     handler: async () => ({ frozen: control.frozen() }),
   })
 
-  for (const [action, summary] of FREEZE_ACTIONS)
-    addRoute(app, 'POST', `/api/v1/${action}`, {
-      access: 'command',
-      tag,
-      summary,
-      answers: responses,
-      config: { hasNoRateLimit: true },
-      async handler(request) {
-        await control[action](callerOf(request))
-        return { frozen: control.frozen() }
-      },
-    })
+  addRoute(app, 'POST', '/api/v1/freeze', {
+    access: 'command',
+    tag,
+    summary: 'Freeze the cluster: pause all new rollouts',
+    answers: responses,
+    config: { hasNoRateLimit: true },
+    async handler(request) {
+      await control.freeze(callerOf(request))
+      return { frozen: control.frozen() }
+    },
+  })
+
+  addRoute(app, 'POST', '/api/v1/thaw', {
+    access: 'command',
+    tag,
+    summary: 'Thaw the cluster',
+    answers: { 200: thawSchema },
+    config: { hasNoRateLimit: true },
+    async handler(request) {
+      // Compare first, because a rollout can commit as soon as the freeze ends.
+      const isShown = control.frozen() && readerOf(context, request).seesAll
+      const groups = isShown ? (await control.fleetDiff()).groups : []
+      const reverts = groups.filter(({ job, changes }) => job !== undefined && changes?.length !== 0)
+      await control.thaw(callerOf(request))
+      return { frozen: control.frozen(), ...(reverts.length > 0 && { reverts }) }
+    },
+  })
 }
 
 /** Routes for listing centrals with their roles and lag, for handover, and for address announcements. */

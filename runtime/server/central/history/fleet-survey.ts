@@ -1,5 +1,6 @@
 import { subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { openJobsOf } from '../../../core/leader/adopted-groups.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { isFromLostHistory, isLater, type SignedGeneration } from '../../../core/leader/commands/adopt.ts'
@@ -103,7 +104,8 @@ export class FleetSurvey implements HistoryGuard {
 
 /**
  * Returns what would change on the nodes if this data were rolled out. In recovery mode, this comes from the nodes
- * that have connected. After a takeover, it comes from the groups that still run an adopted revision.
+ * that have connected. After a takeover, it comes from the groups that still run an adopted revision, and
+ * from the plan of each one's next job.
  */
 export async function fleetDiff(
   leader: Pick<Leader, 'view' | 'getBlob'>,
@@ -124,11 +126,20 @@ export async function fleetDiff(
         beyond.bytes && (await changesTo(decodeEntries(beyond.bytes), adopted?.instead ?? digest))
       groups.push({ group, policy, running: beyond.revision, ...(changes && { changes }) })
     } else if (adopted !== undefined) {
-      const changes = await changesTo(await blobs.get(digest), adopted.instead)
-      groups.push({ group, policy, running: committed.revision, changes })
+      const [job] = openJobsOf(leader.view, new Set([group]))
+      const plan = job?.plan?.groups.find(one => one.group === group)
+      const changes = await changesTo(
+        await blobs.get(digest),
+        plan ? bundleFor(plan).digest : adopted.instead,
+      )
+      groups.push({ group, policy, running: committed.revision, changes, ...(job && { job: job.id }) })
     }
   }
-  return { changed: groups.length > 0, groups, ...(survey && { look: surveySummary(leader, survey) }) }
+  return {
+    changed: groups.some(({ changes }) => changes?.length !== 0),
+    groups,
+    ...(survey && { look: surveySummary(leader, survey) }),
+  }
 }
 
 function surveySummary(

@@ -2,7 +2,7 @@ import test from 'ava'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
 import { CLAIMS_KEPT_MAX, containsMark } from '../../../../actors/domain/history.ts'
-import { declare, SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
+import { ADMIN, declare, ROOT, SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { createCommittedSigner } from '../../../network/links/committed-proof.ts'
 import type { AgentHello } from '../../../network/links/protocol.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
@@ -74,6 +74,72 @@ test('the newest signed revision is adopted, whichever node connects first', asy
   )
   await core.stop()
 })
+
+const manifest = (path: string, entries: object): string =>
+  `${JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'ConfigSet', metadata: { path }, spec: { entries } })}\n`
+
+/** The backup has three switches on, in two layers. The nodes run `checkout` and `mail` switched off. */
+async function withLostSwitches(frozen: boolean) {
+  const { core, comes: connect } = await takenOver()
+  const commit = async (): Promise<void> => {
+    await core.quiet()
+    const { revision = 0 } = core.group('web').candidate ?? {}
+    await core.staged('web', revision, 'n1', 'n2', 'n3')
+    await core.applied('web', revision, 'n1', 'n2', 'n3')
+    await core.quiet()
+  }
+  const group =
+    'apiVersion: konorkestra/v1\nkind: Group\nmetadata: { name: web }\nspec: { sets: [/x, /y], policy: strong }'
+  await core.apply([manifest('/x', { checkout: true }), manifest('/y', { mail: true }), group].join('---\n'))
+  await commit()
+  const last = await core.set({ search: true }, '/x')
+  await commit()
+  await core.submit(SYSTEM, 'claim', { role: 'take-over', ...(frozen && { frozen }) })
+  await connect('n1', 9, 'central', encodeCanonical({ checkout: false, mail: false, search: true }))
+  await core.applied('web', core.group('web').committed?.revision ?? 0, 'n1', 'n2', 'n3')
+  const reverted = async () => {
+    await core.quiet()
+    return (await fleetDiff(core.leader)).groups.flatMap(({ changes = [] }) => changes.map(({ key }) => key))
+  }
+  return { core, commit, last, reverted }
+}
+
+test('manifests that are applied one by one after a frozen takeover roll out together', async t => {
+  const { core, commit, reverted } = await withLostSwitches(true)
+  const { digest } = core.group('web').committed ?? {}
+  t.deepEqual(await reverted(), ['checkout', 'mail'])
+  await core.apply(manifest('/x', { checkout: true, search: true }))
+  t.deepEqual(await reverted(), ['checkout', 'mail'])
+  await core.apply(manifest('/y', { mail: false }))
+  t.deepEqual(await reverted(), ['checkout'])
+  await core.apply(manifest('/x', { checkout: false, search: true }))
+  t.deepEqual(await reverted(), [])
+  t.like(core.group('web'), { committed: { kind: 'adopted' }, candidate: null })
+  await core.submit(ADMIN, 'thaw', {})
+  await commit()
+  t.like(core.group('web'), { committed: { digest, kind: 'apply' }, candidate: null })
+  await core.stop()
+})
+
+for (const frozen of [true, false])
+  test(`only manifests can mitigate on an adopted revision (frozen: ${frozen})`, async t => {
+    const { core, commit, last } = await withLostSwitches(frozen)
+    const refused = { message: /would revert its other keys/ }
+    await t.throwsAsync(core.set({ search: false }, '/x'), refused)
+    await t.throwsAsync(core.set({ search: false }, '/x', { urgent: true }), refused)
+    await t.throwsAsync(core.undo(last), refused)
+    const files = (search: boolean): string =>
+      `${manifest('/x', { checkout: false, search })}---\n${manifest('/y', { mail: false })}`
+    await core.apply(files(true))
+    await core.apply(files(false), { urgent: true }, { ...(frozen ? ROOT : ADMIN), message: 'outage' })
+    await commit()
+    const digest = digestOfBytes(encodeCanonical({ checkout: false, mail: false, search: false }))
+    t.like(core.group('web'), { committed: { digest } })
+    await core.submit(ADMIN, 'thaw', {})
+    await core.quiet()
+    t.like(core.group('web'), { committed: { digest }, candidate: null })
+    await core.stop()
+  })
 
 test('a node that connects after the group has decided follows that decision', async t => {
   const { core, comes: connect } = await takenOver()

@@ -16,7 +16,7 @@ import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
 import { SplitBrainDetector } from './split-brain.ts'
 import type { Input } from '../../../core/kernel/input.ts'
 
-const NEXT = 'Preview a takeover with konor diff, then perform it with konor up --take-over'
+const NEXT = 'Preview a takeover with konor diff, then perform it with konor up --take-over --frozen'
 
 /** How a leader relates to other histories of its cluster. */
 export interface OpenHistory {

@@ -4,6 +4,7 @@ import { groupAddress, jobAddress, rolloutAddress } from '../../../../actors/dom
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { RolloutWrites } from '../../../core/contract/writes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
+import { refuseDefaultRollback } from '../../../core/leader/adopted-groups.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { plainJob } from '../../../core/leader/prepare/plan/job-input.ts'
 import { prepareKeep, prepareRetry } from '../../../core/leader/prepare/prepare-held.ts'
@@ -82,6 +83,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
     async undoTarget(group, principal, chosen) {
       const found = await withBlobs(leader, preparation => {
         const { committed, candidate, previous } = contextOf(groupRecord(leader, group))
+        if (typeof chosen !== 'number') refuseDefaultRollback(preparation.view, group)
         const to =
           chosen ?? undoTarget(preparation, group) ?? (candidate ? committed : previous)?.revision ?? null
         return { to, warnings: rollbackWarnings(preparation.view, principal, group, to) }
@@ -106,6 +108,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       const accepted = await submitJob(context, submission, preparation => {
         const to = toRevision ?? undoTarget(preparation, group) ?? null
         if (to === null) refuseFirstRevisionUndo(preparation.view, group)
+        if (typeof toRevision !== 'number') refuseDefaultRollback(preparation.view, group)
         refuseUndecryptable(preparation, group, to)
         warnings = rollbackWarnings(preparation.view, caller.principal, group, to)
         return { input: inputOf(caller, 'rollback', { ...body, to }) }

@@ -42,6 +42,7 @@ import {
   replacementFor,
 } from './replace-jobs.ts'
 import { isDeletionQueued } from './replacing-plans.ts'
+import { adoptedGroups, isAdopted, jobsAwaitingThaw } from '../../adopted-groups.ts'
 import { groupNamed } from '../../state-queries.ts'
 import { passesSchemasField } from '../checks/validate-values.ts'
 import type { Merge, Merges } from '../manifests/merge-edits.ts'
@@ -182,6 +183,10 @@ function exactChanges(
     if (asked.get(path)?.broughtBack !== undefined) {
       const open = jobsChanging(view, path).map(job => changeOfJob(preparation, job, path))
       for (const key of undelivered) if (!open.some(change => names(change, key))) keys.add(key)
+    } else if (whole !== undefined && adoptedGroups(view, path).length > 0) {
+      // Every key that the job omits would return to its value in the restored data.
+      const kept = changedKeys(whole.entries, entries)
+      for (const key of undelivered) if (!kept.has(key)) keys.add(key)
     } else if (isRepeat && undelivered.size > 0) {
       // The same manifests again, now urgent: the change is that of the head.
       const before = entriesOfVersion(preparation, versionsAt(view, path)[1])
@@ -217,7 +222,9 @@ export function* planJob(
   if (intent.immediate === 'urgent') return yield* planUrgent(draft)
   const layersOf = (group: string) =>
     compile.documents.filter(one => one.kind === 'Group').find(({ name }) => name === group)
-  if (intent.immediate === 'undo' || isRevert(preparation, own, replacement, layersOf))
+  // The pins of an adopted bundle do not show what its group ran.
+  const mayRevert = (compile.adopted ?? []).length === 0
+  if (intent.immediate === 'undo' || (mayRevert && isRevert(preparation, own, replacement, layersOf)))
     return yield* planUndo(draft)
   // Only values can queue. A job cannot keep its layers or a deleted ConfigSet once they are redeclared.
   const mayQueue = !own.isSuperseding && own.layers.length + compile.removed.length === 0
@@ -405,6 +412,7 @@ function newJobOf(
     layers: intent.layers,
     isImmediate: intent.immediate !== undefined,
     isSuperseding: request.options.supersede === true,
+    absorbed: intent.immediate === undefined ? jobsAwaitingThaw(preparation.view, compile.adopted ?? []) : [],
     stopsOrder: job =>
       intent.immediate === 'undo' &&
       request.undoes === undefined &&
@@ -427,8 +435,10 @@ function compileDraft(
   const narrowed = [...replans].flatMap(([id, { scope }]) => (scope === undefined ? [] : [id]))
   const gone = new Set([...[...ended, ...superseded].map(({ id }) => id), ...narrowed])
   const withdrawn = [...replans.values()].flatMap(({ groups }) => groups)
+  const inherited = own.isImmediate ? [] : ended.flatMap(({ groups }) => groups)
   return compileJobSliced(preparation, {
     ...compile,
+    adopted: [...(compile.adopted ?? []), ...inherited.filter(group => isAdopted(view, group))],
     touched: [...changes.keys()].filter(path => !own.changes.has(path)),
     relayered: [...compile.relayered, ...layers.filter(group => !own.layers.includes(group))],
     skipsWait: job.skipsWait,

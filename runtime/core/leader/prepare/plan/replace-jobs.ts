@@ -55,6 +55,8 @@ export interface NewJob {
   /** An immediate job must not deliver other changes, so it takes none over. */
   readonly isImmediate: boolean
   readonly isSuperseding: boolean
+  /** Jobs that it takes over even if they share no key with it. */
+  readonly absorbed?: readonly JobContext[]
   /** Whether it rolls back part of this job. No later group may then receive the rest, as after any rollback. */
   stopsOrder(job: JobContext): boolean
   /** Whether the job is ended by other means. */
@@ -271,7 +273,11 @@ function overlapping(
     // The repeat of a queued write with `supersede` changes no value.
     ...(own.isSuperseding && !own.isImmediate ? jobsChanging(view, path).filter(({ behind }) => behind) : []),
   ])
-  const direct = [...byKey, ...own.layers.flatMap(group => jobsRelayering(view, group))]
+  const direct = [
+    ...byKey,
+    ...own.layers.flatMap(group => jobsRelayering(view, group)),
+    ...(own.absorbed ?? []),
+  ]
   const all = new Map(direct.map(job => [job.id, job]))
   for (const job of own.isImmediate ? [] : all.values()) {
     const isAhead = ahead.some(({ id }) => id === job.id)

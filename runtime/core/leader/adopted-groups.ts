@@ -1,0 +1,68 @@
+// After a takeover, a group can run a bundle that central adopted from its nodes. That bundle's source ConfigSets are
+// unknown, so every new revision starts from the restored data.
+
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import type { JobContext } from '../../../actors/job/context.ts'
+import { contextOf, isDone, isInState } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
+import type { GroupExplanation } from '../planner/planning.ts'
+import { type Change, mayStillDeliver, names } from './job-scope.ts'
+import { freezeOf, groupNamed, groupsLayering } from './state-queries.ts'
+
+export function isAdopted(view: StateView, group: string): boolean {
+  return groupNamed(view, group)?.committed?.adopted !== undefined
+}
+
+/** Returns the groups of a ConfigSet that run an adopted bundle. */
+export function adoptedGroups(view: StateView, path: string): string[] {
+  return groupsLayering(view, path).flatMap(({ name, committed }) => (committed?.adopted ? name : []))
+}
+
+/** Returns the jobs that may still change one of these groups, immediate ones first, and then by age. */
+export function openJobsOf(view: StateView, groups: ReadonlySet<string>): readonly JobContext[] {
+  return view
+    .list('job')
+    .flatMap(record => (isDone(record) || isInState(record, 'following') ? [] : contextOf(record)))
+    .filter(job => job.groups.some(group => groups.has(group) && mayStillDeliver(view, job, group)))
+    .sort((a, b) => Number(!a.immediate) - Number(!b.immediate) || a.createdSeq - b.createdSeq)
+}
+
+/**
+ * Returns the jobs that a new job for these adopted groups takes over during a freeze. Otherwise they would run first,
+ * and revert values that the new job keeps.
+ */
+export function jobsAwaitingThaw(view: StateView, adopted: readonly string[]): readonly JobContext[] {
+  if (adopted.length === 0 || freezeOf(view) === null) return []
+  return openJobsOf(view, new Set(adopted)).filter(job => job.kind === 'apply' && job.immediate === undefined)
+}
+
+/** Refuses an edit or an undo whose plan also changes other keys of an adopted bundle. */
+export function refuseOtherKeys(
+  view: StateView,
+  changes: ReadonlyMap<string, Change>,
+  plans: readonly GroupExplanation[],
+): void {
+  for (const { group, diff, after } of plans.filter(one => isAdopted(view, one.group))) {
+    const own = after.flatMap(({ path }) => changes.get(path) ?? [])
+    if (diff.some(({ key }) => !own.some(change => names(change, key))))
+      throw revertError(view, group, 'this change would revert its other keys to the restored data')
+  }
+}
+
+/** Refuses a rollback to the revision before an adopted one, because the nodes may have left it long ago. */
+export function refuseDefaultRollback(view: StateView, group: string): void {
+  if (isAdopted(view, group) && groupNamed(view, group)?.candidate === null)
+    throw revertError(view, group, 'central does not know its last change, so a rollback needs --to REVISION')
+}
+
+function revertError(view: StateView, group: string, reason: string): KonorError {
+  const frozen = freezeOf(view) === null ? '' : ' It waits for `konor thaw`, unless you may end the freeze.'
+  return new KonorError(
+    'KONOR_ENGINE_NOT_POSSIBLE',
+    `group ${group} still runs the configuration from before the takeover: ${reason}`,
+    {
+      details: { group },
+      help: `Put the running values and your change into the manifests of the group's ConfigSets. \`konor diff -f FILE\` shows what would change on the nodes. Then run \`konor apply -f FILE --urgent --message TEXT\`.${frozen}`,
+    },
+  )
+}
