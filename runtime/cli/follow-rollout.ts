@@ -21,7 +21,7 @@ import type { GroupStatus } from '../core/contract/group-views.ts'
 import { groupRoute } from './client/routes.ts'
 import { outputsHelp } from './follow-job.ts'
 import { causeField, isTimeout } from '../core/contract/cause.ts'
-import { laggingText } from '../core/contract/node-delivery.ts'
+import { brokenText, laggingText } from '../core/contract/node-delivery.ts'
 import { visibleText } from '../lib/text/printable-text.ts'
 import { commandOf, REVERSALS, statusOf } from '../core/contract/group-status.ts'
 
@@ -52,7 +52,7 @@ export async function followRollout(
     io.note(`${name}: policy ${policy} has not passed a full policy check: ${unproved}`)
   if (group.frozen !== undefined && group.frozen !== group.rollout?.waitsFor)
     io.note(`${name}: ${group.frozen}`)
-  if (group.lagging !== undefined) io.note(visibleText(`${name}: ${laggingText(group.lagging)}`))
+  for (const line of nodeLines(group)) io.note(line)
   for (const held of group.held) io.note(heldText(held, isStopped(group)))
   for (const line of waitLines(group)) io.note(line)
   if (hintOf(group) !== '') io.note(hintOf(group))
@@ -78,6 +78,12 @@ export async function followRollout(
   if (undone !== undefined) throw failed(group, `revision ${rolled} was not committed`, undone)
   if (group.state === 'degraded') throw failed(group, 'the group is degraded', group)
   if (wentBack !== undefined) throw failed(group, rolledBackText(wentBack), causeField(wentBack.cause))
+}
+
+function nodeLines({ name, lagging, broken }: GroupView): readonly string[] {
+  return [lagging && laggingText(lagging), broken && brokenText(broken)].flatMap(text =>
+    text === undefined ? [] : visibleText(`${name}: ${text}`),
+  )
 }
 
 function rejectionHelp(group: GroupView): string {

@@ -164,4 +164,5 @@ test('--wait succeeds for a delivered kill switch, and names the node that is st
   const { code, err } = await konor('config set /shop pool=5 --urgent --message incident --wait')
   t.is(code, 0)
   t.regex(err, /^note: shop: 1 of 1 node has the values; still broken: n1 \(app is unhealthy\)$/m)
+  t.regex((await konor('rollout status shop')).err, /1 node does not work: n1 \(app is unhealthy\)/)
 })

@@ -587,6 +587,7 @@ export interface Group {
     readonly holdsOutputs?: boolean
   }>
   readonly lagging?: NamedNodes
+  readonly broken?: NamedNodes
   readonly merge?: "replace" | "deep"
   readonly overrides?: ReadonlyArray<{
     readonly where: { readonly [key: string]: string }

@@ -230,6 +230,7 @@ export const groupSchema = object(
     lagging: namedNodes(
       'the online nodes whose agent or a process lacks the committed revision, except drained ones',
     ),
+    broken: namedNodes('the online nodes with a fault, except drained ones'),
     merge: oneOf('replace', 'deep'),
     overrides: array(object({ where: mapOf(text()), set: text() })),
     absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),

@@ -69,6 +69,11 @@ export function laggingText(lagging: NamedNodes): string {
   return `${subject} the committed revision: ${namesText(lagging)}`
 }
 
+/** Describes `GroupView.broken`. */
+export function brokenText(broken: NamedNodes): string {
+  return `${broken.total === 1 ? '1 node does' : `${broken.total} nodes do`} not work: ${namesText(broken)}`
+}
+
 function namesText({ total, items }: NamedNodes): string {
   const names = items.map(({ node, faults = [] }) => {
     // A newer central can report a cause that this client does not know.

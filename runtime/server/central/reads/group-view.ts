@@ -46,7 +46,7 @@ export function groupView(
   const group = contextOf(record)
   const state = groupState(record)
   const { committed, candidate, previous } = group
-  const { counts, lagging } = scanNodes(view, group)
+  const { counts, ...named } = scanNodes(view, group)
   const isMoving = state === 'rolling' || state === 'paused'
   const frozen = frozenGroup(view, group)
   const held = heldSets(view, group)
@@ -73,7 +73,7 @@ export function groupView(
     ...(rollout === undefined ? {} : { rollout }),
     ...(frozen === undefined ? {} : { frozen }),
     counts,
-    ...(lagging.length > 0 && { lagging: nameNodes(lagging) }),
+    ...named,
     absentAfter: group.absentAfter ?? ABSENT_AFTER_DEFAULT,
     ...(group.processes === undefined ? {} : { processes: group.processes }),
     ...(requests.length > 0 && { requests }),
@@ -161,9 +161,10 @@ export function groupState(record: ActorRecord): GroupView['state'] {
 function scanNodes(
   view: StateView,
   { name, nodes, offline, committed }: GroupContext,
-): { readonly counts: GroupView['counts']; readonly lagging: readonly SubscriptionContext[] } {
+): Pick<GroupView, 'counts' | 'lagging' | 'broken'> {
   const wanted = committed && { areIn: (revision: Revision) => revision >= committed.revision }
   const lagging: SubscriptionContext[] = []
+  const broken: SubscriptionContext[] = []
   let has = 0
   let applied = 0
   let programs = 0
@@ -174,13 +175,18 @@ function scanNodes(
       const sub = contextOf(record)
       if (programsAt(sub) !== 'none') programs++
       if (wanted && deliveryStateOf(sub, wanted) === 'lacking') lagging.push(sub)
+      if (!sub.offline && sub.faults?.length) broken.push(sub)
       if (committed === null || sub.active !== committed.revision) continue
       has++
       if (hasApplied(sub, committed.revision)) applied++
     }
   }
   const counts = { nodes: nodes + absent, live: nodes - offline, has, applied, programs }
-  return { counts: absent === 0 ? counts : { ...counts, absent }, lagging }
+  return {
+    counts: absent === 0 ? counts : { ...counts, absent },
+    ...(lagging.length > 0 && { lagging: nameNodes(lagging) }),
+    ...(broken.length > 0 && { broken: nameNodes(broken) }),
+  }
 }
 
 function hasApplied(sub: SubscriptionContext, revision: Revision): boolean {
