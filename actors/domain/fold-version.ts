@@ -200,6 +200,8 @@ export const SINCE = {
   depletionEnds: 31,
   /** A rejection has an outcome for each process. An unknown outcome counts for neither side. */
   rejectionsHaveOutcomes: 31,
+  /** A soak judges each service. It leaves out old failed requests, and those after an urgent change. */
+  soaksJudgeServices: 31,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

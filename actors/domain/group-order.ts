@@ -36,6 +36,8 @@ export type SoakEvidence = {
   readonly maxRestarts: number
   /** How long the evidence may be missing before the wait counts as paused. */
   readonly pauseAfterMs: number
+  /** For each group that serves requests, its newest revision whose values the waiting group has committed too. */
+  readonly shared?: readonly { readonly group: string; readonly revision: Revision }[]
 }
 
 export type Upstream = {
@@ -46,8 +48,16 @@ export type Upstream = {
   readonly layers?: Digest
 }
 
+/** The failures that stall only some soaks. A later commit must not make them look older than a waiting change. */
+export type SoakOnsets = {
+  /** A service has stopped working on over half of its nodes, on this revision or later. */
+  readonly brokenSince?: Revision
+  /** The group would count as running without the failed requests that began up to this revision. */
+  readonly flaggedUpTo?: Revision
+}
+
 /** What a group reports to the waits that watch it. */
-export interface GroupStatus {
+export interface GroupStatus extends SoakOnsets {
   readonly group: string
   /** `rolling` means that a rollout is in progress, so the group has no verdict on its content yet. */
   readonly state: 'settled' | 'rolling' | 'degraded' | 'deleted'

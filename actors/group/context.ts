@@ -1,3 +1,4 @@
+import type { Onsets, ServiceCount } from '../domain/service-tally.ts'
 import type { Amount } from '../domain/cohort.ts'
 import type { Excuse } from '../domain/node-condition.ts'
 import type { NodeLabels } from '../domain/node-labels.ts'
@@ -8,7 +9,7 @@ import type { FlagBaseline } from '../domain/request-counts.ts'
 import type { Revision } from '../domain/revision.ts'
 import type { BrokenRoute } from '../domain/route-counts.ts'
 import type { Layering } from '../domain/layering.ts'
-import type { AfterSpec } from '../domain/group-order.ts'
+import type { AfterSpec, SoakOnsets } from '../domain/group-order.ts'
 
 /**
  * Default time after which an offline node counts as absent. It exceeds a reboot or a deployment, but does not stall
@@ -64,11 +65,6 @@ export interface RunTime {
   readonly changedAtMs: number
   /** Set while the nodes run only this later revision, and not the committed one. */
   readonly candidate?: Revision
-}
-
-export interface Onsets {
-  readonly nodes: number
-  readonly flagged: Readonly<Record<Revision, number>>
 }
 
 /** A revision in any of the cluster's journal timelines. */
@@ -159,10 +155,16 @@ export interface GroupContext {
   readonly running?: Readonly<Record<Revision, number>>
   /** The number of online nodes that serve requests, and of the flagged ones among them by onset. */
   readonly requests?: Onsets
+  /** The flagged nodes that failed most requests even before their onset. Since fold version 31. */
+  readonly failedBefore?: Onsets
   /** One for each process name that was flagged, newest first. `seenOn` was the last revision at that time. */
   readonly baselines?: readonly (FlagBaseline & { readonly seenOn: Revision })[]
   /** The number of online nodes with a service, and of the broken ones among them by onset. */
   readonly service?: Onsets
+  /** The same for each service, on the nodes that have revision `from` or a later one. Since fold version 31. */
+  readonly services?: { readonly from: Revision; readonly tally: readonly ServiceCount[] }
+  /** What the watchers need to judge those counts, and the record in which that last changed. */
+  readonly soak?: { readonly onsets: SoakOnsets; readonly changedSeq: number }
   /** Newest first. Since fold version 30. */
   readonly brokenRoutes?: readonly BrokenRoute[]
   /** A user declared that the failed requests of the changes up to this revision are intended. */

@@ -1,7 +1,10 @@
 // Counts the nodes whose agents have flagged a process, because its requests are clearly worse than before a change.
 
-import { type FlagBaseline, REQUEST_PROCESSES_MAX } from '../domain/request-counts.ts'
+import type { CountedNode } from '../domain/counts.ts'
+import { FOLD_VERSION, SINCE } from '../domain/fold-version.ts'
+import { failureRateOf, type FlagBaseline, REQUEST_PROCESSES_MAX } from '../domain/request-counts.ts'
 import type { Revision } from '../domain/revision.ts'
+import { failingNodes, type Onsets, withOutcome } from '../domain/service-tally.ts'
 import type { On } from '../domain/statechart.ts'
 import { openRoutes } from './broken-routes.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
@@ -12,10 +15,44 @@ export function flaggedOnsets({ requests }: Counters): readonly Revision[] {
   return Object.keys(requests?.flagged ?? {}).map(Number)
 }
 
-/** Whether at least a third of the nodes with requests are flagged. One bad host must not stall a large group. */
-export function failsRequests({ requests }: Counters): boolean {
-  const flagged = Object.values(requests?.flagged ?? {}).reduce((sum, count) => sum + count, 0)
-  return flagged > 0 && 3 * flagged >= (requests?.nodes ?? 0)
+export function isUrgentOnset({ revisions }: Pick<GroupContext, 'revisions'>, onset: Revision): boolean {
+  return revisions.some(({ revision, isUrgent }) => revision === onset && isUrgent)
+}
+
+/** Returns the flags that can stall a soak. The failures after an urgent change may be intended. */
+export function stallingFlags(context: GroupContext, fold: number = FOLD_VERSION): Onsets {
+  const { nodes = 0, flagged = {} } = context.requests ?? {}
+  if (fold < SINCE.soaksJudgeServices) return { nodes, flagged }
+  const dated: Record<Revision, number> = {}
+  for (const onset of flaggedOnsets(context).filter(one => !isUrgentOnset(context, one))) {
+    const older = context.failedBefore?.flagged[onset] ?? 0
+    if (older > 0) dated[onset - 1] = (dated[onset - 1] ?? 0) + older
+    dated[onset] = (flagged[onset] ?? 0) - older
+  }
+  return { nodes, flagged: dated }
+}
+
+/** An agent also flags a rise from 98 % to 100 %. For a soak, that node was failing before the change. */
+export function recountFailedBefore(
+  { services, failedBefore }: GroupContext,
+  before: CountedNode | null,
+  after: CountedNode | null,
+): Pick<GroupContext, 'failedBefore'> {
+  const [was, is] = [before, after].map(node => {
+    if (node?.offline !== false || (node.active ?? 0) < (services?.from ?? Infinity)) return undefined
+    return node.baselines?.every(({ count }) => failureRateOf(count) > 0.5) ? node.requests : undefined
+  })
+  return was === is ? {} : { failedBefore: withOutcome(failedBefore, was, is) }
+}
+
+/**
+ * Whether at least a third of the nodes with requests are flagged. One bad host must not stall a large group.
+ * @param from nodes with an earlier onset are left out, if they are at most a third.
+ */
+export function failsRequests(flags: Onsets, from: Revision = 0): boolean {
+  const flagged = failingNodes(flags, from)
+  const old = failingNodes(flags) - flagged
+  return 3 * old > flags.nodes || (flagged > 0 && 3 * flagged >= flags.nodes - old)
 }
 
 /** Keeps the baselines of a node's flags, because a deploy may replace every node that has one. */

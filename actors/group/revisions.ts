@@ -1,6 +1,7 @@
 import type { On } from '../domain/statechart.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { clearedLastRun, lastRunAfter } from './returning-nodes.ts'
+import { servicesField } from './broken-services.ts'
 import { ranBeforeField, withRunTime } from './run-time.ts'
 import { clearedLostWaves, recordLostWave } from './lost-waves.ts'
 import { batchAfter } from './batches.ts'
@@ -39,6 +40,7 @@ export function createCandidate(context: GroupContext, event: On<GroupEvent, 'RO
     lastRevision: revision,
     candidate,
     holder: job,
+    ...servicesField(context, revision, event.at),
     ...(startsPaused(event) && { pausedBy: 'earlier-pause' }),
     ...(context.isResuming && { isResuming: undefined }),
     restoreTo: null,

@@ -3,9 +3,14 @@
 import type { CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import type { Stamp } from '../domain/instruction.ts'
+import { isWidespread } from '../domain/process-health.ts'
+import { failingNodes, type Onsets, withOutcome } from '../domain/service-tally.ts'
 import { blockingRoute } from './broken-routes.ts'
-import type { GroupContext, GroupRevision, Onsets } from './context.ts'
-import { failsRequests } from './request-flags.ts'
+import { brokenService } from './broken-services.ts'
+import type { GroupContext, GroupRevision } from './context.ts'
+import { failsRequests, stallingFlags } from './request-flags.ts'
+
+const NO_NODES: Onsets = { nodes: 0, flagged: {} }
 
 /** Returns the group's total run time at a journal time. */
 export function runTimeMs({ runTime }: Pick<GroupContext, 'runTime'>, timeMs: number): number {
@@ -52,43 +57,58 @@ export function recountOnsets(
 ): Pick<GroupContext, 'requests' | 'service'> {
   const [was, is] = [before, after].map(one => (one === null || one.offline ? undefined : one[field]))
   if (was === is) return {}
-  const flagged = { ...context[field]?.flagged }
-  if (typeof is === 'number') flagged[is] = (flagged[is] ?? 0) + 1
-  if (typeof was === 'number') flagged[was] = (flagged[was] ?? 0) - 1
-  if (typeof was === 'number' && flagged[was] === 0) delete flagged[was]
-  const nodes = (context[field]?.nodes ?? 0) + Number(is !== undefined) - Number(was !== undefined)
-  return { [field]: { nodes, flagged } }
+  return { [field]: withOutcome(context[field], was, is) }
 }
 
-/** Whether half of the nodes with services work. As in a wave, older faults excuse at most a third of the nodes. */
-function doesHalfWork(service: Onsets | undefined, running: Onsets['flagged'], committed: number): boolean {
-  if (service === undefined) return true
-  const sum = (counts: Onsets['flagged'], isOlder: boolean): number =>
-    Object.entries(counts).reduce(
-      (all, [revision, count]) => (Number(revision) < committed === isOlder ? all + count : all),
-      0,
-    )
-  const broken = sum(service.flagged, true)
-  return 2 * sum(running, false) >= service.nodes - (3 * broken <= service.nodes ? broken : 0)
+/**
+ * Returns the oldest revision that runs, from the committed one on, if those run on half of the nodes with services.
+ * As in a wave, older faults excuse at most a third of the nodes.
+ */
+function oldestRunning({ service = NO_NODES, running = {}, committed }: GroupContext): number | undefined {
+  const from = committed?.revision ?? Infinity
+  const revisions = Object.keys(running)
+    .map(Number)
+    .filter(one => one >= from)
+  const old = failingNodes(service) - failingNodes(service, from)
+  const nodes = service.nodes - (3 * old <= service.nodes ? old : 0)
+  const idle = revisions.reduce((left, one) => left - (running[one] ?? 0), nodes)
+  return revisions.length === 0 || isWidespread(idle, nodes, 0) ? undefined : Math.min(...revisions)
+}
+
+/** @param flags set if only they keep the committed revision from counting as running. */
+function soakField(context: GroupContext, flags: Onsets | undefined, at: Stamp): Pick<GroupContext, 'soak'> {
+  if (at.fold < SINCE.soaksJudgeServices) return {}
+  const brokenSince = brokenService(context)?.since
+  const flaggedUpTo =
+    flags &&
+    Object.keys(flags.flagged)
+      .map(Number)
+      .find(onset => !failsRequests(flags, onset + 1))
+  const known = context.soak?.onsets ?? {}
+  if (brokenSince === known.brokenSince && flaggedUpTo === known.flaggedUpTo) return {}
+  const onsets = {
+    ...(brokenSince !== undefined && { brokenSince }),
+    ...(flaggedUpTo !== undefined && { flaggedUpTo }),
+  }
+  return { soak: { onsets, changedSeq: at.seq } }
 }
 
 /** Adds the start or end of a period to changes of the counters or of the committed revision. */
 export function withRunTime(
   context: GroupContext,
-  changes: Partial<GroupContext>,
+  counted: Partial<GroupContext>,
   at: Stamp,
 ): Partial<GroupContext> {
-  const isFlagged =
-    failsRequests(changes.requests ? changes : context) ||
-    blockingRoute(changes.brokenRoutes ? changes : context) !== undefined
-  const running = isFlagged ? {} : (changes.running ?? context.running ?? {})
-  const committed = (changes.committed ?? context.committed)?.revision ?? Infinity
-  const [oldest] = Object.keys(
-    doesHalfWork(changes.service ?? context.service, running, committed) ? running : {},
-  )
-    .map(Number)
-    .filter(one => one >= committed)
-    .sort((a, b) => a - b)
+  const next = { ...context, ...counted }
+  const committed = next.committed?.revision ?? Infinity
+  const flags = stallingFlags(next, at.fold)
+  const isFlagged = failsRequests(flags)
+  const working = blockingRoute(next) === undefined ? oldestRunning(next) : undefined
+  const changes = {
+    ...counted,
+    ...soakField(next, isFlagged && working === committed ? flags : undefined, at),
+  }
+  const oldest = isFlagged ? undefined : working
   const candidate = oldest === committed ? undefined : oldest
   if ((oldest !== undefined) === isRunning(context) && candidate === context.runTime?.candidate)
     return changes

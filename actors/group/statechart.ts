@@ -44,8 +44,9 @@ import { awaitsRetry, batchInstructions, cancelRetry, isCarried, splitField } fr
 import { crashGuards, crashInstructions, crashUpdates } from './crashes.ts'
 import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { trackSurvivors } from './lost-waves.ts'
+import { recountGroupServices } from './broken-services.ts'
 import { recountOnsets, recountRunning, withRunTime } from './run-time.ts'
-import { acceptedFailures, keepBaselines } from './request-flags.ts'
+import { acceptedFailures, keepBaselines, recountFailedBefore } from './request-flags.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
 const GROUPS_KEPT_MAX = 1_000
@@ -568,11 +569,14 @@ function updateNodeCounts(
     ...recountRunning(context, before, after),
     ...recountOnsets(context, 'requests', before, after),
     ...recountOnsets(context, 'service', before, after),
+    ...recountGroupServices(context, before, after),
+    ...recountFailedBefore(context, before, after),
     ...keepBaselines(context, event),
     ...trackSilence(context, event),
     ...trackSurvivors(context, event),
   }
-  return (counts.running ?? counts.requests ?? counts.service) === undefined
+  return (counts.running ?? counts.requests ?? counts.service ?? counts.services ?? counts.failedBefore) ===
+    undefined
     ? counts
     : withRunTime(context, counts, at)
 }

@@ -26,7 +26,9 @@ export const watcherInstructions = {
     notify(context, [watcher]),
   notifyWatchers: (context: GroupContext): readonly Instruction[] => notify(context, context.watchers),
   notifyIfRunTimeChanged: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
-    context.runTime?.changedSeq === at.seq ? notify(context, context.watchers) : [],
+    context.runTime?.changedSeq === at.seq || context.soak?.changedSeq === at.seq
+      ? notify(context, context.watchers)
+      : [],
   /** Under `strong`, no node runs a revision when it commits. */
   notifyIfCommittedNotRunning: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
     at.fold >= SINCE.commitsStallSoaks && !isRunning(context) ? notify(context, context.watchers) : [],
@@ -50,6 +52,7 @@ function notify(
     pins: committed?.pins ?? {},
     layers: committed && layersDigest(committed),
     isRunning: isRunning(context),
+    ...context.soak?.onsets,
     ...(context.mayNeedRestart && { mayNeedRestart: true }),
     ...(context.runTime?.candidate && { candidate: context.runTime.candidate }),
   }

@@ -321,18 +321,13 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       soakedMs:
         context.soakedMs + Math.min(sliceMs(context), at.timeMs - (context.sliceStartMs ?? at.timeMs)),
     }),
-    recordEvidence: (
-      { evidence, statuses = [] },
-      { group, revision: committed, candidate, isRunning }: Status,
-    ) =>
-      evidence?.groups.includes(group) === true
-        ? {
-            statuses: [
-              ...statuses.filter(one => one.group !== group),
-              { group, revision: candidate ?? committed, isRunning },
-            ],
-          }
-        : {},
+    recordEvidence: (context, status: Status) => {
+      const { evidence, statuses = [] } = context
+      const { group, revision: committed, candidate } = status
+      if (evidence?.groups.includes(group) !== true) return {}
+      const own = { group, revision: candidate ?? committed, isRunning: runsChange(context, status) }
+      return { statuses: [...statuses.filter(one => one.group !== group), own] }
+    },
     setHiddenKeys: ({ failedChecks }, { hidden }: On<WaitEvent, 'KEYS_CHECKED'>) => ({
       hidden,
       ...(failedChecks && { failedChecks: failedChecks.filter(check => check !== null) }),
@@ -458,6 +453,14 @@ export const waitStatechart = defineStatechart<WaitContext>()({
 /** Returns the groups in `evidence` whose values do not run. */
 export function idleGroups({ statuses = [] }: WaitContext): readonly string[] {
   return statuses.filter(({ isRunning }) => !isRunning).map(({ group }) => group)
+}
+
+/** Whether the time counts for this change. That depends on which of the group's failures are older than it. */
+function runsChange({ finished, evidence }: WaitContext, status: GroupStatus): boolean {
+  const { group, brokenSince = -1, flaggedUpTo = Infinity } = status
+  const own = finished.find(([name]) => name === group)?.[1] ?? status.revision ?? 0
+  const shared = evidence?.shared?.find(one => one.group === group)?.revision ?? 0
+  return brokenSince < own && (status.isRunning || flaggedUpTo <= Math.min(shared, own - 1))
 }
 
 function requestCheck(

@@ -114,12 +114,15 @@ function groupRules(view: StateView, record: ActorRecord<'group'>): Rules {
 }
 
 function groupCountRules(view: StateView, record: ActorRecord<'group'>): Rules {
-  const { name, committed, programs, running = {}, runTime, requests } = contextOf(record)
+  const { name, committed, programs, running = {}, runTime, requests, revisions } = contextOf(record)
   const members = membersOf(view, name)
   const runs = members.flatMap(one => (one.offline ? [] : (one.runs ?? [])))
   const serving = members.flatMap(one => (one.offline ? [] : (one.told.requests ?? [])))
   const flagged = serving.filter(one => one !== 'counted').length
-  const isFailing = flagged > 0 && flagged >= serving.length / 3
+  const afterUrgent = serving.filter(onset =>
+    revisions.some(one => one.revision === onset && one.isUrgent),
+  ).length
+  const isFailing = flagged > afterUrgent && flagged - afterUrgent >= serving.length / 3
   const current = runs.filter(revision => !isFailing && revision >= (committed?.revision ?? Infinity))
   const isMeasuring = typeof runTime?.sinceMs === 'number'
   return {

@@ -3,13 +3,15 @@
 import { configSetAddress } from '../../../actors/domain/address.ts'
 import { waitAddress } from '../../../actors/domain/addresses.ts'
 import { blockingRoute } from '../../../actors/group/broken-routes.ts'
+import { brokenService } from '../../../actors/group/broken-services.ts'
+import { isRunning } from '../../../actors/group/run-time.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import { awaitsRestart, idleGroups, restartKeys } from '../../../actors/wait/statechart.ts'
 import { type ActorRecord, contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { waitOf } from './commands/waits.ts'
 import { keysText } from './committed-values.ts'
-import { failsRequests } from '../../../actors/group/request-flags.ts'
+import { failsRequests, stallingFlags } from '../../../actors/group/request-flags.ts'
 import { heldPaths, jobDeliveringHead } from './prepare/versions/baseline.ts'
 import { groupNamed } from './state-queries.ts'
 import { undoAdvice } from './output-jobs.ts'
@@ -34,6 +36,10 @@ export function missingEvidence(view: StateView, record: ActorRecord<'wait'>): s
   if (flagged.length > 0) return `processes in ${flagged.join(', ')} fail more requests than before`
   const idle = idleGroups(wait)
   if (idle.length === 0) return `upstream processes no longer run ${keysText(hidden)}`
+  for (const group of idle.flatMap(name => groupNamed(view, name) ?? []).filter(isRunning)) {
+    const { process } = brokenService(group) ?? {}
+    if (process !== undefined) return `fewer than half of the nodes with ${process} in ${group.name} work`
+  }
   return idle.some(name => runsSomewhere(view, name))
     ? `fewer than half of the nodes in ${idle.join(', ')} are up, healthy and running it`
     : `no process in ${idle.join(', ')} is up, healthy and running it`
@@ -85,5 +91,8 @@ function brokenRouteGroups(view: StateView, record: ActorRecord<'wait'>): readon
 }
 
 function flaggedGroups(view: StateView, record: ActorRecord<'wait'>): readonly string[] {
-  return idleGroups(contextOf(record)).filter(name => failsRequests(groupNamed(view, name) ?? {}))
+  return idleGroups(contextOf(record)).filter(name => {
+    const group = groupNamed(view, name)
+    return group !== undefined && failsRequests(stallingFlags(group))
+  })
 }

@@ -31,6 +31,8 @@ export interface GroupFailure extends Partial<SuspectedChange> {
   readonly onset: Revision
   /** For example, `processes crash repeatedly on 3 of 4 nodes`. It never quotes a process. */
   readonly symptom: string
+  /** The process name that fails on most of its nodes. Absent if most of the group fails. */
+  readonly service?: string
   /** The longest time between two crashes of one process. */
   readonly crashIntervalMs: number
   readonly nearbyJobs?: readonly NearbyJob[]

@@ -1,6 +1,6 @@
 import { type Address, hasKind } from '../../../actors/domain/address.ts'
 import { alertAddress, groupAddress } from '../../../actors/domain/addresses.ts'
-import { momentaryFaultOf, works } from '../../../actors/domain/process-health.ts'
+import { faultOf, momentaryFaultOf, works } from '../../../actors/domain/process-health.ts'
 import type { ProcessReport } from '../../../actors/domain/report.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
@@ -8,15 +8,8 @@ import type { SubscriptionContext } from '../../../actors/subscription/statechar
 import { withSuspects } from '../../core/contract/suspects.ts'
 import { contextAt, contextOf, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { nearbyJobs } from '../../core/leader/nearby-jobs.ts'
-import { isSoakingIn } from '../../core/leader/stalled-waits.ts'
-import {
-  alertedFailure,
-  type GroupFailure,
-  isReverted,
-  lastChange,
-} from '../../core/leader/suspected-change.ts'
-import type { Anomaly } from './anomalies/anomaly.ts'
+import { alertedFailure, type GroupFailure, isReverted } from '../../core/leader/suspected-change.ts'
+import type { Anomaly, AnomalyKind } from './anomalies/anomaly.ts'
 import {
   type ProcessHistory,
   type ProcessSample,
@@ -25,19 +18,23 @@ import {
   symptomsOf,
   withSample,
 } from './anomalies/failing-process.ts'
+import {
+  afterUrgentAlert,
+  type Evaluation,
+  groupFailure,
+  type JudgedNode,
+  type ProcessSymptom,
+  unhealthyNodesAlert,
+  withSymptoms,
+} from './judge-symptoms.ts'
 
 /** Maximum number of process names with a history, per node and group. */
 const PROCESSES_MAX = 64
 
-const DAY_MS = 86_400_000
-
-interface Now {
-  readonly monotonicMs: number
-  readonly wallMs: number
-}
-
 interface NodeHistory extends Pick<SubscriptionContext, 'active'> {
   readonly exits: ReadonlyMap<string, number>
+  /** The listed processes that have connected on the node. */
+  readonly started: readonly string[]
   readonly processes: ReadonlyMap<string, ProcessHistory>
 }
 
@@ -48,7 +45,7 @@ export interface Failures {
 }
 
 /**
- * Finds groups in which the processes of most nodes do not work or fail requests on committed values. The histories
+ * Finds groups in which too many processes do not work or fail requests on committed values. The histories
  * are in memory. The alert stores the suspected job, so neither a later change nor a restart of central changes it.
  */
 export class FailureWatch {
@@ -66,13 +63,13 @@ export class FailureWatch {
             known.map(({ process }) => {
               const sample = {
                 crashes: exits.get(process) ?? 0,
-                state: stateOf(known, process),
+                state: stateOf(group, known, process),
                 revision: undefined,
               }
               return [process, resumedHistory(sample, failure.onset, failure.crashIntervalMs, nowMs)]
             }),
         )
-        return [node, { active, exits, processes }] as const
+        return [node, { active, exits, started: startedOf(group, known), processes }] as const
       })
       this.#histories.set(group.name, new Map(nodes))
     }
@@ -90,7 +87,6 @@ export class FailureWatch {
   }
 
   evaluate(view: StateView, nowMs: number, wallMs: number): Failures {
-    const now = { monotonicMs: nowMs, wallMs }
     const before = this.#histories
     this.#histories = new Map()
     const alerts: Anomaly[] = []
@@ -102,33 +98,34 @@ export class FailureWatch {
         members.map(sub => [sub.node, nextHistory(known?.get(sub.node), group, sub, nowMs)]),
       )
       this.#histories.set(group.name, nodes)
-      const symptoms = members
-        .filter(({ offline, programs }) => !offline && programs !== undefined && programs !== 'none')
-        .map(sub => [
-          ...[...(nodes.get(sub.node)?.processes ?? [])].flatMap(([process, history]) =>
-            symptomsOf(history).map(symptom => withRecordedOnset(symptom, group, sub, process)),
-          ),
-          ...flagsOf(sub, now),
-        ])
+      const isRaised = (kind: AnomalyKind): boolean => hasAlert(view, group, kind)
+      const at = { view, group, monotonicMs: nowMs, wallMs, isRaised }
+      const judged = members.flatMap(sub => judgedNode(at, sub, nodes.get(sub.node)) ?? [])
       const alerted = alertedFailure(view, group)
-      const lasting = majorityFailure(
-        view,
-        group,
-        symptoms.map(some => some.filter(one => one.isLasting)),
-        now,
+      const lasting = groupFailure(
+        at,
+        withSymptoms(judged, one => one.isLasting),
       )
       // Nodes that went offline have not recovered.
-      const isUnknown = symptoms.length === 0 && members.some(({ offline }) => offline)
+      const isUnknown = judged.length === 0 && members.some(({ offline }) => offline)
       const raised = lasting !== undefined || isUnknown ? (alerted ?? lasting) : undefined
-      const failure = raised ?? majorityFailure(view, group, symptoms, now)
+      alerts.push(...afterUrgentAlert(at, judged))
+      if (raised === undefined || isRaised('unhealthy-nodes')) alerts.push(...unhealthyNodesAlert(at, judged))
+      // A short absence may be a restart, which explains no failed change.
+      const failure =
+        raised ??
+        groupFailure(
+          at,
+          withSymptoms(judged, one => one.isLasting || one.is !== 'missing'),
+        )
       if (failure === undefined) continue
-      if (isReverted(view, group, failure) || (alerted === undefined && hasAlert(view, group))) {
+      if (isReverted(view, group, failure) || (alerted === undefined && isRaised('failing-group'))) {
         // The restored values need evidence of their own.
         for (const [node, one] of nodes) nodes.set(node, { ...one, processes: NONE })
         continue
       }
       byGroup.set(group.name, failure)
-      if (raised !== undefined) alerts.push(alertOf(raised, wallMs))
+      if (raised !== undefined && !isReplaced(raised, lasting)) alerts.push(alertOf(raised, wallMs))
     }
     return { alerts, byGroup }
   }
@@ -136,11 +133,46 @@ export class FailureWatch {
 
 const NONE: ReadonlyMap<string, never> = new Map<string, never>()
 
-const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
-  crashing: 'crash repeatedly',
-  unhealthy: 'stay unhealthy',
-  hung: 'hang',
-  flagged: 'fail more requests than before',
+/** An alert's text is fixed. It clears for one evaluation, so that one service's outage does not hide another's. */
+function isReplaced(raised: GroupFailure, current: GroupFailure | undefined): boolean {
+  return current !== undefined && current.service !== raised.service && current.onset !== raised.onset
+}
+
+function judgedNode(
+  at: Evaluation,
+  sub: SubscriptionContext,
+  history: NodeHistory | undefined,
+): JudgedNode | undefined {
+  const { node, offline, programs = 'none', known = [], finished = [] } = sub
+  // A process that exits at each start is known, but not present.
+  if (offline || (programs === 'none' && known.length === 0)) return undefined
+  const symptoms = [
+    ...[...(history?.processes ?? [])].flatMap(([process, one]) =>
+      symptomsOf(one).map(symptom => ({ ...withRecordedOnset(symptom, at.group, sub, process), process })),
+    ),
+    ...flagsOf(sub, at),
+    ...unseenLoopsOf(sub, at),
+  ]
+  // A policy may roll a revision back after its commit.
+  const isKept = ({ onset }: Symptom): boolean =>
+    !at.group.revisions.some(({ revision, outcome }) => revision === onset && outcome !== 'committed')
+  return {
+    node,
+    processes: [...known.map(({ process }) => process), ...finished],
+    symptoms: symptoms.filter(isKept),
+  }
+}
+
+/** After a restart of central, only the agents know the crash loops that keep a warning raised. */
+function unseenLoopsOf(
+  { known = [], active }: SubscriptionContext,
+  at: Evaluation,
+): readonly ProcessSymptom[] {
+  return known.flatMap(({ process, looping }) =>
+    looping && active !== null && at.isRaised('unhealthy-nodes')
+      ? { process, is: 'crashing', onset: active, beganMs: at.monotonicMs, isLasting: false, intervalMs: 0 }
+      : [],
+  )
 }
 
 /** A history can begin after a kill switch, as after a restart of central. The alert must not advise undoing that. */
@@ -159,11 +191,15 @@ function withRecordedOnset(
 }
 
 /** The agent has measured the onset and the duration, so a flag needs no history. */
-function flagsOf({ known = [] }: SubscriptionContext, { monotonicMs, wallMs }: Now): readonly Symptom[] {
-  return known.flatMap(({ failingSince: onset, failingAtMs = wallMs }) =>
+function flagsOf(
+  { known = [] }: SubscriptionContext,
+  { monotonicMs, wallMs }: Evaluation,
+): readonly ProcessSymptom[] {
+  return known.flatMap(({ process, failingSince: onset, failingAtMs = wallMs }) =>
     onset === undefined
       ? []
       : {
+          process,
           is: 'flagged',
           onset,
           beganMs: monotonicMs - Math.max(0, wallMs - failingAtMs),
@@ -173,8 +209,8 @@ function flagsOf({ known = [] }: SubscriptionContext, { monotonicMs, wallMs }: N
   )
 }
 
-function hasAlert(view: StateView, { name }: GroupContext): boolean {
-  const record = view.get(alertAddress('failing-group', groupAddress(name)))
+function hasAlert(view: StateView, { name }: GroupContext, kind: AnomalyKind): boolean {
+  const record = view.get(alertAddress(kind, groupAddress(name)))
   return record !== undefined && isInState(record, 'raised')
 }
 
@@ -192,21 +228,22 @@ function nextHistory(
   nowMs: number,
 ): NodeHistory {
   const exits = counts === undefined ? NONE : new Map(Object.entries(counts))
+  const started = startedOf(group, known, before?.started)
   const hasProblem = exits.size > 0 || !known.every(works)
   if (before === undefined || (!hasProblem && before.processes.size === 0))
-    return { active, exits, processes: NONE }
+    return { active, exits, started, processes: NONE }
   // One report may have both a crash on a candidate and the fallback from it.
   const revision =
     active !== null && isCommitted(group, active) && isCommitted(group, before.active) ? active : undefined
   const processes = new Map<string, ProcessHistory>()
   for (const process of new Set([...before.processes.keys(), ...known.map(one => one.process)])) {
     const crashes = Math.max(0, (exits.get(process) ?? 0) - (before.exits.get(process) ?? 0))
-    const sample = { crashes, state: stateOf(known, process), revision }
+    const sample = { crashes, state: stateOf(group, known, process, started), revision }
     const next = withSample(before.processes.get(process) ?? {}, sample, nowMs)
     if ((next.loop ?? next.unhealthy) !== undefined && processes.size < PROCESSES_MAX)
       processes.set(process, next)
   }
-  return { active, exits, processes }
+  return { active, exits, started, processes }
 }
 
 function isCommitted({ committed, revisions }: GroupContext, revision: Revision | null): boolean {
@@ -216,46 +253,35 @@ function isCommitted({ committed, revisions }: GroupContext, revision: Revision 
   )
 }
 
-function stateOf(known: readonly ProcessReport[], process: string): ProcessSample['state'] {
+function startedOf(
+  { processes = [] }: GroupContext,
+  known: readonly ProcessReport[],
+  before: readonly string[] = [],
+): readonly string[] {
+  return processes.filter(
+    name => before.includes(name) || known.some(one => one.process === name && one.instance !== ''),
+  )
+}
+
+function stateOf(
+  group: GroupContext,
+  known: readonly ProcessReport[],
+  process: string,
+  started = startedOf(group, known),
+): ProcessSample['state'] {
   const instances = known.filter(one => one.process === process)
   if (instances.some(one => momentaryFaultOf(one) === 'hung')) return 'hung'
   const unhealthy = instances.find(one => one.unhealthy)
   if (unhealthy !== undefined) return unhealthy.revision === null ? 'starting' : 'unhealthy'
-  return instances.some(({ state }) => state === 'gone' || state === 'refused') ? 'down' : 'healthy'
-}
-
-/** @param nodes the symptoms of each online node that has processes. */
-function majorityFailure(
-  view: StateView,
-  group: GroupContext,
-  nodes: readonly (readonly Symptom[])[],
-  { monotonicMs, wallMs }: Now,
-): GroupFailure | undefined {
-  // A policy may roll a revision back after its commit.
-  const isKept = ({ onset }: Symptom): boolean =>
-    !group.revisions.some(({ revision, outcome }) => revision === onset && outcome !== 'committed')
-  const failing = nodes.map(some => some.filter(isKept)).filter(some => some.length > 0)
-  const onsets = failing.map(some => Math.min(...some.map(one => one.onset))).sort((a, b) => a - b)
-  // The node that completed the majority dates the failure. A minority may have failed for much longer.
-  const onset = onsets[Math.floor(nodes.length / 2)]
-  if (onset === undefined) return undefined
-  const all = failing.flat()
-  const kinds = [...new Set(all.map(({ is }) => SYMPTOM_TEXTS[is]))]
-  const failure = {
-    group: group.name,
-    onset,
-    symptom: `processes ${kinds.sort().join(' or ')} on ${failing.length} of ${nodes.length} nodes`,
-    crashIntervalMs: Math.ceil(all.reduce((longest, { intervalMs }) => Math.max(longest, intervalMs), 0)),
-    ...lastChange(view, group, onset),
-  }
-  const starts = failing.map(some => Math.min(...some.map(one => one.beganMs))).sort((a, b) => a - b)
-  const beganMs = wallMs - monotonicMs + (starts[Math.floor(nodes.length / 2)] ?? monotonicMs)
-  const nearby = nearbyJobs(view, failure, beganMs, wallMs)
-  if (nearby.length > 0) return { ...failure, nearbyJobs: nearby }
-  // Failed requests long after any change are a matter for the service's own monitoring.
-  const isOld = group.previous === null || beganMs - Date.parse(failure.committedAt ?? '') > DAY_MS
-  const isUnrelated = isOld && all.every(({ is }) => is === 'flagged')
-  return isUnrelated && !isSoakingIn(view, group) && !hasAlert(view, group) ? undefined : failure
+  if (!instances.some(({ state }) => state === 'gone' || state === 'refused')) return 'healthy'
+  if (!instances.every(one => one.state === 'gone' || faultOf(one) === 'failing')) return 'down'
+  if (started.includes(process)) return 'missing'
+  // A group in which nothing has run yet is waiting for its first deploy.
+  if (group.processes?.includes(process)) return group.runTime === undefined ? 'down' : 'awaited'
+  const hasCrashed = instances.some(
+    ({ state, unlisted, baking, exits = 0 }) => state === 'gone' && exits > 0 && !unlisted && !baking,
+  )
+  return hasCrashed ? 'missing' : 'down'
 }
 
 function alertOf(failure: GroupFailure, wallMs: number): Anomaly {

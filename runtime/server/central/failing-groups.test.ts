@@ -233,3 +233,77 @@ for (const hasNeighbor of [true, false])
     t.is(alert()?.summary.includes('in group prices') ?? false, hasNeighbor)
     t.is(alert() !== undefined, hasNeighbor)
   })
+
+test('a service that exits at each start is failing, also after a kill switch', async t => {
+  const { core, bad, report, pass, alert } = await setup(t)
+  const exited = { state: 'refused', revision: null } as const
+  await report(ALL, { ...exited, exits: 3 })
+  await core.set({ checkout: false }, '/a', { urgent: true })
+  await report(ALL, { ...exited, exits: 6 })
+  await pass(60)
+  t.like(alert()?.evidence, { job: bad })
+})
+
+test('a service that stays down is failing, but a slow deploy and a script are not', async t => {
+  const { report, pass, alert } = await setup(t)
+  await report(ALL, { state: 'gone', exits: 1, unlisted: true })
+  await pass(320)
+  t.deepEqual([alert(), alert('unhealthy-nodes')], [undefined, undefined])
+  for (const step of [{ state: 'gone' }, { unhealthy: true, revision: null }, { state: 'gone' }] as const) {
+    await report(ALL, { ...step, exits: 1 })
+    await pass(50)
+    t.is(alert(), undefined)
+  }
+  await pass(20)
+  t.regex(alert()?.summary ?? '', /are not running on 3 of 3 nodes/)
+})
+
+test('a rare service warns on one node, pages on two, and hides no later outage', async t => {
+  const { core, bad, report, pass, alert } = await setup(t)
+  const hung = { process: 'mailer', hung: true } as const
+  for (const [node, kind] of [
+    ['m1', 'unhealthy-nodes'],
+    ['m2', 'failing-group'],
+  ] as const) {
+    t.is(alert(), undefined)
+    await core.join('web', node)
+    await report([node], hung)
+    await pass(50)
+    t.like(alert(kind)?.evidence, { job: bad })
+  }
+  t.regex(alert()?.summary ?? '', /mailer processes hang on 2 of 2 nodes/)
+  const job = await core.set({ worse: 1 })
+  await report(['m1', 'm2'], hung)
+  await report()
+  await report(ALL, { unhealthy: true })
+  await pass(60)
+  t.like(alert()?.evidence, { job })
+})
+
+test('a minority beyond the budget raises a warning after five minutes, which outlasts a restart', async t => {
+  const { bad, report, pass, alert, failure, restart } = await setup(t)
+  await report(['n1'], { hung: true })
+  await pass(280)
+  t.is(alert('unhealthy-nodes'), undefined)
+  await pass(30)
+  const raised = alert('unhealthy-nodes')
+  t.regex(raised?.summary ?? '', RegExp(`hang on 1 of 3 nodes \\(n1\\).* job ${bad}`))
+  await restart()
+  await pass(20)
+  t.deepEqual([alert('unhealthy-nodes'), failure()], [raised, undefined])
+  await report()
+  await pass(30)
+  t.is(alert('unhealthy-nodes'), undefined)
+})
+
+test('failed requests after an urgent change raise only a warning', async t => {
+  const { core, report, pass, alert, failure } = await setup(t)
+  const job = await core.set({ checkout: false }, '/a', { urgent: true })
+  await report(ALL, { failingSince: 3 })
+  await pass(10)
+  t.like(alert('failing-after-urgent'), { severity: 'warning', evidence: { job } })
+  t.deepEqual([alert(), failure()], [undefined, undefined])
+  await report()
+  await pass(10)
+  t.is(alert('failing-after-urgent'), undefined)
+})

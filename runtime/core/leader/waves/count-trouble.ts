@@ -3,7 +3,7 @@
 import { nodeAddress, rolloutAddress, waitAddress } from '../../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import { budgetOf } from '../../../../actors/domain/counts.ts'
-import { isWidespread } from '../../../../actors/domain/process-health.ts'
+import { failingNodes, outcomesOf, widespreadServices } from '../../../../actors/domain/service-tally.ts'
 import { hasRejected, isExcused } from '../../../../actors/rollout/judged-status.ts'
 import { takeCensus } from '../../../../actors/rollout/mitigation.ts'
 import { processesOf, troubledProcesses } from '../../../../actors/rollout/trouble.ts'
@@ -89,11 +89,12 @@ function excessTrouble(view: StateView, wait: WaitContext, group: string): strin
   if (failed.length > allowed) return `${names} failed, and its failure budget is ${allowed}`
   const affected = new Set(affectedBy(view, group, revision, nodes))
   const pool = nodes.filter(({ node }) => affected.size === 0 || affected.has(node))
-  for (const process of new Set(failed.flatMap(({ troubled }) => troubled))) {
-    const own = pool.filter(({ processes }) => processes.includes(process))
-    const troubled = own.filter(one => one.troubled.includes(process)).length
-    if (isWidespread(troubled, own.length, budget))
-      return `${process} failed on ${troubled} of its ${own.length} nodes`
-  }
-  return undefined
+  const outcomes = pool.map(({ processes, troubled }) =>
+    outcomesOf(
+      processes,
+      troubled.map(process => ({ process, since: revision })),
+    ),
+  )
+  const [service] = widespreadServices(outcomes, budget)
+  return service && `${service.process} failed on ${failingNodes(service)} of its ${service.nodes} nodes`
 }

@@ -11,12 +11,14 @@ export const CLEAR_REASONS = {
   'refused-requests': 'the change was undone, or committed over an hour ago',
   'degraded-group': 'the group is no longer degraded',
   'failed-rollout': 'the group has a newer change or was deleted',
-  'failing-group': 'most nodes are no longer failing, or the change was undone',
+  'failing-after-urgent': 'requests succeed again, or the change was undone, accepted or followed by another',
+  'failing-group': 'most nodes are no longer failing, the change was undone, or another failure follows',
   flapping: 'measurements are back to normal',
   'missing-program': 'its processes are running again or are no longer expected',
   'rising-round-trip': 'measurements are back to normal',
   'silent-group': 'measurements are back to normal',
   'skewed-versions': 'measurements are back to normal',
+  'unhealthy-nodes': 'the nodes that do not work are within the failure budget',
   'waiting-rollout': 'the rollout has resumed or ended',
 }
 export type AnomalyKind = keyof typeof CLEAR_REASONS

@@ -1,4 +1,4 @@
-// Decides from successive reports whether one process on one node crashes repeatedly, hangs or stays unhealthy.
+// Decides from reports whether one process on one node crashes repeatedly, hangs, or stays unhealthy or down.
 
 import { LOOP_CRASHES, LOOP_GAP_MAX_MS, loopEndMs } from '../../../../actors/domain/process-health.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
@@ -6,13 +6,24 @@ import type { Revision } from '../../../../actors/domain/revision.ts'
 /** How long a process may be unhealthy, and how long if it has just started. */
 const UNHEALTHY_MAX_MS = 30_000
 const STARTING_MAX_MS = 60_000
+/** How long a new node may wait for a listed process. */
+const AWAITED_MAX_MS = 5 * 60_000
 /** A shorter healthy period, such as a restart, does not end a lasting problem. */
 const HEALTHY_MIN_MS = 15_000
+
+const PERIODS = {
+  unhealthy: { is: 'unhealthy', maxMs: UNHEALTHY_MAX_MS },
+  starting: { is: 'unhealthy', maxMs: STARTING_MAX_MS },
+  hung: { is: 'hung', maxMs: UNHEALTHY_MAX_MS },
+  missing: { is: 'missing', maxMs: STARTING_MAX_MS },
+  awaited: { is: 'missing', maxMs: AWAITED_MAX_MS },
+} as const
 
 export interface ProcessSample {
   /** The number of crashes since the previous sample. */
   readonly crashes: number
-  readonly state: 'healthy' | 'starting' | 'unhealthy' | 'hung' | 'down'
+  /** `down` only prolongs an earlier problem, because the process may be a script or may run earlier values. */
+  readonly state: 'healthy' | 'down' | keyof typeof PERIODS
   /** The committed revision that the node runs. Undefined on a candidate, which its rollout judges. */
   readonly revision: Revision | undefined
 }
@@ -39,11 +50,11 @@ interface UnhealthyPeriod {
   /** The period is lasting once `seenMs` reaches this time. */
   readonly dueMs: number
   readonly seenMs: number
-  readonly isHung?: boolean
+  readonly is: Symptom['is']
 }
 
 export interface Symptom {
-  readonly is: 'crashing' | 'unhealthy' | 'hung' | 'flagged'
+  readonly is: 'crashing' | 'unhealthy' | 'hung' | 'missing' | 'flagged'
   readonly onset: Revision
   readonly beganMs: number
   /** False while the evidence is too short for an alert. */
@@ -71,7 +82,10 @@ export function resumedHistory(
       crashes >= LOOP_CRASHES
         ? { onset, beganMs: nowMs, count: crashes, last, upSinceMs: nowMs, intervalMs }
         : undefined,
-    unhealthy: state === 'healthy' ? undefined : { onset, beganMs: nowMs, dueMs: nowMs, seenMs: nowMs },
+    unhealthy:
+      state === 'healthy' || state === 'down'
+        ? undefined
+        : { is: PERIODS[state].is, onset, beganMs: nowMs, dueMs: nowMs, seenMs: nowMs },
   }
 }
 
@@ -82,9 +96,9 @@ export function symptomsOf({ loop, unhealthy }: ProcessHistory): readonly Sympto
     symptoms.push({ is: 'crashing', onset, beganMs, isLasting: count >= LOOP_CRASHES, intervalMs })
   }
   if (unhealthy !== undefined) {
-    const { onset, beganMs, seenMs, dueMs, isHung } = unhealthy
+    const { onset, beganMs, seenMs, dueMs, is } = unhealthy
     symptoms.push({
-      is: isHung ? 'hung' : 'unhealthy',
+      is,
       onset,
       beganMs,
       isLasting: seenMs >= dueMs,
@@ -100,7 +114,8 @@ function nextLoop(
   nowMs: number,
 ): CrashLoop | undefined {
   const loop = before === undefined || isOver(before, nowMs) ? undefined : before
-  if (crashes === 0 && state !== 'down') return loop
+  const isDown = state === 'down' || state === 'missing' || state === 'awaited'
+  if (crashes === 0 && !isDown) return loop
   if (crashes === 0 || revision === undefined) return loop && { ...loop, upSinceMs: nowMs }
   const latest = { last: { atMs: nowMs, revision }, upSinceMs: nowMs }
   if (loop === undefined) return { ...latest, onset: revision, beganMs: nowMs, count: crashes, intervalMs: 0 }
@@ -129,10 +144,16 @@ function nextPeriod(
   if (state === 'healthy' || state === 'down') {
     if (before === undefined || before.seenMs < before.dueMs) return undefined
     if (state === 'healthy') return nowMs - before.seenMs < HEALTHY_MIN_MS ? before : undefined
+    return { ...before, seenMs: nowMs }
   }
-  if (before !== undefined) return { ...before, seenMs: nowMs, isHung: state === 'hung' }
-  const dueMs = nowMs + (state === 'starting' ? STARTING_MAX_MS : UNHEALTHY_MAX_MS)
+  const { is, maxMs } = PERIODS[state]
+  // The stop and the slow start of a deploy do not add up.
+  if (
+    before !== undefined &&
+    (before.seenMs >= before.dueMs || (before.is === 'missing') === (is === 'missing'))
+  )
+    return { ...before, seenMs: nowMs, is }
   return revision === undefined
     ? undefined
-    : { onset: revision, beganMs: nowMs, dueMs, seenMs: nowMs, isHung: state === 'hung' }
+    : { is, onset: revision, beganMs: nowMs, dueMs: nowMs + maxMs, seenMs: nowMs }
 }

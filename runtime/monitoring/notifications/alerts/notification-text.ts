@@ -70,6 +70,15 @@ const KINDS: Readonly<Record<string, KindText>> = {
     advice:
       'Fix the value and apply it again, or discard it with konor job undo JOB. If the value was not the cause, run konor rollout retry NAME.',
   },
+  'failing-after-urgent': {
+    title: 'requests fail after an urgent change',
+    advice:
+      'Nothing rolls back automatically, because a maintenance page looks the same. Correct the value, or accept the failures.',
+  },
+  'unhealthy-nodes': {
+    title: 'nodes are unhealthy',
+    advice: 'Run konor describe group NAME to see the processes. Repair or drain their nodes.',
+  },
   'failing-group': {
     title: 'group is failing',
     advice:

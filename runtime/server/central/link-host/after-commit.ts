@@ -2,7 +2,8 @@ import { AFTER_COMMIT_REVISIONS_MAX, type AfterCommit } from '../../../../actors
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
-import { baselinesSince, flaggedOnsets } from '../../../../actors/group/request-flags.ts'
+import { baselinesSince, flaggedOnsets, isUrgentOnset } from '../../../../actors/group/request-flags.ts'
+import { liveContexts } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isSoakingIn } from '../../../core/leader/stalled-waits.ts'
 import { isReverted, lastChange } from '../../../core/leader/suspected-change.ts'
@@ -17,10 +18,12 @@ export function afterCommitOf(
   if (committed === null) return undefined
   const last = lastChange(view, group)?.revision
   const change = revisions.find(({ revision }) => revision === last) ?? committed
-  const isIntended = ({ isUrgent, ignoresRequests, revision }: GroupRevision): boolean =>
-    isUrgent === true || ignoresRequests === true || revision <= failuresAcceptedUpTo
+  const isAccepted = (revision: Revision): boolean =>
+    revision <= failuresAcceptedUpTo || yieldsToSoak(view, group, revision)
+  const isIntended = ({ ignoresRequests, revision }: GroupRevision): boolean =>
+    ignoresRequests === true || isAccepted(revision)
   const isCleared = (onset: Revision): boolean =>
-    onset <= failuresAcceptedUpTo ||
+    isAccepted(onset) ||
     revisions.some(
       one => one.revision === onset && one.outcome !== 'committed' && one.outcome !== 'pending',
     ) ||
@@ -41,4 +44,19 @@ export function afterCommitOf(
     ...(isSoaking && { soaking: true }),
     ...(chain.some(({ onRefusals }) => onRefusals === 'rollback') && { refusals: true }),
   }
+}
+
+/**
+ * A process has one flag, and that of an urgent change stalls nothing. It would hide the failures of a later change
+ * from a soak. In an upstream group, the next ordinary change is therefore compared with the urgent one's failures.
+ */
+function yieldsToSoak(view: StateView, group: GroupContext, onset: Revision): boolean {
+  return (
+    isUrgentOnset(group, onset) &&
+    group.revisions.some(
+      ({ revision, kind, isUrgent }) =>
+        revision > onset && !isUrgent && (kind === 'apply' || kind === 'retry'),
+    ) &&
+    liveContexts(view.list('group')).some(({ after }) => after?.groups.includes(group.name))
+  )
 }

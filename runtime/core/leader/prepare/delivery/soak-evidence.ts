@@ -110,6 +110,25 @@ function changesIn({ before, after, diff, variants }: GroupExplanation): readonl
   })
 }
 
+/** Compares only the paths that both groups use, because no other value can reach the waiting group. */
+function sharedField(
+  view: StateView,
+  waiting: string,
+  upstream: readonly string[],
+): Pick<SoakEvidence, 'shared'> {
+  const own = Object.entries(groupNamed(view, waiting)?.committed?.pins ?? {})
+  const shared = upstream.flatMap(group => {
+    const { requests, revisions = [] } = groupNamed(view, group) ?? {}
+    const found = revisions.find(
+      ({ outcome, pins }) =>
+        outcome === 'committed' &&
+        own.every(([path, { digest }]) => (pins[path]?.digest ?? digest) === digest),
+    )
+    return requests && found && own.length > 0 ? { group, revision: found.revision } : []
+  })
+  return shared.length > 0 ? { shared } : {}
+}
+
 /** Adds the evidence to the order of a plan's groups. It depends on processes, so the plan's digest omits it. */
 export class EvidencePlanner {
   readonly #preparation: Preparation
@@ -140,7 +159,7 @@ export class EvidencePlanner {
     const groups = (isDirectEnough ? direct : upstream).filter(group => this.#hostsOf(group).length > 0)
     return {
       ...order,
-      ...(groups.length > 0 && order.soakMs > 0 && { evidence: this.#evidence(groups, order.soakMs) }),
+      ...(groups.length > 0 && order.soakMs > 0 && { evidence: this.#evidence(groups, order) }),
       ...(untested.length > 0 && { untested }),
       ...(untested.length > 0 && after?.untested === 'pause' && { isHeld: true }),
       ...(after?.untested === 'pause' && { awaitsRestarts: true }),
@@ -184,7 +203,7 @@ export class EvidencePlanner {
     return budgets.length > 0 ? { budgets } : {}
   }
 
-  #evidence(groups: readonly string[], soakMs: number): SoakEvidence {
+  #evidence(groups: readonly string[], { group, soakMs }: GroupOrder): SoakEvidence {
     const options = groups
       .map(name => this.#policyOf(name))
       .flatMap(policy => (policy ? chainOf(policy) : []).map(one => one.options))
@@ -197,6 +216,7 @@ export class EvidencePlanner {
       groups,
       maxRestarts: limits.length > 0 ? Math.min(...limits) : MAX_RESTARTS_DEFAULT,
       pauseAfterMs: Math.min(timeoutMs, Math.max(soakMs, PAUSE_AFTER_MS_MIN)),
+      ...sharedField(this.#preparation.view, group, groups),
     }
   }
 

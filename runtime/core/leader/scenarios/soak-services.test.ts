@@ -1,0 +1,77 @@
+import test, { type ExecutionContext } from 'ava'
+import type { ProcessReport } from '../../../../actors/domain/report.ts'
+import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
+
+const NODES = ['s1', 's2', 's3', 's4', 's5', 'staging']
+
+/** Staging has six nodes, of which the first two run the mailer. */
+async function setup(t: ExecutionContext) {
+  const pipeline = await Pipeline.start(t)
+  const { core } = pipeline
+  await core.join('staging', ...NODES.slice(0, -1))
+  const report = async (count = 0, fault: Partial<ProcessReport> = {}): Promise<void> => {
+    const revision = core.group('staging').lastRevision
+    const up = { instance: '1', state: 'running', sinceMs: 0, requests: 'counted', revision } as const
+    for (const [rank, node] of NODES.entries())
+      core.programs.set(node, [{ ...up, process: rank < 2 ? 'mailer' : 'shop', ...(rank < count && fault) }])
+    await core.applied('staging', revision, ...NODES)
+    await core.quiet()
+  }
+  const change = async (): Promise<string> => {
+    const job = await pipeline.set('/base', { pool: 2 })
+    await pipeline.accept('dev')
+    return job
+  }
+  const arrives = async (): Promise<boolean> => {
+    await pipeline.wait(31 * MINUTE)
+    return (await pipeline.values('prod')).pool === 2
+  }
+  await report()
+  return { pipeline, report, change, arrives }
+}
+
+test('a rare service that stops working stalls a soak, also through a later commit', async t => {
+  const { pipeline, report, change, arrives } = await setup(t)
+  const job = await change()
+  await report()
+  await report(2, { hung: true })
+  const later = await pipeline.set('/staging', { other: 1 })
+  await report(2, { hung: true })
+  t.false(await arrives())
+  t.is(pipeline.view(later).state, 'succeeded')
+  t.regex(pipeline.view(job).reason ?? '', /half of the nodes with mailer in staging work/)
+  await report(1, { hung: true })
+  t.true(await arrives())
+})
+
+for (const [title, count, fault, isExcused] of [
+  ['a rare service that already hung', 2, { hung: true }, true],
+  ['old failed requests on a third of the nodes', 2, { failingSince: 1 }, true],
+  ['old failed requests on half of the nodes', 3, { failingSince: 1 }, false],
+] as const)
+  test(`a soak ${isExcused ? 'leaves out' : 'waits for'} ${title}`, async t => {
+    const { report, change, arrives } = await setup(t)
+    await report(count, fault)
+    await change()
+    await report(count, fault)
+    t.is(await arrives(), isExcused)
+  })
+
+test('a soak waits for old failed requests under values that its group has not committed', async t => {
+  const { pipeline, report, change, arrives } = await setup(t)
+  await pipeline.set('/base', { color: 'blue' })
+  await pipeline.accept('dev')
+  await report(2, { failingSince: 2 })
+  const job = await change()
+  await report(2, { failingSince: 2 })
+  t.false(await arrives())
+  t.regex(pipeline.view(job).reason ?? '', /fail more requests/)
+})
+
+for (const failed of [2, 98])
+  test(`a new flag with a baseline of ${failed} % ${failed > 50 ? 'is an old fault' : 'stalls a soak'}`, async t => {
+    const { report, change, arrives } = await setup(t)
+    await change()
+    await report(2, { failingSince: 2, baseline: { total: 100, failed } })
+    t.is(await arrives(), failed > 50)
+  })
