@@ -1138,6 +1138,39 @@ func (e GetOverviewAnswerNodesAwayLiveness) Valid() bool {
 	}
 }
 
+// Defines values for GetRequestsIDProgressAnswerState.
+const (
+	GetRequestsIDProgressAnswerStateApproved      GetRequestsIDProgressAnswerState = "approved"
+	GetRequestsIDProgressAnswerStateDraft         GetRequestsIDProgressAnswerState = "draft"
+	GetRequestsIDProgressAnswerStatePendingReview GetRequestsIDProgressAnswerState = "pending-review"
+	GetRequestsIDProgressAnswerStatePublished     GetRequestsIDProgressAnswerState = "published"
+	GetRequestsIDProgressAnswerStateRejected      GetRequestsIDProgressAnswerState = "rejected"
+	GetRequestsIDProgressAnswerStateStale         GetRequestsIDProgressAnswerState = "stale"
+	GetRequestsIDProgressAnswerStateWithdrawn     GetRequestsIDProgressAnswerState = "withdrawn"
+)
+
+// Valid indicates whether the value is a known member of the GetRequestsIDProgressAnswerState enum.
+func (e GetRequestsIDProgressAnswerState) Valid() bool {
+	switch e {
+	case GetRequestsIDProgressAnswerStateApproved:
+		return true
+	case GetRequestsIDProgressAnswerStateDraft:
+		return true
+	case GetRequestsIDProgressAnswerStatePendingReview:
+		return true
+	case GetRequestsIDProgressAnswerStatePublished:
+		return true
+	case GetRequestsIDProgressAnswerStateRejected:
+		return true
+	case GetRequestsIDProgressAnswerStateStale:
+		return true
+	case GetRequestsIDProgressAnswerStateWithdrawn:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GetSearchAnswerItemsKind.
 const (
 	GetSearchAnswerItemsKindConfigset  GetSearchAnswerItemsKind = "configset"
@@ -3942,7 +3975,10 @@ type GetFleetDiffAnswer struct {
 	Groups  []struct {
 		Changes []EntryDiff `json:"changes,omitempty"`
 		Group   string      `json:"group"`
-		Policy  string      `json:"policy"`
+
+		// Job after a takeover, the unfinished job that makes these changes
+		Job    *string `json:"job,omitempty"`
+		Policy string  `json:"policy"`
 
 		// Running the revision that the group's nodes run
 		Running int64 `json:"running"`
@@ -4529,6 +4565,20 @@ type GetRecordsSeqAnswer struct {
 	Seq          int64  `json:"seq"`
 }
 
+// GetRequestsIDProgressAnswer defines model for GetRequestsIdProgressAnswer.
+type GetRequestsIDProgressAnswer struct {
+	ID     string                           `json:"id"`
+	Job    *string                          `json:"job,omitempty"`
+	Reason *string                          `json:"reason,omitempty"`
+	State  GetRequestsIDProgressAnswerState `json:"state"`
+
+	// Successor the `request/ID` or `job/ID` of the later apply that withdrew it
+	Successor *string `json:"successor,omitempty"`
+}
+
+// GetRequestsIDProgressAnswerState defines model for GetRequestsIDProgressAnswer.State.
+type GetRequestsIDProgressAnswerState string
+
 // GetSealAnswer defines model for GetSealAnswer.
 type GetSealAnswer struct {
 	// Behind the number of ConfigSets and Namespaces that a renewal would re-encrypt
@@ -4686,9 +4736,10 @@ type Group struct {
 		Soak     *string             `json:"soak,omitempty"`
 		Untested *GroupAfterUntested `json:"untested,omitempty"`
 	} `json:"after,omitempty"`
-	Candidate *Revision `json:"candidate,omitempty"`
-	Cause     *Cause    `json:"cause,omitempty"`
-	Committed *Revision `json:"committed"`
+	Broken    *NamedNodes `json:"broken,omitempty"`
+	Candidate *Revision   `json:"candidate,omitempty"`
+	Cause     *Cause      `json:"cause,omitempty"`
+	Committed *Revision   `json:"committed"`
 	Counts    struct {
 		Absent *int64 `json:"absent,omitempty"`
 
@@ -6592,6 +6643,9 @@ type PostRequestsBody struct {
 	} `json:"changes,omitempty"`
 	Documents *PostRequestsBody_Documents `json:"documents,omitempty"`
 
+	// Emergency lets an admin's break-glass draft exceed the limit of open requests
+	Emergency *bool `json:"emergency,omitempty"`
+
 	// IfSpec for one Group or Policy: fail with 412 unless it still has this `specDigest`
 	IfSpec *string `json:"ifSpec,omitempty"`
 	Submit *bool   `json:"submit,omitempty"`
@@ -6614,6 +6668,9 @@ type PostRequestsIDApproveBody struct {
 	// Digest the digest of the reviewed plan
 	Digest *string `json:"digest,omitempty"`
 	Reason *string `json:"reason,omitempty"`
+
+	// Review fail unless the request still has this `review`
+	Review *string `json:"review,omitempty"`
 }
 
 // PostRequestsIDPublishBody defines model for PostRequestsIdPublishBody.
@@ -6621,6 +6678,9 @@ type PostRequestsIDPublishBody struct {
 	// BreakGlass an admin's reason for skipping approvals
 	BreakGlass *string `json:"breakGlass,omitempty"`
 	Reason     *string `json:"reason,omitempty"`
+
+	// Review fail unless the request still has this `review`
+	Review *string `json:"review,omitempty"`
 }
 
 // PostRequestsIDRejectBody defines model for PostRequestsIdRejectBody.
@@ -6628,6 +6688,9 @@ type PostRequestsIDRejectBody struct {
 	// Digest the digest of the reviewed plan
 	Digest *string `json:"digest,omitempty"`
 	Reason *string `json:"reason,omitempty"`
+
+	// Review fail unless the request still has this `review`
+	Review *string `json:"review,omitempty"`
 }
 
 // PostRequestsIDSubmitBody defines model for PostRequestsIdSubmitBody.
@@ -6635,6 +6698,9 @@ type PostRequestsIDSubmitBody struct {
 	// Digest the digest of the reviewed plan
 	Digest *string `json:"digest,omitempty"`
 	Reason *string `json:"reason,omitempty"`
+
+	// Review fail unless the request still has this `review`
+	Review *string `json:"review,omitempty"`
 }
 
 // PostRequestsIDWithdrawBody defines model for PostRequestsIdWithdrawBody.
@@ -6642,6 +6708,9 @@ type PostRequestsIDWithdrawBody struct {
 	// Digest the digest of the reviewed plan
 	Digest *string `json:"digest,omitempty"`
 	Reason *string `json:"reason,omitempty"`
+
+	// Review fail unless the request still has this `review`
+	Review *string `json:"review,omitempty"`
 }
 
 // PostRequestsPreviewBody defines model for PostRequestsPreviewBody.
@@ -6835,6 +6904,19 @@ type PostTeamsNameValidateBodyDeploymentsUpgrade string
 // PostThawAnswer defines model for PostThawAnswer.
 type PostThawAnswer struct {
 	Frozen bool `json:"frozen"`
+
+	// Reverts after a takeover, the running values that now change
+	Reverts []struct {
+		Changes []EntryDiff `json:"changes,omitempty"`
+		Group   string      `json:"group"`
+
+		// Job after a takeover, the unfinished job that makes these changes
+		Job    *string `json:"job,omitempty"`
+		Policy string  `json:"policy"`
+
+		// Running the revision that the group's nodes run
+		Running int64 `json:"running"`
+	} `json:"reverts,omitempty"`
 }
 
 // PostTokensAnswer defines model for PostTokensAnswer.
@@ -7106,8 +7188,11 @@ type Request struct {
 
 	// KeepEdits whether the manifests keep edits
 	KeepEdits *bool `json:"keepEdits,omitempty"`
-	Needed    int64 `json:"needed"`
-	Plan      struct {
+
+	// Message the message of the apply that created it. Such a request omits `documents`
+	Message *string `json:"message,omitempty"`
+	Needed  int64   `json:"needed"`
+	Plan    struct {
 		// Digest SHA-256
 		Digest *string `json:"digest"`
 	} `json:"plan"`
@@ -7120,10 +7205,16 @@ type Request struct {
 	// Redeliver the job whose undone or stopped values the manifests deliver again
 	Redeliver *string `json:"redeliver,omitempty"`
 
+	// Review identifies what a reviewer sees. Send it with an approval
+	Review *string `json:"review,omitempty"`
+
 	// SkipRejected whether the manifests leave rejected values out
 	SkipRejected *bool        `json:"skipRejected,omitempty"`
 	State        RequestState `json:"state"`
-	Title        string       `json:"title"`
+
+	// Successor the `request/ID` or `job/ID` of the later apply that withdrew it
+	Successor *string `json:"successor,omitempty"`
+	Title     string  `json:"title"`
 
 	// UndoneBy the job that undid the publication
 	UndoneBy *string `json:"undoneBy,omitempty"`
@@ -8011,6 +8102,9 @@ type PostApplyParams struct {
 
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
+
+	// Request if the manifests need approval, respond with 201 and a submitted change request. Replaces the caller's earlier such requests
+	Request *bool `form:"request,omitempty" json:"request,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -10488,6 +10582,18 @@ type PostRequestsIDApproveParams struct {
 
 // GetRequestsIDDiffParams defines parameters for GetRequestsIDDiff.
 type GetRequestsIDDiffParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Review fail unless the request still has this `review`
+	Review *string `form:"review,omitempty" json:"review,omitempty"`
+}
+
+// GetRequestsIDProgressParams defines parameters for GetRequestsIDProgress.
+type GetRequestsIDProgressParams struct {
 	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
 	Index *string `form:"index,omitempty" json:"index,omitempty"`
 
@@ -13702,6 +13808,11 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /api/v1/requests/{id}/diff (the `GetRequestsIDDiff` operationId).
 	GetRequestsIDDiff(ctx context.Context, id string, params *GetRequestsIDDiffParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetRequestsIDProgress Get the state of a change request, and its job or successor. Readers of all its paths may call this
+	//
+	// Corresponds with GET /api/v1/requests/{id}/progress (the `GetRequestsIDProgress` operationId).
+	GetRequestsIDProgress(ctx context.Context, id string, params *GetRequestsIDProgressParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PostRequestsIDPublishWithBody Publish an approved change request as a job
 	//
@@ -17023,6 +17134,21 @@ func (c *Client) GetRequestsIDDiff(ctx context.Context, id string, params *GetRe
 	return c.Client.Do(req)
 }
 
+// GetRequestsIDProgress Get the state of a change request, and its job or successor. Readers of all its paths may call this
+//
+// Corresponds with GET /api/v1/requests/{id}/progress (the `GetRequestsIDProgress` operationId).
+func (c *Client) GetRequestsIDProgress(ctx context.Context, id string, params *GetRequestsIDProgressParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetRequestsIDProgressRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // PostRequestsIDPublishWithBody Publish an approved change request as a job
 //
 // Takes any type of body and a specified content type.
@@ -19323,6 +19449,18 @@ func NewPostApplyRequestWithBody(server string, params *PostApplyParams, content
 		if params.Urgent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Request != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "request", *params.Request, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -34422,6 +34560,91 @@ func NewGetRequestsIDDiffRequest(server string, id string, params *GetRequestsID
 
 		}
 
+		if params.Review != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "review", *params.Review, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewGetRequestsIDProgressRequest constructs an http.Request for the GetRequestsIDProgress method
+func NewGetRequestsIDProgressRequest(server string, id string, params *GetRequestsIDProgressParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = pathSegment("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/requests/" + pathParam0 + "/progress"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -40279,6 +40502,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /api/v1/requests/{id}/diff (the `GetRequestsIDDiff` operationId).
 	GetRequestsIDDiffWithResponse(ctx context.Context, id string, params *GetRequestsIDDiffParams, reqEditors ...RequestEditorFn) (*GetRequestsIDDiffResponse, error)
 
+	// GetRequestsIDProgressWithResponse Get the state of a change request, and its job or successor. Readers of all its paths may call this
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /api/v1/requests/{id}/progress (the `GetRequestsIDProgress` operationId).
+	GetRequestsIDProgressWithResponse(ctx context.Context, id string, params *GetRequestsIDProgressParams, reqEditors ...RequestEditorFn) (*GetRequestsIDProgressResponse, error)
+
 	// PostRequestsIDPublishWithBodyWithResponse Publish an approved change request as a job
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -41176,6 +41406,13 @@ type PostApplyResponse200Headers struct {
 	PreferenceApplied *string
 }
 
+// PostApplyResponse201Headers the declared response headers of an HTTP 201 response for PostApply
+type PostApplyResponse201Headers struct {
+	KonorIndex        *string
+	Location          *string
+	PreferenceApplied *string
+}
+
 // PostApplyResponse202Headers the declared response headers of an HTTP 202 response for PostApply
 type PostApplyResponse202Headers struct {
 	KonorIndex        *string
@@ -41201,6 +41438,8 @@ type PostApplyResponse struct {
 	HTTPResponse *http.Response
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *PostApply200JSONResponseBody
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *Request
 	// JSON202 the response for an HTTP 202 `application/json` response
 	JSON202 *Job
 	// ApplicationProblemJSON422 the response for an HTTP 422 `application/problem+json` response
@@ -41209,6 +41448,8 @@ type PostApplyResponse struct {
 	ApplicationProblemJSONDefault *Problem
 	// Headers200 the parsed response headers for an HTTP 200 response
 	Headers200 *PostApplyResponse200Headers
+	// Headers201 the parsed response headers for an HTTP 201 response
+	Headers201 *PostApplyResponse201Headers
 	// Headers202 the parsed response headers for an HTTP 202 response
 	Headers202 *PostApplyResponse202Headers
 	// Headers422 the parsed response headers for an HTTP 422 response
@@ -47296,6 +47537,46 @@ func (r GetRequestsIDDiffResponse) StatusCode() int {
 	return 0
 }
 
+// GetRequestsIDProgressResponse200Headers the declared response headers of an HTTP 200 response for GetRequestsIDProgress
+type GetRequestsIDProgressResponse200Headers struct {
+	KonorIndex *string
+}
+
+// GetRequestsIDProgressResponseDefaultHeaders the declared response headers of an HTTP default response for GetRequestsIDProgress
+type GetRequestsIDProgressResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type GetRequestsIDProgressResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GetRequestsIDProgressAnswer
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetRequestsIDProgressResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *GetRequestsIDProgressResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r GetRequestsIDProgressResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetRequestsIDProgressResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
 // PostRequestsIDPublishResponse200Headers the declared response headers of an HTTP 200 response for PostRequestsIDPublish
 type PostRequestsIDPublishResponse200Headers struct {
 	KonorIndex *string
@@ -51610,6 +51891,19 @@ func (c *ClientWithResponses) GetRequestsIDDiffWithResponse(ctx context.Context,
 	return ParseGetRequestsIDDiffResponse(rsp)
 }
 
+// GetRequestsIDProgressWithResponse Get the state of a change request, and its job or successor. Readers of all its paths may call this
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /api/v1/requests/{id}/progress (the `GetRequestsIDProgress` operationId).
+func (c *ClientWithResponses) GetRequestsIDProgressWithResponse(ctx context.Context, id string, params *GetRequestsIDProgressParams, reqEditors ...RequestEditorFn) (*GetRequestsIDProgressResponse, error) {
+	rsp, err := c.GetRequestsIDProgress(ctx, id, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetRequestsIDProgressResponse(rsp)
+}
+
 // PostRequestsIDPublishWithBodyWithResponse Publish an approved change request as a job
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
@@ -53178,6 +53472,13 @@ func ParsePostApplyResponse(rsp *http.Response) (*PostApplyResponse, error) {
 		}
 		response.JSON200 = &dest
 
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest Request
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 202:
 		var dest Job
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
@@ -53226,6 +53527,30 @@ func ParsePostApplyResponse(rsp *http.Response) (*PostApplyResponse, error) {
 			headers.PreferenceApplied = &value
 		}
 		response.Headers200 = &headers
+	case rsp.StatusCode == 201:
+		var headers PostApplyResponse201Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Location"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Location", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.Location = &value
+		}
+		if values := rsp.Header.Values("Preference-Applied"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Preference-Applied", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.PreferenceApplied = &value
+		}
+		response.Headers201 = &headers
 	case rsp.StatusCode == 202:
 		var headers PostApplyResponse202Headers
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
@@ -64028,6 +64353,69 @@ func ParseGetRequestsIDDiffResponse(rsp *http.Response) (*GetRequestsIDDiffRespo
 		response.Headers200 = &headers
 	case true:
 		var headers GetRequestsIDDiffResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetRequestsIDProgressResponse parses an HTTP response from a GetRequestsIDProgressWithResponse call
+func ParseGetRequestsIDProgressResponse(rsp *http.Response) (*GetRequestsIDProgressResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetRequestsIDProgressResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GetRequestsIDProgressAnswer
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetRequestsIDProgressResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers GetRequestsIDProgressResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
