@@ -29,7 +29,7 @@ export function declareFreeze(program: CliCommand): void {
 async function setFrozen(session: Session, action: 'freeze' | 'thaw'): Promise<void> {
   const data = await session.client().post<ThawView>(`/api/v1/${action}`)
   const reverts = data.reverts
-    ? `these running values now change (to stop that, run konor rollout undo GROUP):\n${renderFleetDiff({ changed: true, groups: data.reverts }, session.io)}`
+    ? `these running values now change (to pause that, run konor freeze):\n${renderFleetDiff({ changed: true, groups: data.reverts }, session.io)}`
     : ''
   await session.print({
     data,

@@ -141,6 +141,20 @@ for (const frozen of [true, false])
     await core.stop()
   })
 
+test("a revert is an undo although its files also have an adopted group's unchanged ConfigSet", async t => {
+  const { core } = await withLostSwitches(false)
+  const group =
+    'apiVersion: konorkestra/v1\nkind: Group\nmetadata: { name: api }\nspec: { sets: [/z], policy: strong }'
+  await core.apply(`${manifest('/z', { limit: 1 })}---\n${group}`)
+  await core.join('api', 'n4')
+  await core.apply(manifest('/z', { limit: 2 }))
+  const revert = await core.apply(`${manifest('/z', { limit: 1 })}---\n${manifest('/y', { mail: true })}`)
+  await core.quiet()
+  t.like(core.job(revert), { immediate: 'undo', groups: ['api'] })
+  t.like(core.group('web'), { committed: { kind: 'adopted' } })
+  await core.stop()
+})
+
 test('a node that connects after the group has decided follows that decision', async t => {
   const { core, comes: connect } = await takenOver()
   await connect('n1', 5)

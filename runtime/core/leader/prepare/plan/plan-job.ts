@@ -222,10 +222,15 @@ export function* planJob(
   if (intent.immediate === 'urgent') return yield* planUrgent(draft)
   const layersOf = (group: string) =>
     compile.documents.filter(one => one.kind === 'Group').find(({ name }) => name === group)
-  // The pins of an adopted bundle do not show what its group ran.
-  const mayRevert = (compile.adopted ?? []).length === 0
-  if (intent.immediate === 'undo' || (mayRevert && isRevert(preparation, own, replacement, layersOf)))
-    return yield* planUndo(draft)
+  if (intent.immediate === 'undo') return yield* planUndo(draft)
+  // The pins of an adopted bundle do not show what its group ran. A revert elsewhere leaves that group unchanged.
+  const concernsAdopted =
+    (own.absorbed ?? []).length > 0 ||
+    [...own.changes].some(
+      ([path, one]) => one.replaced.size > 0 && adoptedGroups(preparation.view, path).length > 0,
+    )
+  if (!concernsAdopted && isRevert(preparation, own, replacement, layersOf))
+    return yield* planUndo({ ...draft, compile: { ...compile, adopted: [] } })
   // Only values can queue. A job cannot keep its layers or a deleted ConfigSet once they are redeclared.
   const mayQueue = !own.isSuperseding && own.layers.length + compile.removed.length === 0
   const ahead = mayQueue ? jobsToFinishFirst(preparation, own, request.caller.principal) : []
