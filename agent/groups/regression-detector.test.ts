@@ -110,3 +110,16 @@ test('failures that begin a day after a change do not count against the next one
   activate(3)
   t.is(serve(1_000, 4), 'clear')
 })
+
+for (const [accepted, seconds, worse] of [
+  [0, 60, 2],
+  [2, 20, 5],
+  [2, 60, 10],
+] as const)
+  test(`${accepted} failures in 10, accepted after ${seconds} s, are the next change's baseline`, t => {
+    const { activate, serve } = start()
+    serve(seconds, accepted)
+    activate(2, true, [2])
+    activate(3)
+    t.deepEqual([serve(60, accepted), serve(60, worse)], ['clear', 3])
+  })

@@ -43,6 +43,8 @@ interface Reference extends Omit<WatchedChange, 'cleared'> {
   readonly baseline: RequestCount
   /** The intervals from which the next baseline is taken, newest first. */
   readonly recent: readonly RequestCount[]
+  /** The number of intervals that this revision has added to them. */
+  readonly served: number
 }
 
 interface Period {
@@ -77,7 +79,7 @@ export class RegressionDetector {
 
   constructor(nowMs: number, stored?: StoredRequests) {
     const { revision = 0, baseline = NO_REQUESTS, flag, isIdle } = stored ?? {}
-    this.#reference = { revision, isExempt: false, baseline, recent: intervalsOf(baseline) }
+    this.#reference = { revision, isExempt: false, served: 0, baseline, recent: intervalsOf(baseline) }
     this.#previous = this.#reference
     this.#flag = flag
     this.#firstRevision = baseline.total > 0 ? 0 : undefined
@@ -100,12 +102,19 @@ export class RegressionDetector {
     const before = this.#reference
     if (revision !== before.revision) {
       this.#previous = before
-      this.#reference = { ...before, revision, isExempt, baseline: usualCountOf(before.recent, PROOF_Z) }
+      this.#reference = {
+        ...before,
+        revision,
+        isExempt,
+        served: 0,
+        baseline: usualCountOf(before.recent, PROOF_Z),
+      }
       this.#recoveryMs = RECOVERY_MS_MIN
     }
     // The next change is compared with the intended failures.
     if (isExempt && (!before.isExempt || revision !== before.revision)) {
-      this.#reference = { ...this.#reference, isExempt, ...(this.#flag === undefined && { recent: [] }) }
+      const recent = this.#reference.recent.slice(0, this.#reference.served)
+      this.#reference = { ...this.#reference, isExempt, ...(this.#flag === undefined && { recent }) }
       this.#streak = undefined
     }
     if (this.#flag === undefined || !cleared.includes(this.#flag.onset)) return
@@ -174,8 +183,12 @@ export class RegressionDetector {
     rule: RegressionRule | undefined,
     wallOffsetMs: number,
   ): void {
-    const { revision, baseline, recent, isExempt } = this.#reference
-    this.#reference = { ...this.#reference, recent: [count, ...recent].slice(0, REQUEST_SLOTS_MAX) }
+    const { revision, baseline, recent, served, isExempt } = this.#reference
+    this.#reference = {
+      ...this.#reference,
+      served: served + 1,
+      recent: [count, ...recent].slice(0, REQUEST_SLOTS_MAX),
+    }
     const streak = this.#streak && continued(this.#streak, count, firstMs, revision)
     this.#streak = streak
     if (streak === undefined) {

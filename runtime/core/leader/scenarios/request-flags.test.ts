@@ -161,3 +161,15 @@ test('a flag after an urgent change stalls no soak, and hides no later change fr
   await pipeline.set('/staging', { other: 1 })
   t.deepEqual([terms()?.exempt, terms()?.cleared], [[3], [3]])
 })
+
+test('a flag after an urgent change hides no later change in the last environment', async t => {
+  const { pipeline, report, terms } = await setup(t)
+  await pipeline.set('/prod', { checkout: 0 }, { urgent: true })
+  await report(FLAG, 'prod')
+  t.deepEqual([terms('prod')?.exempt, terms('prod')?.cleared], [[], []])
+  await pipeline.set('/prod', { other: 1 })
+  await pipeline.wait(MINUTE)
+  t.deepEqual([terms('prod')?.exempt, terms('prod')?.cleared], [[2], [2]])
+  await report({ failingSince: 3 }, 'prod')
+  t.deepEqual([terms('prod')?.exempt, terms('prod')?.cleared], [[], []])
+})

@@ -3,7 +3,6 @@ import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import { baselinesSince, flaggedOnsets, isUrgentOnset } from '../../../../actors/group/request-flags.ts'
-import { liveContexts } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isSoakingIn } from '../../../core/leader/stalled-waits.ts'
 import { isReverted, lastChange } from '../../../core/leader/suspected-change.ts'
@@ -19,7 +18,7 @@ export function afterCommitOf(
   const last = lastChange(view, group)?.revision
   const change = revisions.find(({ revision }) => revision === last) ?? committed
   const isAccepted = (revision: Revision): boolean =>
-    revision <= failuresAcceptedUpTo || yieldsToSoak(view, group, revision)
+    revision <= failuresAcceptedUpTo || yieldsToLaterChange(group, revision)
   const isIntended = ({ ignoresRequests, revision }: GroupRevision): boolean =>
     ignoresRequests === true || isAccepted(revision)
   const isCleared = (onset: Revision): boolean =>
@@ -47,16 +46,15 @@ export function afterCommitOf(
 }
 
 /**
- * A process has one flag, and that of an urgent change stalls nothing. It would hide the failures of a later change
- * from a soak. In an upstream group, the next ordinary change is therefore compared with the urgent one's failures.
+ * A process has one flag, and that of an urgent change only warns. It would hide the failures of a later change
+ * from soaks and alerts. The next ordinary change is therefore compared with the urgent one's failures.
  */
-function yieldsToSoak(view: StateView, group: GroupContext, onset: Revision): boolean {
+function yieldsToLaterChange(group: GroupContext, onset: Revision): boolean {
   return (
     isUrgentOnset(group, onset) &&
     group.revisions.some(
       ({ revision, kind, isUrgent }) =>
         revision > onset && !isUrgent && (kind === 'apply' || kind === 'retry'),
-    ) &&
-    liveContexts(view.list('group')).some(({ after }) => after?.groups.includes(group.name))
+    )
   )
 }
