@@ -3,6 +3,7 @@
 import type { CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import type { Stamp } from '../domain/instruction.ts'
+import type { NodeCondition } from '../domain/node-condition.ts'
 import { isWidespread } from '../domain/process-health.ts'
 import type { Revision } from '../domain/revision.ts'
 import { failingNodes, type NodeOutcomes, outcomesOf, recountServices } from '../domain/service-tally.ts'
@@ -22,27 +23,42 @@ export function recountGroupServices(
   after: CountedNode | null,
 ): Counters {
   if (services === undefined) return {}
-  const { from } = services
-  const tally = recountServices(services.tally, outcomesFrom(before, from), outcomesFrom(after, from))
-  return tally === services.tally ? {} : { services: { from, tally } }
+  const { from, missing: known = [] } = services
+  const [was, is] = [before, after].map(node =>
+    node?.offline === false && (node.active ?? 0) >= from ? node.condition : undefined,
+  )
+  const tally = recountServices(services.tally, allOutcomes(was), allOutcomes(is))
+  const missing = recountServices(known, missingOutcomes(was), missingOutcomes(is))
+  if (tally === services.tally && missing === known) return {}
+  return { services: { from, tally, ...(missing.length > 0 && { missing }) } }
 }
 
-function outcomesFrom(node: CountedNode | null, from: Revision): NodeOutcomes {
-  const condition = node?.offline === false && (node.active ?? 0) >= from ? node.condition : undefined
+function allOutcomes(condition: NodeCondition | undefined): NodeOutcomes {
   const { services = [], finished = [], faults = [] } = condition ?? {}
   return outcomesOf([...services, ...finished], faults)
+}
+
+function missingOutcomes(condition: NodeCondition | undefined): NodeOutcomes {
+  return outcomesOf([], condition?.faults?.filter(({ cause }) => cause === 'missing') ?? [])
 }
 
 /** Returns the service that most recently failed on over half of the nodes on which it had worked until then. */
 export function brokenService({
   services,
-}: Counters): { readonly process: string; readonly since: Revision } | undefined {
+  processes = [],
+}: Pick<GroupContext, 'services' | 'processes'>):
+  | { readonly process: string; readonly since: Revision }
+  | undefined {
+  // An unlisted process that is missing on a single node may be a cron job or a console.
+  const scripts = services?.missing?.filter(({ process }) => !processes.includes(process)) ?? []
   return services?.tally
     .flatMap(one =>
       Object.keys(one.flagged)
         .map(Number)
         .flatMap(since => {
           const failing = failingNodes(one, since)
+          const script = scripts.find(({ process }) => process === one.process)
+          if (failing === 1 && script !== undefined && failingNodes(script, since) === 1) return []
           return isWidespread(failing, one.nodes - failingNodes(one) + failing, 0)
             ? { process: one.process, since }
             : []

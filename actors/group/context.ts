@@ -162,7 +162,12 @@ export interface GroupContext {
   /** The number of online nodes with a service, and of the broken ones among them by onset. */
   readonly service?: Onsets
   /** The same for each service, on the nodes that have revision `from` or a later one. Since fold version 31. */
-  readonly services?: { readonly from: Revision; readonly tally: readonly ServiceCount[] }
+  readonly services?: {
+    readonly from: Revision
+    readonly tally: readonly ServiceCount[]
+    /** The part of `tally` whose fault is `missing`. */
+    readonly missing?: readonly ServiceCount[]
+  }
   /** What the watchers need to judge those counts, and the record in which that last changed. */
   readonly soak?: { readonly onsets: SoakOnsets; readonly changedSeq: number }
   /** Newest first. Since fold version 30. */

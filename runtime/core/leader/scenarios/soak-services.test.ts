@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
+import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
 
 const NODES = ['s1', 's2', 's3', 's4', 's5', 'staging']
@@ -75,3 +76,64 @@ for (const failed of [2, 98])
     await report(2, { failingSince: 2, baseline: { total: 100, failed } })
     t.is(await arrives(), failed > 50)
   })
+
+const GONE = { state: 'gone', exits: 1 } as const
+
+for (const [title, count, fault, spec, stalls] of [
+  ['exits on its only node', 1, GONE, '', false],
+  ['exits on both of its nodes', 2, GONE, '', true],
+  ['hangs on its only node', 1, { hung: true }, '', true],
+  ['is listed and exits on its only node', 1, GONE, ', processes: [cron]', true],
+] as const)
+  test(`a process that ${title} stalls ${stalls ? 'a' : 'no'} soak`, async t => {
+    const { pipeline, report, change, arrives } = await setup(t)
+    await pipeline.core.apply(
+      manifests(
+        `Group staging { sets: [/base, /staging], policy: eventual, after: { groups: [dev] }${spec} }`,
+      ),
+    )
+    await change()
+    await report()
+    await report(count, { process: 'cron', ...fault })
+    t.is(await arrives(), !stalls)
+  })
+
+const ownSets = (pool: number): string[] =>
+  ['staging', 'prod'].map(name => `ConfigSet /${name} { entries: { bad: 1, pool: ${pool} } }`)
+const newLayer = (pool: number): string[] => [
+  `ConfigSet /new { entries: { bad: 1, pool: ${pool} } }`,
+  'Group staging { sets: [/base, /staging, /new], policy: eventual, after: { groups: [dev] } }',
+  'Group prod { sets: [/base, /prod, /new], policy: eventual, after: { groups: [staging], soak: 30m } }',
+]
+
+for (const [title, first, second] of [
+  ["each group's own set", ownSets(3), ownSets(2)],
+  ['a new layer', newLayer(3), newLayer(2)],
+  ['a layer that staging got first', newLayer(3).slice(0, 2), newLayer(2)],
+] as const)
+  test(`a later job does not excuse the failed requests of ${title}`, async t => {
+    const { pipeline, report, arrives } = await setup(t)
+    for (const documents of [first, second]) {
+      await pipeline.core.apply(manifests(...documents))
+      await pipeline.core.quiet()
+      await report(2, { failingSince: 2 })
+    }
+    t.false(await arrives())
+    await report()
+    t.true(await arrives())
+  })
+
+test('a soak leaves out old failed requests after a replaced job whose successor arrived', async t => {
+  const { pipeline, report, change, arrives } = await setup(t)
+  for (const color of ['blue', 'green']) {
+    await pipeline.set('/base', { color })
+    await pipeline.accept('dev')
+    await report()
+  }
+  await pipeline.wait(31 * MINUTE)
+  await pipeline.accept('prod')
+  await report(2, { failingSince: 3 })
+  await change()
+  await report(2, { failingSince: 3 })
+  t.true(await arrives())
+})

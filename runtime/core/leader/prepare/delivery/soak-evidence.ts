@@ -35,6 +35,7 @@ import {
   versionOfJob,
 } from '../../job-scope.ts'
 import type { Delivery } from './partial-pins.ts'
+import { sharedField } from './shared-revisions.ts'
 import type { Preparation } from '../../preparation.ts'
 import { groupNamed } from '../../state-queries.ts'
 import type { StepExecutor } from '../../step-runner.ts'
@@ -108,25 +109,6 @@ function changesIn({ before, after, diff, variants }: GroupExplanation): readonl
     const keys = [...changedKeys(old, entries)].filter(key => effective.has(key))
     return keys.length === 0 ? [] : [{ path, before: old, after: entries, keys }]
   })
-}
-
-/** Compares only the paths that both groups use, because no other value can reach the waiting group. */
-function sharedField(
-  view: StateView,
-  waiting: string,
-  upstream: readonly string[],
-): Pick<SoakEvidence, 'shared'> {
-  const own = Object.entries(groupNamed(view, waiting)?.committed?.pins ?? {})
-  const shared = upstream.flatMap(group => {
-    const { requests, revisions = [] } = groupNamed(view, group) ?? {}
-    const found = revisions.find(
-      ({ outcome, pins }) =>
-        outcome === 'committed' &&
-        own.every(([path, { digest }]) => (pins[path]?.digest ?? digest) === digest),
-    )
-    return requests && found && own.length > 0 ? { group, revision: found.revision } : []
-  })
-  return shared.length > 0 ? { shared } : {}
 }
 
 /** Adds the evidence to the order of a plan's groups. It depends on processes, so the plan's digest omits it. */
@@ -216,7 +198,12 @@ export class EvidencePlanner {
       groups,
       maxRestarts: limits.length > 0 ? Math.min(...limits) : MAX_RESTARTS_DEFAULT,
       pauseAfterMs: Math.min(timeoutMs, Math.max(soakMs, PAUSE_AFTER_MS_MIN)),
-      ...sharedField(this.#preparation.view, group, groups),
+      ...sharedField(
+        this.#preparation.view,
+        group,
+        this.#layerStackOf(group).layers.map(({ path }) => path),
+        groups,
+      ),
     }
   }
 
