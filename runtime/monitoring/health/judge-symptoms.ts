@@ -43,6 +43,7 @@ export interface ProcessSymptom extends Symptom {
 export interface JudgedNode {
   readonly node: string
   readonly processes: readonly string[]
+  readonly hasRunningProcess: boolean
   readonly symptoms: readonly ProcessSymptom[]
 }
 
@@ -56,19 +57,24 @@ export interface Evaluation {
 
 export function withSymptoms(
   nodes: readonly JudgedNode[],
-  counts: (symptom: ProcessSymptom) => boolean,
+  counts: (symptom: ProcessSymptom, node: JudgedNode) => boolean,
 ): readonly JudgedNode[] {
-  return nodes.map(one => (isFailing(one) ? { ...one, symptoms: one.symptoms.filter(counts) } : one))
+  return nodes.map(one =>
+    isFailing(one) ? { ...one, symptoms: one.symptoms.filter(symptom => counts(symptom, one)) } : one,
+  )
 }
 
 /** Returns the failure of most of the group, or else the newest failure of a service on several nodes. */
 export function groupFailure(at: Evaluation, nodes: readonly JudgedNode[]): GroupFailure | undefined {
   const whole = failureOf(
     at,
-    withSymptoms(nodes, one => !followsUrgent(at, one)),
+    withSymptoms(
+      nodes,
+      (one, node) => !followsUrgent(at, one) && !(mayBeScript(at, one) && node.hasRunningProcess),
+    ),
   )
   if (whole !== undefined) return whole
-  const broken = withSymptoms(nodes, ({ is }) => is !== 'flagged')
+  const broken = withSymptoms(nodes, one => one.is !== 'flagged' && !mayBeScript(at, one))
   return failingServices(broken)
     .filter(service => failingNodes(service) > 1)
     .flatMap(({ process }) => {
@@ -105,6 +111,11 @@ export function afterUrgentAlert(at: Evaluation, nodes: readonly JudgedNode[]): 
   const warning = warningOf(at, 'failing-after-urgent', flagged)
   const accept = `If the failures are intended, run konor rollout retry ${group.name} --ignore-requests`
   return [{ ...warning, summary: `${warning.summary}. ${accept}` }]
+}
+
+/** A cron job or a console can end without a clean exit. Repeated crashes are a symptom of their own. */
+function mayBeScript({ group }: Evaluation, { is, process }: ProcessSymptom): boolean {
+  return is === 'missing' && group.processes?.includes(process) !== true
 }
 
 function followsUrgent({ group }: Evaluation, { is, onset }: Symptom): boolean {

@@ -159,6 +159,7 @@ function judgedNode(
   return {
     node,
     processes: [...known.map(({ process }) => process), ...finished],
+    hasRunningProcess: known.some(({ state }) => state === 'running'),
     symptoms: symptoms.filter(isKept),
   }
 }

@@ -307,3 +307,22 @@ test('failed requests after an urgent change raise only a warning', async t => {
   await pass(10)
   t.is(alert('failing-after-urgent'), undefined)
 })
+
+for (const [title, steps, kind] of [
+  ['one unclean exit', [{ state: 'gone', exits: 1 }], 'unhealthy-nodes'],
+  ['repeated crashes', [{ state: 'gone', exits: 3 }], 'failing-group'],
+  ['a hang and an exit', [{ hung: true }, { state: 'gone', exits: 1 }], 'failing-group'],
+] as const)
+  test(`an unlisted process beside a working service raises ${kind} after ${title}`, async t => {
+    const { core, pass, alert } = await setup(t)
+    const app = { process: 'app', instance: '1', revision: 2, sinceMs: 0, state: 'running' } as const
+    for (const step of steps) {
+      for (const node of ['n1', 'n2']) core.programs.set(node, [app, { ...app, process: 'cron', ...step }])
+      await core.applied('web', 2, 'n1', 'n2')
+      await pass(80)
+    }
+    t.deepEqual(
+      ['failing-group', 'unhealthy-nodes'].filter(one => alert(one) !== undefined),
+      [kind],
+    )
+  })

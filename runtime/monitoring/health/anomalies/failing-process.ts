@@ -147,12 +147,12 @@ function nextPeriod(
     return { ...before, seenMs: nowMs }
   }
   const { is, maxMs } = PERIODS[state]
-  // The stop and the slow start of a deploy do not add up.
+  // The stop and the slow start of a deploy do not add up. A process that stops keeps its lasting symptom.
   if (
     before !== undefined &&
     (before.seenMs >= before.dueMs || (before.is === 'missing') === (is === 'missing'))
   )
-    return { ...before, seenMs: nowMs, is }
+    return { ...before, seenMs: nowMs, is: is === 'missing' ? before.is : is }
   return revision === undefined
     ? undefined
     : { is, onset: revision, beganMs: nowMs, dueMs: nowMs + maxMs, seenMs: nowMs }
