@@ -19,8 +19,9 @@ export const COMPANY_BUGS: readonly PlantedBug[] = [
     consequence: 'production gets a value that deadlocks staging',
     guarantee: 16,
     file: 'actors/domain/fold-version',
-    before: 'soaksNeedHalf: 28',
-    after: 'soaksNeedHalf: Infinity',
+    // Either rule stalls the soak. The repeated key overrides its earlier entry.
+    before: 'soaksJudgeServices: 31',
+    after: 'soaksJudgeServices: Infinity, soaksNeedHalf: Infinity',
     detectedBy,
     title: 'seed 16:*',
   },
