@@ -76,6 +76,7 @@ const PROBE_INPUTS: Readonly<
   node: node => ({ route: 'drain-node', body: { node } }),
   configset: path => {
     const set = { path: `/${path}`, base: 0, declare: { digest: '' } }
-    return { route: 'declare', body: { sets: [set], groups: [], policies: [], retry: [], action: '' } }
+    const job = { groups: [], touched: [], relayered: [] }
+    return { route: 'declare', body: { job, sets: [set], groups: [], policies: [], retry: [], action: '' } }
   },
 }
