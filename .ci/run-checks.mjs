@@ -9,7 +9,7 @@ import { openRunRecord } from './run-record.mjs'
 const LOGS = '.ci/logs'
 
 /** This limit only ends a run that hangs. `timeout` also passes an interruption on to all processes of the run. */
-const TIME_LIMIT = ['timeout', '--kill-after=30s', '40m']
+const TIME_LIMIT = ['timeout', '--kill-after=30s', '60m']
 
 const SLOW_PARTS = 8
 
