@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 31
+export const FOLD_VERSION = 32
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -202,6 +202,8 @@ export const SINCE = {
   rejectionsHaveOutcomes: 31,
   /** A soak judges each service. It leaves out old failed requests, and those after an urgent change. */
   soaksJudgeServices: 31,
+
+  // Version 32.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */
