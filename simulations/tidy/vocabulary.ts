@@ -18,6 +18,9 @@ const RETIRED: Readonly<Record<string, string>> = {
   control: 'steers?',
 }
 
+/** Separating prose from code is costly, so only files with a match are separated. */
+const ANY_RETIRED = new RegExp(String.raw`\b(?:${Object.values(RETIRED).join('|')})\b`, 'i')
+
 /** Files that must quote old words: the list of deprecated names and this check. */
 const EXEMPT = /deprecated-names\.md$|^simulations\/tidy\//
 /** Files whose strings are stored sentences or accepted aliases. Their comments are still checked. */
@@ -29,6 +32,7 @@ const TITLE = /(?<=\(\s*)(['"`])(?:\\.|(?!\1)[^\\\n])*\1(?=,\s*(?:async )?\(?t\b
 export function checkVocabulary(files: readonly ProjectFile[]): string[] {
   return files
     .filter(({ path }) => /\.(md|tsx?)$|\/src\/main\/.*\.java$/.test(path) && !EXEMPT.test(path))
+    .filter(({ text }) => ANY_RETIRED.test(text))
     .flatMap(file => {
       const [prose, text] = file.path.endsWith('.md')
         ? ['', withoutCodeSpans(file.text)]
