@@ -56,5 +56,5 @@ export function jetStreamFiles(build) {
   const names = testFiles(build).filter(
     name => name.startsWith(folder) && !NOT_ON_JETSTREAM.has(name.slice(folder.length)),
   )
-  return ['runtime/cli/end-to-end.test.js', ...names]
+  return ['runtime/cli/end-to-end.test.js', 'runtime/cli/end-to-end.slow.test.js', ...names]
 }
