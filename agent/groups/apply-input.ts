@@ -67,10 +67,10 @@ import {
 } from './bake.ts'
 import { newBootLoopGuard, withCrash, withReconnect, withHealthyInstance } from './boot-loop-guard.ts'
 import { candidateState, servedState } from './group-views.ts'
-import { withLostConnection, withNewConnection } from './crash-counts.ts'
+import { restoredLoops, withLostConnection, withNewConnection } from './crash-counts.ts'
 import { restoredExposure, withArrival } from './exposure.ts'
 import { isolationAtStart, isolationFor } from './lease.ts'
-import { beginMitigation, excuseStop, mayBeUnhealthy, oldFaultsFor, presentFaults } from './old-faults.ts'
+import { beginMitigation, excuseStop, mayBeUnhealthy, oldFaultsFor, recordFaults } from './old-faults.ts'
 import { isLeaving, queueRestart, withReplacement } from './restart-turns.ts'
 import type { Registration } from './group-service.ts'
 import { answerRounds } from './failed-round.ts'
@@ -152,6 +152,7 @@ function onBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
   const { active, member, programs, bake, exposure, lease } = draft.state.record
   change(draft, {
     exposure: exposure && restoredExposure(exposure),
+    crashes: restoredLoops(programs, draft.now),
     isolation: isolationAtStart(lease?.isolatedSinceWallMs ?? null, draft.now),
   })
   if (member) change(draft, { programs: restoreProcesses(programs, draft.now) })
@@ -279,6 +280,7 @@ function onPersisted(draft: Draft): void {
     case 'fall-back':
       change(draft, { programs: withActivation(draft.state.programs, draft.now) })
       change(draft, { superseded: before.active, applying: null, guard: null, falling: null })
+      change(draft, { oldLoops: { processes: [], atMs: draft.now.monotonicMs } })
       return pushChange(draft, APPLY_TIMEOUT_DEFAULT_MS)
     case 'reserve':
       return startPrepareRound(draft)
@@ -303,7 +305,7 @@ function notifyActivation(draft: Draft, before: GroupRecord): void {
   const absences = unexpiredAbsences(state.absences, now.monotonicMs)
   const applying = openRound(active.activation, deadlineMs, pinned, inherited, absences)
   change(draft, { applying, guard: newBootLoopGuard(now.monotonicMs), inherited: new Map() })
-  change(draft, { brokenAtActivation: presentFaults(draft).map(({ process }) => process) })
+  recordFaults(draft)
   if (sameGeneration(state.prepared?.candidate ?? null, active)) change(draft, { prepared: null })
   pushChange(draft, applyTimeoutMs)
 }

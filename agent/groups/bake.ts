@@ -102,6 +102,13 @@ export function withCrashesAdded(bake: Bake, process: string, added: number): Ba
   return withProcess(bake, process, { ...known, isService: true, crashes: known.crashes + added })
 }
 
+/** Forgets the crashes of an excused process, which would otherwise fail the node as soon as it has recovered. */
+export function withoutCrashes(bake: Bake, process: string): Bake {
+  const known = bake.processes.get(process)
+  if (known === undefined || known.crashes + known.restarts === 0) return bake
+  return withProcess(bake, process, { ...known, crashes: 0, restarts: 0 })
+}
+
 /** Returns the processes that have just lost their connection, and whose crash is not counted yet. */
 export function suspectedCrashes(bake: Bake | null): readonly string[] {
   return [...(bake?.processes ?? [])].flatMap(([process, { run }]) =>

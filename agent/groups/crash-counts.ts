@@ -1,7 +1,7 @@
 // Counts the crashes of each process name since the agent started, by the same rule as a bake (`bake.ts`).
 // Central reads the counts during a soak, when the revision is committed and no bake runs.
 
-import { LOOP_CRASHES, LOOP_GAP_MAX_MS, loopEndMs } from '../../actors/domain/process-health.ts'
+import { LOOP_GAP_MAX_MS, loopEndMs } from '../../actors/domain/process-health.ts'
 import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { Now } from './group-input.ts'
 import type { Registration } from './group-service.ts'
@@ -51,7 +51,7 @@ function withCrash(
   { count, recentMs: [first = -Infinity, last = -Infinity] = [] }: CrashCount,
   atMs: number,
 ): CrashCount {
-  const gapMs = count + 1 < LOOP_CRASHES ? Infinity : Math.max(last - first, atMs - last)
+  const gapMs = first === -Infinity ? Infinity : Math.max(last - first, atMs - last)
   const loopsUntilMs = gapMs <= LOOP_GAP_MAX_MS ? atMs + loopEndMs(gapMs) : undefined
   return { count: count + 1, recentMs: [last, atMs], loopsUntilMs }
 }
@@ -82,6 +82,22 @@ export function crashingProcesses(
   )
 }
 
+export function hasCrashedTwiceSince(counts: CrashCounts, process: string, sinceMs: number): boolean {
+  return (counts.get(process)?.recentMs?.at(-2) ?? -Infinity) > sinceMs
+}
+
+/** A crash loop outlasts a restart of the agent. Otherwise, the next revision would seem to be its cause. */
+export function restoredLoops(stored: readonly ProcessReport[], { monotonicMs }: Now): CrashCounts {
+  const loop = { count: 0, recentMs: [monotonicMs, monotonicMs], loopsUntilMs: monotonicMs + loopEndMs(0) }
+  return new Map(stored.filter(({ looping }) => looping).map(({ process }) => [process, loop]))
+}
+
+export function areLoopsStored(counts: CrashCounts, stored: readonly ProcessReport[]): boolean {
+  return stored.every(
+    ({ process, looping = false }) => looping === (counts.get(process)?.loopsUntilMs !== undefined),
+  )
+}
+
 export function crashesDueAtMs(counts: CrashCounts): number {
   return Math.min(
     Infinity,
@@ -93,6 +109,7 @@ export function crashesDueAtMs(counts: CrashCounts): number {
 export function withExits(listed: readonly ProcessReport[], counts: CrashCounts): readonly ProcessReport[] {
   return listed.map(one => {
     const { count: exits = 0, loopsUntilMs } = counts.get(one.process) ?? {}
-    return exits === 0 ? one : { ...one, exits, ...(loopsUntilMs !== undefined && { looping: true }) }
+    const counted = exits === 0 ? one : { ...one, exits }
+    return loopsUntilMs === undefined ? counted : { ...counted, looping: true }
   })
 }

@@ -8,6 +8,7 @@ import {
   isSameStoredBake,
   withBakeTime,
   withHealth,
+  withoutCrashes,
   withRules,
 } from './bake.ts'
 import { crashesDueAtMs, withCrashTime } from './crash-counts.ts'
@@ -39,7 +40,7 @@ import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './ack-round.ts'
 import { activeTimeoutMs, applyInput, countExcusedAcks } from './apply-input.ts'
-import { excuseOldFaults, oldFaultsDueAtMs } from './old-faults.ts'
+import { excusedLoops, excuseOldFaults, oldFaultsDueAtMs } from './old-faults.ts'
 import { hasRequestStatusChanged } from './request-status.ts'
 import { grantRestarts, leavingProcesses } from './restart-turns.ts'
 
@@ -286,7 +287,8 @@ function watchBlocked(draft: Draft): void {
 function watchBake(draft: Draft, before: Bake | null): void {
   const { state, now } = draft
   const wanted = wantedBake(draft)
-  const bake = wanted && withBakeTime(withCurrentHealth(wanted, draft), now)
+  const advanced = wanted && withBakeTime(withCurrentHealth(wanted, draft), now)
+  const bake = advanced && excusedLoops(state).reduce(withoutCrashes, advanced)
   if (bake !== state.bake) change(draft, { bake })
   const exposure = bake && state.exposure && withCrashesOf(state.exposure, bake)
   if (exposure !== null && exposure !== state.exposure) change(draft, { exposure })

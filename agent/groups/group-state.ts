@@ -20,7 +20,7 @@ import {
 import type { Absence, AckRound } from './ack-round.ts'
 import { type Bake, storedBake, suspectedCrashes } from './bake.ts'
 import type { BootLoopGuard } from './boot-loop-guard.ts'
-import type { CrashCounts } from './crash-counts.ts'
+import { areLoopsStored, type CrashCounts, withExits } from './crash-counts.ts'
 import { type Exposure, storedExposure } from './exposure.ts'
 import type { Isolation } from './lease.ts'
 import type { GroupAction, GroupInput, Now, WriteCause } from './group-input.ts'
@@ -109,6 +109,8 @@ export interface GroupState {
   readonly spreading: readonly (ProcessFault & { readonly dueMs: number })[]
   /** The processes that had a fault at the last activation. */
   readonly brokenAtActivation: readonly string[]
+  /** The processes that also kept crashing on the generation before, and when the active one replaced it. */
+  readonly oldLoops: { readonly processes: readonly string[]; readonly atMs: number }
   /** Null while `linked`. */
   readonly isolation: Isolation | null
   readonly isStopping: boolean
@@ -183,6 +185,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     probeDueMs: Infinity,
     spreading: [],
     brokenAtActivation: [],
+    oldLoops: { processes: [], atMs: -Infinity },
     isolation: null,
     isStopping: false,
   }
@@ -304,7 +307,7 @@ export type InputOf<T extends GroupInput['type']> = Extract<GroupInput, { readon
 export function write(draft: Draft, record: GroupRecord, cause: WriteCause): void {
   const { state } = draft
   const wanted = { committed: committedOf(state), candidate: candidateOf(state), proof: state.proof }
-  const programs = processesToPersist(state.programs)
+  const programs = withExits(processesToPersist(state.programs), state.crashes)
   const bake = state.bake && storedBake(state.bake, draft.now)
   const next = record.member
     ? {
@@ -353,12 +356,15 @@ function safeguards(
   return { exposure: storedExposure(exposure, running, starting), lease }
 }
 
-/** Whether the record on disk has the current exposure and lease. */
+/** Whether the record on disk has the current exposure, lease and crash loops. */
 export function areSafeguardsStored(state: GroupState): boolean {
   const { record } = state
   const { exposure, lease } = safeguards(state, record)
   return (
-    !record.member || (isDeepStrictEqual(exposure, record.exposure) && isDeepStrictEqual(lease, record.lease))
+    !record.member ||
+    (isDeepStrictEqual(exposure, record.exposure) &&
+      isDeepStrictEqual(lease, record.lease) &&
+      areLoopsStored(state.crashes, record.programs))
   )
 }
 

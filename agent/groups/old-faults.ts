@@ -19,7 +19,7 @@ import {
 } from '../store/group-record.ts'
 import { type AckRound, unexpiredAbsences, withoutWaitingFor } from './ack-round.ts'
 import { BOOT_LOOP_WINDOW_MS } from './boot-loop-guard.ts'
-import { crashingProcesses, withExits } from './crash-counts.ts'
+import { crashingProcesses, hasCrashedTwiceSince, withExits } from './crash-counts.ts'
 import { candidateOf, change, committedOf, type Draft, type GroupState } from './group-state.ts'
 import { type ConnectedInstance, listProcesses, unhealthyProcesses, withSilence } from './process-table.ts'
 
@@ -62,7 +62,7 @@ function poll({ state, actions }: Draft, fields?: { readonly stop: true }): read
 }
 
 /** A missing process also counts as crashing, because nothing shows that it could start. */
-export function presentFaults({ state, now }: Draft, crashesMin?: 1 | 2): readonly ProcessFault[] {
+function presentFaults({ state, now }: Draft, crashesMin?: 1 | 2): readonly ProcessFault[] {
   const { programs, crashes, hung } = state
   const stale = [...programs.connected.values()].filter(({ status }) => status?.state === 'stale')
   const crashing = crashingProcesses(crashes, now.monotonicMs - BOOT_LOOP_WINDOW_MS, crashesMin)
@@ -72,6 +72,24 @@ export function presentFaults({ state, now }: Draft, crashesMin?: 1 | 2): readon
     ...faultsOf('missing', [...programs.missed.keys(), ...stale.map(({ process }) => process)]),
     ...faultsOf('crashing', [...programs.missed.keys(), ...crashing]),
   ]
+}
+
+/** Called at each activation. A loop that began on values which were rolled back shows nothing about the others. */
+export function recordFaults(draft: Draft): void {
+  const { crashes, oldLoops, record } = draft.state
+  const broken = [...new Set(presentFaults(draft).map(({ process }) => process))]
+  const isOrdinary = !isMitigation(draft.state, record.active)
+  const processes = broken.filter(
+    process =>
+      oldLoops.processes.includes(process) ||
+      (isOrdinary && hasCrashedTwiceSince(crashes, process, oldLoops.atMs)),
+  )
+  change(draft, { brokenAtActivation: broken, oldLoops: { processes, atMs: draft.now.monotonicMs } })
+}
+
+/** Returns the processes whose crashes do not count against an ordinary change, because other nodes test it. */
+export function excusedLoops({ desire, oldLoops }: GroupState): readonly string[] {
+  return desire?.excused === true ? oldLoops.processes : []
 }
 
 /** Whether the process had this fault before the active mitigation. Without a cause, any fault counts. */

@@ -38,7 +38,7 @@ import {
 import { hasInstance, lastOutputOf, rejectionReason, unhealthyProcesses } from './process-table.ts'
 import { type AckRound, clipReason, reopenRound, type RoundResult } from './ack-round.ts'
 import { crashingProcesses } from './crash-counts.ts'
-import { wasCrashing } from './old-faults.ts'
+import { excusedLoops, wasCrashing } from './old-faults.ts'
 import type { ObtainFailure } from './group-input.ts'
 import { outcomesOfRound, persistOutcomes } from './failed-round.ts'
 
@@ -147,7 +147,9 @@ function guardAgainstLoops(draft: Draft): void {
   if (guard === null || falling !== null || record.active === null) return
   // A connected instance has yet to acknowledge or reject the revision.
   const isExempt = (process: string): boolean =>
-    hasInstance(programs.connected, process) || wasCrashing(draft.state, process)
+    hasInstance(programs.connected, process) ||
+    wasCrashing(draft.state, process) ||
+    excusedLoops(draft.state).includes(process)
   const process = loopingProcess(guard, draft.now.monotonicMs, isExempt)
   if (process === undefined) return
   const output = lastOutputOf(programs, process) ?? 'exited repeatedly after the change'
