@@ -204,6 +204,8 @@ export const SINCE = {
   soaksJudgeServices: 31,
 
   // Version 32.
+  /** A fault that two thirds of the nodes had before a mitigation stays old, however many new nodes show it. */
+  outagesOutlastNodes: 32,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

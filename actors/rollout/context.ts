@@ -49,6 +49,12 @@ export interface FaultSpread extends ProcessFault {
   /** Some node had the fault before the mitigation. */
   readonly isOld: boolean
   readonly newNodes: number
+  /** The online nodes that have responded, and still have the fault from before. Since fold version 32. */
+  readonly oldNodes?: number
+  /** Those of them that `programs` omits, because no process can start there. */
+  readonly emptyNodes?: number
+  /** The old nodes were two thirds of the group at some time. */
+  readonly isGeneral?: true
 }
 
 export interface RolloutContext {

@@ -16,6 +16,7 @@ import {
   recountProcesses,
   type RevisionRef,
 } from '../domain/counts.ts'
+import { SINCE } from '../domain/fold-version.ts'
 import { includesSorted } from '../domain/lower-bound.ts'
 import { faultKind, OLD_FAULTS_MAX, type ProcessFault } from '../domain/node-condition.ts'
 import type { On } from '../domain/statechart.ts'
@@ -65,7 +66,7 @@ export function mitigationField(
       ...(others && { census: withProcessesTallied(rollout, others, node, is, 1) }),
       counts: recount(mitigation.counts, rollout, was, is),
       programs: recountProcesses(mitigation.programs, rollout, was, is),
-      faults: withSpread(rollout, withSpread(rollout, mitigation.faults, before, -1), after, 1),
+      faults: spreadsAfter(rollout, mitigation.faults, event),
       rejections:
         mitigation.rejections -
         Number(rejectsValues(rollout, node, was)) +
@@ -120,7 +121,8 @@ export function urgentVerdict({ mitigation, policy }: RolloutContext): TroubleVe
 
 /**
  * Returns the faults that the group had before the mitigation, except those that over a third newly show.
- * One further node is no pattern, although it is half of a group of two.
+ * One further node is no pattern, although it is half of a group of two. Neither are the nodes that a deploy or an
+ * autoscaler adds to a general outage.
  */
 export function oldFaultsOf({
   mitigation,
@@ -129,7 +131,8 @@ export function oldFaultsOf({
 }: RolloutContext): readonly ProcessFault[] {
   return (mitigation?.faults ?? [])
     .filter(
-      ({ isOld, newNodes }) => isOld && newNodes <= Math.max(1, (programs.nodes - programs.offline) / 3),
+      ({ isOld, isGeneral, newNodes }) =>
+        isGeneral ?? (isOld && newNodes <= Math.max(1, (programs.nodes - programs.offline) / 3)),
     )
     .map(({ process, cause }) => ({ process, cause }))
 }
@@ -150,6 +153,42 @@ export function countStuckNodes({ mitigation, undo }: RolloutContext): number {
   return mitigation === undefined || undo === undefined
     ? 0
     : mitigation.hung + (mitigation.counts.missing ?? 0)
+}
+
+function spreadsAfter(
+  rollout: RolloutContext,
+  spreads: readonly FaultSpread[],
+  { before, after, at }: SubscriptionChanged,
+): readonly FaultSpread[] {
+  const next = withSpread(rollout, withSpread(rollout, spreads, before, -1), after, 1)
+  if (at.fold < SINCE.outagesOutlastNodes) return next
+  const { nodes, offline } = recountProcesses(rollout.programs ?? rollout.counts, rollout, before, after)
+  return next.map(one => {
+    const [had, has] = [reportsOldFault(rollout, before, one), reportsOldFault(rollout, after, one)]
+    if (!had && !has) return one
+    const oldNodes = stepped(one.oldNodes, had, has)
+    const emptyNodes = stepped(
+      one.emptyNodes,
+      had && before?.programs === 'none',
+      has && after?.programs === 'none',
+    )
+    const isGeneral = 3 * oldNodes >= 2 * (nodes - offline + emptyNodes)
+    return { ...one, oldNodes, emptyNodes, ...(isGeneral && { isGeneral }) }
+  })
+}
+
+/** A mitigation that began before the upgrade has not counted its earlier reports. */
+function stepped(count: number | undefined, was: boolean, is: boolean): number {
+  return Math.max(0, (count ?? 0) - Number(was) + Number(is))
+}
+
+/** Every node begins as pending, so a count of these begins at zero. */
+function reportsOldFault(rollout: RevisionRef, status: CountedNode | null, fault: ProcessFault): boolean {
+  if (status?.offline !== false || phaseFor(status, rollout) === 'pending') return false
+  return (status.condition?.faults ?? []).some(
+    ({ process, cause, since }) =>
+      process === fault.process && faultKind(cause) === fault.cause && since < rollout.revision,
+  )
 }
 
 function withSpread(

@@ -48,7 +48,7 @@ export function duringOutage(outage: Outage, count: number, ...steps: readonly S
   }
 }
 
-export function restartAgents(afterS: number): Script {
+export function restartAgents(afterS: number, settleS = 10): Script {
   return async stage => {
     await stage.wait(afterS)
     stage.step('the restart of the agents')
@@ -56,8 +56,52 @@ export function restartAgents(afterS: number): Script {
       await agent.stop()
       agent.start()
     }
-    await stage.wait(10)
+    await stage.wait(settleS)
   }
+}
+
+/** The agents crash as the first process loads the next change. Some have stored it by then. */
+export async function armAgentCrashes({ cluster }: IncidentStage): Promise<void> {
+  cluster.onRead = ({ phase }) => {
+    if (phase !== 'change') return
+    cluster.onRead = () => {}
+    cluster.world.after(0, () => {
+      for (const agent of cluster.agents.values()) {
+        agent.program?.kill('crash')
+        cluster.world.after(500, () => agent.start())
+      }
+    })
+  }
+}
+
+/** New nodes join, and meet the outage. In a deploy, each replaces an old one. */
+export function addNodes(outage: Outage, count: number, cause: 'deploy' | 'scale-up'): Script {
+  return async stage => {
+    for (const old of nodesOf(stage.services.slice(0, count))) {
+      await stage.fleet.add()
+      await stage.wait(3)
+      stage.startOutage(outage, stage.services.slice(-1))
+      if (cause === 'deploy') await stage.fleet.evict(old)
+    }
+  }
+}
+
+/** An excused node keeps an ordinary change from the moment that it has loaded it. */
+export async function excusedChange(stage: IncidentStage): Promise<void> {
+  const job = await stage.write('the ordinary change', { theme: 'dark' })
+  await stage.expectValues({ theme: 'dark' }, { withinS: CENTRAL_TIMEOUTS_S })
+  await stage.outlastTimeouts()
+  if (stage.stateOf(job) !== 'succeeded') stage.fail('the job has not succeeded')
+}
+
+/** A new node has no earlier values to fall back to, so only the alert shows its rejection. */
+export async function expectNoRejection(stage: IncidentStage): Promise<void> {
+  await stage.outlastTimeouts()
+  const { items } = await stage.request('the check', async control =>
+    control.alerts({ limit: 100 }, { state: 'raised' }),
+  )
+  const alert = items.find(({ kind }) => kind === 'degraded-group')
+  if (alert !== undefined) stage.fail(alert.summary)
 }
 
 /** The probe of the last node notices the outage only when its service loads the next change. */

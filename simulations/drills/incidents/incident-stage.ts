@@ -5,6 +5,7 @@ import type { Cluster } from '../../cluster/cluster.ts'
 import { adminCaller } from '../../cluster/simulated-central.ts'
 import type { Observation, SimulatedProcess } from '../../cluster/simulated-process.ts'
 import type { AdminRequest } from '../../workload/request-of.ts'
+import { Fleet } from '../fleet.ts'
 import { canLoadValues, type Outage, OUTAGES } from './outages.ts'
 
 export const PATH = '/shop'
@@ -27,9 +28,8 @@ export class DrillFailure extends Error {}
 /** What the script of an incident does to a cluster, and what it expects of the processes. */
 export class IncidentStage {
   readonly cluster: Cluster
-  /** The service of each production node. */
-  readonly services: readonly SimulatedProcess[]
   readonly stagingServices: readonly SimulatedProcess[]
+  readonly fleet: Fleet
   readonly #outages = new Map<SimulatedProcess, Outage>()
   /** By node: the values that its service loaded last, and those that it must keep. */
   readonly #loaded = new Map<string, Snapshot['values']>()
@@ -40,8 +40,13 @@ export class IncidentStage {
   constructor(cluster: Cluster) {
     const all = [...cluster.processes.values()]
     this.cluster = cluster
-    this.services = all.filter(({ options }) => options.group === PRODUCTION)
+    this.fleet = new Fleet(cluster, PRODUCTION)
     this.stagingServices = all.filter(({ options }) => options.group === STAGING)
+  }
+
+  /** The service of each production node. */
+  get services(): readonly SimulatedProcess[] {
+    return [...this.fleet.members].flatMap(node => this.fleet.servicesOn(node))
   }
 
   /** Names a step in the trace. A failure states its time relative to the last step. */

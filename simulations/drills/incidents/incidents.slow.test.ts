@@ -10,6 +10,14 @@ const REGRESSIONS = [
   'guarded/rollback/aborted/crashing-fast',
   // The second node is over a third of the group. Its slower probe used to revert the kill switch.
   'guarded/slow-probe/kill-switch/two-nodes',
+  // An excused node used to fall back for its old crash loop, after the commit or during the bake.
+  'guarded/excused/crashing-fast/10s',
+  'guarded/excused/crashing-slowly/2m',
+  // The pods of a deploy used to count as nodes that the kill switch had broken.
+  'guarded/new-nodes/kill-switch/deploy',
+  // A restarted agent used to forget the crash loop.
+  'guarded/agent-restart/undo/crashing-fast/just-before',
+  'guarded/agent-restart/kill-switch/crashing-fast/during',
 ]
 
 for (const incident of INCIDENTS.filter(

@@ -1,8 +1,12 @@
 import type { PolicyPlan } from '../../cluster/topology.ts'
 import {
   abortedChange,
+  addNodes,
+  armAgentCrashes,
   armSlowProbe,
   duringOutage,
+  excusedChange,
+  expectNoRejection,
   harmfulUrgentValue,
   killSwitchesWithoutStaging,
   missedChange,
@@ -25,7 +29,10 @@ export interface Incident {
   readonly nodes?: number
 }
 
-type Row = Omit<Incident, 'policy'> & { readonly under?: readonly PolicyPlan['uses'][] }
+type Row = Omit<Incident, 'policy'> & {
+  readonly under?: readonly PolicyPlan['uses'][]
+  readonly options?: PolicyPlan['with']
+}
 
 export const PRODUCTION_NODES = 4
 const EXTENTS = { one: 1, half: PRODUCTION_NODES / 2, all: PRODUCTION_NODES }
@@ -51,6 +58,8 @@ const COMPLICATIONS: readonly Row[] = [
     ...(['unhealthy', 'crashing-fast'] as const).flatMap(outage =>
       Object.entries({
         before: [restartAgents(0), MITIGATIONS[name]],
+        'just-before': [restartAgents(0, 2), MITIGATIONS[name]],
+        during: [armAgentCrashes, MITIGATIONS[name]],
         soon: [MITIGATIONS[name], restartAgents(0)],
         late: [MITIGATIONS[name], restartAgents(AGENT_TIMEOUTS_S)],
       }).map(([when, steps]) => ({
@@ -58,6 +67,17 @@ const COMPLICATIONS: readonly Row[] = [
         script: duringOutage(outage, EXTENTS.all, ...steps),
       })),
     ),
+    ...(['deploy', 'scale-up'] as const).map(cause => ({
+      name: `new-nodes/${name}/${cause}`,
+      script: duringOutage(
+        'crashing-fast',
+        EXTENTS.all,
+        addNodes('crashing-fast', 1, cause),
+        MITIGATIONS[name],
+        addNodes('crashing-fast', 3, cause),
+        expectNoRejection,
+      ),
+    })),
     {
       name: `slow-probe/${name}`,
       script: duringOutage('unhealthy', EXTENTS.half, armSlowProbe, MITIGATIONS[name]),
@@ -77,6 +97,16 @@ const ORDINARY_CHANGES: readonly Row[] = [
   // `strong` rolls an ordinary change back if any process fails to apply it.
   { name: 'missed-change/unhealthy', under: ['guarded', 'eventual'], script: missedChange('unhealthy') },
   { name: 'missed-change/hung', under: ['guarded', 'eventual'], script: missedChange('hung') },
+  ...(
+    ['unhealthy', 'crashing-fast', 'crashing-slowly', 'failing-to-start', 'restarted-by-probe'] as const
+  ).flatMap(outage =>
+    ['10s', '2m'].map((bake): Row => ({
+      name: `excused/${outage}/${bake}`,
+      under: ['guarded'],
+      options: { bake },
+      script: duringOutage(outage, EXTENTS.one, excusedChange),
+    })),
+  ),
   ...SYMPTOMS.map((outage): Row => ({
     name: `rollback/aborted/${outage}`,
     under: ['guarded'],
@@ -115,7 +145,11 @@ const HARMFUL_VALUES: readonly Row[] = [
 export const INCIDENTS: readonly Incident[] = POLICIES.flatMap(policy =>
   [...MITIGATED_OUTAGES, ...COMPLICATIONS, ...ORDINARY_CHANGES, ...HARMFUL_VALUES]
     .filter(({ under }) => under?.includes(policy.uses) ?? true)
-    .map(row => ({ ...row, name: `${policy.uses}/${row.name}`, policy })),
+    .map(row => ({
+      ...row,
+      name: `${policy.uses}/${row.name}`,
+      policy: { ...policy, with: { ...policy.with, ...row.options } },
+    })),
 )
 
 function cross(
