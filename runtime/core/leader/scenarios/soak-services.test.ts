@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import { ADMIN } from '../core.test.kit.ts'
 import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
 
 const NODES = ['s1', 's2', 's3', 's4', 's5', 'staging']
@@ -136,4 +137,16 @@ test('a soak leaves out old failed requests after a replaced job whose successor
   await change()
   await report(2, { failingSince: 3 })
   t.true(await arrives())
+})
+
+test('a promotion warns about a value under which a rare service stopped working, but not about a later one', async t => {
+  const { pipeline, report } = await setup(t)
+  for (const key of ['earlier', 'later']) {
+    await pipeline.set('/staging', { [key]: 1 })
+    await report(2, { hung: true })
+  }
+  await pipeline.wait(31 * MINUTE)
+  const promotion = { from: '/staging', to: '/prod', keys: ['earlier', 'later'] }
+  const { warnings } = await pipeline.writes.previewPromotion(promotion, ADMIN)
+  t.regex(String(warnings), /does not show that earlier from/)
 })

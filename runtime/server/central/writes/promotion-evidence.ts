@@ -65,7 +65,7 @@ interface Run {
   readonly ranMs: number
 }
 
-type Commit = Pick<GroupRevision, 'atMs' | 'ranBeforeMs'>
+type Commit = Pick<GroupRevision, 'revision' | 'atMs' | 'ranBeforeMs'>
 
 /** Returns the keys that have the expected value in a bundle. */
 type KeysIn = (bundle: Digest) => Promise<ReadonlySet<string>>
@@ -142,7 +142,9 @@ async function runsIn(
         first.ranBeforeMs === undefined
           ? Infinity
           : runTimeMsAtWallTime(group, lookup.nowMs) - first.ranBeforeMs
-      const ms = Math.min(measuredMs, lookup.nowMs - first.atMs)
+      // The run time goes on while a rare service is broken, so it then proves nothing about a possible cause.
+      const isSuspect = (group.soak?.onsets.brokenSince ?? 0) >= first.revision
+      const ms = isSuspect ? 0 : Math.min(measuredMs, lookup.nowMs - first.atMs)
       runs.set(key, { view, ranMs: Math.min(ms, before?.ranMs ?? Infinity) })
     }
   }
