@@ -50,8 +50,15 @@ export interface AfterCommit {
   readonly exempt: readonly Revision[]
   /** The onsets of reported flags whose change was undone, or whose failures a user accepted. */
   readonly cleared: readonly Revision[]
+  /**
+   * The urgent changes that an ordinary one has followed. Their flags stay, and their failures become the baseline.
+   * This overrides `exempt` and `cleared`, which list them for agents up to release 0.7.0.
+   */
+  readonly superseded?: readonly Revision[]
   /** For the processes that have no baseline on their node. */
   readonly baselines?: readonly FlagBaseline[]
+  /** The same for `superseded` flags. An older agent would count their failures against the later change. */
+  readonly supersededBaselines?: readonly FlagBaseline[]
   /** A change soaks in the group. */
   readonly soaking?: true
   /** The policy has `onRefusals: rollback`. */

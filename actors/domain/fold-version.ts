@@ -206,6 +206,10 @@ export const SINCE = {
   // Version 32.
   /** A fault that two thirds of the nodes had before a mitigation stays old, however many new nodes show it. */
   outagesOutlastNodes: 32,
+  /** A group records which of its listed processes have connected. */
+  groupsRecordStarts: 32,
+  /** A flag stays urgent after its revision has left the history. A later flag's baseline replaces its own. */
+  urgentFlagsLast: 32,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -7,7 +7,8 @@ import type { NodeCondition } from '../domain/node-condition.ts'
 import { isWidespread } from '../domain/process-health.ts'
 import type { Revision } from '../domain/revision.ts'
 import { failingNodes, type NodeOutcomes, outcomesOf, recountServices } from '../domain/service-tally.ts'
-import type { GroupContext } from './context.ts'
+import type { On } from '../domain/statechart.ts'
+import type { GroupContext, GroupEvent } from './context.ts'
 
 type Counters = Pick<GroupContext, 'services'>
 
@@ -31,6 +32,27 @@ export function recountGroupServices(
   const missing = recountServices(known, missingOutcomes(was), missingOutcomes(is))
   if (tally === services.tally && missing === known) return {}
   return { services: { from, tally, ...(missing.length > 0 && { missing }) } }
+}
+
+/** A listed name that has never connected is no service yet. It awaits its first deploy, or runs with `--once`. */
+export function recordStartedProcesses(
+  { processes = [], startedProcesses: known = [] }: GroupContext,
+  { before, after, at }: On<GroupEvent, 'SUB_CHANGED'>,
+): Pick<GroupContext, 'startedProcesses'> {
+  if (at.fold < SINCE.groupsRecordStarts) return {}
+  const started = processes.filter(
+    name => known.includes(name) || hasStarted(before?.condition, name) || hasStarted(after?.condition, name),
+  )
+  return started.join() === known.join() ? {} : { startedProcesses: started }
+}
+
+/** During a bake, a missing process may have no fault yet. */
+function hasStarted(condition: NodeCondition | undefined, name: string): boolean {
+  const { services = [], unbaked = [], incidental = [] } = condition ?? {}
+  return (
+    services.includes(name) &&
+    ![...unbaked, ...incidental, ...missingOutcomes(condition).keys()].includes(name)
+  )
 }
 
 function allOutcomes(condition: NodeCondition | undefined): NodeOutcomes {

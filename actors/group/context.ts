@@ -155,6 +155,10 @@ export interface GroupContext {
   readonly running?: Readonly<Record<Revision, number>>
   /** The number of online nodes that serve requests, and of the flagged ones among them by onset. */
   readonly requests?: Onsets
+  /** The urgent revisions that were flagged, newest first. Since fold version 32. */
+  readonly urgentOnsets?: readonly Revision[]
+  /** The names in `processes` that have connected on some node. Since fold version 32. */
+  readonly startedProcesses?: readonly string[]
   /** The flagged nodes that failed most requests even before their onset. Since fold version 31. */
   readonly failedBefore?: Onsets
   /** One for each process name that was flagged, newest first. `seenOn` was the last revision at that time. */

@@ -9,14 +9,31 @@ import type { On } from '../domain/statechart.ts'
 import { openRoutes } from './broken-routes.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
 
+/** Maximum number of flagged urgent revisions that a group remembers beyond its history. */
+const URGENT_ONSETS_MAX = 16
+
 type Counters = Pick<GroupContext, 'requests'>
 
 export function flaggedOnsets({ requests }: Counters): readonly Revision[] {
   return Object.keys(requests?.flagged ?? {}).map(Number)
 }
 
-export function isUrgentOnset({ revisions }: Pick<GroupContext, 'revisions'>, onset: Revision): boolean {
-  return revisions.some(({ revision, isUrgent }) => revision === onset && isUrgent)
+export function isUrgentOnset({ revisions, urgentOnsets = [] }: GroupContext, onset: Revision): boolean {
+  return (
+    urgentOnsets.includes(onset) || revisions.some(({ revision, isUrgent }) => revision === onset && isUrgent)
+  )
+}
+
+/** A maintenance page can outlast the group's history of revisions. */
+export function keepUrgentOnsets(
+  context: GroupContext,
+  { after, at }: On<GroupEvent, 'SUB_CHANGED'>,
+): Pick<GroupContext, 'urgentOnsets'> {
+  const { urgentOnsets = [] } = context
+  const onset = after?.requests
+  if (at.fold < SINCE.urgentFlagsLast || typeof onset !== 'number') return {}
+  if (urgentOnsets.includes(onset) || !isUrgentOnset(context, onset)) return {}
+  return { urgentOnsets: [onset, ...urgentOnsets].slice(0, URGENT_ONSETS_MAX) }
 }
 
 /** Returns the flags that can stall a soak. The failures after an urgent change may be intended. */
@@ -58,7 +75,7 @@ export function failsRequests(flags: Onsets, from: Revision = 0): boolean {
 /** Keeps the baselines of a node's flags, because a deploy may replace every node that has one. */
 export function keepBaselines(
   context: GroupContext,
-  { before, after }: On<GroupEvent, 'SUB_CHANGED'>,
+  { before, after, at }: On<GroupEvent, 'SUB_CHANGED'>,
 ): Pick<GroupContext, 'baselines'> {
   const reported = [before, after].flatMap(node =>
     node === null || node.offline ? [] : (node.baselines ?? []),
@@ -67,8 +84,14 @@ export function keepBaselines(
   let baselines = context.baselines ?? []
   for (const one of reported) {
     const known = baselines.find(({ process }) => process === one.process)
+    const isSuperseded =
+      at.fold >= SINCE.urgentFlagsLast &&
+      known &&
+      known.onset < one.onset &&
+      isUrgentOnset(context, known.onset)
     // A baseline stays while its onset is flagged, because each new one is sent to every node.
-    const kept = known && [one.onset, ...flaggedOnsets(context)].includes(known.onset) ? known : one
+    const kept =
+      known && !isSuperseded && [one.onset, ...flaggedOnsets(context)].includes(known.onset) ? known : one
     baselines = [{ ...kept, seenOn: context.lastRevision }, ...baselines.filter(other => other !== known)]
   }
   return { baselines: baselines.slice(0, REQUEST_PROCESSES_MAX) }

@@ -44,9 +44,9 @@ import { awaitsRetry, batchInstructions, cancelRetry, isCarried, splitField } fr
 import { crashGuards, crashInstructions, crashUpdates } from './crashes.ts'
 import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { trackSurvivors } from './lost-waves.ts'
-import { recountGroupServices } from './broken-services.ts'
+import { recordStartedProcesses, recountGroupServices } from './broken-services.ts'
 import { recountOnsets, recountRunning, withRunTime } from './run-time.ts'
-import { acceptedFailures, keepBaselines, recountFailedBefore } from './request-flags.ts'
+import { acceptedFailures, keepBaselines, keepUrgentOnsets, recountFailedBefore } from './request-flags.ts'
 
 /** Maximum number of deleted groups whose last revision number is retained, in case the group is recreated. */
 const GROUPS_KEPT_MAX = 1_000
@@ -572,6 +572,8 @@ function updateNodeCounts(
     ...recountGroupServices(context, before, after),
     ...recountFailedBefore(context, before, after),
     ...keepBaselines(context, event),
+    ...keepUrgentOnsets(context, event),
+    ...recordStartedProcesses(context, event),
     ...trackSilence(context, event),
     ...trackSurvivors(context, event),
   }

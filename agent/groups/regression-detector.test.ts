@@ -123,3 +123,38 @@ for (const [accepted, seconds, worse] of [
     activate(3)
     t.deepEqual([serve(60, accepted), serve(60, worse)], ['clear', 3])
   })
+
+/** Revision 2 is urgent, and fails two requests in ten. Revision 3 follows after this time. */
+function afterUrgent(seconds = 60) {
+  const { detector, activate, serve } = start()
+  const follow = (revision: number) =>
+    detector.follow({ revision, isExempt: false, cleared: [], superseded: [2] })
+  const flagsAfter = (failures: number) => [serve(90, failures), detector.status(0).urgentFlag?.onset]
+  serve(seconds, 2)
+  follow(3)
+  serve(30, 2)
+  follow(3)
+  return { detector, activate, follow, flagsAfter }
+}
+
+for (const seconds of [15, 60])
+  test(`an urgent change's flag outlasts a change after ${seconds} s and its rollback, and hides no rise`, t => {
+    const { detector, follow, flagsAfter } = afterUrgent(seconds)
+    t.deepEqual(flagsAfter(2), ['clear', 2])
+    detector.rollBack(3)
+    follow(4)
+    t.deepEqual(flagsAfter(2), ['clear', 2])
+    t.is(new RegressionDetector(0, { process: 'app', ...detector.status(0) }).status(0).urgentFlag?.onset, 2)
+    t.deepEqual(flagsAfter(8), [4, 2])
+    t.deepEqual(flagsAfter(2), ['clear', 2])
+    t.deepEqual(flagsAfter(0), ['clear', undefined])
+    t.deepEqual(flagsAfter(2), [4, undefined])
+  })
+
+test("an urgent change's failures end their flag if accepted, and get a new one if they outlast its undo", t => {
+  for (const isAccepted of [true, false]) {
+    const { activate, flagsAfter } = afterUrgent()
+    activate(isAccepted ? 3 : 4, isAccepted, [2])
+    t.deepEqual(flagsAfter(2), [isAccepted ? 'clear' : 4, undefined])
+  }
+})

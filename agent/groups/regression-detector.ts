@@ -8,6 +8,7 @@
  *     requests stop               the flag stays, because a load balancer may have ejected the process
  *     requests succeed for 15 s   the flag clears
  *
+ * An urgent change's flag is set aside at the next ordinary change, so that a further rise gets a flag of its own.
  * An interval stays open until it has some requests. An idle process therefore keeps the baseline of its last traffic.
  */
 import { usualCountOf } from '../../actors/domain/compare-rates.ts'
@@ -37,9 +38,11 @@ export interface WatchedChange {
   readonly isExempt: boolean
   /** The onsets whose flags no longer apply. */
   readonly cleared: readonly Revision[]
+  /** The onsets whose flags are set aside. */
+  readonly superseded?: readonly Revision[]
 }
 
-interface Reference extends Omit<WatchedChange, 'cleared'> {
+interface Reference extends Omit<WatchedChange, 'cleared' | 'superseded'> {
   readonly baseline: RequestCount
   /** The intervals from which the next baseline is taken, newest first. */
   readonly recent: readonly RequestCount[]
@@ -71,6 +74,8 @@ export class RegressionDetector {
   #open: Interval | undefined
   #streak: Streak | undefined
   #flag: Regression | undefined
+  #urgentFlag: Regression | undefined
+  /** Applies to `#flag`, or else to `#urgentFlag`. */
   #recovery: Period | undefined
   #recoveryMs = RECOVERY_MS_MIN
   #servedMs: number
@@ -78,10 +83,11 @@ export class RegressionDetector {
   #firstRevision: Revision | undefined
 
   constructor(nowMs: number, stored?: StoredRequests) {
-    const { revision = 0, baseline = NO_REQUESTS, flag, isIdle } = stored ?? {}
+    const { revision = 0, baseline = NO_REQUESTS, flag, urgentFlag, isIdle } = stored ?? {}
     this.#reference = { revision, isExempt: false, served: 0, baseline, recent: intervalsOf(baseline) }
     this.#previous = this.#reference
     this.#flag = flag
+    this.#urgentFlag = urgentFlag
     this.#firstRevision = baseline.total > 0 ? 0 : undefined
     this.#servedMs = isIdle ? nowMs - IDLE_AFTER_MS : nowMs
   }
@@ -89,10 +95,17 @@ export class RegressionDetector {
   status(nowMs: number): Omit<StoredRequests, 'process'> {
     const { revision, baseline } = this.#reference
     const isIdle = nowMs - this.#servedMs >= IDLE_AFTER_MS
-    return { revision, baseline, isIdle, ...(this.#flag && { flag: this.#flag }) }
+    return {
+      revision,
+      baseline,
+      isIdle,
+      ...(this.#flag && { flag: this.#flag }),
+      ...(this.#urgentFlag && { urgentFlag: this.#urgentFlag }),
+    }
   }
 
-  follow({ revision, isExempt, cleared }: WatchedChange): void {
+  follow({ revision, isExempt, cleared, superseded = [] }: WatchedChange): void {
+    if (this.#flag !== undefined && superseded.includes(this.#flag.onset)) this.#setAside(this.#flag)
     const worse = this.#flag ?? this.#streak
     // These failures have another cause than the group's last change, so the next one is compared with them.
     if (worse?.rule.isLate && revision !== this.#reference.revision) {
@@ -117,6 +130,10 @@ export class RegressionDetector {
       this.#reference = { ...this.#reference, isExempt, ...(this.#flag === undefined && { recent }) }
       this.#streak = undefined
     }
+    if (this.#urgentFlag !== undefined && cleared.includes(this.#urgentFlag.onset)) {
+      if (!isExempt && this.#flag === undefined) this.#keepBaseline(this.#urgentFlag)
+      this.#urgentFlag = this.#recovery = undefined
+    }
     if (this.#flag === undefined || !cleared.includes(this.#flag.onset)) return
     if (isExempt) this.#reference = { ...this.#reference, recent: [this.#flag.count] }
     this.#clear()
@@ -128,7 +145,7 @@ export class RegressionDetector {
    */
   inherit({ onset, count: baseline }: FlagBaseline, rule: RegressionRule): void {
     const hasOwn = this.#reference.baseline.total > 0 && (this.#firstRevision ?? 0) < onset
-    if (hasOwn || this.#flag !== undefined) return
+    if (hasOwn || (this.#flag ?? this.#urgentFlag) !== undefined) return
     this.#firstRevision = 0
     const { count = NO_REQUESTS, sinceMs = Infinity } = this.#streak ?? {}
     this.#streak = { onset, baseline, rule, count, atOnset: count, sinceMs }
@@ -158,24 +175,39 @@ export class RegressionDetector {
   /** @param rule Undefined if no new streak may start. */
   judge(nowMs: number, rule: RegressionRule | undefined, wallMs = nowMs): void {
     const open = this.#open
+    const flag = this.#flag ?? this.#urgentFlag
     if (open && nowMs - open.sinceMs >= REQUEST_SLOT_MS && open.count.total >= INTERVAL_REQUESTS_MIN) {
       this.#open = undefined
+      if (flag !== undefined) this.#extendRecovery(open, flag)
       if (this.#flag === undefined) this.#extendStreak(open, rule, wallMs - nowMs)
-      else this.#extendRecovery(open, this.#flag)
     }
-    if (this.#flag === undefined || this.#recovery === undefined) return
+    if (flag === undefined || this.#recovery === undefined) return
     const { count, sinceMs } = this.#recovery
     // A few successes do not disprove rare failures.
-    const isBetter =
-      count.total >= this.#flag.count.total || isProven(this.#flag.count, count, this.#flag.rule)
+    const isBetter = count.total >= flag.count.total || isProven(flag.count, count, flag.rule)
     if (!isBetter || nowMs - sinceMs < this.#recoveryMs) return
     this.#recoveryMs = Math.min(2 * this.#recoveryMs, RECOVERY_MS_MAX)
+    if (flag === this.#urgentFlag) {
+      this.#keepBaseline(flag)
+      this.#urgentFlag = undefined
+    }
     this.#clear()
   }
 
   /** Clears the flag of a process that has served nothing for a day. */
   expire(nowMs: number): void {
-    if (nowMs - this.#servedMs >= DAY_MS) this.#clear()
+    if (nowMs - this.#servedMs < DAY_MS) return
+    this.#urgentFlag = undefined
+    this.#clear()
+  }
+
+  /** The failures become the baseline, also after a rollback. Only the baseline from before them ends the flag. */
+  #setAside(flag: Regression): void {
+    if (!flag.rule.isLate) this.#urgentFlag = { ...flag, baseline: (this.#urgentFlag ?? flag).baseline }
+    const usual = { baseline: flag.count, recent: [flag.count] }
+    this.#reference = { ...this.#reference, ...usual }
+    this.#previous = { ...this.#previous, ...usual }
+    this.#clear()
   }
 
   #extendStreak(
@@ -200,6 +232,7 @@ export class RegressionDetector {
     if (lastMs - sinceMs < flag.rule.lastsMs) return
     if (!isProven(flag.count, flag.baseline, flag.rule, flag.rule.failures)) return
     this.#flag = { ...flag, beganAtMs: Math.floor(sinceMs + wallOffsetMs) }
+    this.#recovery = undefined
     this.#keepBaseline(flag)
   }
 

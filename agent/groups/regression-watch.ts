@@ -52,8 +52,9 @@ export class RegressionWatch {
     const { state } = this.#host
     const nowMs = this.#clock.monotonicMs()
     const rule = currentRule(state, this.#clock.wallMs())
+    const { baselines = [], supersededBaselines = [] } = state.desire?.afterCommit ?? {}
     if (rule !== undefined)
-      for (const one of state.desire?.afterCommit?.baselines ?? [])
+      for (const one of [...baselines, ...supersededBaselines])
         this.#detectors.get(one.process)?.inherit(one, rule)
     for (const detector of this.#detectors.values()) {
       detector.judge(nowMs, rule, this.#clock.wallMs())
@@ -88,9 +89,14 @@ function activeChange({ desire, isFromPeer, record: { active } }: GroupState): W
   if (desire?.afterCommit === undefined || isFromPeer || active === null) return undefined
   const isCandidate = sameGeneration(active, desire.candidate)
   if (!isCandidate && !sameGeneration(active, desire.committed)) return undefined
-  const { exempt, cleared } = desire.afterCommit
+  const { exempt, cleared, superseded = [] } = desire.afterCommit
   const { revision } = isCandidate ? active : desire.afterCommit
-  return { revision, isExempt: exempt.includes(revision), cleared }
+  return {
+    revision,
+    isExempt: exempt.includes(revision) && !superseded.includes(revision),
+    cleared: cleared.filter(onset => !superseded.includes(onset)),
+    superseded,
+  }
 }
 
 /** A rollout judges its own candidate. But time on a candidate also counts toward the soaks of earlier changes. */

@@ -11,14 +11,17 @@ export function withRequestStatus(
   const isPolled = new Map<string, boolean>()
   for (const { process, requests } of state.registrations.values())
     isPolled.set(process, requests ?? isPolled.get(process) ?? false)
+  // Central counts a node's oldest flag, and that of an urgent change stalls no soak.
+  const hasFlag = state.requests.some(({ process, flag }) => flag !== undefined && isPolled.has(process))
   return listed.map(one => {
     if (one.state === 'gone') return one
     if (isPolled.get(one.process) === false) return { ...one, requests: 'unsupported' }
     const known = state.requests.find(({ process }) => process === one.process)
     if (known === undefined) return { ...one, requests: 'uncounted' }
     const requests = known.isIdle ? 'idle' : 'counted'
-    if (known.flag === undefined) return { ...one, requests }
-    const { onset, baseline, beganAtMs, rule } = known.flag
+    const flag = known.flag ?? (hasFlag ? undefined : known.urgentFlag)
+    if (flag === undefined) return { ...one, requests }
+    const { onset, baseline, beganAtMs, rule } = flag
     return {
       ...one,
       requests,
@@ -40,5 +43,12 @@ function isWatched({ desire, requests }: GroupState): boolean {
 }
 
 function statusKey({ requests }: GroupState): string {
-  return JSON.stringify(requests.map(({ process, isIdle, flag }) => [process, isIdle, flag?.onset]))
+  return JSON.stringify(
+    requests.map(({ process, isIdle, flag, urgentFlag }) => [
+      process,
+      isIdle,
+      flag?.onset,
+      urgentFlag?.onset,
+    ]),
+  )
 }

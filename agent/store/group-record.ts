@@ -124,6 +124,8 @@ export interface StoredRequests {
   readonly baseline: RequestCount
   readonly isIdle: boolean
   readonly flag?: Regression
+  /** The flag of an urgent change that an ordinary one has followed. */
+  readonly urgentFlag?: Regression
 }
 
 /**

@@ -105,7 +105,8 @@ export function afterUrgentAlert(at: Evaluation, nodes: readonly JudgedNode[]): 
     nodes,
     one =>
       followsUrgent(at, one) &&
-      !isLongAfter(lastChange(view, group, one.onset) ?? {}, wallMs - monotonicMs + one.beganMs),
+      (at.isRaised('failing-after-urgent') ||
+        !isLongAfter(lastChange(view, group, one.onset) ?? {}, wallMs - monotonicMs + one.beganMs)),
   )
   if (failingServices(flagged).length === 0 && !exceedsBudget(at, flagged)) return []
   const warning = warningOf(at, 'failing-after-urgent', flagged)

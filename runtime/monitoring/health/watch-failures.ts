@@ -108,7 +108,10 @@ export class FailureWatch {
       )
       // Nodes that went offline have not recovered.
       const isUnknown = judged.length === 0 && members.some(({ offline }) => offline)
-      const raised = lasting !== undefined || isUnknown ? (alerted ?? lasting) : undefined
+      // Neither have the pods that replace failing ones, although their symptoms are new.
+      const recent = alerted && groupFailure(at, judged)
+      const goesOn = recent !== undefined && recent.service === alerted?.service
+      const raised = lasting !== undefined || isUnknown || goesOn ? (alerted ?? lasting) : undefined
       alerts.push(...afterUrgentAlert(at, judged))
       if (raised === undefined || isRaised('unhealthy-nodes')) alerts.push(...unhealthyNodesAlert(at, judged))
       // A short absence may be a restart, which explains no failed change.
@@ -277,8 +280,8 @@ function stateOf(
   if (!instances.some(({ state }) => state === 'gone' || state === 'refused')) return 'healthy'
   if (!instances.every(one => one.state === 'gone' || faultOf(one) === 'failing')) return 'down'
   if (started.includes(process)) return 'missing'
-  // A group in which nothing has run yet is waiting for its first deploy.
-  if (group.processes?.includes(process)) return group.runTime === undefined ? 'down' : 'awaited'
+  if (group.processes?.includes(process))
+    return group.startedProcesses?.includes(process) ? 'awaited' : 'down'
   const hasCrashed = instances.some(
     ({ state, unlisted, baking, exits = 0 }) => state === 'gone' && exits > 0 && !unlisted && !baking,
   )

@@ -236,8 +236,12 @@ function decodeAfterCommit(fields: MessageFields): AfterCommit {
     committedAtMs: fields.integer('committedAtMs'),
     exempt: decodeRevisions(fields, 'exempt'),
     cleared: decodeRevisions(fields, 'cleared'),
+    ...(fields.has('superseded') && { superseded: decodeRevisions(fields, 'superseded') }),
     ...(fields.has('baselines') && {
       baselines: fields.maps('baselines', REQUEST_PROCESSES_MAX, decodeFlagBaseline),
+    }),
+    ...(fields.has('supersededBaselines') && {
+      supersededBaselines: fields.maps('supersededBaselines', REQUEST_PROCESSES_MAX, decodeFlagBaseline),
     }),
     ...fields.flags('soaking', 'refusals'),
   }

@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { groupAddress, jobAddress } from '../../../actors/domain/addresses.ts'
 import type { ProcessReport } from '../../../actors/domain/report.ts'
+import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { declare } from '../../core/leader/core.test.kit.ts'
 import { groupNamed } from '../../core/leader/state-queries.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
@@ -326,3 +327,39 @@ for (const [title, steps, kind] of [
       [kind],
     )
   })
+
+test('a listed name that has never connected is no outage, unlike one that stopped before a restart', async t => {
+  const { core, pass, alert, restart } = await setup(t)
+  const app = { process: 'app', instance: '1', revision: 2, sinceMs: 0, state: 'running' } as const
+  const absent = { instance: '', revision: null, state: 'gone' } as const
+  const report = (fields: Partial<ProcessReport>) => {
+    for (const node of ALL) core.programs.set(node, [app, { ...app, process: 'backup', ...fields }])
+    return core.applied('web', 2, ...ALL)
+  }
+  await core.apply(manifests('Group web { sets: [/a], policy: eventual, processes: [app, backup] }'))
+  await report(absent)
+  await pass(320)
+  t.deepEqual([alert(), alert('unhealthy-nodes')], [undefined, undefined])
+  await report({})
+  await report(absent)
+  await restart()
+  await pass(320)
+  t.regex(alert()?.summary ?? '', /are not running on 3 of 3 nodes/)
+})
+
+test('new nodes on which the service does not start either do not end its alert', async t => {
+  const { core, report, pass, alert } = await setup(t)
+  const absent = { instance: '', revision: null, state: 'gone' } as const
+  await core.apply(manifests('Group web { sets: [/a], policy: eventual, processes: [app] }'))
+  await pass(10)
+  await report(ALL, absent)
+  await pass(80)
+  const added = ['n4', 'n5', 'n6']
+  await core.join('web', ...added)
+  await report(added, absent)
+  await pass(30)
+  t.regex(alert()?.summary ?? '', /are not running on 3 of 3 nodes/)
+  await report(added)
+  await pass(10)
+  t.is(alert(), undefined)
+})

@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
+import { isUrgentOnset } from '../../../../actors/group/request-flags.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { afterCommitOf } from '../../../server/central/link-host/after-commit.ts'
 import { requestCoverage } from '../../../server/central/reads/request-coverage.ts'
@@ -172,4 +173,19 @@ test('a flag after an urgent change hides no later change in the last environmen
   t.deepEqual([terms('prod')?.exempt, terms('prod')?.cleared], [[2], [2]])
   await report({ failingSince: 3 }, 'prod')
   t.deepEqual([terms('prod')?.exempt, terms('prod')?.cleared], [[], []])
+})
+
+test("an urgent change's flag outlasts later changes and the history, until its failures are accepted", async t => {
+  const { pipeline, core, report, terms } = await setup(t)
+  await pipeline.set('/staging', { checkout: 0 }, { urgent: true })
+  await report(FLAG)
+  await pipeline.set('/staging', { other: 1 })
+  await report(FLAG)
+  t.like(terms(), { superseded: [2], baselines: undefined, supersededBaselines: [{ onset: 2 }] })
+  t.true(isUrgentOnset({ ...core.group('staging'), revisions: [] }, 2))
+  await report({ ...FLAG, failingSince: 3 })
+  t.like(terms(), { baselines: [{ onset: 3 }] })
+  await report(FLAG)
+  await pipeline.writes.retryIgnoringRequests('staging', ADMIN)
+  t.like(terms(), { superseded: undefined, cleared: [2] })
 })

@@ -11,7 +11,8 @@ export const CLEAR_REASONS = {
   'refused-requests': 'the change was undone, or committed over an hour ago',
   'degraded-group': 'the group is no longer degraded',
   'failed-rollout': 'the group has a newer change or was deleted',
-  'failing-after-urgent': 'requests succeed again, or the change was undone, accepted or followed by another',
+  'failing-after-urgent':
+    'requests succeed again, the change was undone or accepted, or a later one fails more',
   'failing-group': 'most nodes are no longer failing, the change was undone, or another failure follows',
   flapping: 'measurements are back to normal',
   'missing-program': 'its processes are running again or are no longer expected',

@@ -17,17 +17,20 @@ export function afterCommitOf(
   if (committed === null) return undefined
   const last = lastChange(view, group)?.revision
   const change = revisions.find(({ revision }) => revision === last) ?? committed
-  const isAccepted = (revision: Revision): boolean =>
-    revision <= failuresAcceptedUpTo || yieldsToLaterChange(group, revision)
   const isIntended = ({ ignoresRequests, revision }: GroupRevision): boolean =>
-    ignoresRequests === true || isAccepted(revision)
+    ignoresRequests === true || revision <= failuresAcceptedUpTo || isSuperseded(group, revision)
   const isCleared = (onset: Revision): boolean =>
-    isAccepted(onset) ||
+    onset <= failuresAcceptedUpTo ||
     revisions.some(
       one => one.revision === onset && one.outcome !== 'committed' && one.outcome !== 'pending',
     ) ||
     isReverted(view, group, lastChange(view, group, onset) ?? {})
-  const baselines = baselinesSince(group, change.revision).filter(({ onset }) => !isCleared(onset))
+  const open = baselinesSince(group, change.revision).filter(({ onset }) => !isCleared(onset))
+  const baselines = open.filter(({ onset }) => !isSuperseded(group, onset))
+  const supersededBaselines = open.filter(({ onset }) => isSuperseded(group, onset))
+  const superseded = [...new Set([change.revision, ...flaggedOnsets(group)])]
+    .filter(onset => isSuperseded(group, onset) && !isCleared(onset))
+    .slice(0, AFTER_COMMIT_REVISIONS_MAX)
   const isSoaking = isSoakingIn(view, group)
   // A group's first values cannot be worse than before. They count as old, because a nearby job can still break them.
   const isFirst = previous === null
@@ -38,18 +41,22 @@ export function afterCommitOf(
       ...((isFirst && isSoaking) || isIntended(change) ? [change.revision] : []),
       ...(candidate !== null && isIntended(candidate) ? [candidate.revision] : []),
     ],
-    cleared: flaggedOnsets(group).filter(isCleared).slice(0, AFTER_COMMIT_REVISIONS_MAX),
+    cleared: flaggedOnsets(group)
+      .filter(onset => isCleared(onset) || superseded.includes(onset))
+      .slice(0, AFTER_COMMIT_REVISIONS_MAX),
+    ...(superseded.length > 0 && { superseded }),
     ...(baselines.length > 0 && { baselines }),
+    ...(supersededBaselines.length > 0 && { supersededBaselines }),
     ...(isSoaking && { soaking: true }),
     ...(chain.some(({ onRefusals }) => onRefusals === 'rollback') && { refusals: true }),
   }
 }
 
 /**
- * A process has one flag, and that of an urgent change only warns. It would hide the failures of a later change
+ * A process reports one flag, and that of an urgent change only warns. It would hide the failures of a later change
  * from soaks and alerts. The next ordinary change is therefore compared with the urgent one's failures.
  */
-function yieldsToLaterChange(group: GroupContext, onset: Revision): boolean {
+function isSuperseded(group: GroupContext, onset: Revision): boolean {
   return (
     isUrgentOnset(group, onset) &&
     group.revisions.some(
