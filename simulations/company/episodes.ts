@@ -3,6 +3,8 @@
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { harmfulValue } from '../cluster/behaviour.ts'
 import type { Cluster } from '../cluster/cluster.ts'
+import { SERVICE, WORKER } from '../drills/platforms.ts'
+import { cut } from '../faults/paths.ts'
 import { changeOf, type Operator, type Submitted } from './operator.ts'
 import type { PromiseChecker } from './promises.ts'
 import { BILLING, groupsUsing, SERVICES, SHARED, SHOP } from './setup.ts'
@@ -46,7 +48,11 @@ async function breakOneNode(company: Company, symptom: Symptom): Promise<() => v
   await pause(company, 120, 330)
   const { production } = random.pick(SERVICES)
   const running = [...cluster.processes.values()].filter(({ snapshot }) => snapshot?.group === production)
-  return afflict(cluster, checker, { symptom, groups: [production], node: random.pick(running).machine.name })
+  return afflict(cluster, checker, {
+    symptom,
+    groups: [production],
+    nodes: [random.pick(running).machine.name],
+  })
 }
 
 function pause({ cluster, random }: Company, fromS: number, toS: number): Promise<void> {
@@ -116,6 +122,7 @@ export async function harmfulMerge(company: Company): Promise<void> {
   const repair = isImmediate
     ? undefined
     : afflict(cluster, checker, { symptom: harm, groups, values, afterS: when === 'soak' ? LATE_S : 3 })
+  const endAlerts = checker.alerts.allow(groups)
   const merged = await operator.merge(path, values)
   await checker.harmfulChange({ values, production, isLater: when !== 'production' }, async () => {
     const ending = await operator.ending(merged)
@@ -134,6 +141,7 @@ export async function harmfulMerge(company: Company): Promise<void> {
     await operator.confirm(undo, restored)
     await operator.merge()
     repair?.()
+    endAlerts()
     await pause(company, 10, 30)
     await operator.merge(path, restored.values)
     await operator.turnGreen()
@@ -150,18 +158,105 @@ export async function outage(company: Company, release: Release): Promise<void> 
     await operator.merge(path, { footer: 'good' })
     await pause(company, 0, 240)
   }
-  const repair = afflict(cluster, checker, { symptom: inTurn(company, SYMPTOMS), groups })
-  await pause(company, 40, 90)
+  const symptom = inTurn(company, SYMPTOMS)
+  const endAlerts = checker.alerts.allow(groups)
+  const repair = afflict(cluster, checker, { symptom, groups })
+  await pause(company, 40, 70)
   const isUndo = random.integer(2) === 0
+  const relink = isUndo ? undefined : unlinkOneNode(company, groupsUsing(path))
+  await pause(company, 0, 20)
   const change = changeOf(path, isUndo ? { [release.key]: undefined } : { checkout: 'off' })
+  const second = changeOf(path, isUndo ? {} : { uploads: 'off' })
   await checker.mitigation(change, async () => {
     const job = await (isUndo ? operator.undo(release.job) : operator.setUrgently(path, { checkout: 'off' }))
-    await operator.merge()
-    await pause(company, 70, 100)
-    await operator.confirm(job, change)
-    repair()
-    await pause(company, 10, 30)
-    await operator.merge(path, change.values)
-    await operator.turnGreen()
+    await Promise.all([operator.merge(), restartOneAgent(company, groups), pause(company, 30, 40)])
+    await checker.mitigation(second, async () => {
+      if (!isUndo) await operator.setUrgently(path, { uploads: 'off' })
+      await pause(company, 40, 60)
+      await operator.confirm(job, change)
+      relink?.()
+      await expectAlerts(company, groups, symptom)
+      repair()
+      endAlerts()
+      await pause(company, 10, 30)
+      await operator.merge(path, { ...change.values, ...second.values })
+      await operator.turnGreen()
+    })
   })
+}
+
+/** The mitigation has not helped. New pods may never have seen requests succeed, so only hosts must notice those. */
+async function expectAlerts(
+  { checker }: Company,
+  groups: readonly string[],
+  symptom: Symptom,
+): Promise<void> {
+  const isObvious = symptom !== 'failing-requests'
+  await Promise.all(
+    SERVICES.filter(({ platform }) => isObvious || platform === 'hosts')
+      .flatMap(({ staging, production }) => [staging, production])
+      .filter(group => groups.includes(group))
+      .map(group => checker.alerts.expect({ group, what: `${SERVICE} is ${symptom}`, isObvious })),
+  )
+}
+
+function nodesOf({ cluster }: Company, groups: readonly string[]): readonly string[] {
+  return [...cluster.processes.values()].flatMap(({ options, machine }) =>
+    options.name === SERVICE && groups.includes(options.group) && machine.isUp ? machine.name : [],
+  )
+}
+
+/** Drops one node's packets to and from central. Returns the repair. */
+function unlinkOneNode(company: Company, groups: readonly string[]): () => void {
+  const { cluster, checker, random } = company
+  const node = random.pick(nodesOf(company, groups))
+  const unblock = cut(
+    cluster,
+    [node],
+    cluster.central.all.map(({ machine }) => machine.name),
+    'both',
+  )
+  checker.unlinked.add(node)
+  cluster.world.record(node, 'loses its link', 'turn')
+  return () => {
+    unblock()
+    checker.unlinked.delete(node)
+    cluster.world.record(node, 'can reach central again', 'turn')
+  }
+}
+
+async function restartOneAgent(company: Company, groups: readonly string[]): Promise<void> {
+  const { cluster, random } = company
+  await pause(company, 0, random.pick([0, 20]))
+  const agent = `${random.pick(nodesOf(company, groups))}/agent`
+  cluster.world.record(agent, 'is killed, and restarts', 'turn')
+  cluster.program(agent)?.kill('crash')
+  await pause(company, 1, 5)
+  cluster.start(agent)
+}
+
+/** The rare service fails. In one of eight runs, a third of the hosts fail instead. */
+export async function partialOutage(company: Company): Promise<void> {
+  const { cluster, checker, random } = company
+  const [shop, billing] = SERVICES
+  const isRare = company.seed % 8 !== 2
+  const process = isRare ? WORKER : SERVICE
+  const group = inTurn(company, [billing, shop]).production
+  const isObvious = isRare && group === billing.production
+  // The rare service is unlisted and serves no requests, so its agent sees neither a clean stop nor a hang as a fault.
+  const symptom = random.pick<Symptom>([
+    'unhealthy',
+    'crashing',
+    ...(isRare ? [] : (['hung', 'stopped'] as const)),
+  ])
+  const endAlerts = checker.alerts.allow([group])
+  const repair = afflict(cluster, checker, {
+    symptom,
+    process,
+    groups: [group],
+    ...(!isRare && { nodes: nodesOf(company, [group]).slice(0, 2) }),
+  })
+  await checker.alerts.expect({ group, what: `${process} is ${symptom}`, isObvious })
+  repair()
+  endAlerts()
 }

@@ -5,11 +5,10 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { SimulatedProcess } from '../cluster/simulated-process.ts'
 import { describeValues, type Wanted } from '../drills/incidents/incident-stage.ts'
 import { SERVICE } from '../drills/platforms.ts'
+import { AlertChecker, CLEARED_MS } from './alert-checker.ts'
 
 /** A person accepts this delay between a result and the values, which covers an agent's reconnect. */
 const ARRIVAL_MS = 30_000
-/** A person waits this long for the alerts of a past fault to end. */
-const CONVERGENCE_MS = 30 * 60_000
 const POLL_MS = 5_000
 const WATCH_MS = 1_000
 
@@ -42,10 +41,14 @@ export class PromiseChecker {
   readonly trials: Trial[] = []
   /** The processes that cannot load values, because the scenario made them hang. */
   readonly hung = new WeakSet<object>()
+  /** The nodes that cannot receive values, because the scenario has cut their link. */
+  readonly unlinked = new Set<string>()
+  readonly alerts: AlertChecker
   readonly #cluster: Cluster
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster
+    this.alerts = new AlertChecker(cluster, failure => this.#record(5, failure))
   }
 
   /** Promise 1: a good change arrives without a person. `obstacle` is what the user saw instead of a success. */
@@ -85,7 +88,12 @@ export class PromiseChecker {
     const lackedMs = new Map<SimulatedProcess, number>()
     await this.#watching(mitigate, () => {
       for (const one of processes.values())
-        if (lacks(one, change) && one.program && !this.hung.has(one.program))
+        if (
+          lacks(one, change) &&
+          one.program &&
+          !this.hung.has(one.program) &&
+          !this.unlinked.has(one.machine.name)
+        )
           lackedMs.set(one, (lackedMs.get(one) ?? 0) + WATCH_MS)
     })
     const arrived = new Set<string>()
@@ -117,7 +125,7 @@ export class PromiseChecker {
   /** Promise 5: once all faults have ended, the alerts end, and each service runs its group's committed values. */
   async convergence(): Promise<void> {
     const { admin, world } = this.#cluster
-    const untilMs = world.nowMs + CONVERGENCE_MS
+    const untilMs = world.nowMs + CLEARED_MS
     while (world.nowMs < untilMs && (await this.#divergence()) !== undefined) await admin.wait(POLL_MS)
     this.#record(5, await this.#divergence())
   }

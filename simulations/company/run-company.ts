@@ -6,7 +6,7 @@ import { Injector } from '../faults/injector.ts'
 import { runTrace } from '../trace/run-trace.ts'
 import type { TraceLine } from '../world/trace-log.ts'
 import { World } from '../world/world.ts'
-import { busyHour, type Company, harmfulMerge, outage } from './episodes.ts'
+import { busyHour, type Company, harmfulMerge, outage, partialOutage } from './episodes.ts'
 import { Operator } from './operator.ts'
 import { PromiseChecker, type Trial } from './promises.ts'
 import { SERVICES, TOPOLOGY } from './setup.ts'
@@ -63,11 +63,16 @@ async function play(company: Company): Promise<void> {
   await operator.requireApprovals()
   await cluster.admin.wait(WARM_UP_MS)
   const events = startEvents(cluster)
-  const release = await busyHour(company)
-  const incidents = [() => harmfulMerge(company), () => outage(company, release)]
-  for (const incident of random.integer(2) === 0 ? incidents : incidents.toReversed()) await incident()
-  for (const one of events) one.isStopped = true
-  await checker.convergence()
+  await checker.alerts.watch(async () => {
+    const release = await busyHour(company)
+    const incidents = [() => harmfulMerge(company), () => outage(company, release)]
+    for (const incident of random.integer(2) === 0 ? incidents : incidents.toReversed()) await incident()
+    // An earlier alert must not count for the next outage.
+    await checker.alerts.waitUntilCleared()
+    await partialOutage(company)
+    for (const one of events) one.isStopped = true
+    await checker.convergence()
+  })
 }
 
 function startEvents(cluster: Cluster): readonly OrdinaryEvents[] {

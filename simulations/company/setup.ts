@@ -1,8 +1,14 @@
 // The production checklist's set-up, with bakes and soaks that are a fifteenth as long.
 
-import { type GroupPlan, manifestDocument, type PolicyPlan, type Topology } from '../cluster/topology.ts'
+import {
+  type GroupPlan,
+  manifestDocument,
+  type NodePlan,
+  type PolicyPlan,
+  type Topology,
+} from '../cluster/topology.ts'
 import type { OrdinaryEvent } from '../drills/ordinary-events.ts'
-import { platformNodes, SERVICE } from '../drills/platforms.ts'
+import { platformNodes, SERVICE, WORKER } from '../drills/platforms.ts'
 
 /** The pipeline applies the first two ConfigSets. People request changes of the third. All need approval. */
 export const SHARED = '/shared'
@@ -72,7 +78,14 @@ export const TOPOLOGY: Topology = {
   nodes: SERVICES.flatMap(({ platform, staging, production }) => [
     ...platformNodes(platform, staging, STAGING_NODES, `${staging}-`),
     ...platformNodes(platform, production, PRODUCTION_NODES, `${production}-`),
-  ]),
+  ]).map(withSecondWorker),
+}
+
+/** Each production group has the rare service on its third node. Billing also has it on its last. */
+function withSecondWorker(node: NodePlan): NodePlan {
+  const group = SERVICES[1].production
+  if (node.name !== `${group}-${PRODUCTION_NODES}`) return node
+  return { ...node, processes: [...node.processes, { name: WORKER, group, requestsPerSecond: 0 }] }
 }
 
 export const NAMESPACES = [SHARED, SHOP, BILLING]

@@ -13,8 +13,10 @@ export type Symptom = (typeof SYMPTOMS)[number]
 export interface Affliction {
   readonly symptom: Symptom
   readonly groups: readonly string[]
-  /** Limits it to one node. */
-  readonly node?: string
+  /** Defaults to the service that every node runs. */
+  readonly process?: string
+  /** Limits it to these nodes. */
+  readonly nodes?: readonly string[]
   /** The harmful values, and how long a run has them before the symptom begins. An outage has neither. */
   readonly values?: Wanted
   readonly afterS?: number
@@ -26,7 +28,14 @@ const FAILURE_RATE = 0.5
 
 /** Returns a function that ends the affliction, and restarts the services that hang or have stopped. */
 export function afflict(cluster: Cluster, checker: PromiseChecker, affliction: Affliction): () => void {
-  const { symptom, groups, node, values = {}, afterS = symptom === 'crashing' ? CRASH_S : 0 } = affliction
+  const {
+    symptom,
+    groups,
+    nodes,
+    process = SERVICE,
+    values = {},
+    afterS = symptom === 'crashing' ? CRASH_S : 0,
+  } = affliction
   const { world, processes } = cluster
   const exposedS = new WeakMap<object, number>()
   const usualRates = new Map<SimulatedProcess, number>()
@@ -49,19 +58,19 @@ export function afflict(cluster: Cluster, checker: PromiseChecker, affliction: A
     for (const service of processes.values()) {
       const { options, machine } = service
       if (
-        options.name === SERVICE &&
+        options.name === process &&
         groups.includes(options.group) &&
-        (node ?? machine.name) === machine.name
+        nodes?.includes(machine.name) !== false
       )
         visit(service)
     }
     cancel = world.after(1_000, tick)
   }
   let cancel = world.after(0, tick)
-  const subject = node ?? groups.join(' ')
+  const subject = (nodes ?? groups).join(' ')
   world.record(
     subject,
-    `${affliction.values ? `with the next value, after ${afterS} s` : 'outage'}: ${symptom}`,
+    `${affliction.values ? `with the next value, after ${afterS} s` : 'outage'}: ${process} is ${symptom}`,
     'turn',
   )
   return () => {

@@ -22,7 +22,7 @@ const PROMISES: readonly {
   { promise: 2, title: 'a harmful change stops', targetPercent: 95 },
   { promise: 3, title: 'a mitigation arrives and stays', targetPercent: 100 },
   { promise: 4, title: 'success is true', targetPercent: 100 },
-  { promise: 5, title: 'the fleet converges', targetPercent: 100 },
+  { promise: 5, title: 'an outage has an alert, and the fleet converges', targetPercent: 100 },
 ]
 
 /** Runs `konor simulate --scenario company`. Returns whether each promise met its target. */
