@@ -210,6 +210,8 @@ export const SINCE = {
   groupsRecordStarts: 32,
   /** A flag stays urgent after its revision has left the history. A later flag's baseline replaces its own. */
   urgentFlagsLast: 32,
+  /** A mitigation checks for silent nodes after 15 s. An undo waits while nodes still reconnect. */
+  silenceHoldsNoMitigation: 32,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

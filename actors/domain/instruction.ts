@@ -36,6 +36,7 @@ export type EffectKind =
   | 'bulletin'
   | 'calendar'
   | 'census'
+  | 'silence'
   | 'check'
   | 'cohort'
   | 'compile'

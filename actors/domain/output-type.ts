@@ -37,6 +37,7 @@ export interface OutputNames {
     | 'handed-over'
     | 'paused'
     | 'resumed'
+    | 'silent'
     | 'soaking'
     | 'stalled'
     | 'started'

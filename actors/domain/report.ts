@@ -133,6 +133,8 @@ export interface Progress {
   readonly reason?: string
   /** The revision is a mitigation. Every process has accepted it, except some that were already broken. */
   readonly excused?: true
+  /** While a mitigation is `staging`: whether processes are validating it. Agents up to release 0.7.0 omit it. */
+  readonly validating?: boolean
 }
 
 /** One report from an agent. `seq` increases for the lifetime of the agent's key, across restarts. */

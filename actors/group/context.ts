@@ -196,6 +196,8 @@ export interface GroupContext {
   readonly pausedBy?: 'user' | 'earlier-pause' | undefined
   /** The job that owns the current rollout. */
   readonly holder: string | null
+  /** The urgent candidate, while it lacks only the answers of silent nodes. An interruption commits it. */
+  readonly stalled?: Revision | undefined
   /** The content to commit as a new revision, with any earlier number. Null means the committed content. */
   readonly restoreTo: (RevisionContent & { readonly revision?: Revision }) | null
   /** Jobs to notify once the restored content has settled. */
@@ -270,7 +272,12 @@ export type GroupEvent =
       readonly undoes?: string
     }
   /** Ends this job's rollout for a later job. The job receives `GROUP_WITHDRAWN`, unless its revision has committed. */
-  | { readonly type: 'WITHDRAW'; readonly job: string; readonly reason: string }
+  | {
+      readonly type: 'WITHDRAW'
+      readonly isInterruption?: true
+      readonly job: string
+      readonly reason: string
+    }
   | {
       readonly type: 'ROLLBACK'
       readonly job: string
@@ -285,6 +292,8 @@ export type GroupEvent =
   /** With `job`, rolls back only that job's rollout. */
   | { readonly type: 'UNDO'; readonly reason: string; readonly job?: string }
   | { readonly type: 'RETRY'; readonly acceptsFailures?: true }
+  | { readonly type: 'LOCK_WANTED' }
+  | { readonly type: 'ROLLOUT_STALLED'; readonly revision: Revision; readonly mayCommit: boolean }
   /** In a takeover, a node reported the revisions that it has. */
   | { readonly type: 'SHOWN'; readonly highest: Revision; readonly shown: ReportedRevision }
   | { readonly type: 'DELETE' }

@@ -43,6 +43,7 @@ import { watcherInstructions, watcherUpdates } from './watchers.ts'
 import { awaitsRetry, batchInstructions, cancelRetry, isCarried, splitField } from './batches.ts'
 import { crashGuards, crashInstructions, crashUpdates } from './crashes.ts'
 import { havePausesChanged, pauseUpdates } from './pauses.ts'
+import { interruptsStalled, setStalled, stallInstructions } from './stalled-mitigations.ts'
 import { trackSurvivors } from './lost-waves.ts'
 import { recordStartedProcesses, recountGroupServices } from './broken-services.ts'
 import { recountOnsets, recountRunning, withRunTime } from './run-time.ts'
@@ -133,6 +134,8 @@ export const groupStatechart = defineStatechart<GroupContext>()({
         { actions: 'notifyOfCrash' },
       ],
       ROUTES_JUDGED: { actions: ['setBrokenRoutes', 'notifyIfRunTimeChanged'] },
+      LOCK_WANTED: { actions: 'forwardLockWanted' },
+      ROLLOUT_STALLED: { actions: 'setStalled' },
       UNWATCH: { actions: 'removeWatcher' },
       DELETE: { target: '.deleted', actions: ['notifyOfDeletion', 'reportFailureToJobAndStopGroupChildren'] },
       SUB_CHANGED: { actions: ['updateNodeCounts', 'forwardNodeChange', 'notifyIfRunTimeChanged'] },
@@ -236,6 +239,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
           ROLLBACK: { actions: ['prepareRollback', 'undoRolloutForRollback'] },
           UNDO: { guard: 'isForCurrentJob', actions: 'undoCurrentRollout' },
           WITHDRAW: [
+            { guard: 'interruptsStalled', actions: 'commitStalled' },
             {
               guard: 'isCandidateOfJob',
               actions: ['reportWithdrawn', 'detachCandidateFromJob', 'withdrawRollout'],
@@ -352,6 +356,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ...crashGuards,
     awaitsRetry,
     isCarried,
+    interruptsStalled,
     havePausesChanged,
     // The plan was compiled against the committed revision, or against the one that it reissues.
     isPlanBaseCurrent: ({ committed }, { plan, at }: On<GroupEvent, 'ROLL' | 'RESTORE'>) =>
@@ -404,6 +409,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ...crashUpdates,
     ...pauseUpdates,
     cancelRetry,
+    setStalled,
     setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => groupSpecOf(event),
     recordNonOperatorChange: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     advanceKeyGeneration: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
@@ -457,6 +463,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ...watcherInstructions,
     ...batchInstructions,
     ...crashInstructions,
+    ...stallInstructions,
     rollBackJobRevision,
     announceDeclared: ({ name, sets, policy }) => emit('group.declared', { group: name, sets, policy }),
     spawnRollout,

@@ -304,6 +304,8 @@ export interface Replan {
 }
 
 export type JobEvent =
+  /** An urgent job has queued for one of this job's locks. */
+  | { readonly type: 'LOCK_WANTED' }
   | { readonly type: 'ADMITTED' }
   | { readonly type: 'FROZEN' }
   | { readonly type: 'LOCK_GRANTED'; readonly resource: string; readonly token: number }

@@ -1,5 +1,5 @@
 // The job's side of group locks and of the freeze barrier.
-import { CLUSTER, jobAddress, lockAddress } from '../domain/addresses.ts'
+import { CLUSTER, groupAddress, jobAddress, lockAddress } from '../domain/addresses.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { type Instruction, type Stamp, send } from '../domain/instruction.ts'
 import type { On, Stamped } from '../domain/statechart.ts'
@@ -80,6 +80,10 @@ export const lockUpdates = {
 
 export const lockInstructions = {
   requestFreezeCheck,
+  forwardLockWanted: ({ outcomes }: JobContext): readonly Instruction[] =>
+    outcomes
+      .filter(({ outcome }) => outcome === 'pending')
+      .map(({ group }) => send(groupAddress(group), { type: 'LOCK_WANTED' })),
   cancelFreezeCheck: ({ id }: JobContext): Instruction => send(CLUSTER, { type: 'WITHDRAW', job: id }),
   requestNextLock(context: JobContext): readonly Instruction[] {
     const resource = context.locks[context.held]

@@ -243,6 +243,7 @@ export const jobStatechart = defineStatechart<Context>()({
           ],
           JOIN: { actions: ['addGroup', 'addGroupToOrder', 'spawnWaitForNewGroup'] },
           LOCK_LOST: { actions: ['markGroupsShared', 'removeDueGroup', 'withdrawRolloutAndDeferWait'] },
+          LOCK_WANTED: { actions: 'forwardLockWanted' },
           GROUP_WITHDRAWN: { target: '.running', actions: ['markGroupReplanning', 'replanGroup'] },
           GROUP_STALE: [
             {

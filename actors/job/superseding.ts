@@ -93,7 +93,12 @@ export const supersedingInstructions = {
   withdrawRolloutAndDeferWait(context: JobContext, { resource, to }: LockLost): readonly Instruction[] {
     const group = groupOfLock(resource)
     return [
-      withdraw(context, group, `interrupted by job ${to}`),
+      send(groupAddress(group), {
+        type: 'WITHDRAW',
+        job: context.id,
+        reason: `interrupted by job ${to}`,
+        isInterruption: true,
+      }),
       send(waitAddress(waitName(context, group)), { type: 'DEFER', job: context.id }),
     ]
   },

@@ -63,7 +63,7 @@ export const lockStatechart = defineStatechart<LockContext>()({
               guard: 'preempts',
               actions: ['reportLockLost', 'addImmediate', 'requeueHolder', 'setHolder', 'reportLockGranted'],
             },
-            { guard: 'isNotQueued', actions: ['enqueue', 'addImmediate'] },
+            { guard: 'isNotQueued', actions: ['enqueue', 'addImmediate', 'reportLockWanted'] },
           ],
           YIELD: { guard: 'isHolder', actions: ['removeImmediate', 'repeatUrgentRequest'] },
           RELEASE: [
@@ -123,6 +123,10 @@ export const lockStatechart = defineStatechart<LockContext>()({
     repeatUrgentRequest: ({ resource, queue: [job], immediate = [] }) =>
       job !== undefined && immediate.includes(job)
         ? send(lockAddress(resource), { type: 'ACQUIRE', job, immediate: 'urgent' })
+        : [],
+    reportLockWanted: ({ holder }, { immediate, at }: Acquire) =>
+      holder !== null && immediate === 'urgent' && at.fold >= SINCE.silenceHoldsNoMitigation
+        ? send(jobAddress(holder), { type: 'LOCK_WANTED' })
         : [],
     reportLockLost: ({ holder, resource }, event: ByJob) =>
       holder === null ? [] : send(jobAddress(holder), { type: 'LOCK_LOST', resource, to: event.job }),

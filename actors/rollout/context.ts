@@ -39,8 +39,35 @@ export interface Mitigation {
   readonly rejections: number
   /** The number of excused nodes on which a hung process keeps the undone values. */
   readonly hung: number
-  /** Only an urgent change has one, shortly after its start. `unlinked` has the live nodes without a link, sorted. */
-  readonly census?: ProcessTally & { readonly unlinked: readonly string[] }
+  /** Only an urgent change has one, shortly after its start. */
+  readonly census?: ProcessTally & SkippedNodes
+}
+
+/** The live nodes that an urgent change does not wait for, sorted. */
+export interface SkippedNodes {
+  /** They had no link at its start. */
+  readonly unlinked: readonly string[]
+  readonly silent?: readonly string[]
+}
+
+/** The state of the checks for silent nodes (`silence.ts`). */
+export interface Silence {
+  /** The sum of the timers that have expired. */
+  readonly waitedMs: number
+  /** The delay of the running timer. */
+  readonly timerMs?: number | undefined
+  /** The silent nodes that an urgent change cannot skip, once all others have answered. */
+  readonly stalling?: readonly string[] | undefined
+  /** The number of nodes that an undo awaited at its first check, or at its last deadline. */
+  readonly awaited?: number
+}
+
+export interface SilenceCheck extends Pick<Silence, 'stalling'> {
+  /** Set if the skipped nodes have changed. */
+  readonly result?: CensusResult
+  readonly recheckMs?: number
+  /** An urgent job waits for this undo, which waits for silent nodes. */
+  readonly mustGiveWay?: boolean
 }
 
 export type CensusResult = Required<Pick<Mitigation, 'counts' | 'programs' | 'census'>>
@@ -120,6 +147,10 @@ export interface RolloutContext {
   readonly undo?: { readonly from: Revision; readonly failureBudget: Amount }
   /** The undo waits only for hung or ended processes, which may still return. */
   readonly awaitsStuck?: true
+  /** Set while an undo or an urgent change waits for nodes, since fold version 32. */
+  readonly silence?: Silence | undefined
+  /** The rollout stopped waiting for its silent nodes, because a later mitigation needed the group. */
+  readonly gaveWay?: true
 }
 
 export type RolloutEvent =
@@ -138,6 +169,12 @@ export type RolloutEvent =
   | ({ readonly type: 'CHOSEN' } & CohortSelection)
   /** Central counted the nodes of an urgent change. Without a result, every node must answer. */
   | { readonly type: 'COUNTED'; readonly result?: CensusResult }
+  | { readonly type: 'WATCH_SILENCE' }
+  | ({ readonly type: 'SILENCE_CHECKED' } & SilenceCheck)
+  /** A later mitigation waits for a lock of the rollout's job. */
+  | { readonly type: 'LOCK_WANTED' }
+  /** An undo has taken the lock from an urgent change that lacks only silent nodes. */
+  | { readonly type: 'GIVE_WAY'; readonly reason: string }
   | { readonly type: 'LABELLED' }
   /** A user decided that the candidate did not cause the loss of nodes. */
   | { readonly type: 'REFILL' }

@@ -5,7 +5,7 @@
  * A wave lists its excused nodes. A mitigation may excuse all 10,000, so it has only counters. Each agent excuses its
  * own processes (`agent/groups/old-faults.ts`), and reports when the others have answered.
  */
-import { isAmount, type NodeCounts, type TroubleVerdict } from '../domain/cohort.ts'
+import { type Amount, isAmount, type NodeCounts, type TroubleVerdict } from '../domain/cohort.ts'
 import {
   budgetOf,
   type CountedNode,
@@ -22,9 +22,16 @@ import { faultKind, OLD_FAULTS_MAX, type ProcessFault } from '../domain/node-con
 import type { On } from '../domain/statechart.ts'
 import { legacyRejectsValues } from '../domain/legacy-reasons.ts'
 import { failureCodes } from '../domain/process-outcome.ts'
-import type { CensusResult, FaultSpread, Mitigation, RolloutContext, RolloutEvent } from './context.ts'
+import type {
+  CensusResult,
+  FaultSpread,
+  Mitigation,
+  RolloutContext,
+  RolloutEvent,
+  SkippedNodes,
+} from './context.ts'
 import { countAwaitedNodes, isExcusedFromMitigation, judgedStatus } from './judged-status.ts'
-import { judgeProcesses, withProcessesTallied } from './trouble.ts'
+import { judgeProcesses, owesResponse, withProcessesTallied } from './trouble.ts'
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
 
@@ -39,12 +46,13 @@ export function mitigationStatus(
   rollout: RolloutContext,
   node: string,
   status: CountedNode | null,
-  unlinked = rollout.mitigation?.census?.unlinked ?? [],
+  { unlinked = [], silent = [] }: Partial<SkippedNodes> = rollout.mitigation?.census ?? {},
 ): CountedNode | null {
   if (status === null || isExcusedFromMitigation(rollout, status)) return null
   const phase = phaseFor(status, rollout)
   // Its peers deliver only a committed revision.
   if (phase === 'pending' && includesSorted(unlinked, node)) return null
+  if (includesSorted(silent, node) && owesResponse(rollout, status)) return null
   const judged = judgedStatus(rollout, node, status)
   if (!status.offline) return judged
   // Only a node that went offline in the middle of the change may be its victim.
@@ -89,12 +97,12 @@ export function mitigationCounts(rollout: RolloutContext, { counts, programs }: 
 export function takeCensus(
   rollout: RolloutContext,
   nodes: readonly { readonly node: string; readonly told: CountedNode }[],
-  unlinked: readonly string[],
+  skipped: SkippedNodes,
   affected: readonly string[] | undefined,
 ): CensusResult {
   return nodes.reduce<CensusResult>(
     ({ counts, programs, census }, { node, told }) => {
-      const status = mitigationStatus(rollout, node, told, unlinked)
+      const status = mitigationStatus(rollout, node, told, skipped)
       return {
         counts: recount(counts, rollout, null, status),
         programs: recountProcesses(programs, rollout, null, status),
@@ -104,19 +112,25 @@ export function takeCensus(
     {
       counts: NO_COUNTS,
       programs: NO_COUNTS,
-      census: { unlinked, ...(affected && { affected }), processes: [] },
+      census: { ...skipped, ...(affected && { affected }), processes: [] },
     },
   )
 }
 
-/** Applies the limit for each process name. A percentage of `quorum` leaves the rest as the budget. */
-export function urgentVerdict({ mitigation, policy }: RolloutContext): TroubleVerdict | undefined {
+/** Applies the limit for each process name. */
+export function urgentVerdict(rollout: RolloutContext): TroubleVerdict | undefined {
+  const { mitigation } = rollout
   if (mitigation === undefined) return undefined
   const { census, counts } = mitigation
   if (census === undefined) return counts.applied < counts.nodes ? 'blocking' : undefined
+  return judgeProcesses(census, quorumBudget(rollout))
+}
+
+/** A percentage of `quorum` leaves the rest as the budget. */
+export function quorumBudget({ policy }: RolloutContext): Amount {
   const { quorum } = policy?.options ?? {}
   const isShare = typeof quorum === 'string' && isAmount(quorum)
-  return judgeProcesses(census, isShare ? `${100 - Number.parseInt(quorum, 10)}%` : 0)
+  return isShare ? `${100 - Number.parseInt(quorum, 10)}%` : 0
 }
 
 /**
@@ -139,11 +153,11 @@ export function oldFaultsOf({
 
 /** Whether an undo succeeds: no process rejects it, and the nodes with new faults or undone values fit the budget. */
 export function isUndoTolerated(rollout: RolloutContext): boolean {
-  const { mitigation, counts, undo } = rollout
+  const { mitigation, counts, undo, gaveWay } = rollout
   if (mitigation === undefined || mitigation.rejections > 0) return false
   const budget = undo?.failureBudget ?? 0
   return (
-    mitigation.counts.rejected + countStuckNodes(rollout) + countAwaitedNodes(rollout) <=
+    mitigation.counts.rejected + countStuckNodes(rollout) + (gaveWay ? 0 : countAwaitedNodes(rollout)) <=
     budgetOf(counts, budget)
   )
 }

@@ -11,6 +11,7 @@ import type { RolloutContext, RolloutEvent } from './context.ts'
 import { awaitedNodes, exposedNodes, nodesText } from './judge-losses.ts'
 import { rosterUpdates } from './roster-updates.ts'
 import { fromDelta } from './selection-delta.ts'
+import { silenceGuards, silenceInstructions, silenceUpdates, watchSilence } from './silence.ts'
 import { isTracked, newRoster } from './track-places.ts'
 import {
   countAwaitedNodes,
@@ -32,7 +33,7 @@ import { digestOf } from '../domain/canonical/digest.ts'
 import { legacyRefusalCode } from '../domain/legacy-reasons.ts'
 import { failureCodes, type OutcomeCode } from '../domain/process-outcome.ts'
 
-/** Maximum time that a job waits for restored content to settle. Slower nodes are counted in the `tracked` state. */
+/** How long a job waits for restored content to settle. An undo waits again while the awaited nodes become fewer. */
 const RESTORE_SETTLE_MS = 60_000
 /** How long an undo waits for hung or ended processes that would fail it. A later urgent change waits for the undo. */
 const STUCK_SETTLE_MS = 15_000
@@ -58,6 +59,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   kind: 'rollout',
   name: 'rollout@2',
   retain: ROLLOUTS_KEPT_MAX,
+  intercept: watchSilence,
   initialContext(input, at) {
     const { nodes, offline, programs, isMitigation, ...initial } = input
     const restored = initial.policy === null
@@ -89,7 +91,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         ],
       },
       rolling: {
-        entry: ['announceStarted', 'spawnPolicyRun', 'requestCensus'],
+        entry: ['announceStarted', 'spawnPolicyRun', 'requestCensus', 'watchSilence'],
         on: {
           SUB_CHANGED: {
             actions: [
@@ -112,6 +114,9 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
             ],
           },
           COUNTED: { actions: ['setCensus', 'sendCountsToPolicy'] },
+          SILENCE_CHECKED: {
+            actions: ['announceSilentNodes', 'setCensus', 'setStallingNodes', 'sendCountsToPolicy'],
+          },
           REFILL: { actions: ['releaseOpenPlaces', 'requestCohortIfPending'] },
           LABELLED: {
             guard: 'selectsCohortByLabel',
@@ -137,6 +142,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         entry: 'reportCommitted',
         on: {
           SUB_CHANGED: { actions: ['updateNodeCounts', 'sendCountsToPolicy'] },
+          SILENCE_CHECKED: { actions: ['announceSilentNodes', 'setCensus', 'sendCountsToPolicy'] },
           CRASHED: { actions: 'reportUnexcusedCrash' },
           ACTIVATE: { actions: 'allowActivation' },
           TIMED_OUT: { actions: 'setBlockers' },
@@ -147,16 +153,23 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         },
       },
       restoring: {
+        entry: 'watchSilence',
         always: [
           { guard: 'allLiveNodesResponded', target: 'tracked' },
           { guard: 'beginsToAwaitStuck', target: 'restoring', reenter: true, actions: 'markAwaitsStuck' },
         ],
         on: {
           SUB_CHANGED: { actions: 'updateNodeCounts' },
+          SILENCE_CHECKED: { guard: 'mustGiveWay', target: 'tracked', actions: 'markGaveWay' },
           CRASHED: { actions: 'reportUnexcusedCrash' },
           SUPERSEDED: 'superseded',
         },
-        after: { settle: 'tracked' },
+        after: {
+          settle: [
+            { guard: 'awaitsFewerNodes', target: 'restoring', reenter: true, actions: 'recordAwaitedNodes' },
+            { target: 'tracked' },
+          ],
+        },
       },
       tracked: {
         description: 'The policy has finished. The rollout keeps counting nodes, including late ones.',
@@ -180,6 +193,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       awaitsStuck ? STUCK_SETTLE_MS : Math.max(settleMs, RESTORE_SETTLE_MS),
   },
   guards: {
+    ...silenceGuards,
     awaitsResume: ({ awaitsResume }) => awaitsResume === true,
     isRestore: ({ policy }) => policy === null,
     allLiveNodesResponded: context =>
@@ -197,6 +211,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   },
   updates: {
     ...rosterUpdates,
+    ...silenceUpdates,
     updateNodeCounts: (context, event: SubscriptionChanged) => ({
       counts: recount(context.counts, context, event.before, event.after),
       ...(context.programs === undefined
@@ -208,7 +223,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
       ...mitigationField(context, event),
     }),
     markAwaitsStuck: () => ({ awaitsStuck: true as const }),
-    setCensus: ({ mitigation }, { result }: On<RolloutEvent, 'COUNTED'>) =>
+    setCensus: ({ mitigation }, { result }: On<RolloutEvent, 'COUNTED' | 'SILENCE_CHECKED'>) =>
       mitigation === undefined ? {} : { mitigation: { ...mitigation, ...result } },
     updateEvidence: (context, event: SubscriptionChanged) =>
       context.cohort?.evidence === undefined
@@ -308,6 +323,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
     },
   },
   instructions: {
+    ...silenceInstructions,
     announceStarted: ({ group, revision, job, policy }) =>
       emit('rollout.started', { group, revision, job, policy: policy?.name ?? '' }),
     announceWave({ group, revision, cohort }, { wave, of, list, at }: On<RolloutEvent, 'OFFER'>) {
@@ -428,7 +444,7 @@ function refusalCodesOf({ refusals, refusalCodes }: RolloutContext): readonly Ou
 /** Sends no facts during cohort selection, because the policy would advance without the next members. */
 function sendCountsToPolicy(
   context: RolloutContext,
-  event: On<RolloutEvent, 'CHOSEN' | 'COUNTED' | 'SUB_CHANGED'>,
+  event: On<RolloutEvent, 'CHOSEN' | 'COUNTED' | 'SILENCE_CHECKED' | 'SUB_CHANGED'>,
 ): Instruction | [] {
   const { group, revision, cohort } = context
   const losses = isTracked(context) ? context.roster.losses : undefined

@@ -181,6 +181,7 @@ function hasReportChanged(before: GroupState, after: GroupState): boolean {
     before.record === after.record &&
     before.desire === after.desire &&
     before.prepared === after.prepared &&
+    (after.desire?.immediate === undefined || before.preparing === after.preparing) &&
     before.failedRound === after.failedRound &&
     before.mitigation === after.mitigation &&
     rejectionReason(before.programs) === rejectionReason(after.programs)

@@ -124,7 +124,9 @@ function progressOf(state: GroupState): Progress | null {
     // A retry has cleared the rejection, and a new activation is about to follow.
     return { revision, phase: active.outcome === 'pending' ? 'activated' : 'staged' }
   }
-  return { revision, phase: isPrepared(state, wanted) ? 'staged' : 'staging' }
+  if (isPrepared(state, wanted)) return { revision, phase: 'staged' }
+  const isMitigation = state.desire?.immediate?.includes(revision) === true
+  return { revision, phase: 'staging', ...(isMitigation && { validating: state.preparing !== null }) }
 }
 
 /** Central translates the reason of a rejection that was stored without outcomes. */

@@ -44,8 +44,11 @@ function statechartOfMachine(
     initialContext: input => input,
     // `check-machine.ts` validates the names in a custom policy.
     config: machine as never,
-    intercept: (run, event) =>
-      event.type === 'REQUESTS_WATCHED' ? recordWatchResult(run, event) : passLossGate(run, event),
+    intercept(run, event) {
+      if (event.type === 'REQUESTS_WATCHED') recordWatchResult(run, event)
+      else if (event.type === 'STALLED') suspendTimeouts(run, event['isStalled'] === true)
+      else passLossGate(run, event)
+    },
     guards: policyGuards,
     updates: {
       observe,
@@ -77,6 +80,11 @@ function statechartOfMachine(
       ]),
     ),
   })
+}
+
+/** Silence is no rejection, so no timeout rolls back or pauses an urgent change that waits only for silent nodes. */
+function suspendTimeouts(run: StepControl<PolicyContext>, isStalled: boolean): void {
+  for (const { id, delayMs } of run.stateTimers()) run.setTimer(id, isStalled ? null : delayMs)
 }
 
 function recordWatchResult(run: StepControl<PolicyContext>, event: ActorEvent): void {

@@ -127,7 +127,10 @@ export type PolicyEvent =
 
 declare module '../../actors/domain/instruction.ts' {
   interface Events {
-    readonly 'policy-run': PolicyEvent | { readonly type: 'REQUESTS_WATCHED'; readonly result: WatchResult }
+    readonly 'policy-run':
+      | PolicyEvent
+      | { readonly type: 'REQUESTS_WATCHED'; readonly result: WatchResult }
+      | { readonly type: 'STALLED'; readonly isStalled: boolean }
   }
   interface Inputs {
     readonly 'policy-run': Pick<

@@ -6,6 +6,9 @@ import { needsPromotion } from './policy-terms.ts'
 import { isPausedAfter, RolloutHistory } from './rollout-history.ts'
 import { violatedRules, type Rules } from './rules.ts'
 
+/** The 15 s after which an urgent change names its silent nodes, less a margin for a fast clock. */
+const SILENT_AFTER_MS = 13_000
+
 /** Guarantee 21: the revisions, progress and waits that the API shows agree with each other and with the events. */
 export function consistentViews(evidence: Evidence): Violation[] {
   const history = new RolloutHistory(evidence)
@@ -74,12 +77,14 @@ function progressRules(
     .filter(one => one.seq <= seq && one.atMs > atMs - 100)
   const justRemoved = new Set(removals.map(({ data }) => data['node'])).size
   const isWaitingForNodes = ['staging', 'applying', 'listening'].includes(phase) && wave?.nodes !== 0
+  const awaitsSilentNodes =
+    lost !== undefined && history.immediate.has(rollout.job) && atMs - step.start.atMs >= SILENT_AFTER_MS
   return {
     'shows the reason of its pause':
       !isPaused || reason === step.pauses.findLast(one => one.seq <= seq)?.data['reason'],
     'needs a person while it is paused': !isPaused || needsPerson,
     'names only nodes as lost that went away': (lost ?? []).every(
-      node => history.hasDeparted(node, seq) || history.mayHaveVacated(step, node, atMs),
+      node => awaitsSilentNodes || history.hasDeparted(node, seq) || history.mayHaveVacated(step, node, atMs),
     ),
     'needs a person only for lost nodes, or if its policy asks for one':
       !needsPerson ||
@@ -88,7 +93,7 @@ function progressRules(
       // The nodes of later waves may have gone offline only after this view.
       needsPromotion({ ...step, skipsRest: false }) ||
       step.policy.with.checks !== undefined,
-    'has a deadline while it waits for nodes': !isWaitingForNodes || until !== undefined,
+    'has a deadline while it waits for nodes': !isWaitingForNodes || awaitsSilentNodes || until !== undefined,
     'explains what it waits for':
       waitsFor !== '' ||
       !(needsPerson ? !isPaused : isWaitingForNodes && counts['has'] === 0 && counts['staged'] === 0),

@@ -7,7 +7,7 @@ import { reportedGroups } from './wire-history.ts'
  * Checks guarantee 3 against the nodes' reports. `strong` commits only after every node has staged the revision,
  * `eventual` after at least a third have applied it, and other policies after at least one has. `deterministic-fold.ts`
  * checks the full quorum, which depends on absent nodes, in each state. Also checks that a revision reported as staged
- * survives a power loss. An urgent change needs no node that is unreachable or was already broken.
+ * survives a power loss. An urgent change needs no node that is unreachable or silent, or was already broken.
  */
 export function quorumCommits({ topology, records, wire }: Evidence): Violation[] {
   /** `GROUP REVISION` of the rollouts that ran under `eventual` instead of the group's policy. */
@@ -18,6 +18,8 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
   /** For each `GROUP NODE`, whether its last report listed no process. */
   const isUnread = new Map<string, boolean>()
   const isUnwritable = new Map<string, boolean>()
+  /** The nodes that each `GROUP REVISION` has skipped as silent. */
+  const silent = new Map<string, readonly string[]>()
   const immediate = immediateJobs(records)
   const premature = records.flatMap(read => {
     for (const { route, body } of read.inputs)
@@ -33,6 +35,10 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
     for (const { type, data } of read.outputs)
       if (type === 'rollout.started' && data['policy'] === 'eventual')
         plain.add(`${String(data['group'])} ${String(data['revision'])}`)
+    for (const { data } of read.outputs.filter(({ type }) => type === 'rollout.silent')) {
+      const key = `${String(data['group'])} ${String(data['revision'])}`
+      silent.set(key, [...(silent.get(key) ?? []), ...(data['nodes'] as readonly string[])])
+    }
     const before = members.copy()
     members.apply(read)
     return commitsIn(read).flatMap(({ group, revision, job }) => {
@@ -42,6 +48,10 @@ export function quorumCommits({ topology, records, wire }: Evidence): Violation[
         immediate.has(job) &&
         (members.offline.has(node) ||
           members.unlinked.has(node) ||
+          (silent.get(`${group} ${revision}`)?.includes(node) === true &&
+            !['applied', 'rejected'].some(phase =>
+              reporters.get(`${group} ${revision} ${phase}`)?.has(node),
+            )) ||
           isUnwritable.get(`${group} ${node}`) === true ||
           reporters.get(`${group} ${revision} excused`)?.has(node))
       const required = [...(before.get(group) ?? [])].filter(

@@ -226,7 +226,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
     consequence: 'two jobs that conflict run at once',
     guarantee: 9,
     file: 'actors/lock/statechart',
-    before: "{ guard: 'isNotQueued', actions: ['enqueue', 'addImmediate'] },",
+    before: "{ guard: 'isNotQueued', actions: ['enqueue', 'addImmediate', 'reportLockWanted'] },",
     after: "{ actions: ['setHolder', 'reportLockGranted'] },",
     detectedBy: 'runtime/core/leader/leader.slow',
     title: 'jobs on one group queue for its lock, but a rollback does not',

@@ -32,6 +32,7 @@ const OTHER_EVENTS: Readonly<Record<string, (data: Data) => readonly [string, st
   'cluster.frozen': ({ by }) => ['central', `was frozen by ${principal(by)}: new rollouts wait`],
   'cluster.thawed': () => ['central', 'was thawed'],
   'rollout.paused': ({ group, reason }) => [text(group), `paused: ${short(reason)}`],
+  'rollout.silent': ({ group, nodes }) => [text(group), `skips the silent nodes ${String(nodes)}`],
   'rollout.soaking': ({ group }) => [text(group), 'waits for the soak in its upstream groups'],
   'rollout.stalled': ({ group }) => [
     text(group),

@@ -84,7 +84,7 @@ export function isUserRollback(found: Cause | undefined): boolean {
   return found?.code === 'rolled-back' || found?.code === 'superseded' || found?.code === 'interrupted'
 }
 
-/** Whether a rollout waits for lost nodes. A resume then continues it, and a promotion does not. */
+/** Whether a rollout waits for lost or silent nodes. A resume continues a wave, and a promotion does not. */
 export function hasLostNodes(waitCause: Cause | undefined): boolean {
   return waitCause?.code === 'blocked' && waitCause.lost !== undefined
 }

@@ -354,12 +354,17 @@ function checkCommit(state: KernelState, { data }: Output): void {
 
 /** The working nodes that lack an urgent change must be few enough for the whole group to reach its quorum. */
 function checkUrgentCommit(
-  { group, revision, policy, mitigation }: RolloutContext,
+  { group, revision, policy, mitigation, gaveWay }: RolloutContext,
   followers: readonly SubscriptionContext[],
   phaseOf: (node: SubscriptionContext) => string,
 ): void {
   const hasAccepted = (one: SubscriptionContext) => ['staged', 'activated', 'applied'].includes(phaseOf(one))
-  const working = followers.filter(one => !one.offline && !one.faults?.length && !one.progress?.excused)
+  const isSilent = (one: SubscriptionContext): boolean =>
+    !['applied', 'rejected'].includes(phaseOf(one)) &&
+    (gaveWay === true || mitigation?.census?.silent?.includes(one.node) === true)
+  const working = followers.filter(
+    one => !one.offline && !isSilent(one) && !one.faults?.length && !one.progress?.excused,
+  )
   const subject = `${group} committed the urgent ${revision}`
   assertInvariant(
     3,

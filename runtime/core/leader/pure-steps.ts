@@ -6,6 +6,7 @@ import { contextOf, contextAt } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { censusStep, upstreamTroubleStep } from './waves/count-trouble.ts'
+import { silenceStep } from './waves/find-silent-nodes.ts'
 import { cohortStep } from './waves/choose-cohort.ts'
 import { groupNamed } from './state-queries.ts'
 import type { StepExecutor } from './step-runner.ts'
@@ -149,6 +150,7 @@ export const pureSteps = {
   'restart-keys': restartKeysStep,
   cohort: cohortStep,
   census: censusStep,
+  silence: silenceStep,
   'upstream-trouble': upstreamTroubleStep,
   calendar: calendarStep,
 } as const satisfies Partial<Record<EffectKind, StepExecutor>>

@@ -173,13 +173,17 @@ function degradedGroup(
   const rollout = tracked === null ? undefined : view.get(rolloutAddress(name, tracked))
   const refusals = rollout === undefined ? [] : contextOf(rollout).refusals
   const change = failure === undefined ? lastChange(view, contextOf(record)) : suspectOf(failure)
+  const retry =
+    rollout && contextOf(rollout).mitigation
+      ? `. If these values are not the cause, repair the processes and run konor rollout retry ${name}`
+      : ''
   return [
     {
       kind: 'degraded-group',
       subject: groupAddress(name),
       severity: 'warning',
       summary: withSuspects(
-        `${name} is degraded: ${bounded([reason ?? '', ...refusals].join('; '))}`,
+        `${name} is degraded: ${bounded([reason ?? '', ...refusals].join('; '))}${retry}`,
         change ?? {},
         wallMs,
       ),

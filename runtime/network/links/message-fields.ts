@@ -365,6 +365,7 @@ function decodeProgress(fields: MessageFields): Progress {
     phase: fields.oneOf('phase', PHASES),
     ...(fields.has('reason') ? { reason: fields.text('reason', LINK_REASON_LENGTH_MAX) } : {}),
     ...fields.flags('excused'),
+    ...(fields.has('validating') && { validating: fields.boolean('validating') }),
   }
 }
 

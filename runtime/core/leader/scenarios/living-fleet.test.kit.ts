@@ -22,6 +22,8 @@ export class Host {
   /** The processes that reject every further revision. */
   readonly rejecting = new Set<string>()
   isOnline = true
+  /** The writes that the agent is `holding` never fail, so it reports no full disk. */
+  hasHungDisk = false
   /** The processes that do not answer. */
   readonly silent = new Set<string>()
   readonly #acknowledged = new Map<Registration, number>()
@@ -205,7 +207,11 @@ export class LivingFleet {
 
   async #report(host: Host): Promise<void> {
     const { report, held } = host.agent
-    const text = JSON.stringify({ ...report, group: GROUP, ...(held.length > 0 && { unwritable: true }) })
+    const text = JSON.stringify({
+      ...report,
+      group: GROUP,
+      ...(held.length > 0 && !host.hasHungDisk && { unwritable: true }),
+    })
     if (this.#reports.get(host) === text) return
     this.#reports.set(host, text)
     const input = inputOf(NODE, 'report', { node: host.name, seq: ++this.#seq, groups: [JSON.parse(text)] })

@@ -29,7 +29,7 @@ export const censusStep: StepExecutor = {
         contextAt(view, nodeAddress(node))?.linkFault ? node : [],
       )
       const affected = affectedBy(view, group, revision, nodes)
-      const result = rollout && takeCensus(rollout, nodes, unlinked.sort(), affected)
+      const result = rollout && takeCensus(rollout, nodes, { unlinked: unlinked.sort() }, affected)
       return { event: { type: 'COUNTED', ...(result && { result: result as unknown as CborValue }) } }
     }),
   failed: () => ({ type: 'COUNTED' }),

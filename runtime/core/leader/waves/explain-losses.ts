@@ -1,6 +1,7 @@
 import { isOpen, nameOf } from '../../../../actors/domain/places.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { awaitedNodes, NAMED_MAX, nodesText } from '../../../../actors/rollout/judge-losses.ts'
+import { stallingNodes } from '../../../../actors/rollout/silence.ts'
 import { isTracked } from '../../../../actors/rollout/track-places.ts'
 import { policyCounts } from '../../../../actors/rollout/wave-evidence.ts'
 import { isStopped } from '../../../../policies/kit/loss-gate.ts'
@@ -13,11 +14,12 @@ export interface LossExplanation {
   readonly nodes: readonly string[]
 }
 
-/** Describes the lost nodes that stop a rollout, for its status and its alert. Returns undefined if there are none. */
+/** Describes the lost or silent nodes that stop a rollout, for its status and its alert. Undefined if there are none. */
 export function explainLosses(
   view: StateView,
   rollout: RolloutContext | undefined,
 ): LossExplanation | undefined {
+  if (rollout !== undefined && stallingNodes(rollout).length > 0) return explainSilence(view, rollout)
   if (rollout === undefined || !isTracked(rollout) || !isStopped(rollout.roster.losses)) return undefined
   const { group, roster, counts } = rollout
   const awaited = awaitedNodes(rollout)
@@ -53,6 +55,15 @@ export function explainLosses(
       ? ''
       : `. Before that, ${nodesText(replaced.map(nameOf))} also left the wave during the bake`
   return { nodes, text: `${lost}${earlier}. To roll back, run ${stop}. ${otherwise}` }
+}
+
+function explainSilence(view: StateView, rollout: RolloutContext): LossExplanation {
+  const silent = stallingNodes(rollout)
+  const others = rollout.activate ? 'The nodes that have applied it keep it' : 'No node runs it yet'
+  return {
+    nodes: silent.slice(0, NAMED_MAX),
+    text: `${nodesText(silent)} did not answer the urgent change. ${others}. Check the network and the disk there. To continue without a node, run konor node drain ${silent[0]}. If the change is the cause, run ${stopCommand(view, rollout.group, rollout)}`,
+  }
 }
 
 /** Describes a wave whose places are being refilled, or returns undefined. */

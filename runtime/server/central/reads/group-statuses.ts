@@ -80,7 +80,8 @@ function rolloutStatus(facts: GroupFacts): GroupStatus | undefined {
     phase,
     ...((isStopped || phase === 'awaiting-promotion') && { needsPerson: true }),
     actions: actionsOf({
-      resume: isStopped,
+      // An urgent change has no wave whose places a resume could refill.
+      resume: phase === 'paused' || (isStopped && contextOf(record).candidate?.isUrgent !== true),
       promote: isOpen && !isStopped && phase !== 'frozen' && accepts(run, 'PROMOTE'),
       pause: isOpen && !isStopped && accepts(run, 'PAUSE'),
       // The undo of one job would start the rest of its batch again.

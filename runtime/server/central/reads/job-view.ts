@@ -14,6 +14,7 @@ import {
   policyRunAddress,
   rolloutAddress,
 } from '../../../../actors/domain/addresses.ts'
+import { stallingNodes } from '../../../../actors/rollout/silence.ts'
 import type { GroupOutcome, JobState, JobView, StepView } from '../../../core/contract/views.ts'
 import { awaitsUser } from '../../../core/leader/awaits-user.ts'
 import { groupNamed, isWaitPaused } from '../../../core/leader/state-queries.ts'
@@ -427,7 +428,9 @@ function haltedGroup(view: StateView, job: string, name: string): HaltedGroup | 
   if (stateText(record) === 'rolling.paused')
     return { group: name, isPaused: true, reason: reason ?? undefined }
   const run = view.get(policyRunAddress(name, candidate.revision))
-  if (run === undefined || !awaitsUser(run)) return undefined
+  const rollout = contextAt(view, rolloutAddress(name, candidate.revision))
+  const isStalled = rollout !== undefined && stallingNodes(rollout).length > 0
+  if (run === undefined || !(isStalled || awaitsUser(run))) return undefined
   return { group: name, isPaused: false, reason: explainRolloutWait(view, run, 0)?.text }
 }
 

@@ -1,3 +1,4 @@
+import { SILENCE_TIMER, stallingNodes } from '../../../../actors/rollout/silence.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { policyAddress, policyRunAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
@@ -84,7 +85,10 @@ export function rolloutView(
     ...(running && requestFindingField(contextOf(running))),
     ...(waiting?.cause && { waitCause: waiting.cause }),
     ...(group.candidate !== null &&
-    (freezeOf(view) !== null || rollout.awaitsResume || (run !== undefined && awaitsUser(run)))
+    (freezeOf(view) !== null ||
+      rollout.awaitsResume ||
+      stallingNodes(rollout).length > 0 ||
+      (run !== undefined && awaitsUser(run)))
       ? { needsPerson: true as const }
       : {}),
     startedAt: isoTime(rollout.startedAtMs),
@@ -157,6 +161,6 @@ function firstDueMs(records: readonly ActorRecord[]): number | undefined {
   const due = records
     .filter(record => !isDone(record))
     .flatMap(({ deadlines }) => Object.entries(deadlines))
-    .flatMap(([timer, { dueMs }]) => (POLL_TIMERS.test(timer) ? [] : [dueMs]))
+    .flatMap(([timer, { dueMs }]) => (POLL_TIMERS.test(timer) || timer === SILENCE_TIMER ? [] : [dueMs]))
   return due.length === 0 ? undefined : Math.min(...due)
 }

@@ -37,6 +37,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { isSameLayering } from '../../../../actors/domain/layering.ts'
 import type { DeferredWarnings } from './returning-values.ts'
 import { rollbackWarnings } from './undo-warnings.ts'
+import { retryUndo } from './retry-undo.ts'
 import { undoAdvice } from '../../../core/leader/output-jobs.ts'
 
 /** Controls rollouts and jobs. These writes never queue behind the rollout that they control. */
@@ -151,8 +152,9 @@ async function undoJob(context: WritesContext, id: string, caller: Caller): Prom
     earlier = prepared.earlier
     if (earlier === undefined) return prepared
     throw new KonorError('KONOR_ENGINE_NOT_POSSIBLE', `job ${earlier} has already undone job ${id}`)
-  }).catch((thrown: unknown) => {
+  }).catch(async (thrown: unknown) => {
     if (earlier === undefined) throw thrown
+    warnings = [...warnings, ...(await retryUndo(context, earlier, caller))]
     return context.reads.job(earlier)
   })
   return withWarnings(job, warnings)
