@@ -14,7 +14,7 @@ export interface LossExplanation {
   readonly nodes: readonly string[]
 }
 
-/** Describes the lost or silent nodes that stop a rollout, for its status and its alert. Undefined if there are none. */
+/** Describes the lost or silent nodes that stop a rollout, for its status and its alert. */
 export function explainLosses(
   view: StateView,
   rollout: RolloutContext | undefined,
