@@ -1,4 +1,5 @@
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { rejectingNodes } from '../core/contract/cause.ts'
 import { type DeploymentView, overriddenText } from '../core/contract/deployment-views.ts'
 import { hasEnded, isCausedBy } from '../core/contract/job-end.ts'
 import { undoCommand } from '../core/contract/stop-command.ts'
@@ -145,7 +146,7 @@ function failureOf(job: JobView, lead = ''): KonorError {
   const afterTimeout = jobTimeoutHelp(job)
   const hung = failed.find(({ cause }) => 'help' in hungProcessHelp([cause]))?.group
   const ofGroups = {
-    ...(afterTimeout === undefined ? recoveryHelp(job) : { help: afterTimeout }),
+    ...(afterTimeout === undefined ? withDrainHelp(recoveryHelp(job), job) : { help: afterTimeout }),
     ...hungProcessHelp(
       failed.map(({ cause }) => cause),
       hung,
@@ -156,6 +157,17 @@ function failureOf(job: JobView, lead = ''): KonorError {
     ...(path === undefined ? ofGroups : { help }),
   })
   return (job.undoneBy ?? job.supersededBy) === undefined ? withRequestsHelp(error, failed) : error
+}
+
+/** After a code rollback, one node's validator can reject a kill switch because of another key's value. */
+function withDrainHelp(
+  details: { readonly help?: string },
+  { urgent, groups }: JobView,
+): { readonly help?: string } {
+  const [first, ...others] = groups.filter(isFailedOutcome).flatMap(({ cause }) => rejectingNodes(cause))
+  if (!urgent || first?.code !== 'rejected' || others.some(({ node }) => node !== first.node)) return details
+  const drain = `If only ${first.node} rejects a correct value, run \`konor node drain ${first.node}\` and repeat the urgent change. A drained node keeps its values.`
+  return { help: [details.help ?? [], drain].flat().join(' ') }
 }
 
 /** Lists the options after a job was stopped or rolled back. Other failures get general help. */
