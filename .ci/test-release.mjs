@@ -1,4 +1,5 @@
 // Runs an earlier release's end-to-end and SDK tests, unchanged, against this checkout's programs and libraries.
+// It also tests the downgrade to that release.
 // Arguments after the commit select runs, as in `.ci/test-full.mjs`.
 //
 //   source .ci/tools.sh && npm run build && node .ci/test-release.mjs COMMIT [--resume] [--failed] [PREFIX…]
@@ -71,6 +72,20 @@ const commit = execFileSync('git', ['rev-parse', '--verify', `${release}^{commit
 const folder = join(tmpdir(), `konor-release-${commit}`)
 const record = openRunRecord(resolve('test-release.log'), selection)
 buildRelease(commit, folder)
+
+const unchanged = `${folder}-unchanged`
+const downgradeFlags = [
+  '--timeout=20m',
+  '--match=a downgrade*',
+  '--',
+  join(unchanged, 'build/runtime/cli/main.js'),
+]
+const downgrades = record.select([
+  { name: 'downgrade', command: avaCommand('runtime/cli/second-central.long.test.js', downgradeFlags) },
+])
+if (downgrades.length > 0) buildRelease(commit, unchanged)
+await runQueue(downgrades, 1, record.add)
+
 replaceProduct(folder)
 process.chdir(folder)
 

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { connect } from '../../agent/sdk/index.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
+import { KONOR_MAIN } from '../../simulations/kit/spawn-konor.test.kit.ts'
 import { isJournalInFiles } from '../../simulations/kit/test-journal.test.kit.ts'
 import type { FleetDiffView } from '../core/contract/fleet-views.ts'
 import type { GroupView } from '../core/contract/views.ts'
@@ -14,10 +15,18 @@ kind: Policy
 metadata: { name: by-hand }
 spec: { uses: gradual, with: { waves: [1, 100%], bake: 0s, promote: manual } }
 `
+const OVERRIDDEN = `${MANIFEST.replace('policy: eventual', 'policy: strong, overrides: [{ where: { zone: b }, set: /zone-b }]')}---
+apiVersion: konorkestra/v1
+kind: ConfigSet
+metadata: { path: /zone-b }
+spec: { entries: { zone: b } }
+`
+/** `npm run test:release` passes the entry point of a release. Otherwise, this build also plays the old version. */
+const [RELEASE = KONOR_MAIN] = process.argv.slice(2)
 const NEWER = MANIFEST.replace('rate-limit: 1000', 'rate-limit: 2000')
 
 /** Starts a central and two nodes. Each node has a process that records every limit it receives. */
-async function startFleet(t: ExecutionContext) {
+async function startFleet(t: ExecutionContext, { main = KONOR_MAIN, manifest = MANIFEST } = {}) {
   const cluster = await startCluster(t)
   const { call, home } = cluster
   const get = async <T>(path: string) =>
@@ -30,8 +39,8 @@ async function startFleet(t: ExecutionContext) {
       body,
       headers: { 'content-type': 'application/yaml', prefer: 'wait=60' },
     })
-  const central = await cluster.up()
-  await apply(MANIFEST)
+  const central = await cluster.up('central', [], main)
+  await apply(manifest)
   const tokenOf = async (group: string) =>
     ((await (await post(`groups/${group}/tokens`, '{"uses":2}')).json()) as { token: string }).token
   const token = await tokenOf('payments')
@@ -58,7 +67,12 @@ async function startFleet(t: ExecutionContext) {
       ready => ready.role,
       () => 'away',
     )
-  return { ...cluster, central, agents, get, post, apply, tokenOf, given, limits, run, role }
+  const succeed = async (command: string, program = KONOR_MAIN): Promise<string> => {
+    const { code, out, err } = await cluster.konor(command.split(' '), { main: program })
+    t.is(code, 0, out + err)
+    return out
+  }
+  return { ...cluster, succeed, central, agents, get, post, apply, tokenOf, given, limits, run, role }
 }
 
 test('a restored backup starts in recovery mode, and takeover is a rollout that a user can stop', async t => {
@@ -119,12 +133,7 @@ test('a restored backup starts in recovery mode, and takeover is a rollout that 
 
 test('a frozen takeover keeps a kill switch that was set after the backup', async t => {
   const fleet = await startFleet(t)
-  const { up, konor, get, run } = fleet
-  const succeed = async (command: string): Promise<string> => {
-    const { code, out, err } = await konor(command.split(' '))
-    t.is(code, 0, out + err)
-    return out
-  }
+  const { up, konor, get, run, succeed } = fleet
   t.is((await konor(['backup', 'monday', '--data', await fleet.journalOf()])).code, 0)
   await succeed('config set /teams/payments rate-limit=0 --urgent --message outage --wait')
   await run(0, 0)
@@ -144,6 +153,67 @@ test('a frozen takeover keeps a kill switch that was set after the backup', asyn
   t.notRegex(thawed, /rate-limit/)
   await succeed(`wait ${job.trim()} --for=committed`)
   await succeed('config set /teams/payments region=eu --wait')
+  t.false(fleet.given.includes(1000))
+})
+
+for (const next of ['an apply', 'an urgent apply', 'no apply'])
+  test(`a frozen takeover keeps the values of a group with overrides until the thaw, after ${next}`, async t => {
+    const fleet = await startFleet(t, { manifest: OVERRIDDEN })
+    const { konor, get, run, succeed } = fleet
+    t.is((await konor(['backup', 'monday', '--data', await fleet.journalOf()])).code, 0)
+    await succeed('config set /teams/payments rate-limit=0 --urgent --message outage --wait')
+    await fleet.central.stop()
+    t.is((await fleet.restore('monday', 'restored')).code, 0)
+    await fleet.up('restored', ['--take-over', '--frozen'])
+    await pollUntil('a node has reported', async () => (await get<FleetDiffView>('fleet/diff')).changed)
+    const edit = await konor('config set /teams/payments region=us --urgent --message outage'.split(' '))
+    t.regex(edit.err, /may revert its other keys/)
+    if (next === 'no apply') {
+      await fleet.agent('n3', await fleet.tokenOf('payments'))
+      const options = { group: 'payments', socket: join(fleet.home, 'n3.sock'), require: true }
+      await (await pollUntil('a new node has values', () => connect(options))).close()
+      t.deepEqual(fleet.limits(), [0, 0])
+      t.regex(await succeed('thaw'), /group\/payments.*cannot compare/)
+      return run(1000, 1000)
+    }
+    writeFileSync(join(fleet.home, 'current.yaml'), OVERRIDDEN.replace('1000', '1'))
+    await succeed(`apply -f current.yaml${next === 'an apply' ? '' : ' --urgent --message outage --wait'}`)
+    await succeed('thaw')
+    await run(1, 1)
+    t.false(fleet.given.includes(1000))
+  })
+
+test('a downgrade keeps a kill switch that was set after the backup', async t => {
+  const fleet = await startFleet(t, { main: RELEASE })
+  const { up, get, run, succeed } = fleet
+  const old = (command: string): Promise<string> => succeed(command, RELEASE)
+  await old('freeze')
+  t.is(
+    (await fleet.konor(['backup', 'before', '--data', await fleet.journalOf()], { main: RELEASE })).code,
+    0,
+  )
+  await old('thaw')
+  await fleet.central.stop()
+  const upgraded = await up()
+  await succeed('config set /teams/payments rate-limit=0 --urgent --message outage --wait')
+  await run(0, 0)
+
+  writeFileSync(join(fleet.home, 'current.yaml'), await succeed('get configsets -o yaml'))
+  await upgraded.stop()
+  t.is((await fleet.restore('before', 'restored', RELEASE)).code, 0)
+  await up('restored', ['--take-over'], RELEASE)
+  await pollUntil('the revision is adopted', async () => (await get<FleetDiffView>('fleet/diff')).changed)
+  const { out } = await fleet.konor('diff -f current.yaml -o json'.split(' '), { main: RELEASE })
+  const { groups } = JSON.parse(out) as { groups: { changes: unknown[] }[] }
+  t.deepEqual(
+    groups.flatMap(({ changes }) => changes),
+    [],
+  )
+  await old('apply -f current.yaml --urgent --message downgrade --wait')
+  await old('thaw')
+  // This job ends after any rollout that the thaw has released.
+  await old('config set /teams/payments region=us --wait')
+  await run(0, 0)
   t.false(fleet.given.includes(1000))
 })
 

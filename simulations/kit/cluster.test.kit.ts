@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path'
 import type { ExecutionContext } from 'ava'
 import type { ChildProgram } from './child-program.test.kit.ts'
 import { freePort } from './free-port.test.kit.ts'
-import { spawnKonor, type RunResult, runKonor, type RunOptions } from './spawn-konor.test.kit.ts'
+import { KONOR_MAIN, spawnKonor, type RunResult, runKonor, type RunOptions } from './spawn-konor.test.kit.ts'
 import { tempDir } from './temp-dir.test.kit.ts'
 import { journalDirectory, placeJournal } from './test-journal.test.kit.ts'
 
@@ -31,10 +31,15 @@ export async function startCluster(t: ExecutionContext) {
     if (line.includes('"msg":"runner connected"'))
       runnerConnections.push((JSON.parse(line) as { node: string }).node)
   }
-  const up = async (data = 'central', flags: readonly string[] = []): Promise<ChildProgram> => {
+  const up = async (
+    data = 'central',
+    flags: readonly string[] = [],
+    main = KONOR_MAIN,
+  ): Promise<ChildProgram> => {
     const addresses = ['--http', `127.0.0.1:${httpPort}`, '--link', `127.0.0.1:${linkPort}`]
     const central = spawnKonor(t, ['up', '--data', data, ...addresses, ...flags, '-o', 'jsonl'], {
       cwd: home,
+      main,
       onErrorLine,
     })
     await central.waitForOutput(/"httpUrl"/)
@@ -44,8 +49,8 @@ export async function startCluster(t: ExecutionContext) {
   const journalOf = (data = 'central'): Promise<string> =>
     journalDirectory(args => runKonor(home, args), resolve(home, data))
   /** Restores a backup for a central to start from. */
-  const restore = async (backup: string, data: string): Promise<RunResult> => {
-    const restored = await runKonor(home, ['restore', backup, '--data', data])
+  const restore = async (backup: string, data: string, main = KONOR_MAIN): Promise<RunResult> => {
+    const restored = await runKonor(home, ['restore', backup, '--data', data], { main })
     if (restored.code === 0) await placeJournal(args => runKonor(home, args), resolve(home, data))
     return restored
   }

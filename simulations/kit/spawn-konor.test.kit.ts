@@ -47,6 +47,8 @@ export interface RunOptions {
   readonly env?: Readonly<Record<string, string>>
   readonly cwd?: string
   readonly input?: string
+  /** The entry point of another build. */
+  readonly main?: string
 }
 
 /** Runs the built `konor` to completion, with an empty home and no inherited settings. */
@@ -64,7 +66,10 @@ export async function runKonor(
     KONOR_GOSSIP: '127.0.0.1:0',
     ...options.env,
   }
-  const child = spawn(process.execPath, [KONOR_MAIN, ...args], { cwd: options.cwd ?? home, env })
+  const child = spawn(process.execPath, [options.main ?? KONOR_MAIN, ...args], {
+    cwd: options.cwd ?? home,
+    env,
+  })
   const captured = { out: '', err: '' }
   child.stdout.setEncoding('utf8').on('data', (text: string) => (captured.out += text))
   child.stderr.setEncoding('utf8').on('data', (text: string) => (captured.err += text))

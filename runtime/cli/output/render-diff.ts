@@ -96,7 +96,7 @@ export function renderFleetDiff({ groups, look: recovery }: FleetDiffView, io: I
       `${title}: this central's data, to roll out with policy ${policy}`,
     ] as const
     if (changes === undefined)
-      return `${sides[0]}, differs from this central's data; no node has reported its values yet\n`
+      return `${sides[0]}, differs from this central's data; ${recovery === undefined ? 'central cannot compare their values' : 'no node has reported its values yet'}\n`
     if (changes.length === 0) return `${title}: no running value changes\n`
     return section({ title, sides, changes }, io)
   })

@@ -24,7 +24,7 @@ const groupDiff = object(
     running: { ...integer, description: "the revision that the group's nodes run" },
   },
   {
-    /** The changes from that revision to this data. Omitted until a node has sent its bundle. */
+    /** The changes from that revision to this data. Omitted if central cannot read that revision. */
     changes: entriesDiff,
     job: text('after a takeover, the unfinished job that makes these changes'),
   },

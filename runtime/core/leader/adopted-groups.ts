@@ -1,16 +1,52 @@
 // After a takeover, a group can run a bundle that central adopted from its nodes. That bundle's source ConfigSets are
 // unknown, so every new revision starts from the restored data.
 
+import { CLUSTER } from '../../../actors/domain/addresses.ts'
+import { bundleDigests } from '../../../actors/domain/layering.ts'
+import type { GroupContext } from '../../../actors/group/context.ts'
+import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { JobContext } from '../../../actors/job/context.ts'
-import { contextOf, isDone, isInState } from '../kernel/actor-record.ts'
+import { contextAt, contextOf, isDone, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import type { GroupExplanation } from '../planner/planning.ts'
 import { type Change, mayStillDeliver, names } from './job-scope.ts'
+import { lacksRevision } from './own-history.ts'
 import { freezeOf, groupNamed, groupsLayering } from './state-queries.ts'
 
 export function isAdopted(view: StateView, group: string): boolean {
   return groupNamed(view, group)?.committed?.adopted !== undefined
+}
+
+/**
+ * Central cannot adopt a revision with overrides, because it knows only the variants that nodes present. It withholds
+ * the restored revision from those nodes instead: during a freeze, and until the jobs since the takeover have decided.
+ */
+export function withholdsRestored(view: StateView, { name, committed, shown }: GroupContext): boolean {
+  if (committed === null || shown === undefined || committed.adopted !== undefined) return false
+  const { takenOverSeq = 0 } = contextAt(view, CLUSTER) ?? {}
+  if ((committed.decidedSeq ?? 0) >= takenOverSeq) return false
+  return (
+    freezeOf(view) !== null || openJobsOf(view, new Set([name])).some(job => job.createdSeq > takenOverSeq)
+  )
+}
+
+/** Whether a node has reported values that were committed after the backup. */
+export function runsLostValues(view: StateView, { group, active, digest }: SubscriptionContext): boolean {
+  const { committed, shown } = groupNamed(view, group) ?? {}
+  if (!committed || active === null || digest === null || active > (shown?.revision ?? 0)) return false
+  return (
+    !bundleDigests(committed).includes(digest) && lacksRevision(view, group, { revision: active, digest })
+  )
+}
+
+/** Whether some nodes of a group keep values that central does not know. */
+export function keepsLostValues(view: StateView, name: string): boolean {
+  const group = groupNamed(view, name)
+  if (group === undefined || !withholdsRestored(view, group)) return false
+  return view
+    .listBelow(`sub/${name}/`)
+    .some(one => isInState(one, 'following') && runsLostValues(view, contextOf(one)))
 }
 
 /** Returns the groups of a ConfigSet that run an adopted bundle. */
@@ -42,6 +78,9 @@ export function refuseOtherKeys(
   changes: ReadonlyMap<string, Change>,
   plans: readonly GroupExplanation[],
 ): void {
+  const unknown = plans.find(({ group }) => keepsLostValues(view, group))
+  if (unknown !== undefined)
+    throw revertError(view, unknown.group, 'this change may revert its other keys to the restored data')
   for (const { group, diff, after } of plans.filter(one => isAdopted(view, one.group))) {
     const own = after.flatMap(({ path }) => changes.get(path) ?? [])
     if (diff.some(({ key }) => !own.some(change => names(change, key))))
@@ -51,18 +90,21 @@ export function refuseOtherKeys(
 
 /** Refuses a rollback to the revision before an adopted one, because the nodes may have left it long ago. */
 export function refuseDefaultRollback(view: StateView, group: string): void {
-  if (isAdopted(view, group) && groupNamed(view, group)?.candidate === null)
+  if ((isAdopted(view, group) || keepsLostValues(view, group)) && groupNamed(view, group)?.candidate === null)
     throw revertError(view, group, 'central does not know its last change, so a rollback needs --to REVISION')
 }
 
 function revertError(view: StateView, group: string, reason: string): KonorError {
   const frozen = freezeOf(view) === null ? '' : ' It waits for `konor thaw`, unless you may end the freeze.'
+  const preview = isAdopted(view, group)
+    ? '`konor diff -f FILE` shows what would change on the nodes.'
+    : 'Central does not know them, because the group has overrides.'
   return new KonorError(
     'KONOR_ENGINE_NOT_POSSIBLE',
     `group ${group} still runs the configuration from before the takeover: ${reason}`,
     {
       details: { group },
-      help: `Put the running values and your change into the manifests of the group's ConfigSets. \`konor diff -f FILE\` shows what would change on the nodes. Then run \`konor apply -f FILE --urgent --message TEXT\`.${frozen}`,
+      help: `Put the running values and your change into the manifests of the group's ConfigSets. ${preview} Then run \`konor apply -f FILE --urgent --message TEXT\`.${frozen}`,
     },
   )
 }

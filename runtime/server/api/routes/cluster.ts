@@ -51,7 +51,9 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
       // Compare first, because a rollout can commit as soon as the freeze ends.
       const isShown = control.frozen() && readerOf(context, request).seesAll
       const groups = isShown ? (await control.fleetDiff()).groups : []
-      const reverts = groups.filter(({ job, changes }) => job !== undefined && changes?.length !== 0)
+      const reverts = groups.filter(
+        ({ job, changes }) => changes === undefined || (job !== undefined && changes.length > 0),
+      )
       await control.thaw(callerOf(request))
       return { frozen: control.frozen(), ...(reverts.length > 0 && { reverts }) }
     },

@@ -102,7 +102,7 @@ export class Adoption {
       // One node's variant must not become the content of the whole group.
       logger.warn(
         { group, node, revision: signed.revision },
-        'nodes run a revision with overrides that the restored data lacks; they get the restored content without a rollout',
+        'nodes run a revision with overrides that the restored data lacks; unless the cluster is frozen, they get the restored content without a rollout',
       )
       return void (await record())
     }

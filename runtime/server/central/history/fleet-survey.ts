@@ -1,6 +1,6 @@
 import { subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { openJobsOf } from '../../../core/leader/adopted-groups.ts'
+import { keepsLostValues, openJobsOf } from '../../../core/leader/adopted-groups.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { isFromLostHistory, isLater, type SignedGeneration } from '../../../core/leader/commands/adopt.ts'
@@ -13,6 +13,7 @@ import { decodeEntries } from '../../../core/manifest/canonical-entries.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
 import { diffEntries, type EntryDiff, layerEntries } from '../../../core/planner/resolve-bundle.ts'
 import { DecodedBlobs } from '../reads/decoded-blobs.ts'
+import { ignoreStorageError } from '../reads/job-delivery.ts'
 import { type Signer, signedGenerationOf } from './adoption.ts'
 import { bundleFor } from '../../../../actors/domain/layering.ts'
 
@@ -105,7 +106,7 @@ export class FleetSurvey implements HistoryGuard {
 /**
  * Returns what would change on the nodes if this data were rolled out. In recovery mode, this comes from the nodes
  * that have connected. After a takeover, it comes from the groups that still run an adopted revision, and
- * from the plan of each one's next job.
+ * from the plan of each one's next job. A group has no `changes` if its values are unknown or unreadable.
  */
 export async function fleetDiff(
   leader: Pick<Leader, 'view' | 'getBlob'>,
@@ -116,7 +117,7 @@ export async function fleetDiff(
     diffEntries(effective(running), effective(await blobs.get(digest))).map(withoutPath)
   const groups: FleetGroupDiff[] = []
   for (const record of leader.view.list('group')) {
-    const { name: group, policy, committed } = contextOf(record)
+    const { name: group, policy, committed, shown } = contextOf(record)
     if (isDone(record) || committed === null) continue
     const { adopted } = committed
     const { digest } = bundleFor(committed)
@@ -128,11 +129,19 @@ export async function fleetDiff(
     } else if (adopted !== undefined) {
       const [job] = openJobsOf(leader.view, new Set([group]))
       const plan = job?.plan?.groups.find(one => one.group === group)
-      const changes = await changesTo(
-        await blobs.get(digest),
-        plan ? bundleFor(plan).digest : adopted.instead,
-      )
-      groups.push({ group, policy, running: committed.revision, changes, ...(job && { job: job.id }) })
+      const changes = await blobs
+        .get(digest)
+        .then(running => changesTo(running, plan ? bundleFor(plan).digest : adopted.instead))
+        .catch(ignoreStorageError)
+      groups.push({
+        group,
+        policy,
+        running: committed.revision,
+        ...(changes && { changes }),
+        ...(job && { job: job.id }),
+      })
+    } else if (shown !== undefined && keepsLostValues(leader.view, group)) {
+      groups.push({ group, policy, running: shown.revision })
     }
   }
   return {

@@ -1,6 +1,7 @@
 import test from 'ava'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { CLAIMS_KEPT_MAX, containsMark } from '../../../../actors/domain/history.ts'
 import { ADMIN, declare, ROOT, SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { createCommittedSigner } from '../../../network/links/committed-proof.ts'
@@ -118,6 +119,20 @@ test('manifests that are applied one by one after a frozen takeover roll out tog
   await core.submit(ADMIN, 'thaw', {})
   await commit()
   t.like(core.group('web'), { committed: { digest, kind: 'apply' }, candidate: null })
+  await core.stop()
+})
+
+test('the diff before a thaw names a group whose bundle is unreadable', async t => {
+  const { core } = await withLostSwitches(true)
+  const failures = [
+    async () => undefined,
+    () => Promise.reject(new KonorError('KONOR_JOURNAL_CORRUPT', 'bad blob')),
+  ]
+  for (const getBlob of failures)
+    t.like(await fleetDiff({ view: core.leader.view, getBlob }), {
+      changed: true,
+      groups: [{ group: 'web', changes: undefined }],
+    })
   await core.stop()
 })
 

@@ -175,6 +175,10 @@ export class DesiredStateFeed {
       case 'sub':
         this.#dirtySubscriptions.add(address)
         break
+      case 'job':
+        for (const [group, { groupState }] of this.#current)
+          if (groupState.keepsValues) this.#dirtyGroups.add(group)
+        break
       // A policy decides whether its groups count requests.
       case 'policy':
       case 'cluster':
@@ -246,14 +250,15 @@ export class DesiredStateFeed {
     if (onLink === undefined && share.removed) return
     const known = onLink ?? this.#join(receiver, group)
     // A held rollout withholds its candidate from nodes that have not started. Only a report shows whether this one
-    // has.
-    if (current.groupState.isHeld && !known.reported && !share.removed) return
+    // has, and what it runs after a takeover.
+    const { isHeld, keepsValues } = current.groupState
+    if ((isHeld || keepsValues !== undefined) && !known.reported && !share.removed) return
     const offer = this.#offerOf(current, share, receiver)
     if (known.sent?.key === offer.key) return
     if (!this.#send(receiver, group, this.#bytesAfter(known.sent, offer, receiver))) return
     known.sent = offer
     const { candidate } = share
-    known.sentCandidate = candidate && { candidate, whileHeld: current.groupState.isHeld }
+    known.sentCandidate = candidate && { candidate, whileHeld: isHeld }
     if (share.removed) this.#leave(receiver, group)
   }
 
@@ -426,10 +431,16 @@ function desiredStateKey({
 
 /** Changes whenever the desired state or the peer key of any node of the group may. */
 function groupStateKey(view: StateView, groupState: GroupDesiredState): string {
-  const { group, isGone, isHeld } = groupState
+  const { group, isGone, isHeld, keepsValues } = groupState
   const peerKey = peerKeyFingerprint(view, group)
   const excused = groupState.excuses?.candidate?.excused?.map(({ node }) => node).join()
-  return [isGone, isHeld, peerKey, cohortFingerprint(groupState), excused, desiredStateKey(groupState)].join(
-    ' ',
-  )
+  return [
+    isGone,
+    isHeld,
+    keepsValues !== undefined,
+    peerKey,
+    cohortFingerprint(groupState),
+    excused,
+    desiredStateKey(groupState),
+  ].join(' ')
 }

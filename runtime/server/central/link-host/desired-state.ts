@@ -2,6 +2,7 @@ import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { type Excuses, isExcused } from '../../../../actors/rollout/judged-status.ts'
+import { runsLostValues, withholdsRestored } from '../../../core/leader/adopted-groups.ts'
 import { oldFaultsOf } from '../../../../actors/rollout/mitigation.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import {
@@ -65,6 +66,8 @@ export interface GroupDesiredState {
   readonly excuses?: { readonly candidate: Excuses | undefined; readonly committed: Excuses | undefined }
   /** True if paused or frozen. A node that has not staged the candidate then does not start. */
   readonly isHeld: boolean
+  /** After a takeover, selects the nodes that keep their values in place of the committed revision. */
+  readonly keepsValues?: (node: SubscriptionContext) => boolean
   /** The listed revisions with overrides, by number. `shareOf` replaces their digest by that of the node's bundle. */
   readonly varying: ReadonlyMap<Revision, GroupRevision>
   /** The group's revisions. A draining node may still run an older one. */
@@ -178,6 +181,7 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
     excuses: { candidate: rollout, committed: tracked },
     oldFaults: mitigation && oldFaultsOf(mitigation),
     isHeld: rollout !== undefined && (rollout.paused || isFrozenFor(view, rollout)),
+    ...(withholdsRestored(view, context) && { keepsValues: node => runsLostValues(view, node) }),
     varying: new Map(
       [context.committed, ...context.revisions].flatMap(one =>
         one?.variants === undefined ? [] : [[one.revision, one]],
@@ -222,7 +226,8 @@ function revisionsFor(
 ): NodeGroupState {
   if (groupState.isGone || record === undefined || isGone(record)) return REMOVED
   const subscription = contextOf(record)
-  const { committed, slowTimeouts } = groupState
+  const { slowTimeouts, keepsValues } = groupState
+  const committed = keepsValues?.(subscription) === true ? null : groupState.committed
   const wanted = isInState(record, 'draining')
     ? drainingNodeState(groupState, subscription)
     : { committed, candidate: candidateFor(groupState, subscription, sent), removed: false }
