@@ -204,7 +204,7 @@ export const SINCE = {
   soaksJudgeServices: 31,
 
   // Version 32.
-  /** A fault that two thirds of the nodes had before a mitigation stays old, however many new nodes show it. */
+  /** A fault that two thirds of a service had before a mitigation stays old, however many new nodes show it. */
   outagesOutlastNodes: 32,
   /** A group records which of its listed processes have connected. */
   groupsRecordStarts: 32,

@@ -2,7 +2,7 @@
 
 import type { CountedNode } from '../domain/counts.ts'
 import { SINCE } from '../domain/fold-version.ts'
-import type { Stamp } from '../domain/instruction.ts'
+import type { Inputs, Stamp } from '../domain/instruction.ts'
 import type { NodeCondition } from '../domain/node-condition.ts'
 import { isWidespread } from '../domain/process-health.ts'
 import type { Revision } from '../domain/revision.ts'
@@ -32,6 +32,23 @@ export function recountGroupServices(
   const missing = recountServices(known, missingOutcomes(was), missingOutcomes(is))
   if (tally === services.tally && missing === known) return {}
   return { services: { from, tally, ...(missing.length > 0 && { missing }) } }
+}
+
+/** Returns the services that only some nodes run, for the rollout of `revision`. */
+export function partialServicesField(
+  { services, revisions, nodes: all, offline }: GroupContext,
+  revision: Revision,
+  { fold }: Stamp,
+): Pick<Inputs['rollout'], 'partialServices'> {
+  if (services === undefined || fold < SINCE.outagesOutlastNodes) return {}
+  // Until one of its revisions has committed, the tally may have only a canary.
+  const isComplete = revisions.some(
+    one => one.outcome === 'committed' && one.revision >= services.from && one.revision < revision,
+  )
+  const partialServices = services.tally.flatMap(({ process, nodes }) =>
+    nodes < all - offline ? { process, nodes } : [],
+  )
+  return isComplete && partialServices.length > 0 ? { partialServices } : {}
 }
 
 /** A listed name that has never connected is no service yet. It awaits its first deploy, or runs with `--once`. */

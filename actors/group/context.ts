@@ -196,7 +196,7 @@ export interface GroupContext {
   readonly pausedBy?: 'user' | 'earlier-pause' | undefined
   /** The job that owns the current rollout. */
   readonly holder: string | null
-  /** The urgent candidate, while it lacks only the answers of silent nodes. An interruption commits it. */
+  /** The urgent candidate, while silent or lost nodes hold it. An interruption commits it or rolls it back. */
   readonly stalled?: Revision | undefined
   /** The content to commit as a new revision, with any earlier number. Null means the committed content. */
   readonly restoreTo: (RevisionContent & { readonly revision?: Revision }) | null
@@ -293,7 +293,7 @@ export type GroupEvent =
   | { readonly type: 'UNDO'; readonly reason: string; readonly job?: string }
   | { readonly type: 'RETRY'; readonly acceptsFailures?: true }
   | { readonly type: 'LOCK_WANTED' }
-  | { readonly type: 'ROLLOUT_STALLED'; readonly revision: Revision; readonly mayCommit: boolean }
+  | { readonly type: 'ROLLOUT_STALLED'; readonly revision: Revision; readonly mayEnd: boolean }
   /** In a takeover, a node reported the revisions that it has. */
   | { readonly type: 'SHOWN'; readonly highest: Revision; readonly shown: ReportedRevision }
   | { readonly type: 'DELETE' }

@@ -4,6 +4,7 @@ import type { On, Stamped } from '../domain/statechart.ts'
 import { SINCE } from '../domain/fold-version.ts'
 import { storedText } from '../domain/stored-text.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
+import { partialServicesField } from './broken-services.ts'
 import { startsPaused } from './pauses.ts'
 import type { Digest } from '../domain/canonical/digest.ts'
 import { bundleDigests } from '../domain/layering.ts'
@@ -84,10 +85,8 @@ export function rollBackJobRevision(
   })
 }
 
-export function spawnRollout(
-  { name, candidate, nodes, offline, programs }: GroupContext,
-  event: On<GroupEvent, 'ROLL'>,
-): readonly Instruction[] {
+export function spawnRollout(context: GroupContext, event: On<GroupEvent, 'ROLL'>): readonly Instruction[] {
+  const { name, candidate, nodes, offline, programs } = context
   const { plan, job, kind, passesFreeze, isPaused } = event
   const rollout = spawn(rolloutAddress(name, candidate?.revision ?? 0), {
     group: name,
@@ -98,6 +97,7 @@ export function spawnRollout(
     ...(passesFreeze && { passesFreeze }),
     ...(startsPaused(event) && { awaitsResume: true }),
     ...(event.isUrgent && event.at.fold >= SINCE.mitigationsArrive && { isMitigation: true }),
+    ...(event.isUrgent && partialServicesField(context, candidate?.revision ?? 0, event.at)),
     kind,
     job,
     policy: plan.policy,
@@ -125,6 +125,7 @@ export function spawnRestoreRollout(
     ...(committed?.variants && { bundles: bundleDigests(committed) }),
     ...(settleMs !== undefined && { settleMs }),
     ...(at.fold >= SINCE.mitigationsArrive ? { isMitigation: true } : excused && { excused }),
+    ...partialServicesField(context, committed?.revision ?? 0, at),
     ...(undo && { undo: { from: firstUndoneRevision(context), failureBudget: undo.failureBudget } }),
     kind: 'restore',
     job: committed?.job ?? '',

@@ -1,4 +1,4 @@
-// A mitigation that waits for silent nodes gives way to a later one, and keeps its values (`../rollout/silence.ts`).
+// A mitigation that waits for silent nodes gives way to a later one (`../rollout/silence.ts`).
 
 import { rolloutAddress } from '../domain/addresses.ts'
 import { type Instruction, send } from '../domain/instruction.ts'
@@ -9,9 +9,9 @@ type Withdraw = On<GroupEvent, 'WITHDRAW'>
 
 export function setStalled(
   _: GroupContext,
-  { revision, mayCommit }: On<GroupEvent, 'ROLLOUT_STALLED'>,
+  { revision, mayEnd }: On<GroupEvent, 'ROLLOUT_STALLED'>,
 ): Partial<GroupContext> {
-  return { stalled: mayCommit ? revision : undefined }
+  return { stalled: mayEnd ? revision : undefined }
 }
 
 export function interruptsStalled(
@@ -22,7 +22,7 @@ export function interruptsStalled(
 }
 
 export const stallInstructions = {
-  commitStalled: ({ name, stalled = 0 }: GroupContext, { reason }: Withdraw): Instruction =>
+  endStalled: ({ name, stalled = 0 }: GroupContext, { reason }: Withdraw): Instruction =>
     send(rolloutAddress(name, stalled), { type: 'GIVE_WAY', reason }),
   forwardLockWanted: ({ name, candidate, tracked }: GroupContext): Instruction =>
     send(rolloutAddress(name, candidate?.revision ?? tracked ?? 0), { type: 'LOCK_WANTED' }),

@@ -239,7 +239,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
           ROLLBACK: { actions: ['prepareRollback', 'undoRolloutForRollback'] },
           UNDO: { guard: 'isForCurrentJob', actions: 'undoCurrentRollout' },
           WITHDRAW: [
-            { guard: 'interruptsStalled', actions: 'commitStalled' },
+            { guard: 'interruptsStalled', actions: 'endStalled' },
             {
               guard: 'isCandidateOfJob',
               actions: ['reportWithdrawn', 'detachCandidateFromJob', 'withdrawRollout'],

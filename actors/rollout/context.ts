@@ -35,6 +35,8 @@ export interface Mitigation {
   readonly counts: Counts
   readonly programs: Counts
   readonly faults: readonly FaultSpread[]
+  /** The services that ran on only some online nodes at the start. Since fold version 32. */
+  readonly partialServices?: readonly { readonly process: string; readonly nodes: number }[]
   /** The number of counted nodes on which a listener rejects the values. */
   readonly rejections: number
   /** The number of excused nodes on which a hung process keeps the undone values. */
@@ -58,15 +60,17 @@ export interface Silence {
   readonly timerMs?: number | undefined
   /** The silent nodes that an urgent change cannot skip, once all others have answered. */
   readonly stalling?: readonly string[] | undefined
+  /** The nodes that became unreachable while they applied an urgent change, if they are too many to skip. */
+  readonly victims?: readonly string[] | undefined
   /** The number of nodes that an undo awaited at its first check, or at its last deadline. */
   readonly awaited?: number
 }
 
-export interface SilenceCheck extends Pick<Silence, 'stalling'> {
+export interface SilenceCheck extends Pick<Silence, 'stalling' | 'victims'> {
   /** Set if the skipped nodes have changed. */
   readonly result?: CensusResult
   readonly recheckMs?: number
-  /** An urgent job waits for this undo, which waits for silent nodes. */
+  /** An urgent job waits for this undo, which awaits only silent nodes, or for this change, which has `victims`. */
   readonly mustGiveWay?: boolean
 }
 
@@ -80,7 +84,7 @@ export interface FaultSpread extends ProcessFault {
   readonly oldNodes?: number
   /** Those of them that `programs` omits, because no process can start there. */
   readonly emptyNodes?: number
-  /** The old nodes were two thirds of the group at some time. */
+  /** The old nodes were two thirds of the service's nodes at some time. */
   readonly isGeneral?: true
 }
 
@@ -216,6 +220,7 @@ export interface RolloutInput extends Pick<
   | 'undo'
 > {
   readonly isMitigation?: true
+  readonly partialServices?: NonNullable<Mitigation['partialServices']>
   readonly nodes: number
   readonly offline: number
   readonly programs?: Partial<Counts>

@@ -71,6 +71,7 @@ export function mitigationField(
   const others = mitigation.census && withProcessesTallied(rollout, mitigation.census, node, was, -1)
   return {
     mitigation: {
+      ...mitigation,
       ...(others && { census: withProcessesTallied(rollout, others, node, is, 1) }),
       counts: recount(mitigation.counts, rollout, was, is),
       programs: recountProcesses(mitigation.programs, rollout, was, is),
@@ -186,7 +187,8 @@ function spreadsAfter(
       had && before?.programs === 'none',
       has && after?.programs === 'none',
     )
-    const isGeneral = 3 * oldNodes >= 2 * (nodes - offline + emptyNodes)
+    const service = rollout.mitigation?.partialServices?.find(({ process }) => process === one.process)
+    const isGeneral = 3 * oldNodes >= 2 * Math.min(service?.nodes ?? Infinity, nodes - offline + emptyNodes)
     return { ...one, oldNodes, emptyNodes, ...(isGeneral && { isGeneral }) }
   })
 }

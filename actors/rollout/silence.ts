@@ -8,6 +8,7 @@ import { SINCE } from '../domain/fold-version.ts'
 import { type ActorEvent, emit, type Instruction, send } from '../domain/instruction.ts'
 import type { On, Stamped, StepControl } from '../domain/statechart.ts'
 import type { RolloutContext, RolloutEvent, Silence } from './context.ts'
+import { nodesText } from './judge-losses.ts'
 import { countAwaitedNodes } from './judged-status.ts'
 import { isUndoTolerated } from './mitigation.ts'
 
@@ -22,7 +23,9 @@ type Checked = On<RolloutEvent, 'SILENCE_CHECKED'>
 export function watchSilence(rollout: Rollout, event: ActorEvent): void {
   const before = rollout.context
   if (before.silence === undefined && event.type !== 'WATCH_SILENCE') return void rollout.deliver(event)
-  if (event.type === 'GIVE_WAY') commitWithoutSilentNodes(rollout, event)
+  const victims = victimsAtGiveWay(before, event)
+  if (victims !== undefined) rollBack(rollout, victims)
+  else if (event.type === 'GIVE_WAY') commitWithoutSilentNodes(rollout, event)
   else rollout.deliver(event)
   if (rollout.listensTo('SILENCE_CHECKED')) scheduleCheck(rollout, event)
   else {
@@ -39,12 +42,12 @@ function scheduleCheck(rollout: Rollout, event: ActorEvent): void {
     return setTimer(rollout, { waitedMs: 0 }, paused ? undefined : SILENCE_MS)
   const { waitedMs, timerMs } = silence
   if (event.type === SILENCE_TIMER) {
-    const awaited = undo && { awaited: countAwaitedNodes(rollout.context) }
+    const awaited = undo && { awaited: silence.awaited ?? countAwaitedNodes(rollout.context) }
     return requestCheck(rollout, { ...silence, ...awaited, waitedMs: waitedMs + (timerMs ?? 0) })
   }
   if (event.type === 'LOCK_WANTED' && waitedMs > 0) return requestCheck(rollout, silence)
-  if (timerMs !== undefined || undo !== undefined) return
-  if (event.type === 'SUB_CHANGED') setTimer(rollout, silence, RECHECK_MS)
+  if (timerMs !== undefined) return
+  if (event.type === 'SUB_CHANGED' && undo === undefined) setTimer(rollout, silence, RECHECK_MS)
   if (event.type === 'SILENCE_CHECKED') setTimer(rollout, silence, event['recheckMs'] as number | undefined)
 }
 
@@ -65,7 +68,9 @@ export function stallingNodes({ silence, committed }: RolloutContext): readonly 
   return committed ? [] : (silence?.stalling ?? [])
 }
 
-function lacksOnlySilentNodes(context: RolloutContext): boolean {
+/** Other interrupted changes start again. A second attempt would skip the victims as offline, and commit. */
+function endsIfInterrupted(context: RolloutContext): boolean {
+  if (context.silence?.victims !== undefined) return !context.committed
   const { rejected = 0, missing = 0 } = context.mitigation?.counts ?? {}
   return stallingNodes(context).length > 0 && rejected + missing === 0
 }
@@ -75,9 +80,21 @@ function reportStall(rollout: Rollout, before: RolloutContext): void {
   const isStalled = stallingNodes(rollout.context).length > 0
   if (isStalled !== stallingNodes(before).length > 0)
     rollout.instruct(send(policyRunAddress(group, revision), { type: 'STALLED', isStalled }))
-  const mayCommit = lacksOnlySilentNodes(rollout.context)
-  if (mayCommit !== lacksOnlySilentNodes(before))
-    rollout.instruct(send(groupAddress(group), { type: 'ROLLOUT_STALLED', revision, mayCommit }))
+  const mayEnd = endsIfInterrupted(rollout.context)
+  if (mayEnd !== endsIfInterrupted(before))
+    rollout.instruct(send(groupAddress(group), { type: 'ROLLOUT_STALLED', revision, mayEnd }))
+}
+
+function victimsAtGiveWay({ silence }: RolloutContext, event: ActorEvent): Silence['victims'] {
+  if (event.type === 'GIVE_WAY') return silence?.victims
+  return event.type === 'SILENCE_CHECKED' && event['mustGiveWay'] === true
+    ? (event['victims'] as Silence['victims'])
+    : undefined
+}
+
+function rollBack(rollout: Rollout, victims: readonly string[]): void {
+  const reason = `apply-failure: ${nodesText(victims)} became unreachable while applying the change`
+  rollout.deliver({ type: 'UNDO', reason })
 }
 
 /** An undo never waits, and its interruption would remove the urgent values from the nodes that run them. */
@@ -102,8 +119,11 @@ export const silenceGuards = {
 
 export const silenceUpdates = {
   markGaveWay: (): Partial<RolloutContext> => ({ gaveWay: true }),
-  setStallingNodes: ({ silence }: RolloutContext, { stalling }: Checked): Partial<RolloutContext> => ({
-    silence: silence && { ...silence, stalling },
+  setStallingNodes: (
+    { silence }: RolloutContext,
+    { stalling, victims }: Checked,
+  ): Partial<RolloutContext> => ({
+    silence: silence && { ...silence, stalling, victims },
   }),
   recordAwaitedNodes: (context: RolloutContext): Partial<RolloutContext> => ({
     silence: context.silence && { ...context.silence, awaited: countAwaitedNodes(context) },

@@ -61,13 +61,18 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
   retain: ROLLOUTS_KEPT_MAX,
   intercept: watchSilence,
   initialContext(input, at) {
-    const { nodes, offline, programs, isMitigation, ...initial } = input
+    const { nodes, offline, programs, isMitigation, partialServices, ...initial } = input
     const restored = initial.policy === null
     const counts = { ...NO_COUNTS, nodes, offline }
     return {
       ...initial,
       counts,
-      ...(isMitigation && { mitigation: newMitigation({ counts, programs: { ...counts, ...programs } }) }),
+      ...(isMitigation && {
+        mitigation: {
+          ...newMitigation({ counts, programs: { ...counts, ...programs } }),
+          ...(partialServices && { partialServices }),
+        },
+      }),
       ...(at.fold < SINCE.processesDecide ? {} : { programs: { ...counts, ...programs } }),
       ...(!restored && at.fold >= SINCE.lostNodesKeepPlaces && { roster: newRoster(at.seq) }),
       ...(!restored && at.fold >= SINCE.wavesRepeat && { mayRepeatWaves: true as const }),

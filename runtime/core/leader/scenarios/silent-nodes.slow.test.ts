@@ -1,4 +1,5 @@
 import test, { type ExecutionContext } from 'ava'
+import { oldFaultsOf } from '../../../../actors/rollout/mitigation.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { watchRollouts } from '../../../monitoring/health/watch-rollouts.ts'
@@ -221,3 +222,80 @@ test("a publisher's repeated undo reaches a node that fell back from it", async 
   t.is(host.agent.served?.revision, lastRevision)
   t.is(alerts(), '')
 })
+
+async function loseLinks({ core }: LivingFleet, hosts: readonly Host[]): Promise<void> {
+  hosts.forEach(cutOff)
+  await core.submit(SYSTEM, 'link-faults', {
+    changes: hosts.map(({ name }) => ({ node: name, fault: 'lost' })),
+  })
+}
+
+for (const [lost, size, loss, later, policy] of [
+  [9, 9, 'killed', 'switch', 'gradual'],
+  [9, 9, 'killed', 'undo', 'gradual'],
+  [2, 4, 'cut off', 'switch', 'gradual'],
+  [2, 4, 'cut off', 'undo', 'gradual'],
+  [1, 1, 'killed', 'switch', 'gradual'],
+  [2, 4, 'cut off', 'switch', 'strong'],
+] as const)
+  test(`under ${policy}, a later ${later} rolls back an urgent value that ${loss} ${lost} of ${size} nodes`, async t => {
+    const { fleet, core, switchOff } = await start(t, size, POLICIES[policy])
+    const earlier = await switchOff('earlier')
+    const victims = fleet.hosts.slice(0, lost)
+    for (const host of victims) host.silent.add('web')
+    await fleet.write('/living', URGENT)
+    await loseLinks(fleet, victims)
+    if (loss === 'killed') for (const host of victims) await fleet.setOnline(host, false)
+    await fleet.run(20_000)
+    const job = later === 'undo' ? await core.undo(earlier) : await switchOff('search')
+    await fleet.sync()
+    t.is(fleet.outcome, 'rolled-back')
+    t.regex(fleet.rollout.reason ?? '', /host-1.* became unreachable/)
+    const entries = later === 'undo' ? { value: 0 } : { value: 0, earlier: false, search: false }
+    const expected = { job, pins: { '/living': { digest: digestOf(entries) } } }
+    t.like(core.group('living').revisions[0], expected)
+    await fleet.run(3 * MINUTE_MS)
+    t.like(core.group('living').revisions[0], expected)
+    t.is(core.job(fleet.rollout.job).state, 'failed')
+  })
+
+for (const end of ['applies', 'rejects', 'is lost'])
+  test(`an undo gives way only after its busy node ${end}`, async t => {
+    const { fleet, core, host, switchOff } = await start(t, 3)
+    const job = await switchOff('checkout')
+    host.silent.add('web')
+    if (end !== 'is lost') fleet.hosts.slice(-1).forEach(cutOff)
+    const undo = await core.undo(job)
+    const next = await switchOff('search')
+    await fleet.run(20_000)
+    t.is(core.job(undo).outcomes[0]?.outcome, 'pending')
+    if (end === 'is lost') await loseLinks(fleet, [host])
+    if (end === 'rejects') host.rejecting.add('web')
+    host.silent.clear()
+    await fleet.run(10_000)
+    t.is(core.job(undo).state, end === 'rejects' ? 'failed' : 'succeeded')
+    t.true(core.group('living').revisions.some(one => one.job === next))
+  })
+
+for (const crashing of [5, 2])
+  test(`a crash loop on ${crashing} of a service's 5 nodes ${crashing === 5 ? 'excuses' : 'does not excuse'} their replacements`, async t => {
+    const { fleet } = await start(t, 10)
+    const crash = async (host: Host): Promise<void> => {
+      for (let exits = 0; exits < 4; exits++) {
+        host.restart('worker', 'DISCONNECTED')
+        await fleet.sync()
+      }
+    }
+    const workers = fleet.hosts.slice(0, 5)
+    for (const host of workers) host.start('worker')
+    await fleet.run(2 * MINUTE_MS)
+    for (const host of workers.slice(0, crashing)) await crash(host)
+    await fleet.write('/living', URGENT)
+    const faults = [{ process: 'worker', cause: 'crashing' }]
+    t.deepEqual(oldFaultsOf(fleet.rollout), faults)
+    for (const host of workers) {
+      await crash(await fleet.join())
+      await fleet.setOnline(host, false)
+    }
+    t.deepEqual(oldFaultsOf(fleet.rollout), crashing === 5 ? faults : [])
+  })

@@ -39,11 +39,13 @@ export const silenceStep: StepExecutor = {
 }
 
 function checkUndo(view: StateView, rollout: RolloutContext): SilenceCheck {
-  const isUnresponsive = (sub: SubscriptionContext): boolean =>
-    !sub.offline && ['silent', 'lost'].includes(activityOf(view, rollout, sub))
-  return {
-    mustGiveWay: blocksUrgentJob(view, rollout) && countedNodes(view, rollout.group).some(isUnresponsive),
-  }
+  if (!blocksUrgentJob(view, rollout)) return {}
+  const awaited = countedNodes(view, rollout.group)
+    .filter(({ offline }) => !offline)
+    .map(sub => activityOf(view, rollout, sub))
+    .filter(activity => activity !== 'done')
+  // A busy node may still reject the undo. A lost link sends the rollout no event, so the check repeats.
+  return awaited.length > 0 && !awaited.includes('busy') ? { mustGiveWay: true } : { recheckMs: RECHECK_MS }
 }
 
 function checkUrgentChange(view: StateView, rollout: RolloutContext): SilenceCheck {
@@ -56,15 +58,20 @@ function checkUrgentChange(view: StateView, rollout: RolloutContext): SilenceChe
   const others = otherRollouts(view, rollout)
   const isTested =
     hasWitness(rollout, nodes) || others.some(one => one.committed && appliedOf(decidingCounts(one)) > 0)
-  const tolerated = isTested && unresponsive.length <= silenceLimit(rollout) ? found.silent.sort() : []
+  const limit = isTested ? silenceLimit(rollout) : 0
+  const tolerated = unresponsive.length <= limit ? found.silent.sort() : []
   const isBusy = found.busy.length > 0
-  const silent = !isBusy && blocksUrgentJob(view, rollout) ? unresponsive : tolerated
+  const mustGiveWay = !isBusy && blocksUrgentJob(view, rollout)
+  const harm = found.lost.length > limit && { victims: found.lost.sort() }
+  if (mustGiveWay && harm) return { mustGiveWay, ...harm }
+  const silent = mustGiveWay ? unresponsive : tolerated
   const { unlinked = [], affected, silent: before = [] } = rollout.mitigation?.census ?? {}
   const mayBeTested = others.some(one => one.silence && !one.paused && stallingNodes(one).length === 0)
   return {
     ...(silent.join() !== before.join() && {
       result: takeCensus(rollout, nodes, { unlinked, silent }, affected),
     }),
+    ...harm,
     ...(!isBusy && { stalling: unresponsive.filter(node => !includesSorted(silent, node)) }),
     ...((isBusy || (!isTested && mayBeTested)) && { recheckMs: RECHECK_MS }),
   }
