@@ -31,6 +31,7 @@ import {
   type GroupState,
   inheritedAcksFor,
   type InputOf,
+  oldLoopsAfterFallback,
   toStage,
   instanceKey,
   isUnlisted,
@@ -152,7 +153,7 @@ function onBooted(draft: Draft, input: InputOf<'BOOTED'>): void {
   const { active, member, programs, bake, exposure, lease } = draft.state.record
   change(draft, {
     exposure: exposure && restoredExposure(exposure),
-    crashes: restoredLoops(programs, draft.now),
+    crashes: restoredLoops(draft.state.record, draft.now),
     isolation: isolationAtStart(lease?.isolatedSinceWallMs ?? null, draft.now),
   })
   if (member) change(draft, { programs: restoreProcesses(programs, draft.now) })
@@ -280,7 +281,7 @@ function onPersisted(draft: Draft): void {
     case 'fall-back':
       change(draft, { programs: withActivation(draft.state.programs, draft.now) })
       change(draft, { superseded: before.active, applying: null, guard: null, falling: null })
-      change(draft, { oldLoops: { processes: [], atMs: draft.now.monotonicMs } })
+      change(draft, { oldLoops: oldLoopsAfterFallback(draft) })
       return pushChange(draft, APPLY_TIMEOUT_DEFAULT_MS)
     case 'reserve':
       return startPrepareRound(draft)

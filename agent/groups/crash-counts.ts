@@ -3,12 +3,15 @@
 
 import { LOOP_GAP_MAX_MS, loopEndMs } from '../../actors/domain/process-health.ts'
 import type { ProcessReport } from '../../actors/domain/report.ts'
+import type { GroupRecord } from '../store/group-record.ts'
 import type { Now } from './group-input.ts'
 import type { Registration } from './group-service.ts'
 import { GONE_AFTER_MS } from './process-table.ts'
 
 /** Maximum number of process names. The names that disconnected most recently are retained. */
 const NAMES_MAX = 64
+/** The stored time of a loop's last crash may lag this much, so that not every crash causes a write. */
+const STORED_LAG_MAX_MS = 30_000
 
 export type CrashCounts = ReadonlyMap<string, CrashCount>
 
@@ -87,14 +90,37 @@ export function hasCrashedTwiceSince(counts: CrashCounts, process: string, since
 }
 
 /** A crash loop outlasts a restart of the agent. Otherwise, the next revision would seem to be its cause. */
-export function restoredLoops(stored: readonly ProcessReport[], { monotonicMs }: Now): CrashCounts {
-  const loop = { count: 0, recentMs: [monotonicMs, monotonicMs], loopsUntilMs: monotonicMs + loopEndMs(0) }
-  return new Map(stored.filter(({ looping }) => looping).map(({ process }) => [process, loop]))
+export function restoredLoops({ loops }: GroupRecord, { monotonicMs, wallMs }: Now): CrashCounts {
+  const counts = new Map<string, CrashCount>()
+  for (const { process, crashedAtWallMs } of loops) {
+    const atMs = monotonicMs - Math.max(0, wallMs - crashedAtWallMs)
+    if (monotonicMs - atMs <= LOOP_GAP_MAX_MS)
+      counts.set(process, { count: 0, recentMs: [atMs, atMs], loopsUntilMs: monotonicMs + loopEndMs(0) })
+  }
+  return counts
 }
 
-export function areLoopsStored(counts: CrashCounts, stored: readonly ProcessReport[]): boolean {
-  return stored.every(
-    ({ process, looping = false }) => looping === (counts.get(process)?.loopsUntilMs !== undefined),
+export function storedLoops(
+  counts: CrashCounts,
+  programs: readonly ProcessReport[],
+  now: Now,
+): GroupRecord['loops'] {
+  return [...counts].flatMap(([process, { loopsUntilMs, recentMs }]) =>
+    loopsUntilMs !== undefined && programs.some(one => one.process === process)
+      ? { process, crashedAtWallMs: Math.floor(now.wallMs - (now.monotonicMs - (recentMs?.at(-1) ?? 0))) }
+      : [],
+  )
+}
+
+export function areLoopsStored(counts: CrashCounts, { programs, loops }: GroupRecord, now: Now): boolean {
+  const current = storedLoops(counts, programs, now)
+  return (
+    current.length === loops.length &&
+    current.every(({ process, crashedAtWallMs }) =>
+      loops.some(
+        one => one.process === process && Math.abs(crashedAtWallMs - one.crashedAtWallMs) < STORED_LAG_MAX_MS,
+      ),
+    )
   )
 }
 

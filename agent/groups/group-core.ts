@@ -18,6 +18,7 @@ import {
   change,
   committedOf,
   type Draft,
+  excusedLoops,
   leaseMsOf,
   type GroupState,
   OVERDUE_MS,
@@ -40,7 +41,7 @@ import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
 import { dueAtMs } from './ack-round.ts'
 import { activeTimeoutMs, applyInput, countExcusedAcks } from './apply-input.ts'
-import { excusedLoops, excuseOldFaults, oldFaultsDueAtMs } from './old-faults.ts'
+import { excuseOldFaults, oldFaultsDueAtMs } from './old-faults.ts'
 import { hasRequestStatusChanged } from './request-status.ts'
 import { grantRestarts, leavingProcesses } from './restart-turns.ts'
 

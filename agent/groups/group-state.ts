@@ -20,7 +20,7 @@ import {
 import type { Absence, AckRound } from './ack-round.ts'
 import { type Bake, storedBake, suspectedCrashes } from './bake.ts'
 import type { BootLoopGuard } from './boot-loop-guard.ts'
-import { areLoopsStored, type CrashCounts, withExits } from './crash-counts.ts'
+import { areLoopsStored, type CrashCounts, storedLoops, withExits } from './crash-counts.ts'
 import { type Exposure, storedExposure } from './exposure.ts'
 import type { Isolation } from './lease.ts'
 import type { GroupAction, GroupInput, Now, WriteCause } from './group-input.ts'
@@ -185,7 +185,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     probeDueMs: Infinity,
     spreading: [],
     brokenAtActivation: [],
-    oldLoops: { processes: [], atMs: -Infinity },
+    oldLoops: { processes: record.excusedLoops, atMs: -Infinity },
     isolation: null,
     isStopping: false,
   }
@@ -315,6 +315,8 @@ export function write(draft: Draft, record: GroupRecord, cause: WriteCause): voi
         ...wanted,
         ...honouredRetryCounter(state),
         programs,
+        loops: storedLoops(state.crashes, programs, draft.now),
+        excusedLoops: excusedLoops(state),
         bake,
         requests: state.requests,
         mitigation: state.mitigation,
@@ -356,15 +358,33 @@ function safeguards(
   return { exposure: storedExposure(exposure, running, starting), lease }
 }
 
-/** Whether the record on disk has the current exposure, lease and crash loops. */
+/** Whether the record on disk has the current exposure and lease. */
 export function areSafeguardsStored(state: GroupState): boolean {
   const { record } = state
   const { exposure, lease } = safeguards(state, record)
   return (
+    !record.member || (isDeepStrictEqual(exposure, record.exposure) && isDeepStrictEqual(lease, record.lease))
+  )
+}
+
+/** Returns the processes whose crashes do not count against an ordinary change, because other nodes test it. */
+export function excusedLoops({ desire, oldLoops }: GroupState): readonly string[] {
+  // Until a desired state arrives, the old loops are the excused ones from the record.
+  return desire === null || desire.excused === true ? oldLoops.processes : []
+}
+
+/** A restart of the agent is no verdict, so after that fallback the loops stay old for the next activation. */
+export function oldLoopsAfterFallback({ state: { record, oldLoops }, now }: Draft): GroupState['oldLoops'] {
+  const processes = record.fallback?.reason === 'restart-before-applied' ? oldLoops.processes : []
+  return { processes, atMs: now.monotonicMs }
+}
+
+/** Whether the record on disk has the current crash loops and their excuses. */
+export function areCrashesStored({ state, now }: Draft): boolean {
+  const { record, crashes } = state
+  return (
     !record.member ||
-    (isDeepStrictEqual(exposure, record.exposure) &&
-      isDeepStrictEqual(lease, record.lease) &&
-      areLoopsStored(state.crashes, record.programs))
+    (areLoopsStored(crashes, record, now) && excusedLoops(state).join() === record.excusedLoops.join())
   )
 }
 

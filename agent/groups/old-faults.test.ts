@@ -77,3 +77,36 @@ test('a crash loop outlasts a restart of the agent, until the process stays up',
   driver.pass(45_000)
   t.false(loopsAfterRestart())
 })
+
+for (const when of ['before the acknowledgement', 'during the bake', 'without central'])
+  test(`an excuse outlasts a restart of the agent ${when}`, t => {
+    const driver = running()
+    crashLoop(driver)
+    if (when === 'before the acknowledgement') start(driver, 'app')
+    offer(driver, 2, true)
+    if (when !== 'before the acknowledgement') crashLoop(driver)
+    driver.crash()
+    if (when !== 'without central') {
+      driver.send({ type: 'LINK_UP' })
+      offer(driver, 2, true)
+    }
+    crashLoop(driver)
+    crashLoop(driver)
+    t.is(driver.served?.revision, 2)
+    crashLoop(driver, 'mailer')
+    start(driver, 'mailer')
+    t.is(driver.served?.revision, 1)
+  })
+
+for (const [downMs, looping] of [
+  [1_000, true],
+  [86_400_000, undefined],
+] as const)
+  test(`a stored crash loop ages from its last crash (down for ${downMs} ms)`, t => {
+    const driver = running()
+    while (driver.nowMs < 20 * 60_000) crashLoop(driver)
+    driver.nowMs += downMs
+    driver.crash()
+    start(driver, 'app')
+    t.is(driver.report.programs?.[0]?.looping, looping)
+  })

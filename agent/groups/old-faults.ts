@@ -87,11 +87,6 @@ export function recordFaults(draft: Draft): void {
   change(draft, { brokenAtActivation: broken, oldLoops: { processes, atMs: draft.now.monotonicMs } })
 }
 
-/** Returns the processes whose crashes do not count against an ordinary change, because other nodes test it. */
-export function excusedLoops({ desire, oldLoops }: GroupState): readonly string[] {
-  return desire?.excused === true ? oldLoops.processes : []
-}
-
 /** Whether the process had this fault before the active mitigation. Without a cause, any fault counts. */
 export function hadFault(state: GroupState, process: string, cause?: ProcessFault['cause']): boolean {
   return includesFault(oldFaultsFor(state, state.record.active), process, cause)

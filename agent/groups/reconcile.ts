@@ -20,7 +20,9 @@ import { backoffMs } from '../../runtime/lib/io/backoff.ts'
 import { bakeFailure, HUNG_AFTER_POLLS } from './bake.ts'
 import { loopingProcess } from './boot-loop-guard.ts'
 import {
+  areCrashesStored,
   areSafeguardsStored,
+  excusedLoops,
   type BundleProgress,
   candidateOf,
   change,
@@ -38,7 +40,7 @@ import {
 import { hasInstance, lastOutputOf, rejectionReason, unhealthyProcesses } from './process-table.ts'
 import { type AckRound, clipReason, reopenRound, type RoundResult } from './ack-round.ts'
 import { crashingProcesses } from './crash-counts.ts'
-import { excusedLoops, wasCrashing } from './old-faults.ts'
+import { wasCrashing } from './old-faults.ts'
 import type { ObtainFailure } from './group-input.ts'
 import { outcomesOfRound, persistOutcomes } from './failed-round.ts'
 
@@ -400,7 +402,7 @@ function persistProcesses(draft: Draft): void {
   const { record, namesDueMs, requests, isStopping } = draft.state
   // After a shutdown, the next start would report the processes that had just ended as missing.
   const areNamesDue = isStopping ? namesDueMs < Infinity : namesDueMs <= draft.now.monotonicMs
-  const isDue = areNamesDue || !areSafeguardsStored(draft.state)
+  const isDue = areNamesDue || !areSafeguardsStored(draft.state) || !areCrashesStored(draft)
   if (record.member && (isDue || requests !== record.requests)) write(draft, record, 'programs')
 }
 

@@ -177,6 +177,10 @@ export interface GroupRecord {
   readonly exposure: StoredExposure | null
   readonly lease: StoredLease | null
   readonly mitigation: StoredMitigation | null
+  /** The crash loops among `programs`, each with the time of a recent crash. */
+  readonly loops: readonly { readonly process: string; readonly crashedAtWallMs: number }[]
+  /** The processes whose crash loop predates the active generation, while central excuses the node. */
+  readonly excusedLoops: readonly string[]
   /** The last generation that the node retried automatically. */
   readonly retried: (HeldGeneration & OwnRetry) | null
   readonly requests: readonly StoredRequests[]
@@ -207,6 +211,8 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
     exposure: null,
     lease: null,
     mitigation: null,
+    loops: [],
+    excusedLoops: [],
     retried: null,
     requests: [],
     retry: 0,
