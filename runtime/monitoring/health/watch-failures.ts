@@ -280,12 +280,21 @@ function stateOf(
   if (!instances.some(({ state }) => state === 'gone' || state === 'refused')) return 'healthy'
   if (!instances.every(one => one.state === 'gone' || faultOf(one) === 'failing')) return 'down'
   if (started.includes(process)) return 'missing'
-  if (group.processes?.includes(process))
-    return group.startedProcesses?.includes(process) ? 'awaited' : 'down'
+  if (group.processes?.includes(process)) return isAwaited(group, known, process) ? 'awaited' : 'down'
   const hasCrashed = instances.some(
     ({ state, unlisted, baking, exits = 0 }) => state === 'gone' && exits > 0 && !unlisted && !baking,
   )
   return hasCrashed ? 'missing' : 'down'
+}
+
+/** A name that has never connected may be a one-off command, unless it has replaced all of the group's services. */
+function isAwaited(
+  { processes = [], startedProcesses = [], runTime }: GroupContext,
+  known: readonly ProcessReport[],
+  process: string,
+): boolean {
+  const services = startedProcesses.filter(name => processes.includes(name))
+  return services.length > 0 ? services.includes(process) : runTime !== undefined && !known.some(works)
 }
 
 function alertOf(failure: GroupFailure, wallMs: number): Anomaly {

@@ -363,3 +363,11 @@ test('new nodes on which the service does not start either do not end its alert'
   await pass(10)
   t.is(alert(), undefined)
 })
+
+test('a renamed service that never connects is an outage', async t => {
+  const { core, report, pass, alert } = await setup(t)
+  await core.apply(manifests('Group web { sets: [/a], policy: eventual, processes: [api] }'))
+  await report(ALL, { process: 'api', instance: '', revision: null, state: 'gone' })
+  await pass(320)
+  t.regex(alert()?.summary ?? '', /are not running on 3 of 3 nodes/)
+})
