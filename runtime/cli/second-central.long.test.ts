@@ -173,7 +173,7 @@ for (const next of ['an apply', 'an urgent apply', 'no apply'])
       const options = { group: 'payments', socket: join(fleet.home, 'n3.sock'), require: true }
       await (await pollUntil('a new node has values', () => connect(options))).close()
       t.deepEqual(fleet.limits(), [0, 0])
-      t.regex(await succeed('thaw'), /group\/payments.*cannot compare/)
+      t.regex(await succeed('thaw'), /without a job:\ngroup\/payments.*cannot compare/)
       return run(1000, 1000)
     }
     writeFileSync(join(fleet.home, 'current.yaml'), OVERRIDDEN.replace('1000', '1'))

@@ -1,5 +1,5 @@
 import type { CliCommand } from '../cli-command.ts'
-import type { ThawView } from '../../core/contract/fleet-views.ts'
+import type { FleetGroupDiff, ThawView } from '../../core/contract/fleet-views.ts'
 import { renderFleetDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
 
@@ -28,12 +28,21 @@ export function declareFreeze(program: CliCommand): void {
 
 async function setFrozen(session: Session, action: 'freeze' | 'thaw'): Promise<void> {
   const data = await session.client().post<ThawView>(`/api/v1/${action}`)
-  const reverts = data.reverts
-    ? `these running values now change (to pause that, run konor freeze):\n${renderFleetDiff({ changed: true, groups: data.reverts }, session.io)}`
-    : ''
+  const { reverts: all = [] } = data
+  const reverts = [...new Set(all.map(revertHeading))]
+    .map(heading => {
+      const groups = all.filter(one => revertHeading(one) === heading)
+      return `${heading}:\n${renderFleetDiff({ changed: true, groups }, session.io)}`
+    })
+    .join('')
   await session.print({
     data,
     names: [data.frozen ? 'cluster/frozen' : 'cluster/thawed'],
     text: () => (data.frozen ? 'the cluster is frozen\n' : `the cluster is not frozen\n${reverts}`),
   })
+}
+
+function revertHeading({ job, changes }: FleetGroupDiff): string {
+  if (job === undefined) return 'these groups return to the restored values at once, without a job'
+  return `these running values ${changes === undefined ? 'may ' : ''}now change (to pause that, run konor freeze)`
 }

@@ -1,7 +1,7 @@
 import type { AppAction } from '../../network/links/protocol.ts'
 import type { AlertTestView, AnalyticsReads } from './analytics-views.ts'
 import type { Caller } from './caller.ts'
-import type { AppView, FleetDiffView, GossipView } from './fleet-views.ts'
+import type { AppView, FleetDiffView, FleetGroupDiff, GossipView } from './fleet-views.ts'
 import type { ControlReads } from './reads.ts'
 import type { SourceControl } from './source-views.ts'
 import type { Page, PageRequest } from './views.ts'
@@ -22,6 +22,7 @@ export interface FleetControl {
   /** Starts a gossip key rotation. Throws `KONOR_GOSSIP_ROTATING` if one is in progress. */
   rotateGossipKey(caller: Caller): Promise<GossipView>
   fleetDiff(): Promise<FleetDiffView>
+  thawReverts(): Promise<readonly FleetGroupDiff[]>
   /** Returns the applications deployed from Git on all servers, as last reported by their agents. */
   apps(page: PageRequest, keep?: (node: string) => boolean): Page<AppView>
   app(node: string, name: string): AppView

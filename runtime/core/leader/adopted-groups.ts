@@ -20,15 +20,22 @@ export function isAdopted(view: StateView, group: string): boolean {
 
 /**
  * Central cannot adopt a revision with overrides, because it knows only the variants that nodes present. It withholds
- * the restored revision from those nodes instead: during a freeze, and until the jobs since the takeover have decided.
+ * the restored revision from those nodes instead: during the takeover's freeze, and until later jobs have decided.
  */
 export function withholdsRestored(view: StateView, { name, committed, shown }: GroupContext): boolean {
   if (committed === null || shown === undefined || committed.adopted !== undefined) return false
   const { takenOverSeq = 0 } = contextAt(view, CLUSTER) ?? {}
   if ((committed.decidedSeq ?? 0) >= takenOverSeq) return false
   return (
-    freezeOf(view) !== null || openJobsOf(view, new Set([name])).some(job => job.createdSeq > takenOverSeq)
+    isFrozenSinceTakeover(view) ||
+    openJobsOf(view, new Set([name])).some(job => job.createdSeq > takenOverSeq)
   )
+}
+
+function isFrozenSinceTakeover(view: StateView): boolean {
+  const { frozen, claims = [], takenOverSeq = Infinity } = contextAt(view, CLUSTER) ?? {}
+  const claim = claims.find(({ seq }) => seq >= takenOverSeq)
+  return !!frozen && claim !== undefined && Math.floor(frozen.atMs) <= claim.wallMs
 }
 
 /** Whether a node has reported values that were committed after the backup. */
@@ -40,13 +47,23 @@ export function runsLostValues(view: StateView, { group, active, digest }: Subsc
   )
 }
 
-/** Whether some nodes of a group keep values that central does not know. */
+/** Whether a group keeps values that central does not know. After the thaw, most of its online nodes must run them. */
 export function keepsLostValues(view: StateView, name: string): boolean {
   const group = groupNamed(view, name)
   if (group === undefined || !withholdsRestored(view, group)) return false
-  return view
-    .listBelow(`sub/${name}/`)
-    .some(one => isInState(one, 'following') && runsLostValues(view, contextOf(one)))
+  const lost = nodesWithLostValues(view, name)
+  if (isFrozenSinceTakeover(view)) return lost.length > 0
+  return (
+    2 * lost.filter(one => !one.offline).length > membersOf(view, name).filter(one => !one.offline).length
+  )
+}
+
+export function nodesWithLostValues(view: StateView, group: string): readonly SubscriptionContext[] {
+  return membersOf(view, group).filter(one => runsLostValues(view, one))
+}
+
+function membersOf(view: StateView, group: string): readonly SubscriptionContext[] {
+  return view.listBelow(`sub/${group}/`).flatMap(one => (isInState(one, 'following') ? contextOf(one) : []))
 }
 
 /** Returns the groups of a ConfigSet that run an adopted bundle. */

@@ -51,7 +51,7 @@ export function followerControl(
   }
   const gossip = gossipControl({ leader: follower, gossip: undefined, rotation: undefined })
   const apps = { apps: refuseNow, app: refuseNow, controlApp: refuse }
-  const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse }
+  const ofLeader = { rotateGossipKey: refuse, fleetDiff: refuse, thawReverts: refuse }
   const ofModules = mergeControlParts<ModuleWrites & SourceControl>(
     registry.modules.map(module => module.follow?.(follower, refuse)),
   )

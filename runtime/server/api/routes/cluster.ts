@@ -50,10 +50,7 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
     async handler(request) {
       // Compare first, because a rollout can commit as soon as the freeze ends.
       const isShown = control.frozen() && readerOf(context, request).seesAll
-      const groups = isShown ? (await control.fleetDiff()).groups : []
-      const reverts = groups.filter(
-        ({ job, changes }) => changes === undefined || (job !== undefined && changes.length > 0),
-      )
+      const reverts = isShown ? await control.thawReverts() : []
       await control.thaw(callerOf(request))
       return { frozen: control.frozen(), ...(reverts.length > 0 && { reverts }) }
     },

@@ -1,6 +1,12 @@
 import { subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { keepsLostValues, openJobsOf } from '../../../core/leader/adopted-groups.ts'
+import {
+  isAdopted,
+  keepsLostValues,
+  nodesWithLostValues,
+  openJobsOf,
+} from '../../../core/leader/adopted-groups.ts'
+import { tokenLabelsOf } from '../../../core/leader/differing-keys.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { isFromLostHistory, isLater, type SignedGeneration } from '../../../core/leader/commands/adopt.ts'
@@ -129,10 +135,14 @@ export async function fleetDiff(
     } else if (adopted !== undefined) {
       const [job] = openJobsOf(leader.view, new Set([group]))
       const plan = job?.plan?.groups.find(one => one.group === group)
-      const changes = await blobs
-        .get(digest)
-        .then(running => changesTo(running, plan ? bundleFor(plan).digest : adopted.instead))
-        .catch(ignoreStorageError)
+      const next = plan ? bundleFor(plan).digest : adopted.instead
+      const changes =
+        next === digest
+          ? []
+          : await blobs
+              .get(digest)
+              .then(running => changesTo(running, next))
+              .catch(ignoreStorageError)
       groups.push({
         group,
         policy,
@@ -141,7 +151,7 @@ export async function fleetDiff(
         ...(job && { job: job.id }),
       })
     } else if (shown !== undefined && keepsLostValues(leader.view, group)) {
-      groups.push({ group, policy, running: shown.revision })
+      groups.push({ group, policy, running: shown.revision, ...unadoptedChanges(leader, group) })
     }
   }
   return {
@@ -149,6 +159,34 @@ export async function fleetDiff(
     groups,
     ...(survey && { look: surveySummary(leader, survey) }),
   }
+}
+
+/** Central lacks the bundles that these nodes run, but their digests show whether the open jobs keep them. */
+function unadoptedChanges(
+  { view }: Pick<Leader, 'view'>,
+  group: string,
+): Pick<FleetGroupDiff, 'job' | 'changes'> {
+  const nodes = nodesWithLostValues(view, group)
+  const jobs = openJobsOf(view, new Set([group]))
+  const changing = jobs.find(job => {
+    const plan = job.plan?.groups.find(one => one.group === group)
+    return (
+      plan === undefined ||
+      nodes.some(({ node, digest }) => digest !== bundleFor(plan, tokenLabelsOf(view, node)).digest)
+    )
+  })
+  if (changing !== undefined) return { job: changing.id }
+  return jobs[0] === undefined ? {} : { job: jobs[0].id, changes: [] }
+}
+
+/** Returns the groups whose running values a thaw may change. An adopted revision stays unless a job replaces it. */
+export async function thawReverts(
+  leader: Pick<Leader, 'view' | 'getBlob'>,
+): Promise<readonly FleetGroupDiff[]> {
+  return (await fleetDiff(leader)).groups.filter(
+    ({ group, job, changes }) =>
+      changes?.length !== 0 && (job !== undefined || !isAdopted(leader.view, group)),
+  )
 }
 
 function surveySummary(

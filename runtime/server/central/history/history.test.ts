@@ -3,7 +3,8 @@ import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../../../actors/domain/canonical/encode-canonical.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { CLAIMS_KEPT_MAX, containsMark } from '../../../../actors/domain/history.ts'
-import { ADMIN, declare, ROOT, SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
+import { ADMIN, declare, NODE, ROOT, SYSTEM, TestCore } from '../../../core/leader/core.test.kit.ts'
+import { withholdsRestored } from '../../../core/leader/adopted-groups.ts'
 import { createCommittedSigner } from '../../../network/links/committed-proof.ts'
 import type { AgentHello } from '../../../network/links/protocol.ts'
 import { SeededRandom } from '../../../lib/ports/seeded-random.ts'
@@ -11,7 +12,7 @@ import { silentLogger } from '../../../lib/ports/logger.ts'
 import { keyPairOf } from '../link-host/link-host.test.kit.ts'
 import type { SurveyResult } from '../link-host/revision-survey.ts'
 import { Adoption } from './adoption.ts'
-import { fleetDiff } from './fleet-survey.ts'
+import { fleetDiff, thawReverts } from './fleet-survey.ts'
 import { claimsOf, historyField, containsAgentHistory } from '../../../core/leader/own-history.ts'
 import { OTHER_CENTRAL_ALERT_MS, SplitBrainDetector } from './split-brain.ts'
 
@@ -133,6 +134,61 @@ test('the diff before a thaw names a group whose bundle is unreadable', async t 
       changed: true,
       groups: [{ group: 'web', changes: undefined }],
     })
+  await core.stop()
+})
+
+test('a thaw omits an unreadable bundle that it does not change', async t => {
+  const { core } = await withLostSwitches(true)
+  const reverts = () => thawReverts({ view: core.leader.view, getBlob: async () => undefined })
+  t.like(await reverts(), [{ group: 'web' }])
+  await core.apply(
+    `${manifest('/x', { checkout: false, search: true })}---\n${manifest('/y', { mail: false })}`,
+  )
+  await core.quiet()
+  t.deepEqual(await reverts(), [])
+  await core.stop()
+})
+
+/** After a frozen takeover, the nodes run `limit: 0` in a revision that central has not adopted, as with overrides. */
+async function withUnadoptedValues() {
+  const { core } = await takenOver()
+  await core.submit(SYSTEM, 'claim', { role: 'take-over', frozen: true })
+  const digest = digestOfBytes(encodeCanonical({ limit: 0 }))
+  const signed = { timeline: 1, revision: 9, digest, sizeBytes: 1 }
+  await core.submit(SYSTEM, 'adopt', { group: 'web', node: 'n1', signed, highest: 9 })
+  const groups = [{ group: 'web', active: 9, digest, activation: 9, progress: null, fallback: null }]
+  for (const node of ['n1', 'n2', 'n3']) await core.submit(NODE, 'report', { node, seq: 99, groups })
+  return core
+}
+
+for (const liveness of ['offline', 'online'])
+  test(`one ${liveness} node with lost values blocks no kill switch after the thaw`, async t => {
+    const core = await withUnadoptedValues()
+    const kill = (key: string) => core.set({ [key]: false }, '/a', { urgent: true })
+    await core.liveness(liveness, 'n3')
+    await t.throwsAsync(kill('mail'), { message: /may revert its other keys/ })
+    await core.submit(ADMIN, 'thaw', {})
+    await core.applied('web', 1, 'n1', 'n2')
+    core.clock.advanceBy(1_000)
+    await core.submit(ADMIN, 'freeze', {})
+    t.false(withholdsRestored(core.leader.view, core.group('web')))
+    await core.submit(ADMIN, 'thaw', {})
+    await core.set({ ordinary: 1 })
+    await t.notThrowsAsync(kill('mail'))
+    await core.stop()
+  })
+
+test('a thaw names unadopted values with their job, unless that job keeps them', async t => {
+  const core = await withUnadoptedValues()
+  const jobs = async () => {
+    await core.quiet()
+    return (await thawReverts(core.leader)).map(({ job }) => job)
+  }
+  t.deepEqual(await jobs(), [undefined])
+  await core.apply(manifest('/a', { limit: 0 }))
+  t.deepEqual(await jobs(), [])
+  const job = await core.apply(manifest('/a', { limit: 1 }))
+  t.deepEqual(await jobs(), [job])
   await core.stop()
 })
 

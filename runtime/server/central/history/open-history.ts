@@ -10,7 +10,7 @@ import type { HistoryGuard } from '../link-host/revision-survey.ts'
 import type { Leadership } from '../become-leader.ts'
 import type { ControlWrites } from '../../../core/contract/writes.ts'
 import { Adoption } from './adoption.ts'
-import { fleetDiff, FleetSurvey } from './fleet-survey.ts'
+import { fleetDiff, FleetSurvey, thawReverts } from './fleet-survey.ts'
 import { leaderLinkGuard } from './leader-link-guard.ts'
 import { recoveryModeMessage } from '../../../core/leader/own-history.ts'
 import { SplitBrainDetector } from './split-brain.ts'
@@ -22,7 +22,7 @@ const NEXT = 'Preview a takeover with konor diff, then perform it with konor up 
 export interface OpenHistory {
   readonly guard: HistoryGuard
   readonly conditions: readonly Condition[]
-  readonly reads: Pick<Control, 'fleetDiff'>
+  readonly reads: Pick<Control, 'fleetDiff' | 'thawReverts'>
   /** Set in recovery mode. Builds the whole `Control`, with the read-only parts of `writes`. */
   recoveryControl?(writes: ControlWrites, kernel: Kernel): Control
 }
@@ -43,14 +43,18 @@ export function openHistory(
     })
     const adoption = new Adoption({ ...signer, leader, clock, random, logger })
     const guard = leaderLinkGuard({ leader, clock, hasTakenOver, adoption, seconds })
-    return { guard, conditions: [seconds], reads: { fleetDiff: () => fleetDiff(leader) } }
+    return {
+      guard,
+      conditions: [seconds],
+      reads: { fleetDiff: () => fleetDiff(leader), thawReverts: () => thawReverts(leader) },
+    }
   }
   logger.warn(
     { cluster: clusterId, ...leader.position },
     `${why}. Central accepts no agents or writes. ${NEXT}`,
   )
   const survey = new FleetSurvey(leader, signer, why)
-  const reads = { fleetDiff: () => fleetDiff(leader, survey) }
+  const reads = { fleetDiff: () => fleetDiff(leader, survey), thawReverts: () => thawReverts(leader) }
   const refusal = new KonorError('KONOR_ENGINE_LOOKING', `nothing was changed, because ${why}`)
   return {
     guard: survey,
