@@ -34,6 +34,13 @@ export function momentaryFaultOf({
   return unhealthy ? 'unhealthy' : undefined
 }
 
+/** Like `works`, but ignores earlier crashes. */
+export function worksNow(instance: ProcessReport): boolean {
+  return (
+    instance.state === 'running' && instance.revision !== null && momentaryFaultOf(instance) === undefined
+  )
+}
+
 export function works(instance: ProcessReport): boolean {
   return instance.state === 'running' && faultOf(instance) === undefined
 }

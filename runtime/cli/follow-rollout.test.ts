@@ -72,7 +72,7 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
     followRollout({ io, timeoutMs, print: () => Promise.resolve() }, client, 'payments', {
       follow: true,
     })
-  return { notes, follow }
+  return { notes, follow, client }
 }
 
 test('prints the resume hint for a paused rollout once, and again in the timeout error', async t => {
@@ -170,4 +170,13 @@ test('does not advise a new value for held outputs', async t => {
   })
   t.regex((await t.throwsAsync<KonorError>(follow(60_000))).help ?? '', /Fix the processes or the deployment/)
   t.deepEqual(notes, ['run: konor rollout retry payments'])
+})
+
+test('offline nodes without the committed revision are named, and fail nothing', async t => {
+  const counts = { ...steady.counts, live: 1 }
+  const { follow, client, notes } = setUp({ ...steady, committed: revision(2, 'committed'), counts })
+  const nodes = [2, 1, null].map((active, index) => ({ node: `n${index}`, liveness: 'offline', active }))
+  client.list = <Item>() => Promise.resolve(nodes as Item[])
+  await follow(60_000)
+  t.deepEqual(notes, ['payments: 2 offline nodes have not confirmed the committed revision: n1, n2'])
 })

@@ -21,7 +21,8 @@ import type { GroupStatus } from '../core/contract/group-views.ts'
 import { groupRoute } from './client/routes.ts'
 import { outputsHelp } from './follow-job.ts'
 import { causeField, isTimeout } from '../core/contract/cause.ts'
-import { brokenText, laggingText } from '../core/contract/node-delivery.ts'
+import { brokenText, laggingText, NODES_NAMED_MAX } from '../core/contract/node-delivery.ts'
+import { formatNames } from '../lib/text/format-names.ts'
 import { visibleText } from '../lib/text/printable-text.ts'
 import { commandOf, REVERSALS, statusOf } from '../core/contract/group-status.ts'
 
@@ -53,6 +54,7 @@ export async function followRollout(
   if (group.frozen !== undefined && group.frozen !== group.rollout?.waitsFor)
     io.note(`${name}: ${group.frozen}`)
   for (const line of nodeLines(group)) io.note(line)
+  for (const line of await offlineLines(client, group)) io.note(line)
   for (const held of group.held) io.note(heldText(held, isStopped(group)))
   for (const line of waitLines(group)) io.note(line)
   if (hintOf(group) !== '') io.note(hintOf(group))
@@ -84,6 +86,19 @@ function nodeLines({ name, lagging, broken }: GroupView): readonly string[] {
   return [lagging && laggingText(lagging), broken && brokenText(broken)].flatMap(text =>
     text === undefined ? [] : visibleText(`${name}: ${text}`),
   )
+}
+
+async function offlineLines(
+  client: Pick<Client, 'list'>,
+  { name, counts, committed }: GroupView,
+): Promise<readonly string[]> {
+  if (committed === null || counts.live === counts.nodes) return []
+  const nodes = (await client.list<GroupNodeView>(`${groupRoute(name)}/nodes`))
+    .filter(one => phaseOf(one, committed.revision) === 'offline' && (one.active ?? 0) < committed.revision)
+    .map(({ node }) => node)
+  if (nodes.length === 0) return []
+  const subject = nodes.length === 1 ? '1 offline node has' : `${nodes.length} offline nodes have`
+  return [`${name}: ${subject} not confirmed the committed revision: ${formatNames(nodes, NODES_NAMED_MAX)}`]
 }
 
 function rejectionHelp(group: GroupView): string {

@@ -1009,6 +1009,8 @@ export interface NamedNodes {
       readonly cause: string
       /** omitted for a fault of the agent */
       readonly process?: string
+      /** set if a crashing process is up, but not yet for long enough */
+      readonly running?: boolean
     }>
   }>
 }

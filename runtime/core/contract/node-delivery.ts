@@ -1,7 +1,7 @@
 // Which nodes of a group have some values, and the texts that the API, the CLI and the inspector share.
 
 import type { FaultCause } from '../../../actors/domain/node-condition.ts'
-import { array, type Infer, integer, narrow, object, ref, text } from '../manifest/json-schema.ts'
+import { array, boolean, type Infer, integer, narrow, object, ref, text } from '../manifest/json-schema.ts'
 
 /** Maximum nodes that one list names. */
 export const NODES_NAMED_MAX = 10
@@ -17,7 +17,10 @@ const FAULT_TEXTS: Readonly<Record<FaultCause, string>> = {
 
 const fault = object(
   { cause: narrow<FaultCause>(text(Object.keys(FAULT_TEXTS).join(', '))) },
-  { process: text('omitted for a fault of the agent') },
+  {
+    process: text('omitted for a fault of the agent'),
+    running: { ...boolean, description: 'set if a crashing process is up, but not yet for long enough' },
+  },
 )
 
 export const namedNodesSchema = object({
@@ -55,7 +58,7 @@ export function nodeDeliveryText(delivery: NodeDelivery): string {
     `${withValues} of ${nodes} ${nodes === 1 ? 'node has' : 'nodes have'} the values`,
     lacking && `without the values: ${namesText(lacking)}`,
     awaitingStart && `a process gets them at its next start: ${namesText(awaitingStart)}`,
-    broken && `still broken: ${namesText(broken)}`,
+    broken && `${areRunning(broken) ? 'not yet stable' : 'still broken'}: ${namesText(broken)}`,
     offline && `offline: ${namesText(offline)}`,
     drained && `drained: ${namesText(drained)}`,
   ]
@@ -71,14 +74,20 @@ export function laggingText(lagging: NamedNodes): string {
 
 /** Describes `GroupView.broken`. */
 export function brokenText(broken: NamedNodes): string {
+  if (areRunning(broken)) return `not yet stable: ${namesText(broken)}`
   return `${broken.total === 1 ? '1 node does' : `${broken.total} nodes do`} not work: ${namesText(broken)}`
+}
+
+function areRunning({ total, items }: NamedNodes): boolean {
+  return total === items.length && items.every(({ faults }) => faults?.every(({ running }) => running))
 }
 
 function namesText({ total, items }: NamedNodes): string {
   const names = items.map(({ node, faults = [] }) => {
     // A newer central can report a cause that this client does not know.
     const texts = faults.map(
-      ({ process = 'its agent', cause }) => `${process} ${FAULT_TEXTS[cause] ?? cause}`,
+      ({ process = 'its agent', cause, running }) =>
+        `${process} ${running ? 'is running after repeated crashes' : (FAULT_TEXTS[cause] ?? cause)}`,
     )
     return texts.length === 0 ? node : `${node} (${texts.join(', ')})`
   })

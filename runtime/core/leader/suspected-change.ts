@@ -6,7 +6,7 @@ import type { GroupContext, GroupRevision } from '../../../actors/group/context.
 import { REVISIONS_KEPT_MAX } from '../../../actors/group/revisions.ts'
 import { isoTime } from '../../lib/text/iso-time.ts'
 import { undoCommand } from '../contract/stop-command.ts'
-import type { NearbyJob } from '../contract/suspects.ts'
+import { type NearbyJob, withSuspects } from '../contract/suspects.ts'
 import { contextAt, contextOf, isInState } from '../kernel/actor-record.ts'
 import type { StateView } from '../kernel/kernel-state.ts'
 import { deliversOutputs } from './output-jobs.ts'
@@ -36,6 +36,8 @@ export interface GroupFailure extends Partial<SuspectedChange> {
   /** The longest time between two crashes of one process. */
   readonly crashIntervalMs: number
   readonly nearbyJobs?: readonly NearbyJob[]
+  /** The revision that reverted the suspected change, which is then omitted. */
+  readonly undoneIn?: Revision
 }
 
 /** Returns the last job that changed the group's values, up to revision `upTo`. Skips restores and reissues. */
@@ -89,14 +91,22 @@ export function revertedBy(
   )?.revision
 }
 
-/** Returns the failure that the group's alert reports. An undo ends it at once, before the alert clears. */
+/** Returns the failure that the group's alert reports. After an undo, it has no suspect in this group. */
 export function alertedFailure(view: StateView, group: GroupContext): GroupFailure | undefined {
   const record = view.get(alertAddress('failing-group', groupAddress(group.name)))
   if (record === undefined || !isInState(record, 'raised')) return undefined
   const { evidence, raisedSeq, raisedAgain } = contextOf(record)
   const isOfDeletedGroup = (raisedAgain?.seq ?? raisedSeq) < (group.createdSeq ?? 0)
   const failure = evidence as unknown as GroupFailure
-  return isOfDeletedGroup || isReverted(view, group, failure) ? undefined : failure
+  if (isOfDeletedGroup) return undefined
+  const undoneIn = revertedBy(view, group, failure)
+  if (undoneIn === undefined) return failure
+  const { job, revision: _revision, committedAt: _at, undo: _undo, otherJobs: _others, ...rest } = failure
+  return { ...rest, symptom: `${failure.symptom}; job ${job} was undone`, undoneIn }
+}
+
+export function failureSummary(failure: GroupFailure, wallMs: number): string {
+  return withSuspects(`${failure.group} is failing: ${failure.symptom}`, failure, wallMs)
 }
 
 export function suspectOf({

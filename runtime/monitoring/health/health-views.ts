@@ -1,5 +1,8 @@
 import type { AlertView, HealthBucketView, RangeView } from '../../core/contract/analytics-views.ts'
 import { type ActorRecord, contextOf, isInState } from '../../core/kernel/actor-record.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { groupNamed } from '../../core/leader/state-queries.ts'
+import { alertedFailure, failureSummary } from '../../core/leader/suspected-change.ts'
 import { isoTime } from '../../lib/text/iso-time.ts'
 import type { HealthMeasures, HealthRow } from './health-store.ts'
 
@@ -45,7 +48,7 @@ export function bucketView({ atMs, measures }: HealthRow): HealthBucketView {
   }
 }
 
-export function alertView(record: ActorRecord<'alert'>): AlertView {
+export function alertView(view: StateView, record: ActorRecord<'alert'>): AlertView {
   const alert = contextOf(record)
   const { id, kind, subject, severity, summary, evidence, clearedAtMs, reason, pending } = alert
   return {
@@ -56,11 +59,23 @@ export function alertView(record: ActorRecord<'alert'>): AlertView {
     state: isInState(record, 'raised') ? 'raised' : 'cleared',
     summary,
     evidence,
+    ...withoutUndoneJob(view, record),
     raisedAt: isoTime(alert.raisedAtMs),
     ...(clearedAtMs === null ? {} : { clearedAt: isoTime(clearedAtMs) }),
     ...(reason === null ? {} : { reason }),
     deliveries: { waiting: pending.length, delivered: alert.delivered, undelivered: alert.undelivered },
   }
+}
+
+/** An alert's stored text is fixed, and would keep advising an undo that has been done. */
+function withoutUndoneJob(view: StateView, record: ActorRecord<'alert'>): Partial<AlertView> {
+  const { kind, subject, raisedAtMs, raisedAgain } = contextOf(record)
+  if (kind !== 'failing-group' || !isInState(record, 'raised')) return {}
+  const group = groupNamed(view, subject.slice('group/'.length))
+  const failure = group && alertedFailure(view, group)
+  if (failure?.undoneIn === undefined) return {}
+  const summary = failureSummary(failure, raisedAgain?.atMs ?? raisedAtMs)
+  return { summary, evidence: failure as unknown as AlertView['evidence'] }
 }
 
 /** Lag and load have no count column. Every heartbeat with statistics carries one sample of each. */

@@ -1,16 +1,21 @@
 import { type Address, hasKind } from '../../../actors/domain/address.ts'
 import { alertAddress, groupAddress } from '../../../actors/domain/addresses.ts'
-import { faultOf, momentaryFaultOf, works } from '../../../actors/domain/process-health.ts'
+import { faultOf, momentaryFaultOf, works, worksNow } from '../../../actors/domain/process-health.ts'
 import type { ProcessReport } from '../../../actors/domain/report.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
-import { withSuspects } from '../../core/contract/suspects.ts'
 import { contextAt, contextOf, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { alertedFailure, type GroupFailure, isReverted } from '../../core/leader/suspected-change.ts'
+import {
+  alertedFailure,
+  failureSummary,
+  type GroupFailure,
+  isReverted,
+} from '../../core/leader/suspected-change.ts'
 import type { Anomaly, AnomalyKind } from './anomalies/anomaly.ts'
 import {
+  afterUndo,
   type ProcessHistory,
   type ProcessSample,
   resumedHistory,
@@ -94,14 +99,21 @@ export class FailureWatch {
     for (const group of liveContexts(view.list('group'))) {
       const members = membersOf(view, group)
       const known = before.get(group.name)
+      const alerted = alertedFailure(view, group)
+      const undoneIn = alerted?.undoneIn
       const nodes = new Map(
-        members.map(sub => [sub.node, nextHistory(known?.get(sub.node), group, sub, nowMs)]),
+        members.map(sub => {
+          const next = nextHistory(known?.get(sub.node), group, sub, nowMs)
+          return [sub.node, undoneIn === undefined ? next : withoutRepaired(next, sub, undoneIn, nowMs)]
+        }),
       )
       this.#histories.set(group.name, nodes)
       const isRaised = (kind: AnomalyKind): boolean => hasAlert(view, group, kind)
       const at = { view, group, monotonicMs: nowMs, wallMs, isRaised }
-      const judged = members.flatMap(sub => judgedNode(at, sub, nodes.get(sub.node)) ?? [])
-      const alerted = alertedFailure(view, group)
+      const judged = withSymptoms(
+        members.flatMap(sub => judgedNode(at, sub, nodes.get(sub.node)) ?? []),
+        ({ is, onset }) => is !== 'flagged' || onset >= (undoneIn ?? 0),
+      )
       const lasting = groupFailure(
         at,
         withSymptoms(judged, one => one.isLasting),
@@ -123,7 +135,7 @@ export class FailureWatch {
         )
       if (failure === undefined) continue
       if (isReverted(view, group, failure) || (alerted === undefined && isRaised('failing-group'))) {
-        // The restored values need evidence of their own.
+        // A new alert needs evidence from the current values.
         for (const [node, one] of nodes) nodes.set(node, { ...one, processes: NONE })
         continue
       }
@@ -138,7 +150,22 @@ const NONE: ReadonlyMap<string, never> = new Map<string, never>()
 
 /** An alert's text is fixed. It clears for one evaluation, so that one service's outage does not hide another's. */
 function isReplaced(raised: GroupFailure, current: GroupFailure | undefined): boolean {
-  return current !== undefined && current.service !== raised.service && current.onset !== raised.onset
+  if (current === undefined) return false
+  if (current.onset > (raised.undoneIn ?? Infinity)) return true
+  return current.service !== raised.service && current.onset !== raised.onset
+}
+
+function withoutRepaired(
+  history: NodeHistory,
+  { known = [] }: SubscriptionContext,
+  undoneIn: Revision,
+  nowMs: number,
+): NodeHistory {
+  const processes = [...history.processes].map(([name, one]) => {
+    const isWorking = known.filter(({ process }) => process === name).every(worksNow)
+    return [name, afterUndo(one, undoneIn, isWorking, nowMs)] as const
+  })
+  return { ...history, processes: new Map(processes) }
 }
 
 function judgedNode(
@@ -298,12 +325,11 @@ function isAwaited(
 }
 
 function alertOf(failure: GroupFailure, wallMs: number): Anomaly {
-  const { group, symptom } = failure
   return {
     kind: 'failing-group',
-    subject: groupAddress(group),
+    subject: groupAddress(failure.group),
     severity: 'critical',
-    summary: withSuspects(`${group} is failing: ${symptom}`, failure, wallMs),
+    summary: failureSummary(failure, wallMs),
     evidence: failure as unknown as Anomaly['evidence'],
   }
 }

@@ -13,6 +13,9 @@ import { type Anomaly, anomalyKey, WITH_OUTPUTS } from './anomalies/anomaly.ts'
 import { brokenRouteAlerts } from './watch-broken-routes.ts'
 import { isUserRollback } from '../../core/contract/cause.ts'
 import { withSuspects } from '../../core/contract/suspects.ts'
+import { FOLD_VERSION } from '../../../actors/domain/fold-version.ts'
+import { storedText } from '../../../actors/domain/stored-text.ts'
+import { committedRejections, withFallbacks } from '../../core/leader/committed-rejections.ts'
 import { keysText } from '../../core/leader/committed-values.ts'
 import { parseCause } from '../../core/leader/parse-cause.ts'
 import {
@@ -173,6 +176,10 @@ function degradedGroup(
   const rollout = tracked === null ? undefined : view.get(rolloutAddress(name, tracked))
   const refusals = rollout === undefined ? [] : contextOf(rollout).refusals
   const change = failure === undefined ? lastChange(view, contextOf(record)) : suspectOf(failure)
+  const count = committedRejections(view, { name, tracked }).length
+  const isCounted = count > 0 && parseCause(reason ?? '')?.code === 'committed-rejected'
+  const current = isCounted ? storedText({ fold: FOLD_VERSION }).committedRejected(count) : (reason ?? '')
+  const problem = withFallbacks(bounded([current, ...refusals].join('; ')), view, contextOf(record))
   const retry =
     rollout && contextOf(rollout).mitigation
       ? `. If these values are not the cause, repair the processes and run konor rollout retry ${name}`
@@ -182,11 +189,7 @@ function degradedGroup(
       kind: 'degraded-group',
       subject: groupAddress(name),
       severity: 'warning',
-      summary: withSuspects(
-        `${name} is degraded: ${bounded([reason ?? '', ...refusals].join('; '))}${retry}`,
-        change ?? {},
-        wallMs,
-      ),
+      summary: withSuspects(`${name} is degraded: ${problem}${retry}`, change ?? {}, wallMs),
       evidence: { ...change, group: name, revision: committed?.revision ?? null, reasons: refusals },
     },
   ]

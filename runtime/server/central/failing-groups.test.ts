@@ -5,8 +5,11 @@ import { manifests } from '../../../simulations/kit/central.test.kit.ts'
 import { declare } from '../../core/leader/core.test.kit.ts'
 import { groupNamed } from '../../core/leader/state-queries.ts'
 import { silentLogger } from '../../lib/ports/logger.ts'
+import { collectNeeds } from '../api/overview/needs.ts'
 import { startAnalytics } from './analytics.test.kit.ts'
 import { openAnalytics } from './open-analytics.ts'
+import { readsOf } from './writes/writes.test.kit.ts'
+import { createReads } from './reads/create-reads.ts'
 import { groupView } from './reads/group-view.ts'
 import { jobView } from './reads/job-view.ts'
 
@@ -52,7 +55,7 @@ async function setup(t: ExecutionContext) {
     openAnalytics({ clock: core.clock, logger: silentLogger, analytics: {} }).start(core.leader, 0, [])
   }
   await report()
-  return { core, bad: await commit('bad'), report, pass, crash, commit, undo, alert, failure, restart }
+  return { core, reads, bad: await commit('bad'), report, pass, crash, commit, undo, alert, failure, restart }
 }
 
 for (const intervalS of [10, 120])
@@ -89,6 +92,52 @@ test('only the undo of the suspected job ends a failure, and nothing advises und
   await crash(3)
   t.like(failure(), { job, undo: undefined })
   t.notRegex(alert()?.summary ?? 'undo', /undo/)
+})
+
+for (const [title, fault] of [
+  ['exit at each start', { state: 'refused', revision: null, exits: 3 }],
+  ['hang', { hung: true }],
+  ['are unhealthy', { unhealthy: true }],
+  ['are missing', { state: 'gone', exits: 1 }],
+] as const)
+  test(`an alert outlasts the undo while processes ${title}, and no longer advises it`, async t => {
+    const { core, bad, report, pass, alert, failure, restart } = await setup(t)
+    await report(ALL, fault)
+    await pass(80)
+    const raisedAt = alert()?.raisedAt
+    await core.undo(bad)
+    await report(ALL, fault)
+    for (const step of [() => pass(0), () => pass(10), restart, () => pass(40)]) {
+      await step()
+      t.like(alert(), { raisedAt, evidence: { undo: undefined } })
+      for (const one of [alert(), failure()]) t.regex(one?.summary ?? '', RegExp(`job ${bad} was undone$`))
+    }
+    await report()
+    await pass(20)
+    t.deepEqual([alert(), failure()], [undefined, undefined])
+  })
+
+for (const crashes of [1, 2])
+  test(`after an undo, ${crashes === 1 ? 'one late crash ends' : 'two crashes keep'} the alert`, async t => {
+    const { bad, crash, undo, pass, alert, failure } = await setup(t)
+    await crash(3)
+    await undo(bad)
+    await crash(crashes, ALL, 0)
+    await pass(30)
+    for (const one of [alert(), failure()]) t.is(one !== undefined, crashes === 2)
+  })
+
+test('a degraded group counts its rejections, names its fallbacks, and hides no outage', async t => {
+  const { core, reads, crash, pass, alert, failure } = await setup(t)
+  await crash(3)
+  for (const node of ALL) await core.report(node, 'web', { revision: 2, phase: 'rejected', reason: 'bad' }, 1)
+  await pass(10)
+  for (const one of [alert('degraded-group'), failure()])
+    t.regex(one?.summary ?? '', /3 nodes rejected.* run earlier values instead: n1, n2, n3/)
+  const now = { isFrozen: false, alerts: reads.alerts({ limit: 9 }, { state: 'raised' }).items, sources: [] }
+  const { items } = await collectNeeds({ reads: createReads(readsOf(core)), requests: [], upgrades: [], now })
+  t.like(items, [{ kind: 'group-failing' }, { kind: 'group-degraded' }])
+  t.regex(items[0]?.cases[0]?.reason ?? '', /^processes crash repeatedly/)
 })
 
 test('a change that fails on an unhealthy group names the earlier job', async t => {

@@ -10,6 +10,8 @@ const STARTING_MAX_MS = 60_000
 const AWAITED_MAX_MS = 5 * 60_000
 /** A shorter healthy period, such as a restart, does not end a lasting problem. */
 const HEALTHY_MIN_MS = 15_000
+/** After an undo, this much uptime ends a crash loop. */
+const UNDONE_UP_MIN_MS = 10_000
 
 const PERIODS = {
   unhealthy: { is: 'unhealthy', maxMs: UNHEALTHY_MAX_MS },
@@ -38,7 +40,8 @@ interface CrashLoop {
   readonly onset: Revision
   readonly beganMs: number
   readonly count: number
-  readonly last: { readonly atMs: number; readonly revision: Revision }
+  /** The latest crash, and the number of crashes on its revision. */
+  readonly last: { readonly atMs: number; readonly revision: Revision; readonly count: number }
   readonly upSinceMs: number
   /** The longest time between two crashes. */
   readonly intervalMs: number
@@ -76,7 +79,7 @@ export function resumedHistory(
   intervalMs: number,
   nowMs: number,
 ): ProcessHistory {
-  const last = { atMs: nowMs, revision: onset }
+  const last = { atMs: nowMs, revision: onset, count: crashes }
   return {
     loop:
       crashes >= LOOP_CRASHES
@@ -87,6 +90,22 @@ export function resumedHistory(
         ? undefined
         : { is: PERIODS[state].is, onset, beganMs: nowMs, dueMs: nowMs, seenMs: nowMs },
   }
+}
+
+/** Ends the problems from before an undo as soon as the process works. */
+export function afterUndo(
+  { loop, unhealthy }: ProcessHistory,
+  undoneIn: Revision,
+  isWorking: boolean,
+  nowMs: number,
+): ProcessHistory {
+  const period = isWorking && unhealthy !== undefined && unhealthy.onset < undoneIn ? undefined : unhealthy
+  if (loop === undefined || loop.onset >= undoneIn) return { loop, unhealthy: period }
+  // The first crash may be that of an instance with the undone values.
+  if (loop.last.revision >= undoneIn && loop.last.count > 1)
+    return { loop: { ...loop, onset: undoneIn }, unhealthy: period }
+  const hasRecovered = isWorking && nowMs - loop.upSinceMs >= UNDONE_UP_MIN_MS
+  return { loop: hasRecovered ? undefined : loop, unhealthy: period }
 }
 
 export function symptomsOf({ loop, unhealthy }: ProcessHistory): readonly Symptom[] {
@@ -117,7 +136,8 @@ function nextLoop(
   const isDown = state === 'down' || state === 'missing' || state === 'awaited'
   if (crashes === 0 && !isDown) return loop
   if (crashes === 0 || revision === undefined) return loop && { ...loop, upSinceMs: nowMs }
-  const latest = { last: { atMs: nowMs, revision }, upSinceMs: nowMs }
+  const count = crashes + (loop?.last.revision === revision ? loop.last.count : 0)
+  const latest = { last: { atMs: nowMs, revision, count }, upSinceMs: nowMs }
   if (loop === undefined) return { ...latest, onset: revision, beganMs: nowMs, count: crashes, intervalMs: 0 }
   const gapMs = Math.min(nowMs - loop.last.atMs, LOOP_GAP_MAX_MS)
   // A single crash long before the others is not part of the loop, and must not date its onset.

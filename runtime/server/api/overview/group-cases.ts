@@ -1,4 +1,5 @@
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import type { AlertView } from '../../../core/contract/analytics-views.ts'
 import type { CaseView } from '../../../core/contract/overview-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
@@ -91,16 +92,24 @@ function actionFields(actions: readonly GroupAction[] = []): Pick<CaseView, 'act
 }
 
 /** A failure on committed values is a case of its own, because a later rollout may need a user at the same time. */
-export function failingCase(group: GroupView): Case | undefined {
+export function failingCase(group: GroupView, alerts: readonly AlertView[]): Case | undefined {
   const { name, state, failure } = group
-  if (failure === undefined || state === 'degraded') return undefined
+  if (failure === undefined) return undefined
+  // The failure of a degraded group describes only its rejections.
+  const reason =
+    state === 'degraded'
+      ? alerts
+          .find(({ kind, subject }) => kind === 'failing-group' && subject === `group/${name}`)
+          ?.summary.replace(`${name} is failing: `, '')
+      : failure.summary
+  if (reason === undefined) return undefined
   const job = undoableJob(group)
   return {
     kind: 'group-failing',
     cause: job ?? name,
     view: {
       name,
-      reason: failure.summary,
+      reason,
       actions: statusOf(group, 'failure')?.actions ?? [],
       ...(job && { job }),
     },

@@ -44,7 +44,7 @@ export async function collectNeeds({ reads, requests, upgrades, now }: NeedsInpu
   const { cases: deployments, uncompared } = await deploymentCases(reads)
   const own = [
     ...groups.flatMap(group => groupCase(reads, group) ?? []),
-    ...groups.flatMap(group => failingCase(group) ?? []),
+    ...groups.flatMap(group => failingCase(group, now?.alerts ?? []) ?? []),
     ...deployments,
     ...(now?.isFrozen === true ? [] : upgrades.flatMap(upgradeCases)),
     ...requests.flatMap(requestCases),

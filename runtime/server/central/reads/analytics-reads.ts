@@ -46,7 +46,7 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
       return {
         ...vitalsView(options, record, alerts),
         history: { resolution, from: isoTime(fromMs), to: isoTime(toMs), buckets: rows.map(bucketView) },
-        alerts: alerts.map(alertView),
+        alerts: alerts.map(one => alertView(view, one)),
       }
     },
     fleetHealth(page, order, keep) {
@@ -82,7 +82,10 @@ export function createAnalyticsReads(options: AnalyticsReadsOptions): AnalyticsR
         .filter(record => state === undefined || (state === 'raised') === isInState(record, 'raised'))
         .filter(record => kind === undefined || contextOf(record).kind === kind)
         .filter(record => keep(record.address))
-      return pageOf({ items: sorted(items, keyOf, true), keyOf, view: alertView, newestFirst: true }, page)
+      return pageOf(
+        { items: sorted(items, keyOf, true), keyOf, view: one => alertView(view, one), newestFirst: true },
+        page,
+      )
     },
   }
 }

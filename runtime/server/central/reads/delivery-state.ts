@@ -1,6 +1,7 @@
 // Decides from a node's last report whether its agent and its processes have some values.
 
 import { isRetired } from '../../../../actors/domain/node-condition.ts'
+import { worksNow } from '../../../../actors/domain/process-health.ts'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
@@ -39,10 +40,21 @@ export function deliveryStateOf(
   return behind.length > 0 || needsRestart || isUpdating ? 'awaiting-start' : 'delivered'
 }
 
-export function nameNodes(nodes: readonly Pick<SubscriptionContext, 'node' | 'faults'>[]): NamedNodes {
-  const items = nodes.slice(0, NODES_NAMED_MAX).map(({ node, faults = [] }) => ({
+export function nameNodes(
+  nodes: readonly Pick<SubscriptionContext, 'node' | 'faults' | 'known'>[],
+): NamedNodes {
+  const items = nodes.slice(0, NODES_NAMED_MAX).map(({ node, faults = [], known = [] }) => ({
     node,
-    ...(faults.length > 0 && { faults: faults.map(({ since: _since, ...fault }) => fault) }),
+    ...(faults.length > 0 && {
+      faults: faults.map(({ since: _since, ...fault }) =>
+        fault.cause === 'crashing' && isRunning(known, fault.process) ? { ...fault, running: true } : fault,
+      ),
+    }),
   }))
   return { total: nodes.length, items }
+}
+
+function isRunning(known: readonly ProcessReport[], name: string | undefined): boolean {
+  const instances = known.filter(({ process }) => process === name)
+  return instances.length > 0 && instances.every(worksNow)
 }

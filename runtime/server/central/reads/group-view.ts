@@ -32,7 +32,14 @@ import { FOLD_VERSION } from '../../../../actors/domain/fold-version.ts'
 import { storedText } from '../../../../actors/domain/stored-text.ts'
 import { causeField } from '../../../core/contract/cause.ts'
 import { rejectionCode } from '../../../core/leader/parse-cause.ts'
-import { alertedFailure, lastChange, suspectOf } from '../../../core/leader/suspected-change.ts'
+import { isWidespread, worksNow } from '../../../../actors/domain/process-health.ts'
+import { committedRejections, withFallbacks } from '../../../core/leader/committed-rejections.ts'
+import {
+  alertedFailure,
+  type GroupFailure,
+  lastChange,
+  suspectOf,
+} from '../../../core/leader/suspected-change.ts'
 import { groupStatuses } from './group-statuses.ts'
 import { requestCoverage } from './request-coverage.ts'
 
@@ -91,8 +98,9 @@ function failureOf(
   degraded: string | undefined,
   wallMs: number,
 ): Pick<GroupView, 'failure'> {
-  const alerted = alertedFailure(view, group)
-  const problem = degraded ?? alerted?.symptom
+  const raised = alertedFailure(view, group)
+  const alerted = raised && isJustRepaired(view, group, raised, wallMs) ? undefined : raised
+  const problem = degraded === undefined ? alerted?.symptom : withFallbacks(degraded, view, group)
   if (problem === undefined) return {}
   const change = alerted === undefined ? lastChange(view, group) : suspectOf(alerted)
   const hasLaterChange = change !== undefined && lastChange(view, group)?.job !== change.job
@@ -105,6 +113,29 @@ function failureOf(
   }))
   const suspects = { ...change, ...(nearbyJobs && { nearbyJobs }) }
   return { failure: { summary: withSuspects(status, suspects, wallMs), ...suspects } }
+}
+
+/** The alert clears within this time after an undo that repairs its group. */
+const CLEARING_MS = 25_000
+
+/** A command that follows a successful undo must not fail because the alert has yet to clear. */
+function isJustRepaired(
+  view: StateView,
+  { name, revisions }: GroupContext,
+  { undoneIn, service }: GroupFailure,
+  wallMs: number,
+): boolean {
+  const undo = revisions.find(({ revision }) => revision === undoneIn)
+  if (undo === undefined || wallMs - undo.atMs > CLEARING_MS) return false
+  const nodes = view
+    .listBelow(`sub/${name}/`)
+    .filter(record => isInState(record, 'following') && !contextOf(record).offline)
+    .map(record => contextOf(record).known?.filter(({ process }) => process === (service ?? process)) ?? [])
+    .filter(known => known.length > 0)
+  const broken = nodes.filter(known =>
+    known.some(one => !worksNow(one) && !(one.unlisted && one.state === 'gone' && !one.looping)),
+  )
+  return nodes.length > 0 && !isWidespread(broken.length, nodes.length, 0)
 }
 
 /** Maximum rejections named in a group's reason. */
@@ -121,11 +152,7 @@ function reasonOf(
 ): Pick<GroupView, 'reason' | 'cause'> {
   const cause = revisionCause(view, name, lastRevision, reason)
   if (tracked === null || cause?.code !== 'committed-rejected') return { reason, ...causeField(cause) }
-  const rejecting = view
-    .listBelow(`sub/${name}/`)
-    .filter(record => isInState(record, 'following'))
-    .map(record => contextOf(record))
-    .filter(({ progress }) => progress?.revision === tracked && progress.phase === 'rejected')
+  const rejecting = committedRejections(view, { name, tracked })
   if (rejecting.length === 0) return { reason, cause }
   const named = rejecting.slice(0, REJECTIONS_NAMED_MAX)
   const texts = named.map(({ node, progress }) => `${node}: ${progress?.reason ?? 'no reason given'}`)

@@ -139,3 +139,11 @@ test('a process that crashes at each start, or a stalled workload, gets the valu
     /1 of 3 nodes have the values; a process gets them at its next start: n1, n2;/,
   )
 })
+
+test('a result distinguishes a process that runs after its crashes from one that is down', async t => {
+  const { report, result, job } = await setup(t)
+  await report('n1', 2, { state: 'gone', looping: true })
+  t.regex((await result(job)).note ?? '', /still broken: n1 \(web keeps crashing\)/)
+  await report('n1', 2, { looping: true })
+  t.regex((await result(job)).note ?? '', /not yet stable: n1 \(web is running after repeated crashes\)/)
+})
