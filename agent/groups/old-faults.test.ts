@@ -65,6 +65,22 @@ test('the crashes on a rejected candidate do not excuse those on its retry', t =
   t.is(driver.served?.revision, 1)
 })
 
+for (const name of ['app', 'unlisted'])
+  test(`a new node withdraws its rejection once the crash loop of ${name} has ended`, t => {
+    const driver = new GroupDriver()
+    driver.desire({ committed, processes: ['app'] })
+    const others = name === 'app' ? [] : [start(driver, 'app')]
+    for (let loops = 0; loops < 5; loops++) {
+      crashLoop(driver, name)
+      t.like(driver.report.progress, { phase: 'rejected' })
+    }
+    const recovered = start(driver, name)
+    t.is(driver.served?.activation, 1)
+    driver.pass(60_000)
+    for (const one of [recovered, ...others]) driver.acknowledge(one)
+    t.like(driver.report.progress, { phase: 'applied' })
+  })
+
 test('a crash loop outlasts a restart of the agent, until the process stays up', t => {
   const driver = running()
   const loopsAfterRestart = (): boolean => {

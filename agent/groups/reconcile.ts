@@ -245,7 +245,10 @@ function quarantine(draft: Draft, process: string, reason: OutcomeCode, details:
   const { record, bake, desire, brokenAtActivation } = draft.state
   const { active } = record
   if (active === null) return
-  const mayRetry = reason !== 'crash-loop' || desire?.excused === true || brokenAtActivation.includes(process)
+  // A new node has run no other values, so nothing shows that its crashes are new.
+  const isFirst = [record.good, record.previous].every(one => one === null || sameGeneration(one, active))
+  const mayRetry =
+    reason !== 'crash-loop' || isFirst || desire?.excused === true || brokenAtActivation.includes(process)
   const retry = mayRetry ? { ...(bake && { bake: bake.rules }) } : undefined
   const earlier = refusalOf(record, active)?.outcomes?.filter(isFailure) ?? []
   const outcomes = mergeOutcomes([{ process, code: reason }, ...bakeFailures(draft), ...earlier])
@@ -318,8 +321,21 @@ function retryMissedRevision(draft: Draft): void {
   // While the revision is served, a late acknowledgement clears its timeout.
   if (sameGeneration(record.active, committed) && !refusal.quarantined) return
   if (!haveProcessesRecovered(draft.state)) return
+  if (sameGeneration(record.active, committed) && !haveLoopsEnded(draft.state, refusal.outcomes)) return
   const refused = record.refused.filter(one => one !== refusal)
   write(draft, { ...record, refused, retried: { ...committed, ...refusal.retry } }, 'retried')
+}
+
+/** Whether each process that was in a crash loop stays up, even an unlisted one. */
+function haveLoopsEnded(
+  { programs, crashes }: GroupState,
+  outcomes: readonly ProcessOutcome[] = [],
+): boolean {
+  const crashing = crashingProcesses(crashes)
+  return outcomes.every(
+    ({ process, code }) =>
+      code !== 'crash-loop' || (hasInstance(programs.connected, process) && !crashing.includes(process)),
+  )
 }
 
 function haveProcessesRecovered(state: GroupState): boolean {
