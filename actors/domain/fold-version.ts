@@ -210,7 +210,10 @@ export const SINCE = {
   groupsRecordStarts: 32,
   /** A flag stays urgent after its revision has left the history. A later flag's baseline replaces its own. */
   urgentFlagsLast: 32,
-  /** A mitigation checks for silent nodes after 15 s. An undo waits while nodes still reconnect. */
+  /**
+   * A mitigation checks for silent nodes after 15 s. An undo waits while nodes still reconnect.
+   * An ephemeral node records its silence.
+   */
   silenceHoldsNoMitigation: 32,
 } as const
 

@@ -3,7 +3,7 @@ import { identityAddress, subscriptionAddress } from '../domain/addresses.ts'
 import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
 import { emit, type EventOf, type Instruction, spawn, send } from '../domain/instruction.ts'
 import type { NodeReport } from '../domain/report.ts'
-import { createdSeqField } from '../domain/fold-version.ts'
+import { createdSeqField, SINCE } from '../domain/fold-version.ts'
 
 export type LivenessState = 'alive' | 'suspect' | 'offline' | 'left'
 
@@ -18,6 +18,8 @@ export interface NodeContext {
   readonly createdSeq?: number
   /** The node joined with an ephemeral token. Central removes it after it stops. */
   readonly ephemeral?: true
+  /** The ephemeral node is offline without a graceful leave, so it may outlive its removal. Since fold version 32. */
+  readonly isSilent?: true | undefined
   /** Labels that the agent reports, overridden by token labels. */
   readonly labels: Readonly<Record<string, string>>
   /** Token labels. Group selectors match only these. Absent if no token had labels. */
@@ -213,7 +215,11 @@ export const nodeStatechart = defineStatechart<NodeContext>()({
     setLinkFault: (_, { fault, at }: On<NodeEvent, 'LINK_CHANGED'>) => ({
       linkFault: fault === null ? undefined : { kind: fault, sinceMs: at.wallMs },
     }),
-    setLivenessTime: (_, { at }: Stamped) => ({ sinceMs: at.wallMs }),
+    setLivenessTime: (context, { at, to: now }: Stamped & { readonly to?: LivenessState }) => {
+      const isSilent =
+        now === 'offline' && at.fold >= SINCE.silenceHoldsNoMitigation ? context.ephemeral : undefined
+      return { sinceMs: at.wallMs, ...(isSilent !== context.isSilent && { isSilent }) }
+    },
   },
   instructions: {
     announceJoined: context => emit('node.joined', { node: context.name, groups: groupsOf(context) }),

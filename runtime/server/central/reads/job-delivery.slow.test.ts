@@ -1,8 +1,9 @@
 import test, { type ExecutionContext } from 'ava'
+import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import type { ValueReader } from '../../../core/contract/reads.ts'
-import { ADMIN } from '../../../core/leader/core.test.kit.ts'
+import { ADMIN, NODE } from '../../../core/leader/core.test.kit.ts'
 import { Pipeline } from '../../../core/leader/pipeline.test.kit.ts'
 import { readsOf } from '../writes/writes.test.kit.ts'
 import { createReads } from './create-reads.ts'
@@ -56,6 +57,30 @@ test('a result counts the nodes with the values, and names the others and the br
     'offline: n6',
     'drained: n5',
   ])
+})
+
+test('a result still names a silent pod after its removal, but not one that left', async t => {
+  const { core, set, result } = await setup(t)
+  const nodes = ['cut-off', 'stopped']
+  const secretDigest = digestOf('pods')
+  const expiresAtMs = core.clock.wallMs() + 60_000
+  await core.submit(ADMIN, 'create-token', {
+    id: 'pods',
+    group: 'dev',
+    uses: 2,
+    ephemeral: true,
+    expiresAtMs,
+    secretDigest,
+    idempotency: null,
+  })
+  for (const name of nodes)
+    await core.submit(NODE, 'redeem', { token: 'pods', secretDigest, key: digestOf(name), name })
+  await core.liveness('offline', 'cut-off')
+  await core.liveness('left', 'stopped')
+  const job = await set({ search: 'off' })
+  for (const node of nodes) await core.submit(ADMIN, 'remove-node', { node })
+  t.is((await result(job)).note, 'dev: 2 of 3 nodes have the values; offline: cut-off')
+  t.is((await result(await set({ uploads: 'off' }))).note, ALL)
 })
 
 test('a result names ten nodes, and counts the rest', async t => {

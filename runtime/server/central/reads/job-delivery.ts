@@ -1,5 +1,6 @@
 // An undo, a rollback or an urgent change ends without its broken nodes. Its result shows who has the values now.
 
+import { hasKind } from '../../../../actors/domain/address.ts'
 import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
@@ -20,6 +21,8 @@ import { committedBefore, type LayerReading, layersOf, mayRead } from './revisio
 
 /** Maximum groups that a job's note describes. */
 const GROUPS_NOTED_MAX = 10
+/** A node that was cut off during a job is marked as offline within this time. */
+const DETECTION_MS = 60_000
 
 /** One group of a job, and the revision that has the job's values there. */
 interface Target {
@@ -91,7 +94,7 @@ async function resultOf(reading: LayerReading, target: Target): Promise<Result> 
     return {
       text: `revision ${revision} ${compared ? 'no longer has' : 'may no longer have'} all values of this job`,
     }
-  const delivery = deliveryOf(subs, wanted)
+  const delivery = deliveryOf(subs, forgottenNodes(reading, target), wanted)
   return { delivery, text: nodeDeliveryText(delivery) }
 }
 
@@ -145,12 +148,24 @@ function listedKeys({ scope }: JobContext): readonly string[] | undefined {
   return scope.paths.flatMap(({ keys = [] }) => keys)
 }
 
-function deliveryOf(subs: Target['subs'], wanted: WantedValues): NodeDelivery {
+/** Returns the ephemeral nodes that were silent during the job and then removed. They may only be cut off. */
+function forgottenNodes({ view }: LayerReading, { job, group }: Target): readonly string[] {
+  return view.ended('node').flatMap(address => {
+    const record = hasKind(address, 'node') ? view.get(address) : undefined
+    if (record === undefined || !isDone(record) || record.changedSeq < job.createdSeq) return []
+    const { name, groups, isSilent, sinceMs } = contextOf(record)
+    const wasSilent = isSilent && sinceMs <= (job.finishedAtMs ?? Infinity) + DETECTION_MS
+    return wasSilent && Object.hasOwn(groups, group.name) ? name : []
+  })
+}
+
+function deliveryOf(subs: Target['subs'], forgotten: readonly string[], wanted: WantedValues): NodeDelivery {
   const nodes = subs.map(record => ({
     node: contextOf(record).node,
     state: deliveryStateOf(contextOf(record), wanted),
     isDrained: isInState(record, 'draining'),
   }))
+  for (const node of forgotten) nodes.push({ node, state: 'offline', isDrained: false })
   const inState = (state: DeliveryState) => nodes.filter(one => one.state === state)
   const lists = Object.entries({
     lacking: inState('lacking'),
