@@ -5,7 +5,10 @@ import { runCompany } from './run-company.ts'
 const ROLLED_BACK = ['1: banner="good" needed a person', '1: search="good" needed a person']
 const KNOWN_MISSES: Readonly<Record<number, readonly string[]>> = { 10: ROLLED_BACK, 20: ROLLED_BACK }
 
-for (let seed = 1; seed <= 20; seed++)
+/** In this seed, an undo drops a stopped value, which only a request can deliver again. */
+const REDELIVERY_SEED = 5030
+
+for (const seed of [...Array.from({ length: 20 }, (_, index) => index + 1), REDELIVERY_SEED])
   test.serial(`seed ${seed}: the company meets each promise, except for a known miss`, async t => {
     const { trials } = await runCompany(seed)
     const failures = trials.flatMap(({ promise, failure }) => (failure ? `${promise}: ${failure}` : []))

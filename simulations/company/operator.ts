@@ -53,7 +53,7 @@ export class Operator {
   }
 
   /** Commits values, and applies the repository. Without values, it is a rerun or a merge of code. */
-  async merge(path = SHOP, values: Wanted = {}): Promise<Submitted> {
+  async merge(path = SHOP, values: Wanted = {}, redeliver?: string): Promise<Submitted> {
     this.#repository.set(path, { ...this.#repository.get(path), ...values })
     const files = [...this.#repository]
     const text = files
@@ -64,7 +64,11 @@ export class Operator {
     const made = await this.#run(
       `merge ${describeValues(values) || 'of code'}`,
       (control, caller) =>
-        control.applyOrRequest([{ file: 'config', text }], { keepEdits: true, skipRejected: true }, caller),
+        control.applyOrRequest(
+          [{ file: 'config', text }],
+          { keepEdits: true, skipRejected: true, ...(redeliver && { redeliver }) },
+          caller,
+        ),
       this.#pipeline,
     )
     const job = 'job' in made ? made.job.id : await this.#review(made.request.id)
@@ -164,7 +168,9 @@ export class Operator {
       const { state, stopped } = await this.#poll(publication ?? (await this.merge()))
       if (state === 'committed') return
       const job = /^konor job retry (\w+)$/.exec(stopped[0]?.command ?? '')?.[1]
-      if (job === undefined) await this.#resumeGroups()
+      const dropped = /--redeliver (\w+)/.exec(stopped[0]?.command ?? '')?.[1]
+      if (dropped !== undefined && stopped[0]?.cause !== 'undone') await this.merge(SHOP, {}, dropped)
+      else if (job === undefined) await this.#resumeGroups()
       else await this.#run(`job retry ${job}`, (control, caller) => control.retryJob(job, caller))
     }
     throw new Error("the product's advice does not turn the pipeline green")

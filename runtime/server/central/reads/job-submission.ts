@@ -12,6 +12,7 @@ import {
   isDone,
   isInState,
 } from '../../../core/kernel/actor-record.ts'
+import { approvalsIn, namespacesOf } from '../../../core/governance/namespaces.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { laggingText } from '../../../core/contract/node-delivery.ts'
 import { groupNamed, groupsLayering } from '../../../core/leader/state-queries.ts'
@@ -233,10 +234,14 @@ function titlesText(message: string): string {
   return [first, ...included].map(title => JSON.stringify(title)).join(', ')
 }
 
-function commandFor(view: StateView, { job, state }: Cluster, groups: readonly string[]): string {
+function commandFor(view: StateView, { job, state, path }: Cluster, groups: readonly string[]): string {
   if (job === undefined) return `konor rollout retry ${groups[0] ?? 'GROUP'}`
   const isRetained = view.get(jobAddress(job)) !== undefined
-  return state !== 'undone' && isRetained ? `konor job retry ${job}` : redeliverCommand(view, job)
+  // The retry of a dropped value writes a new version, which needs a request under approvals.
+  const needsRequest = state === 'dropped' && path !== undefined && approvalsIn(namespacesOf(view, path)) > 0
+  return state !== 'undone' && isRetained && !needsRequest
+    ? `konor job retry ${job}`
+    : redeliverCommand(view, job)
 }
 
 function keptEdit(view: StateView, reader: ValueReader, cluster: Cluster): SubmissionView['kept'] {
