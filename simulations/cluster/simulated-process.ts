@@ -67,6 +67,7 @@ export interface ProcessOptions {
   readonly requestsPerSecond?: number
   readonly failureRate?: number
   readonly routeEveryS?: number
+  readonly require?: boolean
   /** Called with every snapshot that the process sees, in order. */
   readonly onObservation: (observation: Observation) => void
   /** Called when each reaction starts. */
@@ -172,6 +173,7 @@ export class SimulatedProcess {
         instance: `${name}-${lifetime}`,
         socket: SOCKET_PATH,
         settleMs,
+        require: this.options.require ?? false,
       },
       {
         clock,

@@ -86,6 +86,8 @@ export interface ProcessPlan {
   readonly failureRate?: number
   /** The process also counts the route `mail`, once in so many seconds. */
   readonly routeEveryS?: number
+  /** The SDK's option: without an agent, the process exits instead of starting with its defaults. */
+  readonly require?: boolean
 }
 
 /** A node with its groups and processes. */

@@ -78,7 +78,9 @@ export const TOPOLOGY: Topology = {
   nodes: SERVICES.flatMap(({ platform, staging, production }) => [
     ...platformNodes(platform, staging, STAGING_NODES, `${staging}-`),
     ...platformNodes(platform, production, PRODUCTION_NODES, `${production}-`),
-  ]).map(withSecondWorker),
+  ])
+    .map(withSecondWorker)
+    .map(node => ({ ...node, processes: node.processes.map(one => ({ ...one, require: true })) })),
 }
 
 /** Each production group has the rare service on its third node. Billing also has it on its last. */
