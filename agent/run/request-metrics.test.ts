@@ -115,7 +115,7 @@ test('only a label that is a template by definition names a route', t => {
     'http_server_request_duration_seconds_count{http_request_method="POST",http_route="/pay/{id}",http_response_status_code="200"}',
     'rails_requests_total{method="post",controller="carts",action="pay",status="200"}',
     'grpc_server_handled_total{grpc_service="shop.Cart",grpc_method="Add",grpc_code="OK"}',
-    'gin_requests_total{method="GET",url="/reset/17/token",code="200"}',
+    'gin_requests_total{method="GET",handler="example.com/shop/internal/web.Reset",url="/reset/17/token",code="200"}',
     'http_requests_total{code="200"}',
   ].map(series => routeOf(series)?.route ?? `path ${routeOf(series)?.path}`)
   t.deepEqual(names, [

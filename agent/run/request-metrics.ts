@@ -88,9 +88,10 @@ const ROUTE_LABELS = [
   'route',
   'path',
   'path_template',
+  // Gin has both, and its `handler` is the name of a Go function.
+  'url',
   'handler',
   'endpoint',
-  'url',
 ]
 /** The index is the code. Libraries differ in case and underscores, and Go writes `Canceled`. */
 const GRPC_CODES =

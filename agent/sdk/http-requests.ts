@@ -5,7 +5,7 @@ import type { RouteName } from '../../actors/domain/request-counts.ts'
 import { PROBE_USER_AGENT } from './ignored-requests.ts'
 import type { RequestCounter, RequestSource } from './request-counter.ts'
 import { countOf, grpcOutcome, httpOutcome, type RequestOutcome } from './request-outcome.ts'
-import { grpcRoute, mountedRoute, pathRoute, templateRoute } from './route-names.ts'
+import { grpcRoute, matchedRoute, mountedRoute, pathRoute } from './route-names.ts'
 
 /** The HTTP/2 error code with which a client leaves a stream. */
 const CANCEL = 8
@@ -20,7 +20,7 @@ export function countHttpRequests(counter: RequestCounter, ignoredPaths: RegExp)
   const templates = new WeakMap<object, string>()
   const routeOf = (request: object, method: string | undefined, url: string): RouteName => {
     const [fastify, express] = [templates.get(request), Object(request).route?.path]
-    if (fastify !== undefined) return templateRoute(method, fastify)
+    if (fastify !== undefined) return matchedRoute(method, url, fastify)
     return typeof express === 'string' ? mountedRoute(method, url, express) : pathRoute(method, url)
   }
   const onRequest = (message: unknown): void => {

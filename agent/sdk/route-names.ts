@@ -9,6 +9,8 @@ import {
 } from '../../actors/domain/route-counts.ts'
 
 const GRPC_METHOD = /^\/[\w.]+\/\w+$/
+/** The end of `*`, `/api/*rest`, `/{*rest}`, `/:rest*`, `/:rest+` or `/:rest(.*)`. */
+const CATCH_ALL = /(?:\*\w*|:\w+\+|\((?:\.?\*|\.\+)\))[}?/]*$/
 
 export function givenRoute(name: string): RouteName {
   return { route: name.slice(0, ROUTE_LENGTH_MAX).toWellFormed() }
@@ -25,16 +27,21 @@ export function pathRoute(method: string | undefined, url: string): RouteName {
   return { path: `${methodOf(method)} ${path || '/'}` }
 }
 
+/** A catch-all hides the routes below it, so the path names them. */
+export function matchedRoute(method: string | undefined, url: string, template: string): RouteName {
+  return CATCH_ALL.test(template) ? pathRoute(method, url) : templateRoute(method, template)
+}
+
 /**
  * A router's template omits the prefix at which it is mounted, and that prefix has the request's own IDs.
  * A template with optional parts has no known length, so its prefix stays unknown.
  */
 export function mountedRoute(method: string | undefined, url: string, template: string): RouteName {
-  const prefix = /[*?({]/.test(template)
+  const prefix = /[*+?({]/.test(template)
     ? []
     : segmentsOf(url).slice(0, -segmentsOf(template).length || undefined)
   return prefix.length === 0
-    ? templateRoute(method, template)
+    ? matchedRoute(method, url, template)
     : { ...templateRoute(method, `...${template}`), ...pathRoute(method, prefix.join('/')) }
 }
 
