@@ -102,7 +102,7 @@ export const gradual: PolicyDefinition = {
       onBrokenRoute: {
         enum: ['warn', 'rollback'],
         description:
-          'what happens if a route that worked before the change has only failed since. It needs `watchRequests`',
+          'what happens if a route that worked before the change has kept failing since. It needs `watchRequests`',
       },
       skipEmptyWaves: { type: 'boolean', description: 'whether a wave that adds no node is skipped' },
       ...checkOptions,

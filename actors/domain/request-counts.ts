@@ -42,19 +42,30 @@ export interface RouteKey {
   readonly route: string
 }
 
-/** Answers on one revision, none of which succeeded. Ages count back from the report, so clocks need not agree. */
+/** Answers on one revision. Ages count back from the report, so clocks need not agree. */
 export interface RouteAnswers extends RequestCount {
   readonly revision: Revision
   readonly firstAgeMs: number
   readonly lastAgeMs: number
+  /** When the route last answered as usual, and its failures after that. Older agents omit it. */
+  readonly worked?: { readonly ageMs: number; readonly failedSince: number }
+}
+
+export interface RouteSuccess {
+  readonly revision: Revision
+  readonly ageMs: number
 }
 
 /** What one node knows about a route. */
 export interface RouteReport extends RouteKey {
-  readonly lastSuccess?: { readonly revision: Revision; readonly ageMs: number }
-  /** The day up to the last success. */
+  readonly lastSuccess?: RouteSuccess
+  /** The last success that is not in `since`. Older agents omit it, because one success clears a revision for them. */
+  readonly cleared?: RouteSuccess
+  /** A day of the answers that are not in `since`. */
   readonly before: RequestCount
-  /** The answers after the last success, oldest first. */
+  /** When that day ended. For older agents, it ends with the last success. */
+  readonly beforeAgeMs?: number
+  /** The answers that no successes have cleared yet, oldest first. */
   readonly since: readonly RouteAnswers[]
 }
 
@@ -94,6 +105,8 @@ export interface NodeRequests {
   readonly processes: readonly ProcessRequests[]
   /** The asked routes, and those that the node suspects. Older agents have none. */
   readonly routes?: readonly RouteReport[]
+  /** The routes with the most answers, if central asked for them. */
+  readonly history?: readonly RouteReport[]
 }
 
 /** The requests of the nodes that a wave added, and of the nodes without the candidate, over the same time. */

@@ -1,6 +1,12 @@
-// Limits and verdicts for single routes. A route is broken if it worked before a change, and has only failed since.
+// Limits and verdicts for single routes. A route is broken if it worked before a change, and has kept failing since.
 
-import type { RequestCount, RouteKey } from './request-counts.ts'
+import {
+  type RequestCount,
+  type RouteKey,
+  type RouteReport,
+  successesOf,
+  sumOfRequests,
+} from './request-counts.ts'
 import type { Revision } from './revision.ts'
 
 /** Maximum number of routes of one process, in one answer to its agent and in the agent's history. */
@@ -9,10 +15,15 @@ export const ROUTES_MAX = 256
 export const ROUTE_LENGTH_MAX = 200
 /** Maximum number of routes that central asks a group's nodes about, and that a node adds as its own suspects. */
 export const ASKED_ROUTES_MAX = 32
-/** Maximum number of revisions whose answers a node lists for a route. It merges the newest ones. */
+/** Maximum number of revisions whose answers a node lists for a route. */
 export const ROUTE_REVISIONS_MAX = 6
 /** The time in which a route must have worked before a change, and for which the change is watched. */
 export const ROUTE_DAY_MS = 86_400_000
+/** A route is judged only if it had this many answers before a change. */
+export const ROUTE_ANSWERS_MIN = 10
+export const ROUTE_FAILURES_MIN = 5
+/** A broken form may still show a validation error with status 200. One more success clears a change. */
+export const STRAY_SUCCESSES_MAX = 2
 
 /** Maximum number of segments that the path of a route retains. */
 export const PATH_SEGMENTS_MAX = 5
@@ -20,7 +31,7 @@ export const PATH_SEGMENTS_MAX = 5
 const WORD = /^(?:[A-Za-z][A-Za-z_.-]{0,31}|v\d{1,2})$/
 const METHODS = new Set(['GET', 'HEAD', 'POST', 'PUT', 'PATCH', 'DELETE', 'OPTIONS'])
 
-/** Central asks for a route once some node suspects it, because a success on any other node clears it. */
+/** Central asks for a route once some node suspects it, because successes on other nodes clear it. */
 export interface AskedRoute extends RouteKey {
   readonly isBroken?: true
 }
@@ -29,11 +40,13 @@ export interface BrokenRoute extends RouteKey {
   /** The last change before the first failure, and its job. */
   readonly revision: Revision
   readonly job: string
-  /** The revision of the last success. A later change before `revision` may be the cause too. */
+  /** The last revision on which it worked. A later change before `revision` may be the cause too. */
   readonly succeededOn: Revision
   readonly before: RequestCount
   /** The answers with the change, until the route was found. */
   readonly since: RequestCount
+  /** The verdict needs the history of agents that are gone, so a deploy may be the cause. It stalls no soak. */
+  readonly isAfterDeploy?: true
   /** Only the job's page still lists a route that has `ended`. One that is `blocking` also stalls soaks. */
   readonly state: 'open' | 'blocking' | 'ended'
 }
@@ -52,6 +65,36 @@ export interface RouteChange {
 
 /** Returns the last change up to a revision, or undefined if that revision was rolled back or is no longer retained. */
 export type ChangeAt = (revision: Revision) => RouteChange | undefined
+
+/** A few successes and a few refusals do not show how a route usually answers, so the rarer kind is left out. */
+export function historySize(count: RequestCount): number {
+  return count.total - Math.min(successesOf(count), count.refused ?? 0)
+}
+
+export function mostlyFails({ total, failed }: RequestCount): boolean {
+  return failed > total - failed
+}
+
+/** Returns a route's answers, without the revisions on which it mostly fails. */
+export function workingAnswers({ before, since }: Pick<RouteReport, 'before' | 'since'>): RequestCount {
+  return sumOfRequests([before, ...since.filter(one => !mostlyFails(one))])
+}
+
+/**
+ * Returns the newest revision that the answers from it onward show to work, or 0. That takes three successes, or five
+ * answers that did not fail, on consecutive revisions that do not mostly fail. Each revision has one item.
+ */
+export function provenRevision(
+  answers: readonly (RequestCount & { readonly revision: Revision })[],
+): Revision {
+  let [successes, others] = [0, 0]
+  for (const one of answers.toSorted((a, b) => b.revision - a.revision)) {
+    successes += successesOf(one)
+    others = mostlyFails(one) ? 0 : others + one.total - one.failed
+    if (successes > STRAY_SUCCESSES_MAX || others >= ROUTE_FAILURES_MIN) return one.revision
+  }
+  return 0
+}
 
 /** A client chooses the method, so an unknown one is not repeated. */
 export function methodOf(method = ''): string {

@@ -231,7 +231,7 @@ export class CentralSession implements LinkHandler {
     if (!this.#ended) membership.welcomed(message)
   }
 
-  #answerRequests({ n, group, revision, routes: asked, onlyRoutes }: RequestsQuery): void {
+  #answerRequests({ n, group, revision, routes: asked, onlyRoutes, historyMax }: RequestsQuery): void {
     const { groups, link, logger } = this.#options
     const watch = groups.requests(group)
     const counts = (onlyRoutes ? undefined : watch?.evidenceFor(revision)) ?? {
@@ -239,9 +239,11 @@ export class CentralSession implements LinkHandler {
       processes: [],
     }
     const { routes = [], revealed = [] } = (asked && watch?.routes.answer(asked)) ?? {}
-    for (const one of revealed) logger.warn({ group, ...one }, 'a route has only failed since a change')
+    for (const one of revealed) logger.warn({ group, ...one }, 'a route keeps failing since a change')
+    const history = (historyMax === undefined ? undefined : watch?.routes.history(historyMax)) ?? []
+    const reports = { ...(routes.length > 0 && { routes }), ...(history.length > 0 && { history }) }
     // Ignore a full queue, because central asks again.
-    link.send(encodeAgentMessage({ t: 'requests', n, ...counts, ...(routes.length > 0 && { routes }) }))
+    link.send(encodeAgentMessage({ t: 'requests', n, ...counts, ...reports }))
   }
 
   #onSurvey(): void {

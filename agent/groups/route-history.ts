@@ -1,10 +1,12 @@
 /*
- * The routes of one process name. Each has the day up to its last success, and the answers since:
+ * The routes of one process name. Each has a day of cleared answers, and the answers since, by revision:
  *
  *     revision 4: 30 successes, then a failure     before 30, since [4: 1 failed]
  *     revision 4: a success                        before 32, since []
- *     revision 5: three failures                   before 32, since [5: 3 failed], so the route is a suspect
+ *     revision 5: three failures and a success     before 32, since [5: 3 of 4 failed], so the route is a suspect
+ *     revision 5: two more successes               before 38, since []
  *
+ * Refusals clear nothing, so a form that redirects has most of its history in `since`.
  * One node has too few requests for a verdict. Central pools them (`judge-routes.ts`). All times are monotonic.
  */
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
@@ -20,20 +22,33 @@ import type { Revision } from '../../actors/domain/revision.ts'
 import {
   maskedSegment,
   methodOf,
+  mostlyFails,
   PATH_SEGMENTS_MAX,
+  provenRevision,
+  ROUTE_ANSWERS_MIN,
   ROUTE_DAY_MS,
   ROUTE_REVISIONS_MAX,
   ROUTES_MAX,
+  STRAY_SUCCESSES_MAX,
 } from '../../actors/domain/route-counts.ts'
 
 const PERIOD_MS = ROUTE_DAY_MS / 6
 const HASH_LENGTH = 8
+/** Maximum number of further routes that have had only refusals, such as redirects. */
+const REFUSED_ROUTES_MAX = 128
 
-interface Answers {
+interface Answers extends RequestCount {
   readonly revision: Revision
-  readonly count: RequestCount
   readonly firstMs: number
   readonly lastMs: number
+  /** The failures that usual answers have not made up for, and the last usual answer that left none. */
+  readonly ongoing: number
+  readonly workedMs: number | undefined
+}
+
+interface Success {
+  readonly revision: Revision
+  readonly atMs: number
 }
 
 interface Route {
@@ -42,12 +57,15 @@ interface Route {
   readonly path: string | undefined
   /** The method and the segments that a path of this template would have. */
   readonly pattern: readonly string[] | undefined
-  lastSuccess?: { readonly revision: Revision; readonly atMs: number } | undefined
+  cleared?: Success | undefined
+  beforeMs?: number
   before: readonly { readonly period: number; readonly count: RequestCount }[]
   since: readonly Answers[]
-  /** The state before the first success on the revision of `lastSuccess`, which a rollback restores. */
-  previous?: Pick<Route, 'lastSuccess' | 'since'>
+  /** The state before the revision of `cleared` was cleared, which a rollback restores. */
+  previous?: Pick<Route, 'cleared' | 'since'>
   answers: number
+  /** The refusals minus the successes. If that is positive, a refusal is the route's usual answer. */
+  refusalLead: number
   usedMs: number
   isBroken: boolean
 }
@@ -56,6 +74,8 @@ type Report = Omit<RouteReport, 'process'>
 
 export class RouteHistory {
   readonly #routes = new Map<string, Route>()
+  /** A scanner causes any number of refusals, so they have their own table. */
+  readonly #refused = new Map<string, Route>()
   /** A crawler must not make each of its requests search a full table. */
   #fullAtMs = -Infinity
 
@@ -65,42 +85,37 @@ export class RouteHistory {
     if (route === undefined) return
     route.answers += count.total
     route.usedMs = nowMs
-    const isLate = revision < (route.lastSuccess?.revision ?? 0)
-    if (!isLate && successesOf(count) === 0) {
-      route.since = withAnswers(route.since, { revision, count, firstMs: nowMs, lastMs: nowMs })
-      return
-    }
-    if (revision > (route.lastSuccess?.revision ?? 0))
-      route.previous = { lastSuccess: route.lastSuccess, since: route.since }
+    route.refusalLead += (count.refused ?? 0) - successesOf(count)
+    const clearedOn = route.cleared?.revision ?? 0
     // An instance may still run an older revision. Its answers are no evidence for a newer one.
-    const earlier = route.since.filter(one => !isLate && one.revision <= revision)
-    route.since = route.since.filter(one => !earlier.includes(one))
-    // A known outage must not leave the route unprotected, because a retry may bring the same value again.
-    const counts = [count, ...(route.isBroken ? [] : earlier.map(one => one.count))]
-    route.before = withCounts(route.before, counts, Math.floor(nowMs / PERIOD_MS))
-    if (isLate) return
-    route.lastSuccess = { revision, atMs: nowMs }
+    if (revision < clearedOn) return addBefore(route, count, nowMs)
+    const own = addSince(route, count, revision, nowMs)
+    const needed = revision === clearedOn && own.ongoing === 0 ? 1 : STRAY_SUCCESSES_MAX + 1
+    if (successesOf(own) < needed) return
+    if (revision > clearedOn) route.previous = { cleared: route.cleared, since: route.since }
+    for (const one of route.since) if (one.revision <= revision) retire(route, one)
+    route.cleared = { revision, atMs: nowMs }
     route.isBroken &&= route.since.length > 0
   }
 
-  /** Returns the routes that have failed on a revision on which they have not succeeded, and the asked ones. */
+  /** Returns the routes that mostly fail on a revision that is not known to work, and the asked ones. */
   reports(isAsked: (name: string) => boolean, nowMs: number): readonly Report[] {
-    return [...this.#routes.values()]
+    return this.#all()
       .filter(route => isAsked(route.name) || (isSuspect(route) && nowMs - route.usedMs < ROUTE_DAY_MS))
       .map(route => reportOf(route, nowMs))
   }
 
   /** Discards the answers of a candidate that was rolled back. */
   rollBack(revision: Revision): void {
-    for (const route of this.#routes.values()) {
-      if (route.lastSuccess?.revision === revision) Object.assign(route, route.previous)
+    for (const route of this.#all()) {
+      if (route.cleared?.revision === revision) Object.assign(route, route.previous)
       route.since = route.since.filter(one => one.revision !== revision)
     }
   }
 
   /** Records central's verdict. Returns the route's path if it has one, and the verdict is new. */
   markBroken(name: string): string | undefined {
-    const route = [...this.#routes.values()].find(one => one.name === name)
+    const route = this.#all().find(one => one.name === name)
     if (route === undefined || route.isBroken) return undefined
     route.isBroken = true
     return route.path
@@ -111,7 +126,7 @@ export class RouteHistory {
     if (template !== undefined || path === undefined || failed < total) return undefined
     const own = segmentsOf(path)
     const literals = ({ pattern = [] }: Route): number => pattern.filter(one => one !== '*').length
-    return [...this.#routes.values()]
+    return this.#all()
       .filter(
         ({ pattern }) =>
           pattern?.length === own.length && pattern.every((one, at) => one === '*' || one === own[at]),
@@ -119,20 +134,46 @@ export class RouteHistory {
       .sort((a, b) => literals(b) - literals(a))[0]
   }
 
-  /** A refusal opens no route, because a scanner causes any number of them. */
+  #all(): readonly Route[] {
+    return [...this.#routes.values(), ...this.#refused.values()]
+  }
+
+  /** A route moves to the main table with an answer that is no refusal, if it finds room there. */
   #open(key: string, count: RouteCount, nowMs: number): Route | undefined {
-    if (count.total === (count.refused ?? 0)) return undefined
-    if (this.#routes.size >= ROUTES_MAX && !this.#evictFor(count, nowMs)) return undefined
-    const route = {
+    const known = this.#refused.get(key)
+    const isRefused = count.total === (count.refused ?? 0)
+    if (isRefused && known !== undefined) return known
+    const hasRoom = isRefused
+      ? this.#refused.size < REFUSED_ROUTES_MAX || this.#evictRefusedFor(count, nowMs)
+      : this.#routes.size < ROUTES_MAX || this.#evictFor(count, nowMs)
+    if (!hasRoom) return known
+    const route = known ?? {
       name: nameOf(count),
       path: count.path,
       pattern: patternOf(count),
       before: [],
       since: [],
+      answers: 0,
+      refusalLead: 0,
+      usedMs: nowMs,
       isBroken: false,
     }
-    this.#routes.set(key, { ...route, answers: 0, usedMs: nowMs })
-    return this.#routes.get(key)
+    const table = isRefused ? this.#refused : this.#routes
+    this.#refused.delete(key)
+    table.set(key, route)
+    return route
+  }
+
+  /** Evicts the least recently used route of the lowest rank. Ten answers protect a route from its own kind. */
+  #evictRefusedFor(name: RouteName, nowMs: number): boolean {
+    let [victim, least, usedMs] = ['', rankOf(name.path) + 1, Infinity]
+    for (const [key, route] of this.#refused) {
+      const isIdle = nowMs - route.usedMs > 2 * ROUTE_DAY_MS
+      const rank = isIdle ? -1 : rankOf(route.path) + (route.answers < ROUTE_ANSWERS_MIN ? 0 : 3)
+      if (rank < least || (rank === least && route.usedMs < usedMs))
+        [victim, least, usedMs] = [key, rank, route.usedMs]
+    }
+    return this.#refused.delete(victim)
   }
 
   /** Evicts a route that is too old to matter, or a path with one answer. A template may replace any path. */
@@ -164,39 +205,78 @@ function segmentsOf(name: string): readonly string[] {
   return name.split(/[ /]+/).filter(one => one !== '')
 }
 
-function isSuspect({ since, lastSuccess }: Route): boolean {
-  return since.some(({ revision, count }) => count.failed > 0 && revision > (lastSuccess?.revision ?? 0))
+/** A template outranks the path of a form, which outranks the paths that scanners mostly read. */
+function rankOf(path: string | undefined): number {
+  if (path === undefined) return 4
+  return path.startsWith('GET ') || path.startsWith('HEAD ') ? 0 : 2
 }
 
-function withAnswers(since: readonly Answers[], next: Answers): readonly Answers[] {
-  const found = since.findIndex(({ revision }) => revision === next.revision)
-  const index = found < 0 && since.length === ROUTE_REVISIONS_MAX ? since.length - 1 : found
-  const known = since[index]
-  if (known === undefined) return [...since, { ...next, count: sumOfRequests([next.count]) }]
-  return since.with(index, { ...known, count: sumOfRequests([known.count, next.count]), lastMs: next.lastMs })
+function isSuspect({ since, cleared }: Route): boolean {
+  return since.some(
+    one => mostlyFails(one) && one.revision > Math.max(cleared?.revision ?? 0, provenRevision(since)),
+  )
 }
 
-function withCounts(
-  before: Route['before'],
-  counts: readonly RequestCount[],
-  period: number,
-): Route['before'] {
-  const own = before.filter(one => one.period === period).map(({ count }) => count)
-  const kept = before.filter(one => one.period < period && (period - one.period) * PERIOD_MS <= ROUTE_DAY_MS)
-  return [...kept, { period, count: sumOfRequests([...own, ...counts]) }]
+/** Returns the item that has the count. If every listed revision mostly fails, the newest one takes it. */
+function addSince(route: Route, count: RequestCount, revision: Revision, nowMs: number): Answers {
+  const usual = route.refusalLead > 0 ? count.total - count.failed : successesOf(count)
+  let known = route.since.find(one => one.revision === revision)
+  if (known === undefined && route.since.length === ROUTE_REVISIONS_MAX) {
+    const proven = provenRevision(route.since)
+    const spare = route.since.find(one => one.revision <= proven || !mostlyFails(one))
+    // A fix needs an item of its own.
+    const retired = spare ?? (usual > 0 ? route.since.at(-1) : undefined)
+    if (retired === undefined) known = route.since.at(-1)
+    else retire(route, retired)
+  }
+  const carried = Math.min(known?.ongoing ?? 0, usual > 0 ? STRAY_SUCCESSES_MAX + 1 : Infinity)
+  const ongoing = Math.max(0, carried + count.failed - usual)
+  const next = {
+    revision: known?.revision ?? revision,
+    firstMs: known?.firstMs ?? nowMs,
+    lastMs: nowMs,
+    ongoing,
+    workedMs: usual > 0 && ongoing === 0 ? nowMs : known?.workedMs,
+    ...sumOfRequests(known ? [known, count] : [count]),
+  }
+  route.since = known ? route.since.map(one => (one === known ? next : one)) : [...route.since, next]
+  return next
 }
 
-function reportOf({ name, lastSuccess, before, since }: Route, nowMs: number): Report {
+/** A known outage must not leave the route unprotected, because a retry may bring the same value again. */
+function retire(route: Route, answers: Answers): void {
+  route.since = route.since.filter(one => one !== answers)
+  const { total, failed, lastMs } = answers
+  addBefore(route, route.isBroken ? { ...answers, total: total - failed, failed: 0 } : answers, lastMs)
+}
+
+function addBefore(route: Route, count: RequestCount, atMs: number): void {
+  route.beforeMs = Math.max(atMs, route.beforeMs ?? atMs)
+  const period = Math.floor(route.beforeMs / PERIOD_MS)
+  const own = route.before.filter(one => one.period === period).map(one => one.count)
+  const kept = route.before.filter(
+    one => one.period < period && (period - one.period) * PERIOD_MS <= ROUTE_DAY_MS,
+  )
+  route.before = [...kept, { period, count: sumOfRequests([...own, count]) }]
+}
+
+function reportOf({ name, cleared, before, beforeMs, since }: Route, nowMs: number): Report {
   const ageOf = (atMs: number): number => Math.floor(nowMs - atMs)
+  // An older central expects no success on the revisions after `lastSuccess`.
+  const [stray] = since.filter(one => successesOf(one) > 0).sort((a, b) => b.revision - a.revision)
+  const last = stray ? { revision: stray.revision, atMs: stray.workedMs ?? stray.firstMs } : cleared
   return {
     route: name,
-    ...(lastSuccess && { lastSuccess: { revision: lastSuccess.revision, ageMs: ageOf(lastSuccess.atMs) } }),
+    ...(last && { lastSuccess: { revision: last.revision, ageMs: ageOf(last.atMs) } }),
+    ...(cleared && { cleared: { revision: cleared.revision, ageMs: ageOf(cleared.atMs) } }),
     before: sumOfRequests(before.map(({ count }) => count)),
-    since: since.map(({ revision, count, firstMs, lastMs }) => ({
-      revision,
-      ...count,
-      firstAgeMs: ageOf(firstMs),
-      lastAgeMs: ageOf(lastMs),
+    ...(beforeMs !== undefined && { beforeAgeMs: ageOf(beforeMs) }),
+    since: since.map(one => ({
+      revision: one.revision,
+      ...sumOfRequests([one]),
+      firstAgeMs: ageOf(one.firstMs),
+      lastAgeMs: ageOf(one.lastMs),
+      ...(one.workedMs !== undefined && { worked: { ageMs: ageOf(one.workedMs), failedSince: one.ongoing } }),
     })),
   }
 }

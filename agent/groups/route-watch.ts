@@ -6,12 +6,20 @@ import {
   successesOf,
 } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
-import { ASKED_ROUTES_MAX, type AskedRoute, routeId } from '../../actors/domain/route-counts.ts'
+import {
+  ASKED_ROUTES_MAX,
+  type AskedRoute,
+  routeId,
+  ROUTES_MAX,
+  workingAnswers,
+} from '../../actors/domain/route-counts.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { RouteHistory } from './route-history.ts'
 
 /** Work that began with the old values can end this long after an activation, and count under the new revision. */
 const HANDOVER_MS = 10_000
+/** A history shares a link message with the counts of a bake. */
+const HISTORY_BYTES_MAX = 64 * 1_024
 
 export interface RouteAnswer {
   readonly routes: readonly RouteReport[]
@@ -55,15 +63,30 @@ export class RouteWatch {
     this.#histories.clear()
   }
 
+  /** Reports the busiest routes, which central keeps for the time after a deploy. */
+  history(countMax: number): readonly RouteReport[] {
+    let sizeBytes = 0
+    return this.#reports(() => true)
+      .slice(0, Math.min(countMax, ROUTES_MAX))
+      .filter(one => (sizeBytes += Buffer.byteLength(JSON.stringify(one))) <= HISTORY_BYTES_MAX)
+  }
+
+  #reports(isAsked: (key: RouteKey) => boolean): readonly RouteReport[] {
+    const nowMs = this.#clock.monotonicMs()
+    return [...this.#histories]
+      .flatMap(([process, history]) =>
+        history.reports(route => isAsked({ process, route }), nowMs).map(one => ({ process, ...one })),
+      )
+      .map(report => ({ report, rank: workingAnswers(report).total }))
+      .sort((a, b) => b.rank - a.rank)
+      .map(({ report }) => report)
+  }
+
   /** Reports the asked routes, and then this node's own suspects. Those that once worked here come first. */
   answer(asked: readonly AskedRoute[]): RouteAnswer {
-    const [ids, nowMs] = [new Set(asked.map(routeId)), this.#clock.monotonicMs()]
-    const reports = [...this.#histories].flatMap(([process, history]) =>
-      history.reports(route => ids.has(routeId({ process, route })), nowMs).map(one => ({ process, ...one })),
-    )
-    const suspects = reports
-      .filter(one => !ids.has(routeId(one)))
-      .sort((a, b) => b.before.total - a.before.total)
+    const ids = new Set(asked.map(routeId))
+    const reports = this.#reports(key => ids.has(routeId(key)))
+    const suspects = reports.filter(one => !ids.has(routeId(one)))
     return {
       routes: [
         ...reports.filter(one => ids.has(routeId(one))).slice(0, ASKED_ROUTES_MAX),

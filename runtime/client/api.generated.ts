@@ -859,7 +859,7 @@ export interface Job {
       readonly broken?: NamedNodes
       readonly drained?: NamedNodes
     }
-    /** the routes that worked before this change, and only failed with it */
+    /** the routes that worked before this change, and kept failing with it */
     readonly brokenRoutes?: ReadonlyArray<{
       readonly process: string
       /** a template, a name that the program gave, or a method with the hash of a path */

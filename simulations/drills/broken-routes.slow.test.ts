@@ -97,6 +97,35 @@ scenario('an alert outlasts later changes, new nodes and a restart of central', 
   t.deepEqual(alerts(), [])
 })
 
+scenario(
+  'after a deploy, the history of replaced nodes warns and stalls no soak',
+  { ...QUICK, soak: '5m', onBrokenRoute: 'rollback' },
+  async (t, { cluster, stage, write, job, alerts }) => {
+    const id = await write(WRONG, 10)
+    const fleet = new Fleet(cluster, 'shop')
+    for (const name of ['n1', 'n2', 'n3']) await fleet.add().then(() => fleet.evict(name))
+    await stage.wait(480)
+    t.regex(alerts().join(), new RegExp(`since job ${id}.+a deploy may be the cause`))
+    t.is(job(id).state, 'succeeded')
+  },
+)
+
+scenario(
+  'a change rolls back on the history of agents that have restarted',
+  { waves: ['100%'], bake: '1m', onBrokenRoute: 'rollback' },
+  async (t, { cluster, stage, write, job }) => {
+    await write({ banner: 'new' }, 180)
+    for (const name of ['n1', 'n2', 'n3']) {
+      cluster.program(name)?.kill('crash')
+      cluster.start(name)
+    }
+    await stage.wait(5)
+    const { state, groups } = job(await write(WRONG, 90))
+    t.is(state, 'failed')
+    t.is(groups[0]?.brokenRoutes?.length, 1)
+  },
+)
+
 for (const remedy of ['an undo', 'a retry that ignores requests'])
   scenario(
     `a soak waits, until ${remedy}`,

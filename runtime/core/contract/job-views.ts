@@ -106,7 +106,7 @@ const groupOutcome = object(
     },
     brokenRoutes: {
       ...array(brokenRoute),
-      description: 'the routes that worked before this change, and only failed with it',
+      description: 'the routes that worked before this change, and kept failing with it',
     },
     untested: {
       ...array(text()),

@@ -29,7 +29,7 @@ const SENTENCES: readonly (readonly [RegExp, Cause])[] = [
     { code: 'check-failed', check: 'requests' },
   ],
   [
-    /^check-failed: .+ has failed \d+ times, without a success, /,
+    /^check-failed: .+ has failed \d+ times, (?:without a success|with only \d success(?:es)?), /,
     { code: 'check-failed', check: 'requests' },
   ],
   [/^the cluster is frozen$/, { code: 'frozen' }],

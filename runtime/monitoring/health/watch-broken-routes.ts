@@ -31,6 +31,8 @@ export function brokenRouteAlerts(
     const sentences = [
       brokenRouteText(first, `job ${job} in ${group.name}`),
       routeHistoryText(first),
+      first.isAfterDeploy &&
+        'Nodes were replaced or restarted since it last worked, so a deploy may be the cause',
       more.length > 0 && `These routes are broken too: ${keysText(more.map(one => visibleText(one.route)))}`,
       ...adviceFor(view, group, first),
     ]
@@ -63,6 +65,6 @@ function adviceFor(view: StateView, group: GroupContext, { revision, succeededOn
     .filter(job => job !== own?.job)
   return [
     undo && `To undo it, run ${undo}`,
-    others.length > 0 && `These jobs also came after its last success: ${keysText(others)}`,
+    others.length > 0 && `These jobs also came after it was last known to work: ${keysText(others)}`,
   ]
 }

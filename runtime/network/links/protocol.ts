@@ -161,6 +161,8 @@ export interface RequestsQuery {
   readonly routes?: readonly AskedRoute[]
   /** The answer needs no `processes`. */
   readonly onlyRoutes?: true
+  /** Also asks for the `history` of this many routes. Older agents ignore it. */
+  readonly historyMax?: number
 }
 
 export interface RequestsAnswer extends NodeRequests {

@@ -7,8 +7,9 @@ import {
   REQUESTS_PER_SLOT_MAX,
   type RouteKey,
   type RouteReport,
+  type RouteSuccess,
 } from '../../../actors/domain/request-counts.ts'
-import { ASKED_ROUTES_MAX, ROUTE_REVISIONS_MAX } from '../../../actors/domain/route-counts.ts'
+import { ASKED_ROUTES_MAX, ROUTE_REVISIONS_MAX, ROUTES_MAX } from '../../../actors/domain/route-counts.ts'
 import { LINK_TEXT_LENGTH_MAX } from './message-bounds.ts'
 import { decodeCount, type MessageFields } from './message-fields.ts'
 import type { RequestsAnswer, RequestsQuery } from './protocol.ts'
@@ -26,6 +27,7 @@ export function decodeRequestsQuery(fields: MessageFields): RequestsQuery {
       })),
     }),
     ...fields.flags('onlyRoutes'),
+    ...(fields.has('historyMax') && { historyMax: fields.integer('historyMax') }),
   }
 }
 
@@ -41,6 +43,7 @@ export function decodeRequestsAnswer(fields: MessageFields): RequestsAnswer {
       ...one.flags('isBursty'),
     })),
     ...(fields.has('routes') && { routes: fields.maps('routes', 2 * ASKED_ROUTES_MAX, decodeRoute) }),
+    ...(fields.has('history') && { history: fields.maps('history', ROUTES_MAX, decodeRoute) }),
   }
 }
 
@@ -54,20 +57,27 @@ function decodeKey(fields: MessageFields): RouteKey {
 function decodeRoute(fields: MessageFields): RouteReport {
   return {
     ...decodeKey(fields),
-    ...(fields.has('lastSuccess') && {
-      lastSuccess: fields.map('lastSuccess', one => ({
-        revision: one.integer('revision', 1),
-        ageMs: one.integer('ageMs'),
-      })),
-    }),
+    ...(fields.has('lastSuccess') && { lastSuccess: fields.map('lastSuccess', decodeSuccess) }),
+    ...(fields.has('cleared') && { cleared: fields.map('cleared', decodeSuccess) }),
+    ...(fields.has('beforeAgeMs') && { beforeAgeMs: fields.integer('beforeAgeMs') }),
     before: fields.map('before', decodeCount),
     since: fields.maps('since', ROUTE_REVISIONS_MAX, one => ({
       revision: one.integer('revision', 1),
       ...decodeCount(one),
       firstAgeMs: one.integer('firstAgeMs'),
       lastAgeMs: one.integer('lastAgeMs'),
+      ...(one.has('worked') && {
+        worked: one.map('worked', last => ({
+          ageMs: last.integer('ageMs'),
+          failedSince: last.integer('failedSince'),
+        })),
+      }),
     })),
   }
+}
+
+function decodeSuccess(fields: MessageFields): RouteSuccess {
+  return { revision: fields.integer('revision', 1), ageMs: fields.integer('ageMs') }
 }
 
 function decodeSlot(fields: MessageFields): RequestCount {

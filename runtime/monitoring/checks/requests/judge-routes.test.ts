@@ -33,7 +33,16 @@ const CASES: Record<string, [readonly RouteReport[], number | 'pending' | undefi
     [FAILING, node([], { lastSuccess: { revision: 1, ageMs: ROUTE_DAY_MS + 1 } })],
     undefined,
   ],
-  'a success on another node': [
+  'two stray successes': [[FAILING, node([answers(2, 0, { total: 2 })])], 2],
+  'three successes over two nodes': [
+    [node([answers(2, 5, { total: 6 })]), node([answers(2, 0, { total: 2 })])],
+    undefined,
+  ],
+  'five earlier successes and five earlier refusals': [
+    [FAILING, node([], { before: { total: 5, failed: 0, refused: 5 } })],
+    undefined,
+  ],
+  'a success on a node with an older agent': [
     [FAILING, node([], { lastSuccess: { revision: 2, ageMs: 90_000 } })],
     undefined,
   ],

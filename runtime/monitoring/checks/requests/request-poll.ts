@@ -8,6 +8,7 @@ import type { NodeAnswer } from './judge-requests.ts'
 import type { RouteVerdict } from './judge-routes.ts'
 import { PollPacer } from './poll-pacer.ts'
 import { RouteFindings } from './route-findings.ts'
+import { sampleHistory } from './sample-nodes.ts'
 
 /** How long a poll waits for its slowest node. */
 const ANSWER_TIMEOUT_MS = 3_000
@@ -51,19 +52,39 @@ export class RequestPoll {
     const before = groupNamed(view, group)
     const asked = before === undefined ? [] : this.routes.toAsk(before)
     const about = revision === undefined ? { revision: 1, onlyRoutes: true as const } : { revision }
+    const { memory } = this.routes
+    const isDue = before !== undefined && memory.isDue(before, this.#clock.monotonicMs())
+    const sources = isDue ? sampleHistory(view, group, pools.flat()) : []
     const answers = await Promise.all(
       pools.map(nodes =>
-        this.#collect({ t: 'ask-requests', n: ++this.#count, group, routes: asked, ...about }, nodes),
+        this.#collect(
+          { t: 'ask-requests', n: ++this.#count, group, routes: asked, ...about },
+          nodes,
+          sources,
+        ),
       ),
     )
     const context = groupNamed(view, group)
     if (context === undefined) return { answers, routes: [] }
     const poll = { asked, answers: answers.flat(), atMs: this.#clock.monotonicMs() }
     const changeAt = routeChanges(view, context, this.#clock.wallMs())
+    const heard = poll.answers.filter(one => typeof one !== 'string')
+    if (isDue && heard.length > 0)
+      memory.collect(
+        before,
+        heard.flatMap(({ history = [] }) => history),
+        changeAt,
+        poll.atMs,
+      )
     return { answers, routes: this.routes.observe(group, poll, changeAt) }
   }
 
-  #collect(query: RequestsQuery, nodes: readonly string[]): Promise<readonly NodeAnswer[]> {
+  /** The `sources` also send the history of their routes. */
+  #collect(
+    query: RequestsQuery,
+    nodes: readonly string[],
+    sources: readonly string[],
+  ): Promise<readonly NodeAnswer[]> {
     const answers = new Map<string, NodeAnswer>()
     const awaited = new Set(nodes)
     if (awaited.size === 0) return Promise.resolve([])
@@ -79,8 +100,9 @@ export class RequestPoll {
       }
       const cancel = this.#clock.startTimer(ANSWER_TIMEOUT_MS, finish)
       this.#open.set(query.n, record)
+      const historyMax = this.routes.memory.routesPerGroup
       for (const node of nodes) {
-        const outcome = this.send(node, query)
+        const outcome = this.send(node, sources.includes(node) ? { ...query, historyMax } : query)
         if (outcome !== 'sent') record(node, outcome)
       }
     })

@@ -5,13 +5,16 @@ import {
   type AskedRoute,
   type BrokenRoute,
   type ChangeAt,
+  mostlyFails,
   routeId,
+  workingAnswers,
 } from '../../../../actors/domain/route-counts.ts'
 import { BROKEN_ROUTES_MAX, openRoutes } from '../../../../actors/group/broken-routes.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 import type { NodeAnswer } from './judge-requests.ts'
-import { judgeRoute, lastSuccessOf, type RouteVerdict } from './judge-routes.ts'
+import { judgeRoute, type RouteVerdict, workingRevision } from './judge-routes.ts'
+import { RouteMemory } from './route-memory.ts'
 
 /** The result of a group's last poll. */
 interface LastPoll {
@@ -22,7 +25,9 @@ interface LastPoll {
   readonly isIncomplete: boolean
   /** The broken routes that the journal may not have yet. */
   readonly broken: readonly RouteVerdict[]
-  /** The revision of the newest success of each asked route. */
+  /** The routes that this poll itself found broken. */
+  readonly found: readonly RouteVerdict[]
+  /** The newest revision on which each asked route works. */
   readonly successes: ReadonlyMap<string, Revision>
 }
 
@@ -31,6 +36,7 @@ interface LastPoll {
  * found suspect. Each answer is complete, so a restart of central costs one more poll.
  */
 export class RouteFindings {
+  readonly memory = new RouteMemory()
   readonly #polls = new Map<string, LastPoll>()
 
   lastPoll(group: string): Pick<LastPoll, 'atMs' | 'isIncomplete'> | undefined {
@@ -56,21 +62,33 @@ export class RouteFindings {
     changeAt: ChangeAt,
   ): readonly RouteVerdict[] {
     const asked = new Set(poll.asked.map(routeId))
-    const routes = [...groupBy(poll.answers.flatMap(routesIn), routeId)]
-    const complete = routes.filter(([id]) => asked.has(id))
-    const verdicts = complete.flatMap(([, reports]) => judgeRoute(reports, changeAt) ?? [])
+    const routes = [...groupBy(poll.answers.flatMap(routesIn), routeId)].map(([id, live]) => {
+      const remembered = this.memory.recall(group, id, live, changeAt, poll.atMs)
+      const reports = remembered ? [...live, remembered] : live
+      return { id, live, remembered, rank: rankOf(reports), worksOn: workingRevision(reports, changeAt) }
+    })
+    const complete = routes.filter(({ id }) => asked.has(id))
+    const verdicts = complete.flatMap(({ live, remembered }) => verdictOn(live, remembered, changeAt) ?? [])
+    for (const { id, live } of complete) this.memory.update(group, id, live, changeAt, poll.atMs)
     const suspects = routes
-      .filter(([, reports]) => hasOnlyFailedOnSomeRevision(reports))
-      .sort(([, a], [, b]) => rankOf(b) - rankOf(a))
+      .filter(({ live, worksOn }) =>
+        live.some(({ since }) => since.some(one => mostlyFails(one) && one.revision > worksOn)),
+      )
+      .sort((a, b) => b.rank - a.rank)
       .slice(0, ASKED_ROUTES_MAX - BROKEN_ROUTES_MAX)
     const found = verdicts.filter(one => !one.isPending)
     const reported = new Set(poll.asked.filter(({ isBroken }) => isBroken).map(routeId))
     this.#polls.set(group, {
       atMs: poll.atMs,
-      suspects: [...found.map(asBroken), ...suspects.flatMap(([, [first]]) => (first ? keyOf(first) : []))],
-      isIncomplete: suspects.some(([id]) => !asked.has(id)) || found.some(one => !reported.has(routeId(one))),
+      suspects: [
+        ...found.map(asBroken),
+        ...suspects.flatMap(({ live: [first] }) => (first ? keyOf(first) : [])),
+      ],
+      isIncomplete:
+        suspects.some(({ id }) => !asked.has(id)) || found.some(one => !reported.has(routeId(one))),
       broken: uniqueRoutes([...found, ...(this.#polls.get(group)?.broken ?? [])]).slice(0, BROKEN_ROUTES_MAX),
-      successes: new Map(complete.map(([id, reports]) => [id, lastSuccessOf(reports)])),
+      found,
+      successes: new Map(complete.map(({ id, worksOn }) => [id, worksOn])),
     })
     return verdicts
   }
@@ -79,9 +97,7 @@ export class RouteFindings {
   recordsOf(group: GroupContext, changeAt: ChangeAt, isBlocking: boolean): readonly BrokenRoute[] {
     const { brokenRoutes = [] } = group
     const poll = this.#polls.get(group.name)
-    const added = (poll?.broken ?? []).filter(
-      found => !brokenRoutes.some(one => routeId(one) === routeId(found) && one.revision === found.revision),
-    )
+    const added = (poll?.broken ?? []).filter(found => !brokenRoutes.some(one => isSame(one, found)))
     if (poll !== undefined) this.#polls.set(group.name, { ...poll, broken: added })
     const withState = (route: Omit<BrokenRoute, 'state'>): BrokenRoute => {
       const success = poll?.successes.get(routeId(route)) ?? 0
@@ -90,6 +106,9 @@ export class RouteFindings {
       const hasSucceeded = success === route.revision || (success > route.revision && isCommitted)
       const hasEnded = hasSucceeded || changeAt(route.revision)?.isExempt !== false
       const { revision, job, succeededOn, before, since } = route
+      // Nodes that were only silent may return with their history.
+      const isAfterDeploy =
+        route.isAfterDeploy && !poll?.found.some(one => isSame(one, route) && !one.isAfterDeploy)
       return {
         ...keyOf(route),
         revision,
@@ -97,7 +116,8 @@ export class RouteFindings {
         succeededOn,
         before,
         since,
-        state: hasEnded ? 'ended' : isBlocking ? 'blocking' : 'open',
+        ...(isAfterDeploy && { isAfterDeploy }),
+        state: hasEnded ? 'ended' : isBlocking && !isAfterDeploy ? 'blocking' : 'open',
       }
     }
     // A route that is already listed keeps its place, so that a wide outage is journaled once.
@@ -105,7 +125,13 @@ export class RouteFindings {
     const all = [
       ...added.slice(0, BROKEN_ROUTES_MAX - open.length).map(withState),
       ...open,
-      ...brokenRoutes.filter(({ state }) => state === 'ended'),
+      // A burst of refusals must not end the alert for good.
+      ...brokenRoutes
+        .filter(({ state }) => state === 'ended')
+        .map(route => {
+          const again = poll?.found.find(one => isSame(one, route))
+          return again ? withState(again) : route
+        }),
     ]
     return all.slice(0, BROKEN_ROUTES_MAX)
   }
@@ -132,14 +158,21 @@ function uniqueRoutes<Route extends RouteKey>(routes: readonly Route[]): readonl
   return [...groupBy(routes, routeId).values()].flatMap(([first]) => first ?? [])
 }
 
-function hasOnlyFailedOnSomeRevision(reports: readonly RouteReport[]): boolean {
-  const succeededOn = lastSuccessOf(reports)
-  return reports.some(({ since }) =>
-    since.some(({ revision, failed }) => failed > 0 && revision > succeededOn),
-  )
+function isSame(a: Omit<BrokenRoute, 'state'>, b: Omit<BrokenRoute, 'state'>): boolean {
+  return routeId(a) === routeId(b) && a.revision === b.revision
+}
+
+function verdictOn(
+  live: readonly RouteReport[],
+  remembered: RouteReport | undefined,
+  changeAt: ChangeAt,
+): RouteVerdict | undefined {
+  const verdict = judgeRoute(live, changeAt, remembered)
+  if (verdict === undefined || judgeRoute(live, changeAt) !== undefined) return verdict
+  return { ...verdict, isAfterDeploy: true }
 }
 
 /** A route that has never worked must not displace one that has. */
 function rankOf(reports: readonly RouteReport[]): number {
-  return reports.reduce((sum, { before }) => sum + before.total, 0)
+  return reports.reduce((sum, one) => sum + workingAnswers(one).total, 0)
 }

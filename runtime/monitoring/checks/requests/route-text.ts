@@ -1,5 +1,6 @@
 // Describes a broken route. The reason of a rollback and the alert use the same words.
 
+import { successesOf } from '../../../../actors/domain/request-counts.ts'
 import type { BrokenRoute } from '../../../../actors/domain/route-counts.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
 
@@ -8,7 +9,10 @@ export function brokenRouteText(
   { route, since }: Pick<BrokenRoute, 'route' | 'since'>,
   change: string,
 ): string {
-  return `${visibleText(route)} has failed ${since.failed} times, without a success, since ${change}`
+  const count = successesOf(since)
+  const successes =
+    count === 0 ? 'without a success' : `with only ${count} ${count === 1 ? 'success' : 'successes'}`
+  return `${visibleText(route)} has failed ${since.failed} times, ${successes}, since ${change}`
 }
 
 /** Names the process and its earlier counts. Only a node knows the path behind a hash. */

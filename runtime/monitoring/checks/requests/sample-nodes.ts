@@ -11,6 +11,8 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 
 /** Maximum number of nodes that are asked for one process name, on each side. */
 export const SAMPLED_NODES_MAX = 100
+/** Maximum number of nodes that send the history of their routes, for one process name and for one group. */
+const HISTORY_NODES_MAX = { process: 10, group: 20 }
 
 export interface SampledNodes {
   readonly wave: readonly string[]
@@ -52,6 +54,17 @@ export function sampleGroup(view: StateView, group: string): readonly string[] {
   return sampleOf(onlineNodes(view, group))
 }
 
+/** Selects the nodes that send the history of their routes. Many process names get fewer nodes each. */
+export function sampleHistory(view: StateView, group: string, among: readonly string[]): readonly string[] {
+  const polled = new Set(among)
+  const nodes = onlineNodes(view, group).filter(({ node }) => polled.has(node))
+  for (let count = HISTORY_NODES_MAX.process; count > 1; count--) {
+    const sample = sampleOf(nodes, count)
+    if (sample.length <= HISTORY_NODES_MAX.group) return sample
+  }
+  return sampleOf(nodes, 1).slice(0, HISTORY_NODES_MAX.group)
+}
+
 function onlineNodes(view: StateView, group: string): readonly SubscriptionContext[] {
   return view
     .listBelow(`sub/${group}/`)
@@ -61,7 +74,10 @@ function onlineNodes(view: StateView, group: string): readonly SubscriptionConte
 }
 
 /** Spreads the sample evenly over the nodes of each process name, so that a rare process is not left out. */
-export function sampleOf(nodes: readonly Pick<SubscriptionContext, 'node' | 'known'>[]): readonly string[] {
+export function sampleOf(
+  nodes: readonly Pick<SubscriptionContext, 'node' | 'known'>[],
+  countMax = SAMPLED_NODES_MAX,
+): readonly string[] {
   const byProcess = new Map<string, string[]>()
   for (const { node, known = [] } of nodes)
     for (const { process } of known) {
@@ -70,6 +86,6 @@ export function sampleOf(nodes: readonly Pick<SubscriptionContext, 'node' | 'kno
       byProcess.set(process, names)
     }
   const isPicked = (_: string, index: number, all: readonly string[]): boolean =>
-    (index * SAMPLED_NODES_MAX) % all.length < SAMPLED_NODES_MAX
+    (index * countMax) % all.length < countMax
   return [...new Set([...byProcess.values()].flatMap(names => names.filter(isPicked)))]
 }

@@ -1,4 +1,5 @@
 // Polls a group's routes for a day after a change, and journals the broken ones. A healthy group journals nothing.
+// After that day, it polls a group that has routes only to renew their history.
 
 import { isDeepStrictEqual } from 'node:util'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
@@ -34,10 +35,15 @@ export function watchRoutes(options: WatchOptions): () => void {
   const busy = new Set<string>()
   const tick = (): void => {
     cancel = clock.startTimer(REQUEST_SLOT_MS, tick)
-    const groups = liveContexts(leader.view.list('group')).filter(
-      group => openRoutes(group).length > 0 || isWatchedForRoutes(leader.view, group, clock.wallMs()),
+    const [all, { memory }] = [liveContexts(leader.view.list('group')), requests.routes]
+    const groups = all.filter(
+      group =>
+        openRoutes(group).length > 0 ||
+        isWatchedForRoutes(leader.view, group, clock.wallMs()) ||
+        (memory.hasRoutes(group.name) && memory.isDue(group, clock.monotonicMs())),
     )
     requests.routes.retain(new Set(groups.map(({ name }) => name)))
+    memory.retain(new Set(all.map(({ name }) => name)))
     for (const group of groups.filter(({ name }) => !busy.has(name))) {
       busy.add(group.name)
       watchGroup(options, group)

@@ -1,0 +1,54 @@
+// Adds up what several nodes report about one route.
+
+import {
+  type RouteAnswers,
+  type RouteReport,
+  type RouteSuccess,
+  successesOf,
+  sumOfRequests,
+} from '../../../../actors/domain/request-counts.ts'
+import { groupBy } from '../../../lib/collections/group-by.ts'
+
+/** Returns the newest revision that some node has cleared, and the age of the newest cleared success. */
+export function clearedOf(reports: readonly RouteReport[]): RouteSuccess | undefined {
+  const all = reports.flatMap(
+    ({ cleared, lastSuccess, since }) =>
+      cleared ?? (since.some(one => successesOf(one) > 0) ? [] : (lastSuccess ?? [])),
+  )
+  if (all.length === 0) return undefined
+  return {
+    revision: Math.max(...all.map(one => one.revision)),
+    ageMs: Math.min(...all.map(one => one.ageMs)),
+  }
+}
+
+export function beforeAgeOf({ beforeAgeMs, lastSuccess }: RouteReport): number {
+  return beforeAgeMs ?? lastSuccess?.ageMs ?? Infinity
+}
+
+/** Returns the failures that continued after the route last worked on any node. */
+export function failuresSince(answers: readonly RouteAnswers[], workedAgeMs: number): number {
+  return answers
+    .filter(one => one.lastAgeMs <= workedAgeMs)
+    .reduce((sum, one) => sum + (one.worked?.failedSince ?? one.failed), 0)
+}
+
+export function workedAgeOf(answers: readonly RouteAnswers[]): number {
+  return Math.min(...answers.map(one => one.worked?.ageMs ?? Infinity))
+}
+
+/** Returns one item for each revision, oldest first. */
+export function byRevision(answers: readonly RouteAnswers[]): readonly RouteAnswers[] {
+  return [...groupBy(answers, one => one.revision)]
+    .map(([revision, own]) => {
+      const ageMs = workedAgeOf(own)
+      return {
+        revision,
+        firstAgeMs: Math.max(...own.map(one => one.firstAgeMs)),
+        lastAgeMs: Math.min(...own.map(one => one.lastAgeMs)),
+        ...sumOfRequests(own),
+        ...(ageMs < Infinity && { worked: { ageMs, failedSince: failuresSince(own, ageMs) } }),
+      }
+    })
+    .sort((a, b) => a.revision - b.revision)
+}
