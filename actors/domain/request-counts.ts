@@ -82,6 +82,8 @@ export interface CountedRequests {
   readonly unreachable?: true
   /** The instance counts for another program, and did not ask it this time. A later answer has these requests. */
   readonly deferred?: true
+  /** The counts come from an access log, which a change may turn off. */
+  readonly fromLog?: true
 }
 
 /** The requests of all instances of one process name on one node. Both lists have their newest slot first. */
@@ -96,6 +98,8 @@ export interface ProcessRequests {
   readonly baseline: readonly RequestCount[]
   /** Its requests paused and resumed in the half hour before the activation. Older agents omit it. */
   readonly isBursty?: true
+  /** An instance counts from an access log. Only a node with the candidate reports that. */
+  readonly fromLog?: true
 }
 
 /** A node's answer about one candidate. It contains no times of day, so clocks need not agree. */

@@ -45,6 +45,7 @@ interface PolledInstance {
   isHung?: boolean
   /** It has been silent since before the candidate, so its silence is no evidence. */
   isExcused: boolean
+  fromLog?: boolean
 }
 
 /** Polls a group's processes for request counts, keeps the history, and reports to the bake which ones answer. */
@@ -98,10 +99,11 @@ export class RequestWatch {
   }
 
   /** Records an answer, or the last counts of a process that leaves. Only an answer proves liveness. */
-  record(registration: Registration, { counts, unreachable, deferred }: CountedRequests): void {
+  record(registration: Registration, { counts, unreachable, deferred, fromLog }: CountedRequests): void {
     const key = instanceKey(registration)
     const [instance, askedMs] = [this.#instances.get(key), this.#askedMs.get(key)]
     if (instance === undefined) return
+    instance.fromLog = fromLog === true
     if (unreachable !== true) for (const count of counts) this.#count(instance, count)
     if (askedMs === undefined) return
     this.#askedMs.delete(key)
@@ -144,6 +146,7 @@ export class RequestWatch {
         recent,
         baseline: history.baseline(),
         ...(history.isBursty && { isBursty: true as const }),
+        ...(instances.some(one => one.fromLog) && { fromLog: true as const }),
       }
     })
     const candidateMs = sinceMs === undefined ? null : Math.floor(nowMs - Math.max(sinceMs, this.#returnedMs))

@@ -1,5 +1,6 @@
 import { spawn } from 'node:child_process'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import type { AccessLog } from './access-log/access-log.ts'
 import { failureText, getLoopback } from './loopback-get.ts'
 import type { OutputMask } from './output-mask.ts'
 import { maskSecrets } from '../sdk/secret-mask.ts'
@@ -18,6 +19,8 @@ export interface HealthOptions {
   readonly health?: string | undefined
   readonly clock: Clock
   readonly outputMask?: OutputMask | undefined
+  /** It must not count the probe's requests. */
+  readonly log?: AccessLog | undefined
   /** Ends the probing. */
   readonly signal: AbortSignal
   /** Called after every probe, with the reason if the program is unhealthy. */
@@ -36,7 +39,7 @@ export type HealthProbe = (environment: NodeJS.ProcessEnv, signal: AbortSignal) 
 /** Returns undefined without `--health`. Throws `KONOR_RUN_USAGE`. */
 export function createHealthMonitor(options: HealthOptions): HealthMonitor | undefined {
   const { health } = options
-  return health === undefined ? undefined : new HealthMonitor(parseHealthProbe(health), options)
+  return health === undefined ? undefined : new HealthMonitor(parseHealthProbe(health, options.log), options)
 }
 
 /**
@@ -105,9 +108,9 @@ export class HealthMonitor {
 }
 
 /** Parses the argument of `--health`. Throws `KONOR_RUN_USAGE`. */
-function parseHealthProbe(text: string): HealthProbe {
+function parseHealthProbe(text: string, log: AccessLog | undefined): HealthProbe {
   const url = healthUrlOf(text)
-  return (environment, signal) => (url ? probeUrl(url, signal) : probeCommand(text, environment, signal))
+  return (environment, signal) => (url ? probeUrl(url, signal, log) : probeCommand(text, environment, signal))
 }
 
 /** Unlike the other hooks, a probe runs every few seconds, so its output is not forwarded to the program's log. */
@@ -137,8 +140,12 @@ function probeCommand(script: string, env: NodeJS.ProcessEnv, signal: AbortSigna
   })
 }
 
-async function probeUrl(url: URL, signal: AbortSignal): ReturnType<HealthProbe> {
-  const response = await getLoopback(url, signal)
+async function probeUrl(url: URL, signal: AbortSignal, log?: AccessLog): ReturnType<HealthProbe> {
+  const withdraw = log?.expectProbe(url)
+  const response = await getLoopback(url, signal).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ECONNREFUSED') withdraw?.()
+    throw error
+  })
   const { statusCode = 0 } = response
   if (statusCode < 400) {
     response.destroy()

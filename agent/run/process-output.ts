@@ -7,6 +7,7 @@ import { isatty } from 'node:tty'
 import { promisify } from 'node:util'
 import { isErrorLine } from '../../actors/domain/reason-excerpt.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import type { AccessLog } from './access-log/access-log.ts'
 
 const execute = promisify(execFile)
 const [OUT, ERR] = [1, 2] as const
@@ -30,7 +31,7 @@ export class ProcessOutput {
   readonly #writeEnds: readonly number[]
   readonly #forwarded: Promise<unknown>
 
-  static async open(clock: Clock): Promise<ProcessOutput> {
+  static async open(clock: Clock, log?: AccessLog): Promise<ProcessOutput> {
     let folder: string | undefined
     try {
       folder = mkdtempSync(join(tmpdir(), 'konor-run-'))
@@ -42,23 +43,26 @@ export class ProcessOutput {
         pipes.set(stream, await openPipe(join(folder, String(stream))))
       const shared = pipes.get(ERR)
       if (isOne && shared !== undefined) pipes.set(OUT, shared)
-      return new ProcessOutput(clock, pipes)
+      return new ProcessOutput(clock, pipes, log)
     } catch {
       // For example on a read-only file system, including /tmp.
-      return new ProcessOutput(clock, new Map())
+      return new ProcessOutput(clock, new Map(), log)
     } finally {
       if (folder !== undefined) rmSync(folder, { recursive: true, force: true })
     }
   }
 
-  private constructor(clock: Clock, pipes: ReadonlyMap<number, Pipe>) {
+  private constructor(clock: Clock, pipes: ReadonlyMap<number, Pipe>, log: AccessLog | undefined) {
     this.#clock = clock
     this.stdio = ['inherit', pipes.get(OUT)?.writeEnd ?? 'inherit', pipes.get(ERR)?.writeEnd ?? 'inherit']
+    if (pipes.size < 2) log?.reportMissingPipe()
     const streamByPipe = new Map(
       [...pipes].map(([stream, pipe]) => [pipe, stream as typeof OUT | typeof ERR]),
     )
     this.#writeEnds = [...streamByPipe.keys()].map(({ writeEnd }) => writeEnd)
-    this.#forwarded = Promise.all([...streamByPipe].map(([pipe, stream]) => this.#forward(pipe, stream)))
+    this.#forwarded = Promise.all(
+      [...streamByPipe].map(([pipe, stream]) => this.#forward(pipe, stream, log?.openPipe())),
+    )
   }
 
   /** Closes our write ends after the spawn attempt, so that the pipes close when the process exits. */
@@ -87,13 +91,18 @@ export class ProcessOutput {
     return this.#lines[ERR].text() || this.#lines[OUT].text()
   }
 
-  async #forward({ readEnd }: Pipe, stream: typeof OUT | typeof ERR): Promise<void> {
+  async #forward(
+    { readEnd }: Pipe,
+    stream: typeof OUT | typeof ERR,
+    copy?: (chunk: Buffer) => void,
+  ): Promise<void> {
     const reader = new Socket({ fd: readEnd, readable: true, writable: false })
     // An orphaned child may hold the pipe open, which must not keep this process alive.
     reader.unref()
     try {
       for await (const chunk of reader as AsyncIterable<Buffer>) {
         this.#lines[stream].add(chunk)
+        copy?.(chunk)
         await this.#write(stream, chunk)
       }
     } catch {

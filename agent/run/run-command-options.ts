@@ -52,6 +52,10 @@ export interface RunCommandOptions {
   readonly scrape?: string
   /** The counter to read there, instead of the known ones. */
   readonly scrapeMetric?: string
+  /** The file from which the program's requests are counted, or `-` for the command's output. */
+  readonly accessLog?: string
+  /** The shape of its lines, such as `{status} {method} {path}`. Default: detected. */
+  readonly accessLogFormat?: string
   /** The signal that stops the command, such as `QUIT`. Default: SIGTERM, or the signal that `konor run` received. */
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */

@@ -8,6 +8,7 @@ import type { Random } from '../../runtime/lib/ports/random.ts'
 import { NO_ACK } from '../sdk/client-core.ts'
 import { type SocketClient, type ConnectInternals, connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
+import { createAccessLog } from './access-log/access-log.ts'
 import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
 import { describeLastRun, readLastRunVariables } from './last-variables.ts'
 import { inheritedEnvironment } from './dev-variables.ts'
@@ -76,6 +77,8 @@ class CommandRun {
   #desired: Snapshot | undefined
   /** The snapshot that the command last received. */
   #delivered: Snapshot | undefined
+  /** The starts and changes in progress. */
+  #deliveries = 0
   /** True while the agent awaits the response to an activation. That response reports any crash. */
   #isResponding = false
   #worked = false
@@ -99,13 +102,21 @@ class CommandRun {
     const report = (metric: string, value: number): void => this.#client?.report(metric, value)
     if (options.report === true)
       this.#reports = openReportFile({ clock: this.#clock, report, warn: this.#print })
-    this.#requests = scrapedRequests({
-      scrape: options.scrape,
-      scrapeMetric: options.scrapeMetric,
+    const log = createAccessLog({
+      ...options,
       clock: this.#clock,
-      revision: () => this.#delivered?.revision ?? 0,
+      revision: () => (this.#deliveries > 0 ? 0 : (this.#delivered?.revision ?? 0)),
       warn: this.#print,
     })
+    this.#requests =
+      log?.open ??
+      scrapedRequests({
+        scrape: options.scrape,
+        scrapeMetric: options.scrapeMetric,
+        clock: this.#clock,
+        revision: () => this.#delivered?.revision ?? 0,
+        warn: this.#print,
+      })
     const ours = options.environment ?? process.env
     const environment = inheritedEnvironment(ours, options.cleanEnvironment)
     const oldFault = new OldFault({
@@ -128,11 +139,13 @@ class CommandRun {
       hasQueuedRevision: () => this.#client?.hasQueuedRevision === true,
       kindOf: activation => this.#client?.markOf(activation)?.kind,
       oldFault,
+      log,
       onEnded: (exit, isOldFault = false) => void this.#onExit(exit, this.#isResponding, isOldFault),
       onStopped: killed => this.#reportKill(killed),
       drift: { signal: this.#shutdown.signal, report: paths => this.#client?.drifted(paths) },
       monitor: createHealthMonitor({
         health: options.health,
+        log,
         outputMask: options.outputMask,
         clock: this.#clock,
         signal: this.#shutdown.signal,
@@ -304,6 +317,7 @@ class CommandRun {
       if (how === 'begin' && (isExecutableUnavailable(thrown) || (isCrash && isCounted))) return NO_ACK
       throw thrown
     } finally {
+      this.#deliveries--
       this.#isResponding = false
     }
   }
@@ -327,6 +341,7 @@ class CommandRun {
     this.#restarts.recordStart()
     this.#reports?.pause()
     try {
+      this.#deliveries++
       await this.#command[how](snapshot)
       // The command runs with new values, so reset the crash count. A rejected change and its rollback then leave no
       // trace.

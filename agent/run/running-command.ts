@@ -4,6 +4,7 @@ import { constants } from 'node:os'
 import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { maskSecrets } from '../sdk/secret-mask.ts'
+import type { AccessLog } from './access-log/access-log.ts'
 import { ProcessOutput } from './process-output.ts'
 import { ignoresSignal, MARK, MARK_FD, newMark, openMarkFile, ProcessTree } from './process-tree.ts'
 
@@ -52,10 +53,11 @@ export class RunningCommand {
     command: readonly string[],
     environment: NodeJS.ProcessEnv,
     clock: Clock,
+    log?: AccessLog,
   ): Promise<RunningCommand> {
     const [program = '', ...rest] = command
     const mark = newMark()
-    const output = await ProcessOutput.open(clock)
+    const output = await ProcessOutput.open(clock, log)
     const markFile = openMarkFile(mark)
     const unused = Array.from({ length: MARK_FD - output.stdio.length }, () => 'ignore' as const)
     const stdio = [...output.stdio, ...(markFile === undefined ? [] : [...unused, markFile])]

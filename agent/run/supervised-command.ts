@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
+import type { AccessLog } from './access-log/access-log.ts'
 import { DriftMonitor, type DriftOptions } from './drift-monitor.ts'
 import type { Entries } from './entries-as-environment.ts'
 import { keysInNoFile, listKeys } from './process-variables.ts'
@@ -26,6 +27,7 @@ export interface SupervisedCommandOptions
     Pick<ApplierOptions, 'secrets' | 'otherFiles' | 'kindOf' | 'hasQueuedRevision' | 'oldFault'>,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
+  readonly log?: AccessLog | undefined
   readonly onDrift?: string | undefined
   /** Without it, the files are not monitored. */
   readonly drift?: Pick<DriftOptions, 'signal' | 'report'>
@@ -359,7 +361,7 @@ export class SupervisedCommand {
     const beganMs = clock.monotonicMs()
     for (let hasWarned = false; ; hasWarned = true) {
       try {
-        return await RunningCommand.start(command, environment, clock)
+        return await RunningCommand.start(command, environment, clock, this.#options.log)
       } catch (thrown) {
         const isReplaced = this.#latest !== undefined && isExecutableUnavailable(thrown)
         if (!isReplaced || clock.monotonicMs() - beganMs > REPLACING_MS) throw thrown

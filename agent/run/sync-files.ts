@@ -6,6 +6,7 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { DriftMonitor } from './drift-monitor.ts'
 import { inheritedEnvironment } from './dev-variables.ts'
 import type { Entries } from './entries-as-environment.ts'
+import { type AccessLog, createAccessLog } from './access-log/access-log.ts'
 import { createHealthMonitor } from './health-monitor.ts'
 import { isHookNotRunnable } from './hook-command.ts'
 import { OldFault } from './old-fault.ts'
@@ -26,11 +27,12 @@ const CONNECT_TIMEOUT_MS = 10_000
 const RETRY_MS = 5_000
 
 type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'print'
+type RequestOptions = 'scrape' | 'scrapeMetric' | 'accessLog' | 'accessLogFormat'
 type FileOptions = 'template' | 'folder' | 'otherFiles' | 'fileMode' | 'fileOwner' | 'onDrift'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
-  Shared | FileOptions | 'health' | 'scrape' | 'scrapeMetric' | 'environment' | 'clock' | SecretOptions
+  Shared | FileOptions | 'health' | RequestOptions | 'environment' | 'clock' | SecretOptions
 > {
   /** The arguments of `--file`. */
   readonly files: readonly string[]
@@ -68,12 +70,14 @@ class FileSync {
   readonly #print: (line: string) => void
   readonly #applier: RevisionApplier
   readonly #oldFault: OldFault
+  readonly #log: AccessLog | undefined
   readonly #files: readonly FileSpec[]
   #end: (error?: unknown) => void = () => undefined
   readonly #shutdown = new AbortController()
   #client: SocketClient | undefined
   #hasApplied = false
   #appliedRevision = 0
+  #isApplying = false
   /** The revision that the process has loaded. Undefined after a failure that no restore has followed. */
   #loaded: RenderedRevision | undefined
   #reloads = 0
@@ -85,6 +89,12 @@ class FileSync {
     this.#options = options
     this.#print = print
     this.#files = files
+    this.#log = createAccessLog({
+      ...options,
+      clock,
+      revision: () => (this.#isApplying ? 0 : this.#appliedRevision),
+      warn: print,
+    })
     const drift = new DriftMonitor({
       onDrift: options.onDrift,
       clock,
@@ -111,6 +121,7 @@ class FileSync {
       files,
       monitor: createHealthMonitor({
         health: options.health,
+        log: this.#log,
         outputMask: options.outputMask,
         clock,
         signal: this.#shutdown.signal,
@@ -148,13 +159,15 @@ class FileSync {
       {
         warn: this.#print,
         onStart: async next => this.#onRevision((this.#client = await connecting), next),
-        requests: scrapedRequests({
-          scrape,
-          scrapeMetric,
-          clock,
-          revision: () => this.#appliedRevision,
-          warn: this.#print,
-        }),
+        requests:
+          this.#log?.open ??
+          scrapedRequests({
+            scrape,
+            scrapeMetric,
+            clock,
+            revision: () => this.#appliedRevision,
+            warn: this.#print,
+          }),
         onSealed: value => outputMask?.add(value),
         signal,
         secrets,
@@ -212,7 +225,10 @@ class FileSync {
       this.#cancelRetry()
       const reloadsBefore = this.#reloads
       try {
-        await this.#applier[unverified ? 'confirm' : 'apply'](snapshot, this.#target())
+        this.#isApplying = true
+        await this.#applier[unverified ? 'confirm' : 'apply'](snapshot, this.#target()).finally(
+          () => (this.#isApplying = false),
+        )
         this.#loaded ??= unverified
         this.#hasApplied = true
         this.#appliedRevision = snapshot.revision

@@ -10,7 +10,7 @@ import {
 import { ROUTES_MAX } from '../../actors/domain/route-counts.ts'
 import { COUNTED_REVISIONS_MAX } from '../socket/socket-limits.ts'
 
-/** Why an answer lacks the newest requests. Empty if it has them. */
+/** Why an answer may lack requests. Empty if it has them all. */
 export type CountGap = Omit<CountedRequests, 'counts'>
 
 /** `manual` is a call of `countRequest`, and `grpc` a call that the SDK observed. */

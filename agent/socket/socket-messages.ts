@@ -180,6 +180,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         counts: countsOf(fields['counts'] ?? []),
         ...(optional(fields, 'unreachable', readFlag) ? { unreachable: true } : {}),
         ...(optional(fields, 'deferred', readFlag) ? { deferred: true } : {}),
+        ...(optional(fields, 'fromLog', readFlag) ? { fromLog: true } : {}),
       }
     case 'hello':
       return helloOf(fields, id)

@@ -9,6 +9,7 @@ import {
   parseOnChange,
   scrapeMetricOf,
 } from '../../../agent/run/run-command-options.ts'
+import { compileFormat } from '../../../agent/run/access-log/line-format.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, usageError } from '../arguments.ts'
@@ -36,6 +37,8 @@ interface RunOptions {
   readonly health?: string
   readonly scrape?: string
   readonly scrapeMetric?: string
+  readonly accessLog?: string
+  readonly accessLogFormat?: string
   readonly stopSignal?: string
   readonly report?: true
   readonly socket?: string
@@ -84,6 +87,14 @@ export function declareRun(program: CliCommand): void {
       "localhost URL of the program's Prometheus metrics; a guarded policy judges changes by its failed requests",
     )
     .option('--scrape-metric <name>', 'request counter with a status label, if --scrape does not know it')
+    .option(
+      '--access-log <file>',
+      "the program's request log, or - for the command's output; a guarded policy judges changes by its failed requests",
+    )
+    .option(
+      '--access-log-format <format>',
+      'shape of a line, if --access-log does not recognize it, such as "{*} {status} {method} {path}"',
+    )
     .option(
       '--settle <time>',
       'how long the process must stay up before a change counts as applied (default: 1s)',
@@ -192,6 +203,7 @@ function settingsOf(line: readonly string[], command: Command) {
   if (options.health !== undefined) healthUrlOf(options.health)
   if (options.scrape !== undefined) loopbackUrlOf('--scrape', options.scrape)
   scrapeMetricOf(options)
+  if (options.accessLogFormat !== undefined) compileFormat(options.accessLogFormat)
   const { spread, settle, grace, cleanEnv } = options
   return {
     ...options,
@@ -239,9 +251,13 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
   if ((options.file ?? options.template ?? options.folder) === undefined)
     refuse(['fileMode', 'fileOwner', 'onDrift'], 'needs --file or --template, or --folder')
   if (options.scrape === undefined) refuse(['scrapeMetric'], 'needs --scrape')
+  else refuse(['accessLog'], 'cannot be combined with --scrape, which counts the same requests')
+  if (options.accessLog === undefined) refuse(['accessLogFormat'], 'needs --access-log')
+  else if (/^\s*$|^--/.test(options.accessLog))
+    refuse(['accessLog'], "needs a file, or - for the command's output")
   if (options.once) refuse(['onDrift'], 'cannot be combined with --once, which does not watch the files')
   if (options.once)
-    refuse(['health', 'scrape'], 'cannot be combined with --once, which does not keep probing')
+    refuse(['health', 'scrape', 'accessLog'], 'cannot be combined with --once, which does not keep probing')
   if (options.reload !== undefined)
     refuse(['onChange'], 'cannot be combined with --reload, which defines what a change does')
   if (line.length > 0 && options.once)
@@ -250,6 +266,8 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
       'cannot be combined with --once and a command, which receives no changes',
     )
   if (line.length > 0) return
+  if (options.accessLog === '-')
+    refuse(['accessLog'], '- needs a command after --. Without one, name the log file')
   refuse(
     ['onChange'],
     'needs a command after --. For a process that another supervisor manages, use --reload',

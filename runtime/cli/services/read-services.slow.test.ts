@@ -56,6 +56,10 @@ test('konor run --services rejects conflicts and unusable flags with their line'
     ['resolve: valut\n    reload: x', /:5: service b: --resolve accepts/],
     ['template: missing=out', /:5: service b: --template missing: cannot read/],
     ['scrape-metric: a_total\n    reload: x', /:5: service b: --scrape-metric needs --scrape/],
+    ['access-log: "-"\n    reload: x', /:5: service b: --access-log - needs a command/],
+    ['access-log: a\n    scrape: http://localhost/m\n    reload: x', /:5: .* combined with --scrape/],
+    ['access-log-format: "{status}"\n    reload: x', /:5: .* needs --access-log/],
+    ['access-log-format: "{code}"\n    access-log: a\n    reload: x', /:5: .* unknown field \{code\}/],
     ['once: false', /:3: service b: expected a command/],
   ] as const
   for (const [fields, message] of cases) {

@@ -4,8 +4,9 @@
 export const COVERAGE_TEXTS = {
   failing: 'its requests are clearly worse than before a change',
   unsupported:
-    'it cannot count requests. Use konor run --scrape, or a newer SDK. kube-sync needs a canary with scrape',
-  uncounted: 'it has never counted a request. If it serves any, add the HTTP middleware or countRequest',
+    'it cannot count requests. konor run needs --access-log or --scrape. An SDK needs an upgrade. kube-sync needs a canary with scrape',
+  uncounted:
+    'it has never counted a request. If it serves any, an SDK needs its HTTP middleware or countRequest. konor run needs an --access-log or --scrape that shows requests',
   unknown: 'the agent is too old to report whether it counts requests',
   idle: 'it counted requests earlier, but none in the last hour',
   canary: 'it counts the requests of a canary pod, and then those of its Deployment',

@@ -40,7 +40,7 @@ export function decodeRequestsAnswer(fields: MessageFields): RequestsAnswer {
       process: one.text('process', LINK_TEXT_LENGTH_MAX),
       recent: one.maps('recent', REQUEST_SLOTS_MAX, decodeSlot),
       baseline: one.maps('baseline', REQUEST_SLOTS_MAX, decodeSlot),
-      ...one.flags('isBursty'),
+      ...one.flags('isBursty', 'fromLog'),
     })),
     ...(fields.has('routes') && { routes: fields.maps('routes', 2 * ASKED_ROUTES_MAX, decodeRoute) }),
     ...(fields.has('history') && { history: fields.maps('history', ROUTES_MAX, decodeRoute) }),

@@ -214,3 +214,13 @@ test('a waiting rollout reports that an earlier wave has recovered, even if its 
   const wave = { candidateMs: 600_000, processes: [] }
   t.regex(judge(wave, { earlier: [changed(HEALTHY)], isWaiting: true }).findings.join(), /web failed 0%/)
 })
+
+test('a reason that stops a change names the access log, if the counts come from one', t => {
+  const namesLog = (node: NodeAnswer) => /access log.*--ignore-requests/.test(JSON.stringify(judge(node)))
+  const logged = (recent: RequestCount[]): NodeAnswer => ({
+    candidateMs: 30_000,
+    processes: [{ process: 'web', recent, baseline: HEALTHY, fromLog: true }],
+  })
+  const nodes = [logged(slots(30, 5)), logged(slots(30, 0, 0)), logged(slots(30, 0)), failing]
+  t.deepEqual(nodes.map(namesLog), [true, true, false, false])
+})

@@ -119,8 +119,16 @@ function judgePool(
     const stops = found.verdict === 'failed' || found.status === 'unclear'
     return stops && !mayStop(controls)
       ? { process, verdict: 'inconclusive', text: found.text, memory: found.memory }
-      : { process, ...found }
+      : { process, ...found, text: found.text + logNote(name, found, changed) }
   })
+}
+
+/** A log level is configuration too. Hidden lines look like stopped requests, and hidden successes like failures. */
+function logNote(name: string, { verdict }: Finding, changed: readonly NodeRequests[]): string {
+  const fromLog = changed.some(({ processes }) => processes.some(one => one.process === name && one.fromLog))
+  return fromLog && (verdict === 'failed' || verdict === 'unknown')
+    ? '. The counts come from its access log. If the change only hides log lines, retry it with --ignore-requests'
+    : ''
 }
 
 /** After a restart of central, the wave may reconnect before the nodes that would show a shared outage. */

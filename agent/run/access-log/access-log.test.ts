@@ -1,0 +1,129 @@
+import { appendFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import test, { type ExecutionContext } from 'ava'
+import { type CountedRequests, sumOfRequests } from '../../../actors/domain/request-counts.ts'
+import { VirtualClock } from '../../../runtime/lib/ports/virtual-clock.ts'
+import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
+import { RequestCounter } from '../../sdk/request-counter.ts'
+import { AccessLog } from './access-log.ts'
+import { BYTES_PER_SECOND_MAX } from './log-lines.ts'
+
+const [GOOD, BAD] = ['GET /a 200\n', 'GET /a 500\n']
+
+async function follow(t: ExecutionContext, source: 'file' | 'output') {
+  const file = join(tempDir(t), 'access.log')
+  writeFileSync(file, '')
+  const [clock, notes, program] = [new VirtualClock(), [] as string[], { revision: 1 }]
+  const revision = (): number => program.revision
+  const log = new AccessLog(source === 'file' ? file : '-', {
+    clock,
+    revision,
+    warn: note => notes.push(note),
+  })
+  const pipe = log.openPipe() ?? (chunk => appendFileSync(file, chunk))
+  const write = (text: string): void => pipe(Buffer.from(text, 'latin1'))
+  write(BAD)
+  const counter = new RequestCounter(revision, log.open)
+  counter.countsRoutes = true
+  t.teardown(() => counter.stop())
+  const answer = () => new Promise<CountedRequests>(resolve => void counter.answer(resolve))
+  const count = async (text?: string) => {
+    if (text !== undefined) write(text)
+    const { total, failed } = sumOfRequests((await answer()).counts)
+    return [total, failed] as const
+  }
+  t.deepEqual(await count(), [0, 0])
+  return { file, log, clock, notes, program, write, answer, count }
+}
+
+for (const source of ['file', 'output'] as const) {
+  test(`${source}: new lines count, except in the interval of a change`, async t => {
+    const { count, program, write, answer } = await follow(t, source)
+    t.deepEqual(await count(`${GOOD}GET /a 499\nGET /a 5`), [2, 1])
+    t.deepEqual(await count('02\n'), [1, 1])
+    for (program.revision of [0, 0, 2]) t.deepEqual(await count(BAD), [0, 0])
+    write('POST /carts/17?token=secret 500\n')
+    const one = { total: 1, failed: 1 }
+    t.deepEqual(await answer(), {
+      counts: [{ revision: 2, ...one, routes: [{ path: 'POST /carts/*', ...one }] }],
+      fromLog: true,
+    })
+  })
+
+  test(`${source}: a byte order mark, CRLF and invalid UTF-8 lose no request`, async t => {
+    const { count } = await follow(t, source)
+    const json = '{"method":"GET","path":"/a","status":500}'
+    t.deepEqual(await count(`\xef\xbb\xbf${json}\r\n\0\xff\xc3\nGET /caf\xe9 200\r\n`), [2, 1])
+  })
+
+  test(`${source}: a flood is sampled with its failure rate, and leaves no backlog`, async t => {
+    const { count, write, clock } = await follow(t, source)
+    const padded = (line: string): string => line.padStart(500).repeat(100)
+    const second = () => {
+      for (let step = 0; step < 100; step++) {
+        write(padded(step < 75 ? GOOD : BAD))
+        clock.advanceBy(10)
+      }
+      return count()
+    }
+    await second()
+    const [total, failed] = await second()
+    t.true(total * 500 < 1.2 * BYTES_PER_SECOND_MAX)
+    t.true(Math.abs(failed / total - 0.25) < 0.1, `${failed} of ${total}`)
+    clock.advanceBy(1_000)
+    t.deepEqual(await count(GOOD), [1, 0])
+  })
+}
+
+test('a file is followed across a rename, a truncation and a deletion', async t => {
+  const { count, file } = await follow(t, 'file')
+  renameSync(file, `${file}.1`)
+  appendFileSync(`${file}.1`, BAD)
+  t.deepEqual(await count(), [1, 1])
+  t.deepEqual(await count(GOOD), [1, 0])
+  appendFileSync(`${file}.1`, BAD)
+  t.deepEqual(await count(GOOD), [2, 1])
+  writeFileSync(file, GOOD)
+  t.deepEqual(await count(), [1, 0])
+  writeFileSync(file, BAD.repeat(3))
+  t.deepEqual(await count(), [3, 3])
+  rmSync(file)
+  t.deepEqual(await count(), [0, 0])
+  t.deepEqual(await count(GOOD), [1, 0])
+})
+
+test('unknown lines, a missing file and a folder are each reported once, without a quote', async t => {
+  const { count, file, notes } = await follow(t, 'file')
+  t.deepEqual(await count('secret\n'.repeat(300)), [0, 0])
+  for (const change of [rmSync, mkdirSync]) {
+    change(file)
+    for (let poll = 0; poll < 5; poll++) await count()
+  }
+  t.regex(notes.join('\n'), /^.*no request in 100 lines.*\n.*does not exist\n.*not a regular file.*$/)
+  t.notRegex(notes.join(), /secret/)
+})
+
+test('probes do not count, but other requests for the path of --health do', async t => {
+  const { count, log } = await follow(t, 'output')
+  t.deepEqual(await count('GET /healthz 200\n"GET /a HTTP/1.1" 200 1 "-" "kube-probe/1.30"\n'), [0, 0])
+  const url = new URL('http://localhost/a')
+  log.expectProbe(url)
+  log.expectProbe(url)()
+  t.deepEqual(await count(`GET /b 500\n${GOOD.repeat(3)}`), [3, 1])
+})
+
+test('the lines of two pipes do not mix', async t => {
+  const { count, write, log } = await follow(t, 'output')
+  write('GET /a ')
+  log.openPipe()?.(Buffer.from('500 rows\n'))
+  t.deepEqual(await count('200\n'), [1, 0])
+})
+
+test('output is not retained without limit while the agent does not poll', async t => {
+  const { count, write, clock } = await follow(t, 'output')
+  for (let line = 0; line < 1_000; line++) {
+    write(GOOD.padStart(8_192))
+    clock.advanceBy(1_000)
+  }
+  t.deepEqual(await count(), [256, 0])
+})
