@@ -1,4 +1,5 @@
 import type { Bench } from './bench.ts'
+import { accessLogBench } from './benches/access-log.ts'
 import { consulBench } from './benches/consul.ts'
 import { crowdBench } from './benches/crowd.ts'
 import { dataSizeBench, sharedSetBench } from './benches/data-size.ts'
@@ -80,6 +81,7 @@ export const allBenches: readonly Bench[] = [
   simulatorBench,
   rehearsalBench,
   requestCountingBench,
+  accessLogBench,
   requestVerdictsBench,
   outagesBench,
   progressBench,
