@@ -11,6 +11,7 @@ services:
     reload: pgrep -P "$(cat /run/nginx.pid)" > /run/nginx.workers; systemctl reload-or-restart nginx
     verify: pgrep -P "$(cat /run/nginx.pid)" | grep -qvxFf /run/nginx.workers || { tail -n 2 /var/log/nginx/error.log; false; }
     settle: 5s
+    access-log: /var/log/nginx/access.log
 
   # The master process counts the reloads that failed since the last good one. This needs socat.
   haproxy:
