@@ -223,4 +223,5 @@ test('a reason that stops a change names the access log, if the counts come from
   })
   const nodes = [logged(slots(30, 5)), logged(slots(30, 0, 0)), logged(slots(30, 0)), failing]
   t.deepEqual(nodes.map(namesLog), [true, true, false, false])
+  t.regex(JSON.stringify(judge(logged(slots(30, 0, 0)))), /abort and retry/)
 })

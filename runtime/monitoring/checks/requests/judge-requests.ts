@@ -126,8 +126,9 @@ function judgePool(
 /** A log level is configuration too. Hidden lines look like stopped requests, and hidden successes like failures. */
 function logNote(name: string, { verdict }: Finding, changed: readonly NodeRequests[]): string {
   const fromLog = changed.some(({ processes }) => processes.some(one => one.process === name && one.fromLog))
+  const remedy = verdict === 'failed' ? 'retry' : 'abort and retry'
   return fromLog && (verdict === 'failed' || verdict === 'unknown')
-    ? '. The counts come from its access log. If the change only hides log lines, retry it with --ignore-requests'
+    ? `. The counts come from its access log. If the change only hides log lines, ${remedy} it with --ignore-requests`
     : ''
 }
 
