@@ -115,7 +115,7 @@ scenario(
   { waves: ['100%'], bake: '1m', onBrokenRoute: 'rollback' },
   async (t, { cluster, stage, write, job }) => {
     await write({ banner: 'new' }, 180)
-    for (const name of ['n1', 'n2', 'n3']) {
+    for (const name of ['n1/agent', 'n2/agent', 'n3/agent']) {
       cluster.program(name)?.kill('crash')
       cluster.start(name)
     }
