@@ -231,13 +231,16 @@ function addSince(route: Route, count: RequestCount, revision: Revision, nowMs: 
   }
   const carried = Math.min(known?.ongoing ?? 0, usual > 0 ? STRAY_SUCCESSES_MAX + 1 : Infinity)
   const ongoing = Math.max(0, carried + count.failed - usual)
+  const sum = sumOfRequests(known ? [known, count] : [count])
+  // Otherwise, a form's alert would last until its redirects outnumber all failures of the outage.
+  const hasRecovered = route.isBroken && usual > 0 && ongoing === 0 && mostlyFails(sum)
   const next = {
     revision: known?.revision ?? revision,
     firstMs: known?.firstMs ?? nowMs,
     lastMs: nowMs,
     ongoing,
     workedMs: usual > 0 && ongoing === 0 ? nowMs : known?.workedMs,
-    ...sumOfRequests(known ? [known, count] : [count]),
+    ...(hasRecovered ? withoutFailures(sum) : sum),
   }
   route.since = known ? route.since.map(one => (one === known ? next : one)) : [...route.since, next]
   return next
@@ -246,8 +249,11 @@ function addSince(route: Route, count: RequestCount, revision: Revision, nowMs: 
 /** A known outage must not leave the route unprotected, because a retry may bring the same value again. */
 function retire(route: Route, answers: Answers): void {
   route.since = route.since.filter(one => one !== answers)
-  const { total, failed, lastMs } = answers
-  addBefore(route, route.isBroken ? { ...answers, total: total - failed, failed: 0 } : answers, lastMs)
+  addBefore(route, route.isBroken ? withoutFailures(answers) : answers, answers.lastMs)
+}
+
+function withoutFailures(count: RequestCount): RequestCount {
+  return { ...count, total: count.total - count.failed, failed: 0 }
 }
 
 function addBefore(route: Route, count: RequestCount, atMs: number): void {

@@ -133,7 +133,7 @@ for (const remedy of ['an undo', 'a retry that ignores requests'])
     async (t, shop) => {
       const { stage, write, job, alerts, setOutage } = shop
       const id = await write(WRONG, 300)
-      t.regex(job(id).reason ?? '', /because a route in shop has only failed/)
+      t.regex(job(id).reason ?? '', /because a route in shop has kept failing/)
       t.is(alerts().length, 1)
       // No success ends the alert here.
       setOutage(true)

@@ -31,7 +31,7 @@ export function missingEvidence(view: StateView, record: ActorRecord<'wait'>): s
     return `processes in ${restarts.map(({ group }) => group).join(', ')} need a restart to use ${keysText(restartKeys(wait))}`
   if (isInState(record, 'untested')) return `no upstream process can run ${keysText(untested)}`
   const broken = brokenRouteGroups(view, record)
-  if (broken.length > 0) return `a route in ${broken.join(', ')} has only failed since a change`
+  if (broken.length > 0) return `a route in ${broken.join(', ')} has kept failing since a change`
   const flagged = flaggedGroups(view, record)
   if (flagged.length > 0) return `processes in ${flagged.join(', ')} fail more requests than before`
   const idle = idleGroups(wait)

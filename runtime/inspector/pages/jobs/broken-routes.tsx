@@ -5,7 +5,7 @@ import { Table } from '../../parts/table.tsx'
 
 type Count = NonNullable<GroupOutcome['brokenRoutes']>[number]['before']
 
-/** Lists the routes that worked before the job, and only failed with it. */
+/** Lists the routes that worked before the job, and kept failing with it. */
 export function BrokenRoutes({ job }: { readonly job: JobView }) {
   const rows = job.groups.flatMap(({ group, brokenRoutes = [] }) =>
     brokenRoutes.map(one => ({ group, ...one })),
@@ -14,7 +14,7 @@ export function BrokenRoutes({ job }: { readonly job: JobView }) {
   return (
     <Panel title="Broken routes">
       <Table
-        caption="Routes that only failed with this change"
+        caption="Routes that kept failing with this change"
         empty=""
         keyOf={({ group, process, route }) => `${group} ${process} ${route}`}
         rows={rows}

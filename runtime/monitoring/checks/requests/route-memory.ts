@@ -115,6 +115,10 @@ function overlaps(old: RouteAnswers, fresh: RouteAnswers): boolean {
   return old.revision === fresh.revision && fresh.firstAgeMs + JITTER_MS >= old.lastAgeMs
 }
 
+function hasRecovered(old: RouteAnswers, fresh: RouteAnswers): boolean {
+  return mostlyFails(old) && provenRevision([fresh]) > 0
+}
+
 function remember(
   routes: Map<string, Remembered>,
   id: string,
@@ -168,8 +172,8 @@ function answersToKeep(
   // The first answers of new pods add to those of the replaced ones, until they are evidence enough.
   const replaces = (one: RouteAnswers, next: RouteAnswers): boolean =>
     one.revision === next.revision &&
-    next.total >= one.total &&
-    (overlaps(one, next) || next.total >= ROUTE_ANSWERS_MIN)
+    (hasRecovered(one, next) ||
+      (next.total >= one.total && (overlaps(one, next) || next.total >= ROUTE_ANSWERS_MIN)))
   const kept = old.filter(one => !fresh.some(next => replaces(one, next)))
   const all = byRevision([
     ...kept,
