@@ -10,6 +10,9 @@ import { failingNodes, type NodeOutcomes, outcomesOf, recountServices } from '..
 import type { On } from '../domain/statechart.ts'
 import type { GroupContext, GroupEvent } from './context.ts'
 
+/** A service that starts during its outage has this long to show the fault. Afterwards, its node counts as working. */
+const NEWCOMER_MS = 60_000
+
 type Counters = Pick<GroupContext, 'services'>
 
 /** Starts the tally with a revision that no node has yet, so that each node is added before it is removed. */
@@ -25,29 +28,61 @@ export function recountGroupServices(
 ): Counters {
   if (services === undefined) return {}
   const { from, missing: known = [] } = services
-  const [was, is] = [before, after].map(node =>
-    node?.offline === false && (node.active ?? 0) >= from ? node.condition : undefined,
-  )
+  const [was, is] = [before, after].map(node => talliedCondition(node, from))
   const tally = recountServices(services.tally, allOutcomes(was), allOutcomes(is))
   const missing = recountServices(known, missingOutcomes(was), missingOutcomes(is))
   if (tally === services.tally && missing === known) return {}
   return { services: { from, tally, ...(missing.length > 0 && { missing }) } }
 }
 
-/** Returns the services that only some nodes run, for the rollout of `revision`. */
+function talliedCondition(node: CountedNode | null, from: Revision): NodeCondition | undefined {
+  return node?.offline === false && (node.active ?? 0) >= from ? node.condition : undefined
+}
+
+/**
+ * Counts the nodes that join a service while it fails on two thirds of its nodes. They have yet to show the fault, so
+ * they are no evidence that the values work. The recovery of any node is such evidence, and ends the count.
+ */
+export function recountNewcomers(
+  { services, newcomers: known = [] }: GroupContext,
+  { before, after, at }: On<GroupEvent, 'SUB_CHANGED'>,
+): Pick<GroupContext, 'newcomers'> {
+  if (services === undefined || at.fold < SINCE.outagesOutlastNodes) return {}
+  const [was, is] = [before, after].map(node => talliedCondition(node, services.from))
+  const newcomers = services.tally.flatMap(service => {
+    const { process } = service
+    const earlier = known.find(one => one.process === process && at.timeMs < one.untilMs)
+    // Every service is missing before its first start.
+    const missing = services.missing?.find(one => one.process === process)?.nodes ?? 0
+    const failing = failingNodes(service) - missing
+    const isGeneral = failing > 1 && 3 * failing >= 2 * service.nodes
+    const untilMs = isGeneral ? at.timeMs + NEWCOMER_MS : earlier?.untilMs
+    if (untilMs === undefined) return []
+    const [had, has] = [was, is].map(condition => allOutcomes(condition).get(process))
+    if (had === undefined && has !== undefined) return { process, nodes: (earlier?.nodes ?? 0) + 1, untilMs }
+    const hasRecovered = had !== has && has === 'counted' && !missingOutcomes(was).has(process)
+    return hasRecovered ? [] : (earlier ?? [])
+  })
+  return newcomers.length + known.length === 0 ? {} : { newcomers }
+}
+
+/** Returns the services that only some nodes have run, for the rollout of `revision`. */
 export function partialServicesField(
-  { services, revisions, nodes: all, offline }: GroupContext,
+  { services, revisions, nodes: all, offline, newcomers = [] }: GroupContext,
   revision: Revision,
-  { fold }: Stamp,
+  { fold, timeMs }: Stamp,
 ): Pick<Inputs['rollout'], 'partialServices'> {
   if (services === undefined || fold < SINCE.outagesOutlastNodes) return {}
   // Until one of its revisions has committed, the tally may have only a canary.
   const isComplete = revisions.some(
     one => one.outcome === 'committed' && one.revision >= services.from && one.revision < revision,
   )
-  const partialServices = services.tally.flatMap(({ process, nodes }) =>
-    nodes < all - offline ? { process, nodes } : [],
-  )
+  const partialServices = services.tally.flatMap(({ process, nodes: running }) => {
+    const added = newcomers.find(one => one.process === process && timeMs < one.untilMs)?.nodes ?? 0
+    // The fault of a single node is no general outage, however many nodes have joined.
+    const nodes = Math.max(Math.min(2, running), running - added)
+    return nodes < all - offline ? { process, nodes } : []
+  })
   return isComplete && partialServices.length > 0 ? { partialServices } : {}
 }
 

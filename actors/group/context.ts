@@ -172,6 +172,12 @@ export interface GroupContext {
     /** The part of `tally` whose fault is `missing`. */
     readonly missing?: readonly ServiceCount[]
   }
+  /** The nodes on which a service has started during its general outage. Since fold version 32. */
+  readonly newcomers?: readonly {
+    readonly process: string
+    readonly nodes: number
+    readonly untilMs: number
+  }[]
   /** What the watchers need to judge those counts, and the record in which that last changed. */
   readonly soak?: { readonly onsets: SoakOnsets; readonly changedSeq: number }
   /** Newest first. Since fold version 30. */

@@ -299,3 +299,27 @@ for (const crashing of [5, 2])
     }
     t.deepEqual(oldFaultsOf(fleet.rollout), crashing === 5 ? faults : [])
   })
+
+for (const [title, crashing, waitMs, isOld] of [
+  ['joined a general outage just before a kill switch are old', 5, 0, true],
+  ['joined a general outage and worked are new', 5, 70_000, false],
+  ['joined a partial outage are new', 2, 0, false],
+] as const)
+  test(`the crashes of nodes that ${title}`, async t => {
+    const { fleet } = await start(t, 5)
+    const crash = async (hosts: readonly Host[]): Promise<void> => {
+      for (let exits = 0; exits < 4; exits++) {
+        for (const host of hosts) host.restart('web', 'DISCONNECTED')
+        await fleet.sync()
+      }
+    }
+    const old = fleet.hosts.slice(0, crashing)
+    await fleet.run(2 * MINUTE_MS)
+    await crash(old)
+    const added = [await fleet.join(), await fleet.join(), await fleet.join()]
+    await fleet.run(waitMs)
+    await crash(old)
+    await fleet.write('/living', URGENT)
+    await crash(added)
+    t.deepEqual(oldFaultsOf(fleet.rollout), isOld ? [{ process: 'web', cause: 'crashing' }] : [])
+  })
