@@ -238,6 +238,17 @@ test('a process that hangs between rollouts is reported until it answers', t => 
   t.false(isHung())
 })
 
+test('a restarted agent reports the hang of a process that served requests earlier', t => {
+  for (const total of [10, 0]) {
+    const before = startNode()
+    before.shop.serve(3, total)
+    const { clock, runtime, want } = startNode(before.runtime.state.record)
+    want()
+    clock.advanceBy((HUNG_AFTER_POLLS + 1) * 1_000)
+    t.deepEqual(runtime.state.hung, total > 0 ? ['shop'] : [])
+  }
+})
+
 test('the requests of an unlisted process that ended cleanly are no evidence', t => {
   const { runtime, join, shop, offer, want } = startNode()
   const report = join('report')

@@ -253,12 +253,18 @@ export class RequestWatch {
       // Until the acknowledgement, the apply timeout limits a slow reload.
       const hasAcknowledged = programs.connected.get(key)?.answered === record.active?.activation
       if (hasAcknowledged && this.#askedMs.has(key)) instance.unansweredPolls++
-      instance.isHung ||= instance.unansweredPolls >= HUNG_AFTER_POLLS && this.#served.has(instance.process)
+      instance.isHung ||=
+        instance.unansweredPolls >= HUNG_AFTER_POLLS && this.#hasEverServed(instance.process)
     }
     this.#reportHangs()
     this.#reportLiveness()
     this.#regressions.judge()
     this.#ask([...this.#instances.keys()].filter(key => !this.#askedMs.has(key)))
+  }
+
+  /** The stored names outlast a restart of the agent. A process that hangs at each start counts no new request. */
+  #hasEverServed(process: string): boolean {
+    return this.#served.has(process) || this.#host.state.requests.some(one => one.process === process)
   }
 
   #reportHangs(): void {

@@ -1,6 +1,12 @@
 import { type Address, hasKind } from '../../../actors/domain/address.ts'
 import { alertAddress, groupAddress } from '../../../actors/domain/addresses.ts'
-import { faultOf, momentaryFaultOf, works, worksNow } from '../../../actors/domain/process-health.ts'
+import {
+  faultOf,
+  isWidespread,
+  momentaryFaultOf,
+  works,
+  worksNow,
+} from '../../../actors/domain/process-health.ts'
 import type { ProcessReport } from '../../../actors/domain/report.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
@@ -38,7 +44,7 @@ const PROCESSES_MAX = 64
 
 interface NodeHistory extends Pick<SubscriptionContext, 'active'> {
   readonly exits: ReadonlyMap<string, number>
-  /** The listed processes that have connected on the node. */
+  /** The listed processes that have connected on the node, or had stopped on most nodes when it joined. */
   readonly started: readonly string[]
   readonly processes: ReadonlyMap<string, ProcessHistory>
 }
@@ -56,6 +62,8 @@ export interface Failures {
 export class FailureWatch {
   /** By group and node. */
   #histories = new Map<string, Map<string, NodeHistory>>()
+  /** By group, the listed processes that had stopped on most nodes at the last evaluation. */
+  readonly #stopped = new Map<string, readonly string[]>()
 
   /** Crashes from before the start have no known time, so they count only for an alert that is already raised. */
   constructor(view: StateView, nowMs: number) {
@@ -87,13 +95,15 @@ export class FailureWatch {
       const group = sub && contextAt(view, groupAddress(sub.group))
       if (sub === undefined || group === undefined) continue
       const nodes = this.#histories.get(sub.group) ?? new Map<string, NodeHistory>()
-      this.#histories.set(sub.group, nodes.set(sub.node, nextHistory(nodes.get(sub.node), group, sub, nowMs)))
+      const next = nextHistory(nodes.get(sub.node), group, sub, nowMs, this.#stopped.get(sub.group))
+      this.#histories.set(sub.group, nodes.set(sub.node, next))
     }
   }
 
   evaluate(view: StateView, nowMs: number, wallMs: number): Failures {
     const before = this.#histories
     this.#histories = new Map()
+    this.#stopped.clear()
     const alerts: Anomaly[] = []
     const byGroup = new Map<string, GroupFailure>()
     for (const group of liveContexts(view.list('group'))) {
@@ -108,6 +118,7 @@ export class FailureWatch {
         }),
       )
       this.#histories.set(group.name, nodes)
+      this.#stopped.set(group.name, stoppedServices(group, members, nodes))
       const isRaised = (kind: AnomalyKind): boolean => hasAlert(view, group, kind)
       const at = { view, group, monotonicMs: nowMs, wallMs, isRaised }
       const judged = withSymptoms(
@@ -153,6 +164,22 @@ function isReplaced(raised: GroupFailure, current: GroupFailure | undefined): bo
   if (current === undefined) return false
   if (current.onset > (raised.undoneIn ?? Infinity)) return true
   return current.service !== raised.service && current.onset !== raised.onset
+}
+
+/** A deploy must not postpone the alert about these, so its new nodes get no extra time to start them. */
+function stoppedServices(
+  group: GroupContext,
+  members: readonly SubscriptionContext[],
+  histories: ReadonlyMap<string, NodeHistory>,
+): readonly string[] {
+  const online = members.filter(({ offline }) => !offline)
+  return (group.processes ?? []).filter(process => {
+    const stopped = online.filter(({ node }) => {
+      const history = histories.get(node)
+      return history?.processes.get(process)?.unhealthy?.is === 'missing' && history.started.includes(process)
+    })
+    return isWidespread(stopped.length, online.length, 0)
+  })
 }
 
 function withoutRepaired(
@@ -255,11 +282,12 @@ function membersOf(view: StateView, { name }: GroupContext): readonly Subscripti
 function nextHistory(
   before: NodeHistory | undefined,
   group: GroupContext,
-  { active, known = [], exits: counts }: SubscriptionContext,
+  { active, known = [], exits: counts, faults = [] }: SubscriptionContext,
   nowMs: number,
+  stopped: readonly string[] = [],
 ): NodeHistory {
   const exits = counts === undefined ? NONE : new Map(Object.entries(counts))
-  const started = startedOf(group, known, before?.started)
+  const started = startedOf(group, known, before?.started ?? stopped)
   const hasProblem = exits.size > 0 || !known.every(works)
   if (before === undefined || (!hasProblem && before.processes.size === 0))
     return { active, exits, started, processes: NONE }
@@ -269,7 +297,15 @@ function nextHistory(
   const processes = new Map<string, ProcessHistory>()
   for (const process of new Set([...before.processes.keys(), ...known.map(one => one.process)])) {
     const crashes = Math.max(0, (exits.get(process) ?? 0) - (before.exits.get(process) ?? 0))
-    const sample = { crashes, state: stateOf(group, known, process, started), revision }
+    const state = stateOf(group, known, process, started)
+    // A candidate does not explain a stop that preceded it, and several may follow each other.
+    const committed = group.committed?.revision ?? 0
+    const isOldStop =
+      state === 'missing' &&
+      crashes === 0 &&
+      (active ?? 0) > committed &&
+      faults.some(one => one.process === process && one.since <= committed)
+    const sample = { crashes, state, revision: isOldStop ? committed : revision }
     const next = withSample(before.processes.get(process) ?? {}, sample, nowMs)
     if ((next.loop ?? next.unhealthy) !== undefined && processes.size < PROCESSES_MAX)
       processes.set(process, next)

@@ -346,6 +346,18 @@ test('a minority beyond the budget raises a warning after five minutes, which ou
   t.is(alert('unhealthy-nodes'), undefined)
 })
 
+for (const upS of [30, 90])
+  test(`a hang that returns after ${upS} s is ${upS === 30 ? 'the same' : 'a new'} failure`, async t => {
+    const { report, pass, alert } = await setup(t)
+    await report(['n1'], { hung: true })
+    await pass(200)
+    await report(['n1'], { instance: '2' })
+    await pass(upS)
+    await report(['n1'], { instance: '2', hung: true })
+    await pass(100)
+    t.is(alert('unhealthy-nodes') !== undefined, upS === 30)
+  })
+
 test('failed requests after an urgent change raise only a warning', async t => {
   const { core, report, pass, alert, failure } = await setup(t)
   const job = await core.set({ checkout: false }, '/a', { urgent: true })
@@ -411,6 +423,41 @@ test('new nodes on which the service does not start either do not end its alert'
   await report(added)
   await pass(10)
   t.is(alert(), undefined)
+})
+
+for (const isStopped of [true, false])
+  test(`new nodes have ${isStopped ? 'one minute to start a stopped' : 'five minutes to start a working'} service`, async t => {
+    const { core, report, pass, alert } = await setup(t)
+    const absent = { instance: '', revision: null, state: 'gone' } as const
+    await core.apply(manifests('Group web { sets: [/a], policy: eventual, processes: [app] }'))
+    await pass(10)
+    if (isStopped) await report(ALL, absent)
+    await pass(20)
+    const added = ['n4', 'n5', 'n6', 'n7']
+    await core.join('web', ...added)
+    await report(added, absent)
+    await pass(80)
+    t.is(alert() !== undefined, isStopped)
+  })
+
+test('a stop that outlasts its candidate raises the alert during the next one', async t => {
+  const { core, pass, alert } = await setup(t)
+  const stopOn = async (revision: number) => {
+    const absent = { process: 'app', instance: '', revision: null, sinceMs: 0, state: 'gone' } as const
+    await core.quiet()
+    for (const node of ['n1', 'n2']) core.programs.set(node, [absent])
+    await core.applied('web', revision, 'n1', 'n2')
+    await pass(80)
+  }
+  await core.apply(manifests('Group web { sets: [/a], policy: guarded, processes: [app] }'))
+  await pass(10)
+  await core.set({ banner: 1 })
+  await stopOn(3)
+  t.is(alert(), undefined)
+  await core.set({ checkout: false }, '/a', { urgent: true })
+  await stopOn(5)
+  t.is(groupNamed(core.leader.view, 'web')?.candidate?.revision, 5)
+  t.regex(alert()?.summary ?? '', /are not running on 2 of 3 nodes/)
 })
 
 test('a renamed service that never connects is an outage', async t => {

@@ -10,6 +10,8 @@ const STARTING_MAX_MS = 60_000
 const AWAITED_MAX_MS = 5 * 60_000
 /** A shorter healthy period, such as a restart, does not end a lasting problem. */
 const HEALTHY_MIN_MS = 15_000
+/** A hang that returns this soon continues its period. A restarted process looks healthy until it has missed 15 polls. */
+const RELAPSE_MAX_MS = 60_000
 /** After an undo, this much uptime ends a crash loop. */
 const UNDONE_UP_MIN_MS = 10_000
 
@@ -54,6 +56,8 @@ interface UnhealthyPeriod {
   readonly dueMs: number
   readonly seenMs: number
   readonly is: Symptom['is']
+  /** The hang seems to have ended, so it is no symptom unless it returns. */
+  readonly isDormant?: boolean
 }
 
 export interface Symptom {
@@ -114,7 +118,7 @@ export function symptomsOf({ loop, unhealthy }: ProcessHistory): readonly Sympto
     const { onset, beganMs, count, intervalMs } = loop
     symptoms.push({ is: 'crashing', onset, beganMs, isLasting: count >= LOOP_CRASHES, intervalMs })
   }
-  if (unhealthy !== undefined) {
+  if (unhealthy !== undefined && !unhealthy.isDormant) {
     const { onset, beganMs, seenMs, dueMs, is } = unhealthy
     symptoms.push({
       is,
@@ -158,13 +162,21 @@ function isOver({ count, upSinceMs, intervalMs }: CrashLoop, nowMs: number): boo
 
 function nextPeriod(
   before: UnhealthyPeriod | undefined,
-  { state, revision }: ProcessSample,
+  sample: ProcessSample,
   nowMs: number,
 ): UnhealthyPeriod | undefined {
+  const { state, revision } = sample
+  if (before?.isDormant) {
+    const isRecent = nowMs - before.seenMs < RELAPSE_MAX_MS
+    if (isRecent && state === 'hung' && revision !== undefined)
+      return { ...before, seenMs: nowMs, isDormant: false }
+    return nextPeriod(undefined, sample, nowMs) ?? (isRecent ? before : undefined)
+  }
   if (state === 'healthy' || state === 'down') {
     if (before === undefined || before.seenMs < before.dueMs) return undefined
-    if (state === 'healthy') return nowMs - before.seenMs < HEALTHY_MIN_MS ? before : undefined
-    return { ...before, seenMs: nowMs }
+    if (state === 'down') return { ...before, seenMs: nowMs }
+    if (nowMs - before.seenMs < HEALTHY_MIN_MS) return before
+    return before.is === 'hung' ? { ...before, isDormant: true } : undefined
   }
   const { is, maxMs } = PERIODS[state]
   // The stop and the slow start of a deploy do not add up. A process that stops keeps its lasting symptom.
