@@ -35,7 +35,7 @@ export interface Mitigation {
   readonly counts: Counts
   readonly programs: Counts
   readonly faults: readonly FaultSpread[]
-  /** The services that ran on only some online nodes at the start, without the group's `newcomers`. Since fold version 32. */
+  /** The services that only some online nodes ran at the start, without `newcomers`. Since fold version 32. */
   readonly partialServices?: readonly { readonly process: string; readonly nodes: number }[]
   /** The number of counted nodes on which a listener rejects the values. */
   readonly rejections: number

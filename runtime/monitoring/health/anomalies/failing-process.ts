@@ -10,7 +10,7 @@ const STARTING_MAX_MS = 60_000
 const AWAITED_MAX_MS = 5 * 60_000
 /** A shorter healthy period, such as a restart, does not end a lasting problem. */
 const HEALTHY_MIN_MS = 15_000
-/** A hang that returns this soon continues its period. A restarted process looks healthy until it has missed 15 polls. */
+/** A hang that returns this soon continues its period. A restarted process looks healthy for 15 polls. */
 const RELAPSE_MAX_MS = 60_000
 /** After an undo, this much uptime ends a crash loop. */
 const UNDONE_UP_MIN_MS = 10_000
