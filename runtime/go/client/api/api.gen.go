@@ -5128,7 +5128,7 @@ type Job struct {
 	// FinishedAt ISO 8601, UTC
 	FinishedAt *time.Time `json:"finishedAt,omitempty"`
 	Groups     []struct {
-		// BrokenRoutes the routes that worked before this change, and only failed with it
+		// BrokenRoutes the routes that worked before this change, and kept failing with it
 		BrokenRoutes []struct {
 			// Before its answers in the day before the change
 			Before struct {
@@ -5407,6 +5407,9 @@ type NamedNodes struct {
 
 			// Process omitted for a fault of the agent
 			Process *string `json:"process,omitempty"`
+
+			// Running set if a crashing process is up, but not yet for long enough
+			Running *bool `json:"running,omitempty"`
 		} `json:"faults,omitempty"`
 		Node string `json:"node"`
 	} `json:"items"`
