@@ -1,6 +1,6 @@
 // Reads a line with named fields: JSON or logfmt.
 
-import { type LogEntry, pathOf, statusOf } from './log-entry.ts'
+import { type LogEntry, pathOf, statusOf, UNANSWERED } from './log-entry.ts'
 import { QUOTED_END, readTextLine } from './text-line.ts'
 
 /** Field names in lower case, without punctuation. */
@@ -11,13 +11,14 @@ const NAMES = {
   requestLine: /^(?:http)?request(?:line)?$/,
   userAgent: /^(?:http)?(?:req|request)?(?:useragent|ua)(?:original)?$/,
   message: /^(?:msg|message|log|event)$/,
+  controller: /^controller$/,
 } as const
 /** Other objects, such as `query`, `body` or `err`, may have a `status` that is not the answer's. */
 const CONTAINER =
   /^(?:(?:http_?)?(?:req|request|res|resp|response)|http|url|fields|span|attributes|properties|state|context|extra|meta)$/i
 const STATUS_KEY = /(?:status|code)"\s*:/gi
 /** No logger escapes a letter, but a client could disguise a key that way. */
-const ESCAPED_LETTER = /\\u00(?:[46][1-9a-f]|[57][\da])/i
+const ESCAPED_LETTER = /(?<!\\)(?:\\\\)*\\u00(?:[46][1-9a-f]|[57][\da])/i
 const LOGFMT_WORDS_MAX = 512
 const DEPTH_MAX = 3
 const NAME_LENGTH_MAX = 40
@@ -48,6 +49,7 @@ class Fields {
   path: string | undefined
   userAgent: string | undefined
   message: string | undefined
+  controller: string | undefined
   hasTwoStatuses = false
 
   add(name: string, value: unknown): void {
@@ -74,7 +76,12 @@ class Fields {
   }
 
   entry(): LogEntry | undefined {
-    const { status, method, path, userAgent, message } = this
+    const { status, method, userAgent, message } = this
+    // lograge names the controller. Outside Rails, `/up` may be an ordinary path.
+    const path =
+      this.controller === 'Rails::HealthController' || (this.controller !== undefined && this.path === '/up')
+        ? '/health'
+        : this.path
     if (this.hasTwoStatuses) return undefined
     if (status !== undefined && method !== undefined && path !== undefined)
       return { kind: 'request', status, method, path, userAgent }
@@ -116,6 +123,8 @@ export function readJsonLine(text: string): LogEntry | undefined {
     if (!logger.startsWith('http.log.access')) return undefined
     fields.status ??= 200
   }
+  // pino-http logs a status that it may never have sent.
+  if (fields.message === 'request aborted') fields.status = UNANSWERED
   // Google Cloud's format has the whole URL of a served request.
   if (isObject(httpRequest) && typeof httpRequest.requestUrl === 'string')
     fields.path ??= pathOf(httpRequest.requestUrl)
@@ -127,7 +136,12 @@ export function readJsonLine(text: string): LogEntry | undefined {
 function fastifyEntry(id: string, object: JsonObject, fields: Fields): LogEntry | undefined {
   const { status, method, path, userAgent } = fields
   if (status === undefined && path !== undefined) return { kind: 'start', id, method, path, userAgent }
-  if (!('responseTime' in object)) return 'err' in object && 'res' in object ? undefined : fields.entry()
+  if (!('responseTime' in object)) {
+    const entry = fields.entry()
+    return entry?.kind === 'request' && 'err' in object && 'res' in object
+      ? { ...entry, kind: 'error', id }
+      : entry
+  }
   return status !== undefined && path === undefined ? { kind: 'end', id, status } : fields.entry()
 }
 

@@ -12,6 +12,10 @@ export type LogEntry =
   | ({ readonly kind: 'request' | 'exception' } & LoggedRequest)
   | ({ readonly kind: 'start'; readonly id: string } & Omit<LoggedRequest, 'status'>)
   | { readonly kind: 'end'; readonly id: string; readonly status: number }
+  /** Ends a started request that will have no `end`. */
+  | { readonly kind: 'abort'; readonly id: string; readonly status: number | undefined }
+  /** A whole request, unless it has a `start`. Then an `end` follows. */
+  | ({ readonly kind: 'error'; readonly id: string } & LoggedRequest)
 
 /** Proxies log this status if the client left before the answer. */
 export const UNANSWERED = 499

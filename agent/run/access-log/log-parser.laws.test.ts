@@ -56,6 +56,20 @@ test('no URL or user agent forges a status, or adds a request', t => {
   t.notThrows(() => fc.assert(property, RUNS))
 })
 
+test('no message about a decoded path or an invalid request adds a request', t => {
+  const property = fc.property(clientText, text =>
+    [
+      `Not Found: /x ${text}`,
+      `WARNING Forbidden (CSRF cookie not set.): /${text}`,
+      JSON.stringify({ msg: `Not Found: /x ${text}` }),
+      `msg=${JSON.stringify(`Not Found: /x ${text}`)}`,
+      `code 400, message Bad request syntax ('${text}')`,
+      `code 400, message Bad request syntax ("${text}")`,
+    ].every(line => read([line]).length === 0),
+  )
+  t.notThrows(() => fc.assert(property, RUNS))
+})
+
 test('lines do not depend on where chunks end, and a long one is dropped whole', t => {
   const sizes = [LINE_BYTES_MAX, LINE_BYTES_MAX + 1]
   const line = fc.constantFrom('a', 'größe', 'GET / 200', ...sizes.map(size => 'x'.repeat(size)))

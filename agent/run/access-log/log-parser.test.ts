@@ -33,6 +33,49 @@ test('a failure counts although its line has an error message', t => {
   for (const line of lines) t.deepEqual(read([line]), ['/a 500'], line)
 })
 
+const START = 'Started GET "/a" for ::1'
+const PROBE = ['Started GET "/up" for ::1', 'Completed 200 OK in 1ms']
+const REQ = '"reqId":1,"req":{"method":"GET","url":"/a"}'
+
+for (const [title, lines, expected] of [
+  ['an error record without a start counts', [`{${REQ},"res":{"status":500},"err":{}}`], ['/a 500']],
+  [
+    'an exception in Rails middleware fails once',
+    [START, 'KeyError (a):', 'IOError (b):', ...PROBE],
+    ['/a 500', '/health 200'],
+  ],
+  [
+    'an unknown Rails route ends its request',
+    [START, 'ActionController::RoutingError (a):', ...PROBE],
+    ['/health 200'],
+  ],
+  ['a stale start makes no probe a success', [START, ...PROBE], []],
+  [
+    "morgan's dashes mean no answer",
+    ['GET /a - - ms - -', 'GET /b - - - - ms', '"GET /c HTTP/1.1" - -'],
+    ['/a 499', '/b 499', '/c 499'],
+  ],
+  [
+    'an aborted request has no answer',
+    [`{${REQ},"res":{"statusCode":200},"msg":"request aborted"}`],
+    ['/a 499'],
+  ],
+  [
+    'a process ID is no status',
+    ['INFO [312] GET /a 500 3ms', '[512] GET /a started', 'app[512]: GET /b 200', '[::1]:4100 [404]: GET /c'],
+    ['/a 500', '/b 200', '/c 404'],
+  ],
+  [
+    '/up is a health path with lograge',
+    ['method=GET path=/up controller=Rails::HealthController status=200', 'method=GET path=/up status=200'],
+    ['/health 200', '/up 200'],
+  ],
+  ["a user agent's version hides no line", ['"GET /a HTTP/1.1" 500 2 "-" "App 1.0" 312'], ['/a 500']],
+  ['an escaped backslash hides no line', [String.raw`{${REQ},"status":500,"ua":"\\u0041"}`], ['/a 500']],
+  ['an invalid request line forges no status', ['"GET /a" 500 x" 400 -'], []],
+] as const)
+  test(title, t => void t.deepEqual<unknown, unknown>(read(lines), expected))
+
 test('tags join the lines of Rails, and overlapping requests without tags have no path', t => {
   const lines = (a: string, b: string) => [
     `${a}Started GET "/a" for ::1`,
