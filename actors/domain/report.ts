@@ -44,7 +44,7 @@ export type ProcessState = 'running' | 'gone' | 'refused' | 'stale'
  * Whether a process counts requests:
  * - `counted`: it has counted some in the last hour.
  * - `idle`: it has counted some, but only earlier.
- * - `uncounted`: it answers polls, and has never counted one on this node.
+ * - `uncounted`: it answers polls, and has never counted one on this node, or cannot read its access log.
  * - `unsupported`: it takes no polls.
  */
 export const REQUEST_COUNTING = ['counted', 'idle', 'uncounted', 'unsupported'] as const

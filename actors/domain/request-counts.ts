@@ -84,6 +84,8 @@ export interface CountedRequests {
   readonly deferred?: true
   /** The counts come from an access log, which a change may turn off. */
   readonly fromLog?: true
+  /** That log has been unreadable for longer than a rotation takes. */
+  readonly unreadable?: true
 }
 
 /** The requests of all instances of one process name on one node. Both lists have their newest slot first. */

@@ -113,7 +113,7 @@ export function applyInput(draft: Draft, input: GroupInput): void {
       return changeBake(draft, bake => withLiveness(bake, input.processes, draft.now))
     case 'HUNG':
       draft.actions.push({ do: 'report', isDetail: true })
-      return change(draft, { hung: input.processes })
+      return change(draft, { hung: input.processes, unreadableLogs: input.unreadableLogs ?? [] })
     case 'REQUESTS_JUDGED':
       return change(draft, { requests: input.processes })
     case 'WOKEN':

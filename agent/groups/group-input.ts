@@ -69,8 +69,12 @@ export type GroupInput =
   /** Arrives every second during a bake with `watchRequests`. It omits the processes that are not polled. */
   | { readonly type: 'POLLED'; readonly processes: ReadonlyMap<string, Liveness> }
   | { readonly type: 'DISK_RECOVERED' }
-  /** The processes that served requests and no longer answer have changed. It also arrives outside a bake. */
-  | { readonly type: 'HUNG'; readonly processes: readonly string[] }
+  /** The processes that no longer answer, or cannot read their log, have changed. It also arrives outside a bake. */
+  | {
+      readonly type: 'HUNG'
+      readonly processes: readonly string[]
+      readonly unreadableLogs?: readonly string[]
+    }
   /** The baseline or the flag of a process has changed. */
   | { readonly type: 'REQUESTS_JUDGED'; readonly processes: GroupRecord['requests'] }
   /** The timer for `wakeAtMs` fired. It only makes the core check its deadlines, so it may be early or late. */

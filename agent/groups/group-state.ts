@@ -73,6 +73,8 @@ export interface GroupState {
   readonly crashes: CrashCounts
   /** From the last `HUNG`. */
   readonly hung: readonly string[]
+  /** The processes that cannot read their access log, also from the last `HUNG`. */
+  readonly unreadableLogs: readonly string[]
   /** From the last `REQUESTS_JUDGED`. Before that, from the record. */
   readonly requests: GroupRecord['requests']
   /** When to persist the process names, in monotonic milliseconds, unless an earlier write includes them. */
@@ -168,6 +170,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     programs: EMPTY_PROCESS_TABLE,
     crashes: new Map(),
     hung: [],
+    unreadableLogs: [],
     requests: record.requests,
     namesDueMs: Infinity,
     absences: [],

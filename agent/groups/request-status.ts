@@ -20,7 +20,8 @@ export function withRequestStatus(
     if (known === undefined) return { ...one, requests: 'uncounted' }
     const requests = known.isIdle ? 'idle' : 'counted'
     const flag = known.flag ?? (hasFlag ? undefined : known.urgentFlag)
-    if (flag === undefined) return { ...one, requests }
+    if (flag === undefined)
+      return { ...one, requests: state.unreadableLogs.includes(one.process) ? 'uncounted' : requests }
     const { onset, baseline, beganAtMs, rule } = flag
     return {
       ...one,

@@ -349,3 +349,17 @@ test('the evidence of a restart for a trial has neither the old process nor the 
   t.deepEqual([slots(2, 'recent'), slots(2, 'baseline')], ['0/50', '0/50 0/50'])
   t.is(runtime.requests.evidenceFor(2).candidateMs, 5_000)
 })
+
+test('a process is uncounted while its log is unreadable, and the evidence of lost traffic stays', t => {
+  const { clock, runtime, shop, offer, slots } = startNode()
+  const counting = () => reportOfGroup(runtime.state).programs?.[0]?.requests
+  shop.serve(10)
+  offer(2)
+  for (let poll = 0; poll < 5; poll++) {
+    clock.advanceBy(1_000)
+    runtime.requests.record(shop.registration, { counts: [], fromLog: true, unreadable: true })
+  }
+  t.deepEqual([counting(), slots(2, 'baseline'), slots(2, 'recent')], ['uncounted', '0/50 0/50', '0/0'])
+  shop.serve(2, 0)
+  t.is(counting(), 'counted')
+})

@@ -46,6 +46,7 @@ interface PolledInstance {
   /** It has been silent since before the candidate, so its silence is no evidence. */
   isExcused: boolean
   fromLog?: boolean
+  isUnreadable?: boolean
 }
 
 /** Polls a group's processes for request counts, keeps the history, and reports to the bake which ones answer. */
@@ -99,11 +100,15 @@ export class RequestWatch {
   }
 
   /** Records an answer, or the last counts of a process that leaves. Only an answer proves liveness. */
-  record(registration: Registration, { counts, unreachable, deferred, fromLog }: CountedRequests): void {
+  record(
+    registration: Registration,
+    { counts, unreachable, deferred, fromLog, unreadable }: CountedRequests,
+  ): void {
     const key = instanceKey(registration)
     const [instance, askedMs] = [this.#instances.get(key), this.#askedMs.get(key)]
     if (instance === undefined) return
     instance.fromLog = fromLog === true
+    instance.isUnreadable = unreadable === true
     if (unreachable !== true) for (const count of counts) this.#count(instance, count)
     if (askedMs === undefined) return
     this.#askedMs.delete(key)
@@ -269,8 +274,16 @@ export class RequestWatch {
 
   #reportHangs(): void {
     const names = [...this.#instances.values()].flatMap(({ process, isHung }) => (isHung ? process : []))
-    if (names.join('\0') !== this.#host.state.hung.join('\0'))
-      this.#host.dispatch({ type: 'HUNG', processes: names })
+    // Their evidence stays, so that a candidate that breaks the log still shows lost traffic.
+    const unreadableLogs = [...this.#instances.values()].flatMap(({ process, isUnreadable }) =>
+      isUnreadable && this.#instancesOf(process).every(one => one.isUnreadable) ? process : [],
+    )
+    const { state } = this.#host
+    if (
+      names.join('\0') !== state.hung.join('\0') ||
+      unreadableLogs.join('\0') !== state.unreadableLogs.join('\0')
+    )
+      this.#host.dispatch({ type: 'HUNG', processes: names, unreadableLogs })
   }
 
   /** The least responsive instance represents its process. */

@@ -181,6 +181,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         ...(optional(fields, 'unreachable', readFlag) ? { unreachable: true } : {}),
         ...(optional(fields, 'deferred', readFlag) ? { deferred: true } : {}),
         ...(optional(fields, 'fromLog', readFlag) ? { fromLog: true } : {}),
+        ...(optional(fields, 'unreadable', readFlag) ? { unreadable: true } : {}),
       }
     case 'hello':
       return helloOf(fields, id)

@@ -10,12 +10,13 @@ import { BYTES_PER_SECOND_MAX } from './log-lines.ts'
 
 const [GOOD, BAD] = ['GET /a 200\n', 'GET /a 500\n']
 
-async function follow(t: ExecutionContext, source: 'file' | 'output') {
+async function follow(t: ExecutionContext, source: 'file' | 'output', accessLogFormat?: string) {
   const file = join(tempDir(t), 'access.log')
   writeFileSync(file, '')
   const [clock, notes, program] = [new VirtualClock(), [] as string[], { revision: 1 }]
   const revision = (): number => program.revision
   const log = new AccessLog(source === 'file' ? file : '-', {
+    accessLogFormat,
     clock,
     revision,
     warn: note => notes.push(note),
@@ -126,4 +127,23 @@ test('output is not retained without limit while the agent does not poll', async
     clock.advanceBy(1_000)
   }
   t.deepEqual(await count(), [256, 0])
+})
+
+test('a file is unreadable after 30 polls without a line, and its return is reported', async t => {
+  const { answer, file, notes, write } = await follow(t, 'file')
+  renameSync(file, `${file}.1`)
+  for (let poll = 0; poll < 50; poll++) {
+    if (poll === 20) appendFileSync(`${file}.1`, GOOD)
+    t.falsy((await answer()).unreadable)
+  }
+  t.true((await answer()).unreadable)
+  write('GET /healthz 200\n')
+  t.falsy((await answer()).unreadable)
+  t.is(notes.at(-1), `--access-log can now read ${file}`)
+})
+
+test('a format that matches no line is named as the cause', async t => {
+  const { count, notes } = await follow(t, 'file', '{status};')
+  await count(GOOD.repeat(100))
+  t.regex(notes.join(), /matched none of 100 lines with the given format/)
 })

@@ -69,7 +69,11 @@ export class AccessLog {
         .then(step)
         .catch(({ code, name }: NodeJS.ErrnoException) => this.#print(`skipped lines after ${code ?? name}`)))
     return {
-      collect: () => enqueue(collect).then(() => ({ fromLog: true })),
+      collect: () =>
+        enqueue(collect).then(() => ({
+          fromLog: true,
+          ...(log.isUnreadable && { unreadable: true as const }),
+        })),
       stop: () => void enqueue(() => log.close()),
     }
   }
@@ -102,7 +106,9 @@ export class AccessLog {
       this.#hasRequests ||= request !== undefined
       if (!this.#hasRequests && ++this.#lines === LINES_BEFORE_NOTE)
         this.#print(
-          `recognized no request in ${LINES_BEFORE_NOTE} lines, so only uptime judges a change. Turn on the program's request log, or describe its lines with --access-log-format`,
+          this.#options.accessLogFormat === undefined
+            ? `recognized no request in ${LINES_BEFORE_NOTE} lines, so only uptime judges a change. Turn on the program's request log, or describe its lines with --access-log-format`
+            : `matched none of ${LINES_BEFORE_NOTE} lines with the given format, so only uptime judges a change. A format must match from the start of a line`,
         )
       if (request === undefined || this.#isProbe(request) || revision === 0) continue
       const { status, method, path } = request

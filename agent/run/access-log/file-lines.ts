@@ -6,6 +6,8 @@ import { BYTES_PER_SECOND_MAX, LineSplitter, type LogLines, SAMPLE_BYTES } from 
 const TAIL_BYTES = 256
 /** A problem is reported after this many polls in a row, so that an ordinary rotation prints nothing. */
 const PROBLEMS_BEFORE_NOTE = 3
+/** A log is unreadable after this many polls in a row with a problem, and without a line from a rotated file. */
+const UNREADABLE_AFTER_POLLS = 30
 
 /** Follows a log file from its end, across rotation and truncation. */
 export class FileLines implements LogLines {
@@ -14,10 +16,15 @@ export class FileLines implements LogLines {
   /** The newest file is last. A program writes to the rotated one until it reopens its log. */
   #files: OpenFile[] = []
   #problems = 0
+  #failedPolls = 0
 
   constructor(path: string, warn: (problem: string) => void) {
     this.#path = path
     this.#warn = warn
+  }
+
+  get isUnreadable(): boolean {
+    return this.#failedPolls >= UNREADABLE_AFTER_POLLS
   }
 
   async take(): Promise<readonly string[]> {
@@ -27,6 +34,9 @@ export class FileLines implements LogLines {
     for (const file of this.#files) await file.read(lines).catch(error => problems.push(error))
     if (this.#files.length > 2) await this.#files.shift()?.close()
     const [problem] = problems
+    if (problem === undefined && this.#problems >= PROBLEMS_BEFORE_NOTE)
+      this.#warn(`can now read ${this.#path}`)
+    this.#failedPolls = problem === undefined || lines.length > 0 ? 0 : this.#failedPolls + 1
     this.#problems = problem === undefined ? 0 : this.#problems + 1
     if (problem !== undefined && this.#problems >= PROBLEMS_BEFORE_NOTE)
       this.#warn(`cannot read ${this.#path}, and keeps trying: ${problemText(problem)}`)

@@ -7,6 +7,7 @@ const NEWLINE = 0x0a
 
 /** A log that is being followed. */
 export interface LogLines {
+  readonly isUnreadable?: boolean
   /** Returns the complete lines since the last call. Calls must not overlap. */
   take(): Promise<readonly string[]>
   close(): Promise<void>

@@ -6,7 +6,7 @@ export const COVERAGE_TEXTS = {
   unsupported:
     'it cannot count requests. konor run needs --access-log or --scrape. An SDK needs an upgrade. kube-sync needs a canary with scrape',
   uncounted:
-    'it has never counted a request. If it serves any, an SDK needs its HTTP middleware or countRequest. konor run needs an --access-log or --scrape that shows requests',
+    'it has never counted a request, or cannot read its access log. If it serves requests, an SDK needs its HTTP middleware or countRequest. konor run needs an --access-log or --scrape that shows requests: see the output of konor run for the cause',
   unknown: 'the agent is too old to report whether it counts requests',
   idle: 'it counted requests earlier, but none in the last hour',
   canary: 'it counts the requests of a canary pod, and then those of its Deployment',
