@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { ChildProgram } from '../../simulations/kit/child-program.test.kit.ts'
+import { LogParser } from './access-log/log-parser.ts'
 import { LastLines } from './process-output.ts'
 
 const MODULE = new URL('running-command.js', import.meta.url).href
@@ -59,4 +60,12 @@ test('the quoted output keeps an error that many other lines follow', t => {
   const lines = new LastLines()
   lines.add(Buffer.from(`[ALERT] maxconn needs an integer\n${'[WARNING] missing timeouts\n'.repeat(20)}`))
   t.regex(lines.text(), /^\[ALERT\] maxconn needs an integer\n…\n\[WARNING\]/)
+})
+
+test('the reason for an exit omits the lines of an access log', t => {
+  const parser = new LogParser()
+  const lines = new LastLines(line => parser.isRequestLine(line))
+  const request = `GET /reset?token=${'s'.repeat(70)} 200\n`
+  lines.add(Buffer.from(`${request.repeat(400)}out of memory\n${request}`))
+  t.is(lines.text(), 'out of memory')
 })

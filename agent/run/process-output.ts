@@ -27,7 +27,7 @@ export class ProcessOutput {
   /** The `stdio` option for the child process. */
   readonly stdio: readonly ['inherit', number | 'inherit', number | 'inherit']
   readonly #clock: Clock
-  readonly #lines = { [OUT]: new LastLines(), [ERR]: new LastLines() }
+  readonly #lines: Readonly<Record<typeof OUT | typeof ERR, LastLines>>
   readonly #writeEnds: readonly number[]
   readonly #forwarded: Promise<unknown>
 
@@ -54,6 +54,7 @@ export class ProcessOutput {
 
   private constructor(clock: Clock, pipes: ReadonlyMap<number, Pipe>, log: AccessLog | undefined) {
     this.#clock = clock
+    this.#lines = { [OUT]: new LastLines(log?.isRequestLine), [ERR]: new LastLines(log?.isRequestLine) }
     this.stdio = ['inherit', pipes.get(OUT)?.writeEnd ?? 'inherit', pipes.get(ERR)?.writeEnd ?? 'inherit']
     if (pipes.size < 2) log?.reportMissingPipe()
     const streamByPipe = new Map(
@@ -163,7 +164,13 @@ const FRAME = /^\s+at .*[)\d]$|^\s+\.\.\. \d+ (?:more|common frames)|^Node\.js v
 
 /** Retains the tail of a process's output. */
 export class LastLines {
+  readonly #isPrivate: ((line: string) => boolean) | undefined
   #kept = Buffer.alloc(0)
+
+  /** Lines that satisfy `isPrivate` are never quoted. Neither is a cut line, which it cannot recognize. */
+  constructor(isPrivate?: (line: string) => boolean) {
+    this.#isPrivate = isPrivate
+  }
 
   add(chunk: Buffer): void {
     const all = chunk.length >= KEPT_BYTES ? chunk : Buffer.concat([this.#kept, chunk])
@@ -176,8 +183,9 @@ export class LastLines {
       .toString('utf8')
       .replaceAll(ANSI_ESCAPES, '')
       .split(/[\r\n]+/)
+      .slice(this.#isPrivate !== undefined && this.#kept.length === KEPT_BYTES ? 1 : 0)
       .map(line => line.trimEnd())
-      .filter(line => line !== '' && !FRAME.test(line))
+      .filter(line => line !== '' && !FRAME.test(line) && this.#isPrivate?.(line) !== true)
     let kept = lastThatFit(lines, QUOTE_LENGTH_MAX)
     const error = lines.slice(-kept.length - ERROR_DISTANCE_LINES, -kept.length).findLast(isErrorLine)
     if (error !== undefined && error.length <= QUOTE_LENGTH_MAX / 2)

@@ -83,6 +83,8 @@ export class AccessLog {
     return this.#output?.openPipe()
   }
 
+  readonly isRequestLine = (line: string): boolean => this.#parser.isRequestLine(line)
+
   reportMissingPipe(): void {
     if (this.#output !== undefined)
       this.#print(

@@ -24,6 +24,12 @@ export class LogParser {
     this.#readLine = format === undefined ? readAnyLine : compileFormat(format)
   }
 
+  /** Whether a line without colors describes a request. An exception's own line does not. */
+  isRequestLine(line: string): boolean {
+    const entry = this.#readLine(line.trim())
+    return entry !== undefined && entry.kind !== 'abort'
+  }
+
   /** Returns the request that the line completes. */
   read(line: string): LoggedRequest | undefined {
     // Trimming also removes a carriage return and a byte order mark.
