@@ -279,6 +279,7 @@ for (const isAbsent of [false, true])
 
 test('a node with an earlier crash loop stays excused when it rejects the change and goes offline', async t => {
   const { fleet, host } = await start(t, 6, LISTED, waves('100%'))
+  host.ignoresExcuse = true
   await crashRepeatedly(fleet, host, 3)
   await fleet.write()
   await crashRepeatedly(fleet, host, 2)
@@ -362,6 +363,7 @@ async function crashRepeatedly(fleet: LivingFleet, host: Host, times: number, ga
 
 test('the rejection of an excused node does not count when its crash loop ends', async t => {
   const { fleet, host } = await start(t, 4, LISTED, gradualWith({ ...STRICT, waves: ['100%'], bake: '5m' }))
+  host.ignoresExcuse = true
   await crashRepeatedly(fleet, host, 3)
   await fleet.write()
   await crashRepeatedly(fleet, host, 2)

@@ -22,6 +22,8 @@ export class Host {
   /** The processes that reject every further revision. */
   readonly rejecting = new Set<string>()
   isOnline = true
+  /** An agent of 0.7.0 falls back for a crash loop even if its node is excused. */
+  ignoresExcuse = false
   /** The writes that the agent is `holding` never fail, so it reports no full disk. */
   hasHungDisk = false
   /** The processes that do not answer. */
@@ -197,7 +199,9 @@ export class LivingFleet {
     const before = this.#seq
     for (const host of this.hosts.filter(({ isOnline }) => isOnline)) {
       const { view, position } = this.core.leader
-      host.agent.send({ type: 'DESIRED', desire: desiredStateOf(view, position, GROUP, host.name) })
+      const desire = desiredStateOf(view, position, GROUP, host.name)
+      const { excused: _, ...unexcused } = desire
+      host.agent.send({ type: 'DESIRED', desire: host.ignoresExcuse ? unexcused : desire })
       await this.#report(host)
       host.acknowledge()
       await this.#report(host)
