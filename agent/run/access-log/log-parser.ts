@@ -48,7 +48,7 @@ export class LogParser {
         this.#unfinished.delete(this.#unfinished.keys().next().value ?? '')
       return undefined
     }
-    // Puma logs exceptions even without an access log. Alone, they would be a failure rate of 100 %.
+    // Puma logs exceptions even without an access log. Counting only those gives a failure rate of 100 %.
     if (entry.kind === 'exception') return this.#hasRequests ? entry : undefined
     if (entry.kind === 'error' && this.#unfinished.has(entry.id)) return undefined
     if (entry.kind === 'abort' && !this.#unfinished.has(entry.id)) return undefined
