@@ -1,8 +1,10 @@
 // Predicts the waves of a policy for previews. A rollout selects them with the same planner.
 
+import { digestOf } from '../actors/domain/canonical/digest.ts'
 import { isEachWave, isRepeating } from '../actors/domain/cohort.ts'
 import type { ResolvedPolicy } from '../actors/domain/group-plan.ts'
 import { typeOf } from '../actors/domain/statechart-parts.ts'
+import { guardedStrict } from './guarded.ts'
 import { type EligibleNode, labelOf, matching } from './kit/choose-nodes.ts'
 import { describeResolvedWave, describeWave } from './kit/describe-wave.ts'
 import { canLoop, expectedWaves, listsOf } from './kit/expected-waves.ts'
@@ -54,12 +56,21 @@ export function countRepetitions(policy: ResolvedPolicy, readNodes: () => readon
     .filter(({ kind }) => kind === 'repeated').length
 }
 
+/** The waves of `guarded-strict` are meant for any group, so one that is skipped is not a mistake of the user. */
+function skipsPresetWaves({ options }: ResolvedPolicy): boolean {
+  return (
+    options.skipEmptyWaves === true &&
+    digestOf(options['waves'] ?? []) === digestOf(guardedStrict.defaults['waves'] ?? [])
+  )
+}
+
 /** Describes the waves whose labels no node has. It reads the nodes only if a wave names a label. */
 export function unmatchedWaves(
   policy: ResolvedPolicy,
   readNodes: () => readonly EligibleNode[],
 ): readonly string[] {
   const waves = chainOf(policy)
+    .filter(one => !skipsPresetWaves(one))
     .flatMap(listsOf)
     .flatMap(list => list.waves)
     .filter(wave => typeof wave === 'object')

@@ -10,3 +10,19 @@ export const guarded: PolicyDefinition = {
   summary: 'rolls out in waves, and rolls back a change that makes requests fail',
   defaults: { ...gradual.defaults, watchRequests: true, onTimeout: 'rollback', skipEmptyWaves: true },
 }
+
+/** The recommended policy: `guarded` with smaller steps, a smaller budget, and a rollback where that only warns. */
+export const guardedStrict: PolicyDefinition = {
+  ...guarded,
+  name: 'guarded-strict',
+  agreedAs: { version: 1, defaults: {} },
+  summary:
+    'rolls out in small waves, and rolls back a change that fails or refuses requests, or breaks a route',
+  defaults: {
+    ...guarded.defaults,
+    waves: [1, { perLabel: 'zone', count: 1 }, '25%', '50%', '75%', '100%'],
+    failureBudget: '5%',
+    onRefusals: 'rollback',
+    onBrokenRoute: 'rollback',
+  },
+}

@@ -1,4 +1,4 @@
-import { RolloutHistory } from './rollout-history.ts'
+import { hasWaves, RolloutHistory } from './rollout-history.ts'
 import { durationMs } from '../../actors/domain/duration.ts'
 import { type GroupPlan, policyChain } from '../cluster/topology.ts'
 import type { EndOfProgram } from '../world/program.ts'
@@ -89,8 +89,7 @@ function advancesOf({ topology, records }: Evidence): Advance[] {
 
 function bakingPolicy(policy: GroupPlan['policy'] | undefined): GroupPlan['policy'] | undefined {
   const first = policy && policyChain(policy).find(({ uses }) => uses !== 'constrained')
-  const bakes = first?.uses === 'gradual' || first?.uses === 'guarded' || first?.uses === 'canary'
-  return bakes && first.with.bake !== undefined ? first : undefined
+  return first !== undefined && hasWaves(first) && first.with.bake !== undefined ? first : undefined
 }
 
 /** A user may end a bake early. */

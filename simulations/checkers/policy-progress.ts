@@ -199,7 +199,7 @@ function mayRollBack(history: RolloutHistory, step: Step, period: Period, end: J
   )
   return (
     size > 0 ||
-    (uses === 'guarded' && failsRequests(history, step)) ||
+    (options.watchRequests === true && failsRequests(history, step)) ||
     (options.checks !== undefined && (hasErrors || isInconclusive)) ||
     (hasTimedOut(history, step, period) && onTimeout === 'rollback') ||
     hasFailedSibling ||

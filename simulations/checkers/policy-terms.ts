@@ -2,7 +2,7 @@
 import type { Amount, WaveSize } from '../../actors/domain/cohort.ts'
 import type { Reaction } from '../cluster/simulated-process.ts'
 import { CLOSED_PERIOD, type NodePlan } from '../cluster/topology.ts'
-import { hasWaves, optionMs, type RolloutHistory, type Step } from './rollout-history.ts'
+import { hasWaves, isGradual, optionMs, type RolloutHistory, type Step } from './rollout-history.ts'
 import { NOTICE_MS } from './soak-history.ts'
 
 type Freeze = Readonly<Record<'from' | 'to', string>>
@@ -38,7 +38,7 @@ export function nodesIn(amount: Amount, total: number, round = Math.ceil): numbe
 /** Returns how many nodes may reject the candidate without a rollback. */
 export function toleratedIn(history: RolloutHistory, step: Step): number {
   const { uses, with: options } = step.policy
-  const { failureBudget = isGradual({ uses }) ? '10%' : 0, quorum = 'majority', floor = 'third' } = options
+  const { failureBudget = isGradual(step.policy) ? '10%' : 0, quorum = 'majority', floor = 'third' } = options
   if (hasWaves(step.policy)) return nodesIn(failureBudget, history.offeredIn(step).size, Math.floor)
   if (uses !== 'eventual') return uses === 'strong' ? 0 : Infinity
   const { length } = history.readersOf(step)
@@ -84,9 +84,4 @@ export function failsAt(step: Step, { behaviour, phase, atMs }: Reaction): numbe
   const allowsNoCrash = step.policy.with.maxRestarts === 0 && atMs >= step.from.atMs
   if (behaviour === 'crash-loop' || (behaviour === 'crash' && allowsNoCrash)) return atMs + NOTICE_MS
   return behaviour === 'hang' ? atMs + optionMs(step, 'applyTimeout') : undefined
-}
-
-/** Whether a policy runs the statechart of `gradual`. */
-function isGradual({ uses }: { readonly uses: string }): boolean {
-  return uses === 'gradual' || uses === 'guarded'
 }

@@ -34,6 +34,17 @@ export interface Step {
 }
 
 const GUARDED_DEFAULTS = { watchRequests: true, onTimeout: 'rollback', skipEmptyWaves: true } as const
+/** How each preset differs from `gradual`, as the guide to policies states it. */
+const PRESET_DEFAULTS: Partial<Record<PolicyPlan['uses'], PolicyPlan['with']>> = {
+  guarded: GUARDED_DEFAULTS,
+  'guarded-strict': {
+    ...GUARDED_DEFAULTS,
+    waves: [1, { perLabel: 'zone', count: 1 }, '25%', '50%', '75%', '100%'],
+    failureBudget: '5%',
+    onRefusals: 'rollback',
+    onBrokenRoute: 'rollback',
+  },
+}
 const DECISIONS = ['rollout.wave', 'rollout.handed-over', 'group.committed', 'rollout.undone']
 const MEMBERSHIP = [
   'subscription.joined',
@@ -262,9 +273,10 @@ export class RolloutHistory extends ChangeHistory {
 
   #stepsOf(start: JournalEvent, group: GroupPlan): Step[] {
     const { revision } = start
-    const chain = policyChain(group.policy).map(one =>
-      one.uses === 'guarded' ? { ...one, with: { ...GUARDED_DEFAULTS, ...one.with } } : one,
-    )
+    const chain = policyChain(group.policy).map(one => ({
+      ...one,
+      with: { ...PRESET_DEFAULTS[one.uses], ...one.with },
+    }))
     const steps: Step[] = []
     let open = { from: start, policy: chain.shift() ?? group.policy, wave: 0, pauses: [] as JournalEvent[] }
     const close = (to: JournalEvent | undefined): void => {
@@ -299,8 +311,13 @@ export class RolloutHistory extends ChangeHistory {
   }
 }
 
-export function hasWaves({ uses }: PolicyPlan): boolean {
-  return uses === 'gradual' || uses === 'guarded' || uses === 'canary'
+/** Whether a policy runs the statechart of `gradual`. */
+export function isGradual({ uses }: PolicyPlan): boolean {
+  return uses === 'gradual' || uses in PRESET_DEFAULTS
+}
+
+export function hasWaves(policy: PolicyPlan): boolean {
+  return isGradual(policy) || policy.uses === 'canary'
 }
 
 /** Returns whether an event lets the candidate go further. */

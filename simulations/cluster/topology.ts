@@ -26,7 +26,15 @@ export interface GroupPlan {
 }
 
 export interface PolicyPlan {
-  readonly uses: 'strong' | 'eventual' | 'gradual' | 'guarded' | 'canary' | 'constrained' | 'custom'
+  readonly uses:
+    | 'strong'
+    | 'eventual'
+    | 'gradual'
+    | 'guarded'
+    | 'guarded-strict'
+    | 'canary'
+    | 'constrained'
+    | 'custom'
   readonly with: PolicyOptions
   /** The statechart of a `custom` policy. */
   readonly machine?: object

@@ -1,4 +1,5 @@
-import { guarded } from '../../policies/guarded.ts'
+import { isPreset } from '../../actors/domain/policy-presets.ts'
+import { builtInPolicies } from '../../policies/built-in.ts'
 import type { GroupContext } from '../../actors/group/context.ts'
 import type { NodeContext } from '../../actors/node/statechart.ts'
 import type { SubscriptionContext } from '../../actors/subscription/statechart.ts'
@@ -59,7 +60,7 @@ function groupOf(state: KernelState, { name, sets, policy }: GroupContext): Grou
   const declared = record === undefined ? undefined : contextOf(record)
   const uses = (declared?.uses ?? policy) as GroupPlan['policy']['uses']
   // The checkers assume the defaults of `gradual`.
-  const defaults = uses === 'guarded' ? guarded.defaults : {}
+  const defaults = isPreset(uses) ? builtInPolicies.get(uses)?.defaults : {}
   return { name, sets, policy: { uses, with: { ...defaults, ...declared?.with } } }
 }
 

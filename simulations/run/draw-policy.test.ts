@@ -46,9 +46,15 @@ function fieldsOf(values: readonly unknown[], name: string): unknown[] {
 
 const everyOptions = policies.map(one => one.with)
 
+/** A preset has the options of the policy whose statechart it runs. */
+const statechartOf = (name: string): string => builtInPolicies.get(name)?.statechartOf ?? name
+
 for (const [name, { options }] of builtInPolicies)
   test(`the default seeds draw each option of ${name}, and each form of those options`, t => {
-    const own = policies.filter(({ uses }) => uses === name).map(one => one.with)
+    t.true(policies.some(({ uses }) => uses === name))
+    const own = policies
+      .filter(({ uses }) => uses === name || uses === statechartOf(name))
+      .map(one => one.with)
     const { properties = {} } = options as Schema
     t.deepEqual(
       Object.keys(properties).filter(option => fieldsOf(own, option).length === 0),

@@ -11,7 +11,7 @@ const WEIGHTED: readonly PolicyChoice[] = [
   'gradual',
   'gradual',
   'guarded',
-  'guarded',
+  'guarded-strict',
   'canary',
   'canary',
   'eventual',

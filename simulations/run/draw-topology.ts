@@ -1,4 +1,5 @@
 import type { PolicyOptions } from '../../actors/domain/policy-options.ts'
+import { isPreset } from '../../actors/domain/policy-presets.ts'
 import type { SeededRandom } from '../../runtime/lib/ports/seeded-random.ts'
 import { type GroupPlan, type NodePlan, SHARED_PATH, type Topology } from '../cluster/topology.ts'
 import { boundariesOfSeed, drawBoundaryFleet } from '../drills/boundaries/draw-boundaries.ts'
@@ -77,9 +78,11 @@ function drawGroup(
   const common = { prepareTimeout: seconds(2, 10), applyTimeout: seconds(4, 20) }
   const waves = random.fork('waves')
   const hasWaves = waves.integer(WAVES_ONE_IN) === 0 || (correctionCount > 0 && waves.integer(2) === 0)
-  if (isIn(['gradual', 'guarded', 'canary', 'constrained'], hasWaves)) {
+  if (isIn(['gradual', 'guarded', 'guarded-strict', 'canary', 'constrained'], hasWaves)) {
     const drawn = drawWaves(waves, common, () => seconds(2, 6), seconds(20, 60))
-    return { name, sets, policy: drawn.find(({ uses }) => uses === chosen) ?? waves.pick(drawn) }
+    const policy =
+      drawn.find(({ uses }) => uses === (isPreset(chosen) ? 'gradual' : chosen)) ?? waves.pick(drawn)
+    return { name, sets, policy: { ...policy, uses: chosen ?? policy.uses } }
   }
   if (isIn(['eventual'], random.fraction() < 0.5 === (index % 2 === 0))) {
     const quorum = random.pick(['majority', '100%', '60%'])

@@ -13,7 +13,15 @@ export const GOSSIP_CHOICES = ['off', 'lan', 'safe', 'fast'] as const satisfies 
 )[]
 
 /** Policies that a run's groups may use. */
-export const POLICY_CHOICES = ['strong', 'eventual', 'gradual', 'guarded', 'canary', 'constrained'] as const
+export const POLICY_CHOICES = [
+  'strong',
+  'eventual',
+  'gradual',
+  'guarded',
+  'guarded-strict',
+  'canary',
+  'constrained',
+] as const
 export type PolicyChoice = (typeof POLICY_CHOICES)[number]
 
 /** All inputs of a run other than the code. Every run prints them. */

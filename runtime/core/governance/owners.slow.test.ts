@@ -167,29 +167,30 @@ test('strict access restricts everything outside a Namespace to operators', asyn
   t.not(outcome(await dashboard('POST', 'keys', { name: 'newer' })), 'ok')
 })
 
-test('a Policy may be named guarded, unless that replaces the built-in policy for another team', async t => {
-  const { root, shop, bank } = await twoTeams(t, [
-    ...RUNNERS,
-    'Policy next@/bank { uses: canary, with: { then: guarded } }',
-  ])
-  const own = 'Policy guarded@/shop { uses: eventual }'
-  const group = (team: string, policy: string) =>
-    `Group ${team}-runners { sets: [/${team}/runners], policy: ${policy} }`
-  t.is(outcome(await shop.admin.apply(own)), DENIED)
-  t.is(outcome(await root.apply('Policy next@/bank { uses: strong }', group('bank', 'guarded'))), 'ok')
-  for (const line of [own, 'Policy guarded { uses: eventual }'])
-    t.is(outcome(await shop.admin.apply(line)), DENIED)
+for (const preset of ['guarded', 'guarded-strict'])
+  test(`a Policy may be named ${preset}, unless that replaces the built-in policy for another team`, async t => {
+    const { root, shop, bank } = await twoTeams(t, [
+      ...RUNNERS,
+      `Policy next@/bank { uses: canary, with: { then: ${preset} } }`,
+    ])
+    const own = `Policy ${preset}@/shop { uses: eventual }`
+    const group = (team: string, policy: string) =>
+      `Group ${team}-runners { sets: [/${team}/runners], policy: ${policy} }`
+    t.is(outcome(await shop.admin.apply(own)), DENIED)
+    t.is(outcome(await root.apply('Policy next@/bank { uses: strong }', group('bank', preset))), 'ok')
+    for (const line of [own, `Policy ${preset} { uses: eventual }`])
+      t.is(outcome(await shop.admin.apply(line)), DENIED)
 
-  t.is(outcome(await root.apply(group('bank', 'gradual'))), 'ok')
-  t.is(outcome(await shop.admin.apply(own, group('shop', 'guarded'))), 'ok')
-  t.like((await shop.admin.ask('GET', 'policies/guarded')).body, { uses: 'eventual', builtIn: false })
-  t.is(outcome(await bank.admin.apply(group('bank', 'guarded'))), DENIED)
-  t.is(outcome(await root.ask('DELETE', 'policies/guarded')), 'KONOR_ENGINE_IN_USE')
+    t.is(outcome(await root.apply(group('bank', 'gradual'))), 'ok')
+    t.is(outcome(await shop.admin.apply(own, group('shop', preset))), 'ok')
+    t.like((await shop.admin.ask('GET', `policies/${preset}`)).body, { uses: 'eventual', builtIn: false })
+    t.is(outcome(await bank.admin.apply(group('bank', preset))), DENIED)
+    t.is(outcome(await root.ask('DELETE', `policies/${preset}`)), 'KONOR_ENGINE_IN_USE')
 
-  const offer = scriptOffer('cache', 'runners: shop-runners', 'upgrade: { policy: guarded }')
-  t.is(
-    outcome(await root.apply('Policy guarded@/shop { uses: gradual }', group('shop', 'strong'), offer)),
-    'ok',
-  )
-  t.is(outcome(await root.ask('DELETE', 'policies/guarded')), 'KONOR_ENGINE_IN_USE')
-})
+    const offer = scriptOffer('cache', 'runners: shop-runners', `upgrade: { policy: ${preset} }`)
+    t.is(
+      outcome(await root.apply(`Policy ${preset}@/shop { uses: gradual }`, group('shop', 'strong'), offer)),
+      'ok',
+    )
+    t.is(outcome(await root.ask('DELETE', `policies/${preset}`)), 'KONOR_ENGINE_IN_USE')
+  })

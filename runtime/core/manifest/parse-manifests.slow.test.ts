@@ -210,7 +210,7 @@ test('reports unknown and missing fields with a hint', t => {
       'apiVersion: konorkestra/v1\nkind: Group\nmetadata: { name: a }\nspec:\n  sets: [/a]\n  polcy: strong',
     ),
     [
-      '4 /spec expected the field "policy"',
+      '4 /spec expected the field "policy": a name such as guarded-strict',
       '6 /spec/polcy unknown field; expected one of sets, policy, merge, overrides, absentAfter, nodes, nodesOf, after, processes (did you mean "policy"?)',
     ],
   )

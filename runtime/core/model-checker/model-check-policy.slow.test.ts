@@ -36,6 +36,7 @@ const OPTIONS: Readonly<Record<string, readonly object[]>> = {
       : []),
   ],
   guarded: [process.env['KONOR_TEST'] === 'full' ? {} : { waves: [1, '100%'] }],
+  'guarded-strict': [process.env['KONOR_TEST'] === 'full' ? {} : { waves: [1, '100%'] }],
   canary: [{}, { onInconclusive: 'rollback', failureBudget: '50%', cohort: 2 }],
   constrained: [{}],
 }

@@ -1,3 +1,4 @@
+import { RECOMMENDED_POLICY } from '../../../actors/domain/policy-presets.ts'
 import type { ResolvedPolicy } from '../../../actors/domain/group-plan.ts'
 import { resolvePolicy } from '../../../policies/resolve-policy.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
@@ -181,7 +182,7 @@ function policyRef(
   const found = policies.get(name)
   if (found !== undefined) return found
   const hint = didYouMean(name, [...policies.keys()].sort())
-  const message = `Group ${group} refers to policy ${name}, which does not exist${hint}`
+  const message = `Group ${group} refers to policy ${name}, which does not exist${hint}. The recommended built-in policy is ${RECOMMENDED_POLICY}`
   throw new KonorError('KONOR_PLAN_POLICY_UNKNOWN', message, { details: { group, policy: name } })
 }
 

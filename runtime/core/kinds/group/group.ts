@@ -13,7 +13,7 @@ import {
 } from '../../manifest/manifest-bounds.ts'
 import type { GroupDocument } from '../../manifest/manifest-document.ts'
 import type { Problem } from '../../manifest/problems.ts'
-import { nameSchema, nodeLabelsSchema, pathSchema } from '../../manifest/schemas.ts'
+import { nameSchema, nodeLabelsSchema, pathSchema, policyNameSchema } from '../../manifest/schemas.ts'
 import { defineKind } from '../kind.ts'
 import { listSection, tableSection } from '../describe-section.ts'
 import { namespaceColumn } from '../plain-kind.ts'
@@ -50,7 +50,7 @@ export const group = defineKind<GroupView>({
   spec: closed(
     {
       sets: { type: 'array', minItems: 1, maxItems: GROUP_SETS_MAX, items: pathSchema },
-      policy: nameSchema,
+      policy: policyNameSchema,
     },
     {
       merge: {

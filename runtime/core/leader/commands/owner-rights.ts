@@ -4,7 +4,7 @@
 import { type Address, addressNamed, documentAddress } from '../../../../actors/domain/address.ts'
 import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
-import { guarded } from '../../../../policies/guarded.ts'
+import { isPreset } from '../../../../actors/domain/policy-presets.ts'
 import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
 import { hasOwnership, isStrict, ownerOf } from '../../governance/access.ts'
@@ -39,7 +39,7 @@ export function checkPolicy(view: StateView, person: User, policy: PolicyChange)
   const isNew = declaredPolicy(view, policy.name) === undefined
   const isNewAndOwned = isNew && policy.namespace !== undefined
   return (
-    (isNew && policy.name === guarded.name ? checkBuiltInUsers(view, person, policy.name) : undefined) ??
+    (isNew && isPreset(policy.name) ? checkBuiltInUsers(view, person, policy.name) : undefined) ??
     (isNewAndOwned ? undefined : checkPolicyOwner(view, person, policy.name)) ??
     checkNewOwner(view, person, policy.namespace)
   )

@@ -1,5 +1,6 @@
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type * as Yaml from 'yaml'
+import { isPreset } from '../../../../actors/domain/policy-presets.ts'
 import type { StateConfig } from '../../../../actors/domain/statechart.ts'
 import type { GroupView, PolicyView } from '../../../core/contract/views.ts'
 import { Statechart } from '../../statechart/statechart.tsx'
@@ -142,7 +143,7 @@ function useLastValidDraft(read: ParsedDraft | { readonly errors: readonly strin
   const chart = read.machine ?? (base.data?.builtIn === true ? (base.data.machine as StateConfig) : undefined)
   if (chart !== undefined)
     last.current = { name: read.name, chart, options: { ...base.data?.with, ...read.options } }
-  // `uses: guarded` is the built-in policy, even if a stored Policy has that name.
-  const isUnknown = base.problem?.status === 404 || (base.data?.builtIn === false && uses !== 'guarded')
+  // `uses` names a preset even if a stored Policy has that name.
+  const isUnknown = base.problem?.status === 404 || (base.data?.builtIn === false && !isPreset(uses))
   return { drawn: last.current, errors: isUnknown ? [`uses: built-in policy ${uses} not found`] : [] }
 }

@@ -1,3 +1,4 @@
+import { RECOMMENDED_POLICY } from '../../../../actors/domain/policy-presets.ts'
 import { useList } from '../../app/list.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
 import { Field, splitList } from '../../parts/form.tsx'
@@ -20,7 +21,7 @@ const EMPTY: Draft = {
   after: [],
   soak: '',
   labels: '',
-  policy: 'eventual',
+  policy: RECOMMENDED_POLICY,
   processes: '',
 }
 

@@ -1,3 +1,4 @@
+import { PRESET_NAMES } from '../../../../actors/domain/policy-presets.ts'
 import type { PolicyView } from '../../../core/contract/views.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { useAll } from '../../app/list.ts'
@@ -23,8 +24,8 @@ export function NewPolicy() {
 }
 
 function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
-  // A stored Policy named `guarded` hides the built-in one.
-  const recommended = builtIn.some(one => one.name === 'guarded') ? 'guarded' : 'gradual'
+  // A stored Policy with the name of a preset hides the built-in one.
+  const recommended = PRESET_NAMES.find(name => builtIn.some(one => one.name === name)) ?? 'gradual'
   const [draft = { name: '', uses: recommended, typed: {} }, keep] = useStoredDraft<Draft>('new/policy')
   const change = (part: Partial<Draft>): void => {
     const next = { ...draft, ...part }
@@ -62,7 +63,8 @@ function PolicyForm({ builtIn }: { readonly builtIn: readonly PolicyView[] }) {
               onChange={() => change({ uses: one.name })}
             />
             <span>
-              {one.name} <small>{one.summary}</small>
+              {one.name}
+              {one.name === recommended && ' (recommended)'} <small>{one.summary}</small>
             </span>
           </label>
         ))}

@@ -2,6 +2,7 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { setImmediate } from 'node:timers/promises'
 import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
+import { RECOMMENDED_POLICY } from '../../../../actors/domain/policy-presets.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestDocument, PolicyDocument } from '../../../core/manifest/manifest-document.ts'
@@ -45,7 +46,8 @@ function unwatchedOptions(policy: {
   const next = given['then']
   return [
     ...unused.map(
-      name => `${name} has no effect without watchRequests: true. Add that option, or use guarded`,
+      name =>
+        `${name} has no effect without watchRequests: true. Add that option, or use ${RECOMMENDED_POLICY}`,
     ),
     ...(typeof next === 'object' ? unwatchedOptions(Object(next)) : []),
   ]
