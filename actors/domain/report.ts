@@ -29,6 +29,8 @@ export interface GroupReport {
   readonly ended?: readonly string[]
   /** The agent cannot write even a small file. */
   readonly unwritable?: true
+  /** `konor run --once` has read the group on this node. */
+  readonly ranOnce?: true
 }
 
 /**
@@ -44,7 +46,7 @@ export type ProcessState = 'running' | 'gone' | 'refused' | 'stale'
  * Whether a process counts requests:
  * - `counted`: it has counted some in the last hour.
  * - `idle`: it has counted some, but only earlier.
- * - `uncounted`: it answers polls, and has never counted one on this node, or cannot read its access log.
+ * - `uncounted`: it answers polls, and has never counted one on this node, or has lost its access log or metrics.
  * - `unsupported`: it takes no polls.
  */
 export const REQUEST_COUNTING = ['counted', 'idle', 'uncounted', 'unsupported'] as const
@@ -53,6 +55,9 @@ export type RequestCounting = (typeof REQUEST_COUNTING)[number]
 /** `ready`: the process judges the requests of trials itself. `judged` means the same, in release 0.6.0. */
 export const CANARY_STATES = ['ready', 'judged'] as const
 export type CanaryState = (typeof CANARY_STATES)[number]
+
+export const PROCESS_ENDS = ['clean', 'abrupt'] as const
+export type ProcessEnd = (typeof PROCESS_ENDS)[number]
 
 /** One process instance, as seen by its agent. */
 export interface ProcessReport {
@@ -93,6 +98,17 @@ export interface ProcessReport {
   readonly hung?: true
   /** Set in a group with `watchRequests`. Every instance of the name has the same value. Older agents omit it. */
   readonly requests?: RequestCounting
+  /** With `idle`: when it last counted a request, by the agent's clock. Agents up to release 0.7.0 omit it. */
+  readonly idleSinceMs?: number
+  /** An instance has counted successes, and never a route. */
+  readonly withoutRoutes?: true
+  /**
+   * How the process name has ended since the agent started. `clean`: an instance has closed its connection. `abrupt`:
+   * none has, and the process has ended on committed values.
+   */
+  readonly ends?: ProcessEnd
+  /** The client is `konor run`, which acts for another program. */
+  readonly wrapper?: true
   readonly canary?: CanaryState
   /** The agent has flagged the process name: since this change, its requests are clearly worse than before. */
   readonly failingSince?: Revision

@@ -319,6 +319,10 @@ export class GroupHost implements GroupService {
     runtime?.answered(registration, 'poll')
   }
 
+  ranOnce(group: string): void {
+    this.#runtimes.get(group)?.dispatch({ type: 'RAN_ONCE' })
+  }
+
   /** Returns the request counts by which central judges a group's changes. */
   requests(group: string): Pick<RequestWatch, 'evidenceFor' | 'routes'> | undefined {
     return this.#runtimes.get(group)?.requests

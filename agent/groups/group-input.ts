@@ -22,6 +22,13 @@ export interface Liveness {
   readonly isHung: boolean
 }
 
+/** The names of the processes that answer polls, but count less than everything. */
+export interface CountingGaps {
+  /** They have lost their access log or their metrics. */
+  readonly withoutSource: readonly string[]
+  readonly withoutRoutes: readonly string[]
+}
+
 /** The inputs of a group's state machine. */
 export type GroupInput =
   /**
@@ -69,12 +76,10 @@ export type GroupInput =
   /** Arrives every second during a bake with `watchRequests`. It omits the processes that are not polled. */
   | { readonly type: 'POLLED'; readonly processes: ReadonlyMap<string, Liveness> }
   | { readonly type: 'DISK_RECOVERED' }
-  /** The processes that no longer answer, or cannot read their log, have changed. It also arrives outside a bake. */
-  | {
-      readonly type: 'HUNG'
-      readonly processes: readonly string[]
-      readonly unreadableLogs?: readonly string[]
-    }
+  /** The processes that no longer answer have changed. It also arrives outside a bake. */
+  | { readonly type: 'HUNG'; readonly processes: readonly string[] }
+  | { readonly type: 'COUNTING_CHANGED'; readonly gaps: CountingGaps }
+  | { readonly type: 'RAN_ONCE' }
   /** The baseline or the flag of a process has changed. */
   | { readonly type: 'REQUESTS_JUDGED'; readonly processes: GroupRecord['requests'] }
   /** The timer for `wakeAtMs` fired. It only makes the core check its deadlines, so it may be early or late. */

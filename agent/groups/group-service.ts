@@ -36,6 +36,8 @@ export interface Registration {
   readonly restartsOnChange?: true
   /** It answers `count` events. */
   readonly requests?: true
+  /** It acts for another program, as `konor run` does. */
+  readonly wrapper?: true
 }
 
 export interface Acknowledgement {
@@ -141,6 +143,8 @@ export interface GroupService {
   status(registration: Registration, status: ProgramStatus): void
   /** Records the answer to a `count` event. */
   counted?(registration: Registration, answer: CountedRequests): void
+  /** Records that a one-off program has read the group. */
+  ranOnce?(group: string): void
   /** Records a clean exit, which cancels the instance's pending acknowledgements. */
   bye(registration: Registration): void
   /**

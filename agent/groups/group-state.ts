@@ -23,7 +23,8 @@ import type { BootLoopGuard } from './boot-loop-guard.ts'
 import { areLoopsStored, type CrashCounts, storedLoops, withExits } from './crash-counts.ts'
 import { type Exposure, storedExposure } from './exposure.ts'
 import type { Isolation } from './lease.ts'
-import type { GroupAction, GroupInput, Now, WriteCause } from './group-input.ts'
+import type { ProcessEnds } from './process-ends.ts'
+import type { CountingGaps, GroupAction, GroupInput, Now, WriteCause } from './group-input.ts'
 import type { Registration } from './group-service.ts'
 import { EMPTY_PROCESS_TABLE, type ProcessTable, processesToPersist } from './process-table.ts'
 
@@ -73,8 +74,10 @@ export interface GroupState {
   readonly crashes: CrashCounts
   /** From the last `HUNG`. */
   readonly hung: readonly string[]
-  /** The processes that cannot read their access log, also from the last `HUNG`. */
-  readonly unreadableLogs: readonly string[]
+  /** From the last `COUNTING_CHANGED`. */
+  readonly countingGaps: CountingGaps
+  readonly ends: ProcessEnds
+  readonly ranOnce: boolean
   /** From the last `REQUESTS_JUDGED`. Before that, from the record. */
   readonly requests: GroupRecord['requests']
   /** When to persist the process names, in monotonic milliseconds, unless an earlier write includes them. */
@@ -170,7 +173,9 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     programs: EMPTY_PROCESS_TABLE,
     crashes: new Map(),
     hung: [],
-    unreadableLogs: [],
+    countingGaps: { withoutSource: [], withoutRoutes: [] },
+    ends: new Map(),
+    ranOnce: record.ranOnce,
     requests: record.requests,
     namesDueMs: Infinity,
     absences: [],
@@ -322,6 +327,7 @@ export function write(draft: Draft, record: GroupRecord, cause: WriteCause): voi
         excusedLoops: excusedLoops(state),
         bake,
         requests: state.requests,
+        ranOnce: state.ranOnce,
         mitigation: state.mitigation,
         ...safeguards(state, record, cause),
       }

@@ -16,6 +16,7 @@ import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
 import { markOf } from './mark-revision.ts'
 import { hadFault, isStillHung, wasCrashing } from './old-faults.ts'
+import { withEnds } from './process-ends.ts'
 import { awaitsReturningProcess, listProcesses, rejectionReason, servedOutcomes } from './process-table.ts'
 import { withRequestStatus } from './request-status.ts'
 
@@ -72,7 +73,13 @@ function toServedState(state: GroupState, generation: HeldGeneration, activation
 /** Returns the group's report to central. */
 export function reportOfGroup(state: GroupState): GroupReport {
   const programs = processesToReport(state)
-  return { ...revisionReportOf(state), processes: countProcesses(state), programs, ...endedField(state) }
+  return {
+    ...revisionReportOf(state),
+    processes: countProcesses(state),
+    programs,
+    ...endedField(state),
+    ...(state.ranOnce && { ranOnce: true }),
+  }
 }
 
 /**
@@ -175,7 +182,8 @@ function processesToReport(state: GroupState): readonly ProcessReport[] {
   const baking = withBakeStatus(listProcesses(state.programs), state)
   const silent = [...state.programs.connected.values()].filter(one => isStillHung(state, one))
   const hung = new Set([...state.hung, ...silent.map(({ process }) => process)])
-  const listed = withExits(withRequestStatus(baking, state), state.crashes).map((one): ProcessReport =>
+  const counted = withExits(withRequestStatus(baking, state), state.crashes)
+  const listed = withEnds(counted, state.ends).map((one): ProcessReport =>
     hung.has(one.process) ? { ...one, hung: true } : one,
   )
   const reported =

@@ -63,6 +63,7 @@ export interface MissingProcess {
   readonly restartRequired?: readonly string[] | undefined
   readonly slow?: true
   readonly restartsOnChange?: true
+  readonly wrapper?: true
 }
 
 /** The status of the processes that read a group on this node. */
@@ -78,13 +79,14 @@ interface Instance {
   readonly instance: string
   readonly slow?: true
   readonly restartsOnChange?: true
+  readonly wrapper?: true
 }
 
 /** How a process applies a revision, from its `hello`. */
-type Traits = Pick<Instance, 'slow' | 'restartsOnChange'>
+type Traits = Pick<Instance, 'slow' | 'restartsOnChange' | 'wrapper'>
 
-function traitsOf({ slow, restartsOnChange }: Traits): Traits {
-  return { ...(slow && { slow }), ...(restartsOnChange && { restartsOnChange }) }
+function traitsOf({ slow, restartsOnChange, wrapper }: Traits): Traits {
+  return { ...(slow && { slow }), ...(restartsOnChange && { restartsOnChange }), ...(wrapper && { wrapper }) }
 }
 
 /** Records that an instance connected or reconnected. */

@@ -26,7 +26,7 @@ import type { Regression, RegressionRule, StoredRequests } from '../store/group-
 import { DAY_MS, isBad, isProven, PROOF_Z } from './regression-rule.ts'
 
 const INTERVAL_REQUESTS_MIN = 5
-const IDLE_AFTER_MS = 3_600_000
+export const IDLE_AFTER_MS = 3_600_000
 /** Each relapse on one change doubles the time to recover, because central journals every change of a flag. */
 const RECOVERY_MS_MIN = 15_000
 const RECOVERY_MS_MAX = 600_000

@@ -5,7 +5,7 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { type RegressionRule, sameGeneration } from '../store/group-record.ts'
 import type { GroupInput } from './group-input.ts'
 import type { GroupState } from './group-state.ts'
-import { RegressionDetector, type WatchedChange } from './regression-detector.ts'
+import { IDLE_AFTER_MS, RegressionDetector, type WatchedChange } from './regression-detector.ts'
 import { ruleAt } from './regression-rule.ts'
 
 interface WatchedGroup {
@@ -78,9 +78,14 @@ export class RegressionWatch {
 
   #report(): void {
     const nowMs = this.#clock.monotonicMs()
-    const processes = [...this.#detectors].map(([process, one]) => ({ process, ...one.status(nowMs) }))
-    if (!isDeepStrictEqual(processes, this.#host.state.requests))
-      this.#host.dispatch({ type: 'REQUESTS_JUDGED', processes })
+    const known = this.#host.state.requests
+    const processes = [...this.#detectors].map(([process, detector]) => {
+      const status = { process, ...detector.status(nowMs) }
+      if (!status.isIdle) return status
+      const { idleSinceMs } = known.find(one => one.process === process) ?? {}
+      return { ...status, idleSinceMs: idleSinceMs ?? Math.floor(this.#clock.wallMs()) - IDLE_AFTER_MS }
+    })
+    if (!isDeepStrictEqual(processes, known)) this.#host.dispatch({ type: 'REQUESTS_JUDGED', processes })
   }
 }
 

@@ -18,14 +18,19 @@ export function withRequestStatus(
     if (isPolled.get(one.process) === false) return { ...one, requests: 'unsupported' }
     const known = state.requests.find(({ process }) => process === one.process)
     if (known === undefined) return { ...one, requests: 'uncounted' }
-    const requests = known.isIdle ? 'idle' : 'counted'
+    const { withoutSource, withoutRoutes } = state.countingGaps
+    const counting: ProcessReport = {
+      ...one,
+      requests: known.isIdle ? 'idle' : 'counted',
+      ...(known.idleSinceMs !== undefined && { idleSinceMs: known.idleSinceMs }),
+      ...(withoutRoutes.includes(one.process) && { withoutRoutes: true }),
+    }
     const flag = known.flag ?? (hasFlag ? undefined : known.urgentFlag)
     if (flag === undefined)
-      return { ...one, requests: state.unreadableLogs.includes(one.process) ? 'uncounted' : requests }
+      return withoutSource.includes(one.process) ? { ...one, requests: 'uncounted' } : counting
     const { onset, baseline, beganAtMs, rule } = flag
     return {
-      ...one,
-      requests,
+      ...counting,
       failingSince: onset,
       ...(beganAtMs && { failingAtMs: beganAtMs }),
       ...(baseline.total > 0 && !rule.isLate && { baseline }),
@@ -35,7 +40,7 @@ export function withRequestStatus(
 
 /** A new baseline changes no report. */
 export function hasRequestStatusChanged(before: GroupState, after: GroupState): boolean {
-  if (isWatched(before) !== isWatched(after)) return true
+  if (isWatched(before) !== isWatched(after) || before.countingGaps !== after.countingGaps) return true
   return before.requests !== after.requests && statusKey(before) !== statusKey(after)
 }
 

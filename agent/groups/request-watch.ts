@@ -1,7 +1,9 @@
+import { isDeepStrictEqual } from 'node:util'
 import {
   type CountedRequests,
   type NodeRequests,
   REQUEST_PROCESSES_MAX,
+  successesOf,
 } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
@@ -18,6 +20,8 @@ import { RouteWatch } from './route-watch.ts'
 const POLL_MS = 1_000
 /** An instance is silent after this many polls without counts. */
 const SILENT_AFTER_POLLS = 3
+/** Longer than a restart of a program whose metrics a client scrapes. */
+const SOURCE_LOST_POLLS = 60
 /** An agent restart loses the counts. A bake then continues for this long, so that central has new ones to judge. */
 const RECOUNT_MS = 30_000
 /** How many rolled-back revisions are remembered, to discard their late counts. */
@@ -46,7 +50,10 @@ interface PolledInstance {
   /** It has been silent since before the candidate, so its silence is no evidence. */
   isExcused: boolean
   fromLog?: boolean
-  isUnreadable?: boolean
+  /** It has lost its access log, or has not reached its metrics for `SOURCE_LOST_POLLS` polls. */
+  hasLostSource?: boolean
+  hasSuccesses?: boolean
+  hasRoutes?: boolean
 }
 
 /** Polls a group's processes for request counts, keeps the history, and reports to the bake which ones answer. */
@@ -108,7 +115,8 @@ export class RequestWatch {
     const [instance, askedMs] = [this.#instances.get(key), this.#askedMs.get(key)]
     if (instance === undefined) return
     instance.fromLog = fromLog === true
-    instance.isUnreadable = unreadable === true
+    instance.hasLostSource =
+      unreadable === true || (unreachable === true && instance.pollsWithoutCounts >= SOURCE_LOST_POLLS)
     if (unreachable !== true) for (const count of counts) this.#count(instance, count)
     if (askedMs === undefined) return
     this.#askedMs.delete(key)
@@ -177,6 +185,7 @@ export class RequestWatch {
     this.#host.notify({ event: 'count', group: this.#host.group, stop: true }, [...this.#instances.keys()])
     for (const map of [this.#instances, this.#askedMs, this.#served, this.routes]) map.clear()
     this.#reportHangs()
+    this.#reportGaps()
   }
 
   #followCandidate(): void {
@@ -262,6 +271,7 @@ export class RequestWatch {
         instance.unansweredPolls >= HUNG_AFTER_POLLS && this.#hasEverServed(instance.process)
     }
     this.#reportHangs()
+    this.#reportGaps()
     this.#reportLiveness()
     this.#regressions.judge()
     this.#ask([...this.#instances.keys()].filter(key => !this.#askedMs.has(key)))
@@ -274,16 +284,25 @@ export class RequestWatch {
 
   #reportHangs(): void {
     const names = [...this.#instances.values()].flatMap(({ process, isHung }) => (isHung ? process : []))
-    // Their evidence stays, so that a candidate that breaks the log still shows lost traffic.
-    const unreadableLogs = [...this.#instances.values()].flatMap(({ process, isUnreadable }) =>
-      isUnreadable && this.#instancesOf(process).every(one => one.isUnreadable) ? process : [],
-    )
-    const { state } = this.#host
-    if (
-      names.join('\0') !== state.hung.join('\0') ||
-      unreadableLogs.join('\0') !== state.unreadableLogs.join('\0')
-    )
-      this.#host.dispatch({ type: 'HUNG', processes: names, unreadableLogs })
+    if (!isDeepStrictEqual(names, this.#host.state.hung))
+      this.#host.dispatch({ type: 'HUNG', processes: names })
+  }
+
+  /** The evidence of these processes stays, so that a candidate that breaks a log still shows lost traffic. */
+  #reportGaps(): void {
+    const namesOf = (lacks: (one: PolledInstance) => boolean | undefined): readonly string[] => [
+      ...new Set([...this.#instances.values()].filter(lacks).map(({ process }) => process)),
+    ]
+    const gaps = {
+      withoutSource: namesOf(one => one.hasLostSource).filter(name =>
+        this.#instancesOf(name).every(one => one.hasLostSource),
+      ),
+      withoutRoutes: namesOf(one => one.hasSuccesses && !one.hasRoutes).filter(
+        name => !this.#instancesOf(name).some(one => one.hasRoutes),
+      ),
+    }
+    if (!isDeepStrictEqual(gaps, this.#host.state.countingGaps))
+      this.#host.dispatch({ type: 'COUNTING_CHANGED', gaps })
   }
 
   /** The least responsive instance represents its process. */
@@ -320,6 +339,8 @@ export class RequestWatch {
   #count(instance: PolledInstance, count: CountedRequests['counts'][number]): void {
     if (count.revision === 0 || this.#rolledBack.includes(count.revision)) return
     if (count.routes !== undefined) this.routes.add(instance.process, count.revision, count.routes)
+    instance.hasRoutes ||= count.routes !== undefined
+    instance.hasSuccesses ||= successesOf(count) > 0
     if (count.total === 0) return
     this.#regressions.add(instance.process, count)
     const history = this.#served.get(instance.process)?.history ?? this.#openHistory(instance)

@@ -55,7 +55,11 @@ export async function readGroup(options: ReadGroupOptions): Promise<number> {
  * `readGroup`.
  */
 export async function* observeGroup(
-  options: Pick<ReadGroupOptions, 'group' | 'signal' | 'clock'> & { readonly socket?: string | undefined },
+  options: Pick<ReadGroupOptions, 'group' | 'signal' | 'clock'> & {
+    readonly socket?: string | undefined
+    /** The reader is a one-off program. */
+    readonly once?: true
+  },
 ): AsyncGenerator<ObservedReading> {
   const { group } = options
   const readings = new LatestState()
@@ -69,7 +73,7 @@ export async function* observeGroup(
   options.signal?.addEventListener('abort', stop, { once: true })
   let hasSentHello = false
   try {
-    readings.add(await hello(connection, group))
+    readings.add(await hello(connection, group, options.once))
     hasSentHello = true
     for (;;) {
       const state = await readings.next()
@@ -170,13 +174,14 @@ class LatestState {
   }
 }
 
-async function hello(connection: AgentConnection, group: string): Promise<Fields> {
+async function hello(connection: AgentConnection, group: string, once?: true): Promise<Fields> {
   const answer = await connection.request('hello', {
     protocol: [1, 1],
     process: 'konor-read',
     instance: `${process.pid}`,
     pid: process.pid,
     groups: [{ group, observe: true }],
+    ...(once && { once }),
   })
   return (answer['groups'] as Fields)[group] as Fields
 }

@@ -265,6 +265,7 @@ class CommandRun {
         hasLastValues,
         requests: this.#requests,
         restartsOnChange: this.#delivery.onChange.does === 'restart',
+        wraps: 'service',
       },
     )
     return opening

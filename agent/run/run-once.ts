@@ -120,7 +120,7 @@ async function firstRevision(
   for (let attempt = 1; !stopping.aborted; attempt++) {
     const waitedMs = clock.monotonicMs() - beganMs
     try {
-      for await (const reading of observeGroup({ group, socket, clock, signal: stopping })) {
+      for await (const reading of observeGroup({ group, socket, clock, signal: stopping, once: true })) {
         if (reading.activation > 0) return reading
         break
       }

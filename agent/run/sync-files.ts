@@ -169,6 +169,7 @@ class FileSync {
             warn: this.#print,
           }),
         onSealed: value => outputMask?.add(value),
+        wraps: this.#options.once === true ? 'once' : 'service',
         signal,
         secrets,
       },

@@ -77,6 +77,8 @@ export interface ConnectInternals {
   readonly isSlow?: boolean
   /** The process applies a revision by restarting. */
   readonly restartsOnChange?: boolean
+  /** Set by `konor run`, which acts for a service or for a one-off program. */
+  readonly wraps?: 'service' | 'once'
   /** Without this, the agent does not ask the process for request counts. */
   readonly requests?: OpenRequestSource | undefined
   /** Lets the agent skip the prepare round while the process has no validator. */
@@ -190,6 +192,7 @@ export async function connectClient(
     isSlow: internals.isSlow,
     requests: internals.requests,
     restartsOnChange: internals.restartsOnChange,
+    wraps: internals.wraps,
     clock,
     random,
     faults: internals.faults ?? noFaults,

@@ -49,6 +49,7 @@ export interface GroupFeedOptions {
   readonly mayBePassive?: boolean | undefined
   readonly isSlow?: boolean | undefined
   readonly restartsOnChange?: boolean | undefined
+  readonly wraps?: 'service' | 'once' | undefined
   readonly requests?: OpenRequestSource | undefined
   readonly clock: Clock
   readonly random: Random
@@ -337,6 +338,8 @@ export class GroupFeed {
       deltas: true,
       ...(isSlow === true && { slow: true }),
       ...(this.#options.restartsOnChange === true && { restartsOnChange: true }),
+      ...(this.#options.wraps && { wrapper: true }),
+      ...(this.#options.wraps === 'once' && { once: true }),
       ...(this.#options.requests && { requests: true }),
       groups: [held === 0 ? { group } : { group, activation: held }],
     })

@@ -304,14 +304,16 @@ export class ProcessSession implements RegistrationHolder {
   /** Registers every group of the `hello`, and returns which of them need an acknowledgement. */
   #registerAll(hello: Hello): Map<string, Registered> {
     const { service, holders } = this.#context
-    const { process, instance, pid, prepare, slow, restartsOnChange, requests } = hello
+    const { process, instance, pid, prepare, slow, restartsOnChange, requests, wrapper } = hello
     const traits = {
       ...(slow && { slow }),
       ...(restartsOnChange && { restartsOnChange }),
       ...(requests && { requests }),
+      ...(wrapper && { wrapper }),
     }
     const taken = new Set<RegistrationHolder>()
     for (const { group, observe } of hello.groups) {
+      if (hello.once) service.ranOnce?.(group)
       if (observe) {
         this.#observed.add(group)
         continue

@@ -53,6 +53,8 @@ export type SocketRequest =
       readonly slow?: true
       readonly restartsOnChange?: true
       readonly requests?: true
+      readonly wrapper?: true
+      readonly once?: true
     }
   | { readonly op: 'former-keys'; readonly id: RequestId; readonly group: string }
   | { readonly op: 'committed'; readonly id: RequestId; readonly group: string }
@@ -206,6 +208,8 @@ function helloOf(fields: Fields, id: RequestId): SocketRequest {
     ...(optional(fields, 'slow', readFlag) ? { slow: true } : {}),
     ...(optional(fields, 'restartsOnChange', readFlag) ? { restartsOnChange: true } : {}),
     ...(optional(fields, 'requests', readFlag) ? { requests: true } : {}),
+    ...(optional(fields, 'wrapper', readFlag) ? { wrapper: true } : {}),
+    ...(optional(fields, 'once', readFlag) ? { once: true } : {}),
   }
 }
 

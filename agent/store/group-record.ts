@@ -123,6 +123,8 @@ export interface StoredRequests {
   readonly revision: Revision
   readonly baseline: RequestCount
   readonly isIdle: boolean
+  /** With `isIdle`: the wall time of its last request. */
+  readonly idleSinceMs?: number
   readonly flag?: Regression
   /** The flag of an urgent change that an ordinary one has followed. */
   readonly urgentFlag?: Regression
@@ -184,6 +186,8 @@ export interface GroupRecord {
   /** The last generation that the node retried automatically. */
   readonly retried: (HeldGeneration & OwnRetry) | null
   readonly requests: readonly StoredRequests[]
+  /** `konor run --once` has read the group. */
+  readonly ranOnce: boolean
   /** The highest honored retry counter, and the timeline that it belongs to. */
   readonly retry: number
   readonly retryTimeline: number
@@ -215,6 +219,7 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
     excusedLoops: [],
     retried: null,
     requests: [],
+    ranOnce: false,
     retry: 0,
     retryTimeline: 0,
     fallback: null,

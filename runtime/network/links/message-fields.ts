@@ -28,6 +28,7 @@ import {
   RESTART_KEY_LENGTH_MAX,
   RESTART_KEYS_MAX,
   CANARY_STATES,
+  PROCESS_ENDS,
   REQUEST_COUNTING,
 } from '../../../actors/domain/report.ts'
 import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
@@ -318,7 +319,7 @@ export function decodeGroupReport(fields: MessageFields): GroupReport {
     ...(fields.has('ended') && {
       ended: fields.textList('ended', LINK_PROGRAMS_MAX, 'name', LINK_TEXT_LENGTH_MAX),
     }),
-    ...fields.flags('unwritable'),
+    ...fields.flags('unwritable', 'ranOnce'),
   }
 }
 
@@ -343,7 +344,11 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'unlisted',
       'looping',
       'hung',
+      'withoutRoutes',
+      'wrapper',
     ),
+    ...(fields.has('idleSinceMs') && { idleSinceMs: fields.integer('idleSinceMs') }),
+    ...(fields.has('ends') && { ends: fields.oneOf('ends', PROCESS_ENDS) }),
     ...(fields.has('requests') && { requests: fields.oneOf('requests', REQUEST_COUNTING) }),
     ...(fields.has('canary') && { canary: fields.oneOf('canary', CANARY_STATES) }),
     ...(fields.has('failingSince') && { failingSince: fields.integer('failingSince', 1) }),
