@@ -1,7 +1,7 @@
 // Predicts the waves of a policy for previews. A rollout selects them with the same planner.
 
 import { digestOf } from '../actors/domain/canonical/digest.ts'
-import { isEachWave, isRepeating } from '../actors/domain/cohort.ts'
+import { isEachWave, isRepeating, type WaveSize } from '../actors/domain/cohort.ts'
 import type { ResolvedPolicy } from '../actors/domain/group-plan.ts'
 import { typeOf } from '../actors/domain/statechart-parts.ts'
 import { guardedStrict } from './guarded.ts'
@@ -76,12 +76,20 @@ export function unmatchedWaves(
     .filter(wave => typeof wave === 'object')
   const nodes = waves.length === 0 ? [] : readNodes()
   if (nodes.length === 0) return []
-  const hasLabel = (label: string): boolean => nodes.some(node => labelOf(node, label) !== undefined)
-  const unmatched = waves.filter(wave => {
-    if (isEachWave(wave)) return !hasLabel(wave.each)
-    return 'perLabel' in wave ? !hasLabel(wave.perLabel) : !nodes.some(matching(wave.where))
-  })
+  const unmatched = waves.filter(wave => !matchesNode(wave, nodes))
   return [...new Set(unmatched.map(wave => describeWave(wave)))]
+}
+
+/** Whether any of the policy's own waves can select one of these nodes. */
+export function hasMatchingWave(policy: ResolvedPolicy, nodes: readonly EligibleNode[]): boolean {
+  return listsOf(policy).some(({ waves }) => waves.some(wave => matchesNode(wave, nodes)))
+}
+
+function matchesNode(wave: WaveSize, nodes: readonly EligibleNode[]): boolean {
+  if (typeof wave !== 'object') return true
+  const hasLabel = (label: string): boolean => nodes.some(node => labelOf(node, label) !== undefined)
+  if (isEachWave(wave)) return hasLabel(wave.each)
+  return 'perLabel' in wave ? hasLabel(wave.perLabel) : nodes.some(matching(wave.where))
 }
 
 /** Returns the online nodes that a custom loop over labels leaves to the commit. */

@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 32
+export const FOLD_VERSION = 33
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -215,6 +215,8 @@ export const SINCE = {
    * An ephemeral node records its silence.
    */
   silenceHoldsNoMitigation: 32,
+
+  // Version 33. A group can accept risks. A report can state that only one-off programs read the group.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -108,6 +108,8 @@ export interface GroupContext {
   readonly absentAfter?: string | undefined
   /** Registered names of the processes that each node should run. */
   readonly processes?: readonly string[] | undefined
+  /** The codes of the protection findings that are only notes. */
+  readonly acceptRisks?: readonly string[] | undefined
   /** Selects nodes by token label, in addition to the nodes that joined with a token for this group. */
   readonly selector?: NodeLabels | undefined
   /** The groups that must run a change before this group receives it. */
@@ -230,7 +232,16 @@ export interface GroupContext {
 
 export type GroupSpec = Pick<
   GroupContext,
-  'namespace' | 'sets' | 'layering' | 'policy' | 'labels' | 'absentAfter' | 'processes' | 'selector' | 'after'
+  | 'namespace'
+  | 'sets'
+  | 'layering'
+  | 'policy'
+  | 'labels'
+  | 'absentAfter'
+  | 'processes'
+  | 'acceptRisks'
+  | 'selector'
+  | 'after'
 >
 
 /** Lists every field, so that a field that a new manifest omits is cleared. */
@@ -242,10 +253,11 @@ export function groupSpecOf({
   labels,
   absentAfter,
   processes,
+  acceptRisks,
   selector,
   after,
 }: GroupSpec): GroupSpec {
-  return { namespace, sets, layering, policy, labels, absentAfter, processes, selector, after }
+  return { namespace, sets, layering, policy, labels, absentAfter, processes, acceptRisks, selector, after }
 }
 
 export type GroupEvent =

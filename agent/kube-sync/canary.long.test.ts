@@ -163,6 +163,6 @@ withKubernetes('without a canary, the writer and the group report that no reques
   )
   t.regex(
     (await cluster.konor('describe', 'group', 'shop')).stdout,
-    /kube-sync +unprotected .*needs a canary/,
+    /fail +uncounted .*Give kube-sync a canary pod/,
   )
 })

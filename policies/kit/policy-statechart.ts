@@ -187,6 +187,10 @@ export function customStatechartNamed(name: string): AnyStatechart | undefined {
   return machine && statechartOfMachine(name, withObserving(machine))
 }
 
+export function isCustomStatechart(name: string): boolean {
+  return name.startsWith(PREFIX)
+}
+
 export function machineNamed(name: string): PolicyMachine | undefined {
-  return name.startsWith(PREFIX) ? (JSON.parse(name.slice(PREFIX.length)) as PolicyMachine) : undefined
+  return isCustomStatechart(name) ? (JSON.parse(name.slice(PREFIX.length)) as PolicyMachine) : undefined
 }

@@ -1,3 +1,4 @@
+import { previewWarnings } from '../core/contract/preview-warnings.ts'
 import { once } from 'node:events'
 import process from 'node:process'
 import { constants } from 'node:os'
@@ -100,11 +101,8 @@ export function wrapLine(line: string, width: number): readonly string[] {
 }
 
 /** Prints central's warnings about input that it accepted. */
-export function printWarnings(
-  io: Pick<CliIo, 'note'>,
-  { warnings = [] }: { readonly warnings?: readonly string[] },
-): void {
-  for (const warning of warnings) io.note(`warning: ${warning}`)
+export function printWarnings(io: Pick<CliIo, 'note'>, result: Parameters<typeof previewWarnings>[0]): void {
+  for (const warning of previewWarnings(result)) io.note(`warning: ${warning}`)
 }
 
 /**

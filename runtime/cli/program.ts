@@ -17,6 +17,7 @@ import { declareDeploy } from './commands/deploy.ts'
 import { declareDescribe } from './commands/describe.ts'
 import { declareDev } from './commands/dev.ts'
 import { declareDiff } from './commands/diff.ts'
+import { declareDoctor } from './commands/doctor.ts'
 import { declareFlag } from './commands/flag.ts'
 import { declareFreeze } from './commands/freeze.ts'
 import { declareGet } from './commands/get.ts'
@@ -71,7 +72,7 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly DeclareCliCommand[]>> = {
     declareRequest,
   ],
   'Deploy infrastructure:': [declareDeploy, declareOffer, declareState, declareSource],
-  'Inspect the cluster:': [declareGet, declareDescribe, declareWatch, declareWait, declareUi],
+  'Inspect the cluster:': [declareGet, declareDescribe, declareDoctor, declareWatch, declareWait, declareUi],
   'Control rollouts:': [declareRollout, declareJob, declareFreeze, declareNode, declareApp],
   'Read configuration on a node:': [declareRead, declareRender, declareRun, declareKubeSync],
   'Test changes and policies:': [

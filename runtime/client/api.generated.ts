@@ -436,6 +436,18 @@ export interface Diff {
   }>
   readonly hidden?: ReadonlyArray<string>
   readonly mergedFrom?: ReadonlyArray<string>
+  /** the `fail` findings of the groups that change, once for each code */
+  readonly protection?: ReadonlyArray<{
+    /** a stable name, such as `requests-ignored` */
+    readonly code: string
+    /** `fail` means that a change that breaks every request or every process would commit, or that no change can commit */
+    readonly level: "fail" | "warn" | "note"
+    readonly text: string
+    /** a command, or a line of YAML for the Group's `spec` unless its comment names another place */
+    readonly fix: string
+    readonly groups: ReadonlyArray<string>
+    readonly replaces?: ReadonlyArray<string>
+  }>
   readonly warnings?: ReadonlyArray<string>
 }
 
@@ -496,6 +508,16 @@ export interface Event {
   readonly at: string
   readonly address: string
   readonly data: { readonly [key: string]: unknown }
+}
+
+export interface Finding {
+  /** a stable name, such as `requests-ignored` */
+  readonly code: string
+  /** `fail` means that a change that breaks every request or every process would commit, or that no change can commit */
+  readonly level: "fail" | "warn" | "note"
+  readonly text: string
+  /** a command, or a line of YAML for the Group's `spec` unless its comment names another place */
+  readonly fix: string
 }
 
 export interface Gossip {
@@ -596,6 +618,9 @@ export interface Group {
   /** how long a node can be offline before rollouts stop waiting for it */
   readonly absentAfter?: string
   readonly processes?: ReadonlyArray<string>
+  readonly acceptRisks?: ReadonlyArray<string>
+  /** the findings of `konor doctor`, the most severe first. Lists omit them */
+  readonly protection?: ReadonlyArray<Finding>
   /** with `watchRequests`, which processes count requests; at most 64 rows, problems first */
   readonly requests?: ReadonlyArray<{
     readonly process: string
@@ -2120,6 +2145,11 @@ export interface GetOverviewAnswer {
     readonly steady: number
     readonly moving: number
     readonly items: ReadonlyArray<Group>
+    readonly atRisk?: {
+      /** the number of groups with a `fail` finding */
+      readonly count: number
+      readonly names: ReadonlyArray<string>
+    }
   }
   readonly deployments: {
     readonly counts: { readonly [key: string]: number }
@@ -2161,6 +2191,15 @@ export interface GetOverviewAnswer {
       }
     }>
   }
+}
+
+export interface GetDoctorAnswer {
+  readonly groups: ReadonlyArray<{
+    readonly name: string
+    readonly protection: ReadonlyArray<Finding>
+  }>
+  readonly central: ReadonlyArray<Finding>
+  readonly skipped: ReadonlyArray<string>
 }
 
 export interface GetSearchAnswer {
@@ -3628,6 +3667,15 @@ export interface GetOverviewParameters {
   readonly fresh?: boolean | undefined
   /** return the state as of this journal sequence number, by replaying the journal */
   readonly at?: number | undefined
+}
+
+export interface GetDoctorParameters {
+  /** wait until this central has applied the journal up to this TIMELINE-SEQ */
+  readonly index?: string | undefined
+  /** perform a linearizable read */
+  readonly fresh?: boolean | undefined
+  /** a comma-separated list of the only groups to check */
+  readonly groups?: string | undefined
 }
 
 export interface GetSearchParameters {
@@ -5588,6 +5636,8 @@ export interface Operations {
   getNeeds(parameters?: GetNeedsParameters, options?: CallOptions): Promise<GetNeedsAnswer>
   /** `GET /api/v1/overview`: List the jobs, rollouts and deployments in progress, with counts for the rest */
   getOverview(parameters?: GetOverviewParameters, options?: CallOptions): Promise<GetOverviewAnswer>
+  /** `GET /api/v1/doctor`: Check whether each group would stop a bad change, and whether central is set up for production */
+  getDoctor(parameters?: GetDoctorParameters, options?: CallOptions): Promise<GetDoctorAnswer>
   /** `GET /api/v1/search`: Search names, keys, values, users and jobs. Values that are sealed or look like secrets are excluded */
   getSearch(parameters?: GetSearchParameters, options?: CallOptions): Promise<GetSearchAnswer>
   /** `POST /api/v1/apply`: Apply manifests atomically. With `dryRun`, only report the result */
@@ -5664,7 +5714,7 @@ export interface Operations {
   postPromotions(parameters: PostPromotionsParameters, options?: WriteOptions): Promise<Job | Request>
   /** `GET /api/v1/groups`: List groups */
   getGroups(parameters?: GetGroupsParameters, options?: CallOptions): Promise<GroupPage>
-  /** `GET /api/v1/groups/{name}`: Get a group with its committed revision, rollout and held paths */
+  /** `GET /api/v1/groups/{name}`: Get a group with its committed revision, rollout, held paths and findings */
   getGroupsName(parameters: GetGroupsNameParameters, options?: CallOptions): Promise<Group>
   /** `DELETE /api/v1/groups/{name}`: Delete a group */
   deleteGroupsName(parameters: DeleteGroupsNameParameters, options?: VersionedWriteOptions): Promise<Job>
@@ -6019,6 +6069,7 @@ export const ROUTES: Readonly<Record<keyof Operations | keyof Streams, Route>> =
   getOpenapiJson: {"method":"GET","path":"/api/v1/openapi.json","takesIndex":true},
   getNeeds: {"method":"GET","path":"/api/v1/needs","takesIndex":true},
   getOverview: {"method":"GET","path":"/api/v1/overview","takesIndex":true},
+  getDoctor: {"method":"GET","path":"/api/v1/doctor","takesIndex":true},
   getSearch: {"method":"GET","path":"/api/v1/search","takesIndex":true},
   postApply: {"method":"POST","path":"/api/v1/apply","takesManifests":true},
   getFleetDiff: {"method":"GET","path":"/api/v1/fleet/diff","takesIndex":true},

@@ -39,7 +39,7 @@ test("the path's commands work, and the checklist's policy survives a day in pro
   for (const { commands, output } of STEPS) {
     if (commands === CLEAN_UP) continue
     const printed = await run(commands, output)
-    if (commands.includes('konor describe group')) t.regex(printed, /\bprotected\b/)
+    if (commands.includes('konor doctor')) t.regex(printed, /groups? checked/)
     if (commands.includes('konor key create'))
       await run(`read diff_key apply_key <<< '${printed.trim().replace('\n', ' ')}'`)
   }

@@ -404,7 +404,7 @@ async function startCountingShop(t: ExecutionContext, namespace: string, keepAli
   await until("kubectl logs konor-sync-0 -c sync | grep 'applied revision'")
   await shell(`kubectl run client --image=${image} --command -- node -e "$(cat)"`, clientOf(keepAlive))
   await until('kubectl logs client | grep baseline')
-  await until("konor describe group shop | grep 'kube-sync  *protected'")
+  await until("konor describe group shop | grep 'kube-sync  *canary'")
   return installed
 }
 

@@ -4,6 +4,7 @@ import { generateOpenApi } from '../../server/api/generate-openapi.ts'
 import { manifestSchema } from '../../core/manifest/manifest-schema.ts'
 import { releaseVersion } from '../program-version.ts'
 import { renderClient } from './render-client.ts'
+import { renderProtectionReference } from './render-protection.ts'
 import { capitalized, descriptionOf } from '../command-help.ts'
 import { type Setting, type SettingSection, variableOf } from '../settings/setting.ts'
 import { SETTINGS } from '../settings/settings.ts'
@@ -26,6 +27,7 @@ export async function renderReference(program: CliCommand): Promise<ReadonlyMap<
     ['config.md', renderConfigReference()],
     ['errors/README.md', renderErrorIndex()],
     ['metrics.md', renderMetricsReference()],
+    ['protection.md', renderProtectionReference()],
     ['manifest.schema.json', `${JSON.stringify(manifestSchema(KINDS), null, 2)}\n`],
     ['openapi.json', openApi],
     ['../../runtime/client/api.generated.ts', renderClient(openApi)],

@@ -31,6 +31,7 @@ import {
   STATUS_SUBJECTS,
   type StatusSubject,
 } from './group-status.ts'
+import { findings } from './protection-views.ts'
 import { COVERAGE_TEXTS, type CoverageState } from './request-coverage.ts'
 
 export const heldSchema = object(
@@ -235,6 +236,11 @@ export const groupSchema = object(
     overrides: array(object({ where: mapOf(text()), set: text() })),
     absentAfter: text('how long a node can be offline before rollouts stop waiting for it'),
     processes: array(text('a process that every node must run')),
+    acceptRisks: array(text('the code of a finding that is only a note')),
+    protection: {
+      ...findings,
+      description: 'the findings of `konor doctor`, the most severe first. Lists omit them',
+    },
     requests: {
       ...array(coverageSchema),
       description: 'with `watchRequests`, which processes count requests; at most 64 rows, problems first',

@@ -82,14 +82,22 @@ export interface JobProgress extends Infer<typeof jobProgress> {}
 
 export const overviewSchema = object(
   {
-    groups: object({
-      all: integer,
-      /** Groups that are steady and need no attention. */
-      steady: integer,
-      moving: integer,
-      /** The first few groups with a rollout or a pending change. */
-      items: array(ref<GroupView>('Group')),
-    }),
+    groups: object(
+      {
+        all: integer,
+        /** Groups that are steady and need no attention. */
+        steady: integer,
+        moving: integer,
+        /** The first few groups with a rollout or a pending change. */
+        items: array(ref<GroupView>('Group')),
+      },
+      {
+        atRisk: object({
+          count: { ...integer, description: 'the number of groups with a `fail` finding' },
+          names: array(text('one of the first few')),
+        }),
+      },
+    ),
     deployments: object({
       counts: narrow<Readonly<Record<DeploymentState, number>>>(mapOf(integer)),
       /** The number of held deployments among the `ready` ones. */

@@ -1,4 +1,5 @@
 import type { RequestContext } from '../../../actors/request/statechart.ts'
+import type { DoctorView, FindingView } from './protection-views.ts'
 import type { Address } from '../../../actors/domain/address.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { Reader, RoleAt } from '../governance/vocabulary.ts'
@@ -83,6 +84,10 @@ export interface StateReads extends ModuleReads {
   changes(path: string, page: PageRequest, key?: string): Promise<Page<HistoryView>>
   group(name: string): GroupView
   groups(page: PageRequest, keep?: NameFilter): Page<GroupView>
+  /** Returns a group's findings, or undefined if the reader may only list the group. */
+  protection(name: string, reader?: ValueReader): readonly FindingView[] | undefined
+  /** Returns the names of the groups with a `fail`. */
+  groupsAtRisk(reader?: ValueReader): readonly string[]
   groupRevisions(name: string, page: PageRequest): Page<RevisionView>
   groupDiff(name: string, from: number, to: number): Promise<DiffView>
   /** `awaited` selects only nodes that have a problem or are still in progress. */
@@ -218,6 +223,8 @@ export interface JournalReads {
 
 /** The reads that every central serves, including followers. They use only durable state. */
 export interface ControlReads extends StateReads, AccessReads, JournalReads {
+  /** Assesses the named groups, or else central and every group that the reader may read. */
+  doctor(reader: Reader, groups: readonly string[]): Promise<DoctorView>
   frozen(): boolean
   health(): HealthView
 }

@@ -73,6 +73,7 @@ function group(read: ReadDocument, view: Fields): ReadDocument {
     'policy',
     'absentAfter',
     'processes',
+    'acceptRisks',
     'nodes',
     'nodesOf',
     'after',

@@ -51,6 +51,8 @@ export interface GroupDocument {
   readonly absentAfter?: string
   /** The processes that each node should run, by registered name. */
   readonly processes?: readonly string[]
+  /** The codes of the protection findings that are only notes. */
+  readonly acceptRisks?: readonly string[]
   /** Selects the nodes that have all of these token labels. */
   readonly nodes?: Labels
   /** The Namespace whose nodes are selected. Defaults to the cluster's own nodes. */

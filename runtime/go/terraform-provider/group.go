@@ -24,6 +24,7 @@ var groupKind = kind{
 		{name: "soak", about: "How long the groups in `after` must run the change, such as 30m."},
 		{name: "absent_after", fallback: "1h", about: "How long a node may be offline before rollouts stop waiting for it."},
 		{name: "processes", shape: aTextList, fallback: noItems, about: "Processes that each node is expected to run."},
+		{name: "accept_risks", shape: aTextList, fallback: noItems, about: "Codes of the findings of `konor doctor` that are only notes."},
 		{name: "nodes", shape: aTextMap, fallback: noMembers, about: "Selects the nodes that have all of these labels."},
 		{name: "nodes_of", about: "The Namespace from which `nodes` selects."},
 		labels,
@@ -41,6 +42,9 @@ var groupKind = kind{
 		// An older central rejects the field, so the default is omitted.
 		if merge := wanted.text("merge"); merge != "replace" {
 			spec["merge"] = merge
+		}
+		if risks := wanted.list("accept_risks"); len(risks) > 0 {
+			spec["acceptRisks"] = risks
 		}
 		if after := wanted.said(map[string]string{"groups": "after", "soak": "soak"}); len(after) > 0 {
 			spec["after"] = after
@@ -69,6 +73,7 @@ func lookAtGroup(ctx context.Context, c *cluster, known record) (*sight, error) 
 		"policy":        group.Policy,
 		"absent_after":  plain(group.AbsentAfter),
 		"processes":     plain(group.Processes),
+		"accept_risks":  plain(group.AcceptRisks),
 		"labels":        plain(group.Labels),
 		"force_destroy": known["force_destroy"],
 	}}

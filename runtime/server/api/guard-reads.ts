@@ -100,6 +100,8 @@ function guardFleet(reads: StateReads, reader: Reader): Partial<StateReads> {
   return {
     group: name => redactGroup(reader, reads.group(group(name))),
     groups: page => mapPage(reads.groups(page, listed(reader, 'group')), one => redactGroup(reader, one)),
+    protection: name => reads.protection(group(name), reader),
+    groupsAtRisk: () => reads.groupsAtRisk(reader),
     groupRevisions: (name, page) =>
       mapPage(reads.groupRevisions(group(name), page), one => redactRevision(reader, name, one)),
     groupNodes: (name, page, filter) =>

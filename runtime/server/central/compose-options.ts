@@ -19,6 +19,7 @@ import type { KeyRing } from '../../lib/sealing/key-ring.ts'
 import type { Tracer } from '../../lib/tracing/tracer.ts'
 import type { ClusterKeys } from './keys/cluster-keys.ts'
 import type { CentralMember, CentralMemberOptions } from './membership/central-member.ts'
+import type { CentralSetup } from './protection/central-rules.ts'
 import type { HealthCheck } from './reads/health-view.ts'
 import type { CentralAnalyticsOptions } from './open-analytics.ts'
 import type { Evaluator } from '../../core/manifest/evaluation.ts'
@@ -79,6 +80,8 @@ export interface ComposeOptions {
   onRefused?(cause: KonorError): void
   /** Extra readiness checks. */
   readonly healthChecks?: () => readonly HealthCheck[]
+  /** What `konor doctor` checks about this central. */
+  readonly setup?: () => CentralSetup
   /** Wraps the leader for user writes. */
   leaderForUsers?(leader: SealingLeader): SealingLeader
   /** Set if the data directory is a copy or the operator requested a takeover. Omitted for a normal restart. */

@@ -25,7 +25,7 @@ export function followerControl(
   kernel: Kernel,
   options: Pick<
     ComposeOptions,
-    'registry' | 'journal' | 'clock' | 'version' | 'healthChecks' | 'evaluator' | 'ring'
+    'registry' | 'journal' | 'clock' | 'version' | 'healthChecks' | 'setup' | 'evaluator' | 'ring'
   >,
 ): Control {
   const { registry, clock } = options

@@ -33,6 +33,7 @@ import { startMaintenance } from './operations/journal-maintenance.ts'
 import { leadWhenDiskHasSpace, type FullDiskOptions } from './lead-on-full-disk.ts'
 import { warnOfUndecryptable } from './reads/sealed-in-use.ts'
 import { watchOperations } from './operations/watch-operations.ts'
+import { watchSetup } from './operations/watch-setup.ts'
 import { WriteWatch } from './operations/write-watch.ts'
 import { CentralMember } from './membership/central-member.ts'
 import { checkBackends, type CheckSettings } from './open-checks.ts'
@@ -137,7 +138,8 @@ async function open(
   const keys = await clusterKeys(dataDir, { random, isNew })
   const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
   const reading = readsOnFullDisk(options, sessions, closers)
-  const { conditions, tls } = watchOperations(options, metrics, 'in-data-directory')
+  const operations = watchOperations(options, metrics, 'in-data-directory')
+  const { conditions, tls } = operations
   const { control, leader, links, linkAddress, gossip } = await leadWhenDiskHasSpace(
     {
       ...options,
@@ -156,6 +158,7 @@ async function open(
       onAppended: appended => writes.appended(appended),
       onRefused: cause => writes.refused(cause),
       healthChecks: () => [writes.check()],
+      setup: watchSetup(options, metrics, operations),
     },
     closers,
     reading,

@@ -41,6 +41,7 @@ import { SharedSignOuts } from './high-availability/shared-sign-outs.ts'
 import { type CentralOptions, refuseUnreachable, type RunningCentral } from './start-central.ts'
 import { warnOfUndecryptable } from './reads/sealed-in-use.ts'
 import { type OperationsWatch, watchOperations } from './operations/watch-operations.ts'
+import { watchSetup } from './operations/watch-setup.ts'
 import { openSandbox } from './sandbox/sandbox.ts'
 import { threadReaderOption } from './writes/read-in-thread.ts'
 
@@ -252,6 +253,7 @@ class SharedCentral {
         gossip: { preset, open: boot => CentralMember.start({ ...boot, ...port, preset }) },
         analytics: await centralAnalytics(this.#options, keys, this.#metrics, closers),
         conditions: [...this.#operations.conditions, offlineNodes(clock), expiringTokens(clock)],
+        setup: watchSetup(this.#options, this.#metrics, this.#operations),
         onRole: role => this.#onRoleChanged(role),
         checkCluster: view => this.#parts.known.check(view),
         onFailed: cause => this.#fail(cause),

@@ -28,11 +28,13 @@ import {
 import { nodesSection } from './node-sections.ts'
 import { AFTER_GROUPS_MAX } from './order.ts'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
-import { COVERAGE_TEXTS, coverageLabel } from '../../contract/request-coverage.ts'
+import { GROUP_CODES } from '../../contract/protection-codes.ts'
+import { findingSchema } from '../../contract/protection-views.ts'
+import { COVERAGE_TEXTS } from '../../contract/request-coverage.ts'
 
 type GroupSpec = Pick<
   GroupDocument,
-  'sets' | 'policy' | 'absentAfter' | 'processes' | 'nodes' | 'nodesOf' | 'after'
+  'sets' | 'policy' | 'absentAfter' | 'processes' | 'acceptRisks' | 'nodes' | 'nodesOf' | 'after'
 > & {
   readonly merge?: 'replace' | 'deep'
   readonly overrides?: readonly Override[]
@@ -107,6 +109,12 @@ export const group = defineKind<GroupView>({
         description:
           'the names of the processes that every node must run. A node that is missing one does not count as applied',
       },
+      acceptRisks: {
+        type: 'array',
+        uniqueItems: true,
+        items: oneOf(...Object.keys(GROUP_CODES)),
+        description: 'the codes of the findings of `konor doctor` that are only notes in this group',
+      },
     },
   ),
   read: ({
@@ -131,6 +139,7 @@ export const group = defineKind<GroupView>({
   ],
   components: {
     Group: groupSchema,
+    Finding: findingSchema,
     GroupNode: groupNodeSchema,
     Revision: revisionSchema,
     NamedNodes: namedNodesSchema,
@@ -138,10 +147,13 @@ export const group = defineKind<GroupView>({
   },
   routes: {
     list: (control, page) => control.groups(page),
-    one: (control, name) => control.group(name),
+    one(control, name) {
+      const [view, protection] = [control.group(name), control.protection(name)]
+      return { ...view, ...(protection && { protection }) }
+    },
     summaries: {
       list: 'List groups',
-      one: 'Get a group with its committed revision, rollout and held paths',
+      one: 'Get a group with its committed revision, rollout, held paths and findings',
       remove: 'Delete a group',
     },
   },
@@ -157,9 +169,14 @@ export const group = defineKind<GroupView>({
       { title: 'SET', cell: ({ set }) => set },
     ]),
     tableSection('Held paths', (view: GroupView) => view.held, heldColumns),
+    tableSection('Protection', (view: GroupView) => view.protection ?? [], [
+      { title: 'LEVEL', cell: ({ level }) => level },
+      { title: 'CODE', cell: ({ code }) => code },
+      { title: 'FINDING', cell: ({ text, fix }) => `${text}. Fix: ${fix}` },
+    ]),
     tableSection('Watched requests', (view: GroupView) => view.requests ?? [], [
       { title: 'PROCESS', cell: ({ process }) => process },
-      { title: 'STATE', cell: coverageLabel },
+      { title: 'STATE', cell: ({ state }) => state },
       { title: 'NODES', cell: ({ nodes }) => nodes },
       { title: 'REASON', cell: ({ state }) => COVERAGE_TEXTS[state] },
     ]),

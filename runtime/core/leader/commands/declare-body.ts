@@ -89,6 +89,7 @@ export type GroupChange = {
   readonly labels: Readonly<Record<string, string>>
   readonly absentAfter?: string
   readonly processes?: readonly string[]
+  readonly acceptRisks?: readonly string[]
   readonly selector?: NodeLabels
   readonly after?: AfterSpec
 }

@@ -10,7 +10,7 @@ import type { GroupChange } from './declare-body.ts'
 import { isSameLayering } from '../../../../actors/domain/layering.ts'
 import type { AfterSpec } from '../../../../actors/domain/group-order.ts'
 
-/** Every field except the labels affects what a group's nodes run or how a change reaches them. */
+/** Every field except the labels affects what a group's nodes run, or how a change is checked on its way there. */
 export function changesWhatRuns(before: GroupContext | undefined, after: GroupChange): boolean {
   return (
     before === undefined ||
@@ -19,7 +19,8 @@ export function changesWhatRuns(before: GroupContext | undefined, after: GroupCh
     before.namespace !== after.namespace ||
     !isSameAfter(before.after, after.after) ||
     absentAfterMs(before) !== absentAfterMs(after) ||
-    digestOf(before.processes ?? []) !== digestOf(after.processes ?? [])
+    digestOf(before.processes ?? []) !== digestOf(after.processes ?? []) ||
+    digestOf(before.acceptRisks ?? []) !== digestOf(after.acceptRisks ?? [])
   )
 }
 

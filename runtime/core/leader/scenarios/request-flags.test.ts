@@ -1,10 +1,11 @@
 import test, { type ExecutionContext } from 'ava'
+import { groupRecord } from '../../../server/central/reads/group-reads.ts'
+import { groupView } from '../../../server/central/reads/group-view.ts'
 import { rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import { isUrgentOnset } from '../../../../actors/group/request-flags.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { afterCommitOf } from '../../../server/central/link-host/after-commit.ts'
-import { requestCoverage } from '../../../server/central/reads/request-coverage.ts'
 import { contextAt } from '../../kernel/actor-record.ts'
 import { ADMIN } from '../core.test.kit.ts'
 import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
@@ -106,15 +107,15 @@ test('a retry that ignores requests keeps its soak and waves, through a replan',
   t.true(terms('prod')?.exempt.includes(revision))
 })
 
-test('only a group that watches requests lists its processes, and a preview warns of unprotected ones', async t => {
+test('only a group that watches requests lists its processes, and a preview warns of uncounted ones', async t => {
   const { pipeline, core, report, guard } = await setup(t)
-  t.deepEqual(requestCoverage(core.leader.view, 'staging'), [])
+  const coverage = () =>
+    groupView(core.leader.view, groupRecord(core.leader, 'staging'), { timeMs: 0, wallMs: 0 }).requests
+  t.is(coverage(), undefined)
   await guard('staging', '{ groups: [dev] }')
   for (const requests of [undefined, 'idle', 'uncounted'] as const) {
     await report(requests && { requests })
-    t.deepEqual(requestCoverage(core.leader.view, 'staging'), [
-      { process: 'shop', state: requests ?? 'unknown', nodes: 1 },
-    ])
+    t.deepEqual(coverage(), [{ process: 'shop', state: requests ?? 'unknown', nodes: 1 }])
     const { warnings } = await pipeline.writes.previewEntries(
       { path: '/staging', set: { a: 1 }, remove: [] },
       ADMIN,

@@ -505,6 +505,27 @@ func (e DiffDeployments0NotesKind) Valid() bool {
 	}
 }
 
+// Defines values for DiffProtectionLevel.
+const (
+	DiffProtectionLevelFail DiffProtectionLevel = "fail"
+	DiffProtectionLevelNote DiffProtectionLevel = "note"
+	DiffProtectionLevelWarn DiffProtectionLevel = "warn"
+)
+
+// Valid indicates whether the value is a known member of the DiffProtectionLevel enum.
+func (e DiffProtectionLevel) Valid() bool {
+	switch e {
+	case DiffProtectionLevelFail:
+		return true
+	case DiffProtectionLevelNote:
+		return true
+	case DiffProtectionLevelWarn:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for EnginePlanChangesAction.
 const (
 	EnginePlanChangesActionAdd     EnginePlanChangesAction = "add"
@@ -574,6 +595,27 @@ func (e EntryDiffOp) Valid() bool {
 	case EntryDiffOpChanged:
 		return true
 	case EntryDiffOpRemoved:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for FindingLevel.
+const (
+	FindingLevelFail FindingLevel = "fail"
+	FindingLevelNote FindingLevel = "note"
+	FindingLevelWarn FindingLevel = "warn"
+)
+
+// Valid indicates whether the value is a known member of the FindingLevel enum.
+func (e FindingLevel) Valid() bool {
+	switch e {
+	case FindingLevelFail:
+		return true
+	case FindingLevelNote:
+		return true
+	case FindingLevelWarn:
 		return true
 	default:
 		return false
@@ -3683,6 +3725,21 @@ type Diff struct {
 		Joining []string `json:"joining"`
 		Leaving []string `json:"leaving"`
 	} `json:"nodes,omitempty"`
+
+	// Protection the `fail` findings of the groups that change, once for each code
+	Protection []struct {
+		// Code a stable name, such as `requests-ignored`
+		Code string `json:"code"`
+
+		// Fix a command, or a line of YAML for the Group's `spec` unless its comment names another place
+		Fix    string   `json:"fix"`
+		Groups []string `json:"groups"`
+
+		// Level `fail` means that a change that breaks every request or every process would commit, or that no change can commit
+		Level    DiffProtectionLevel `json:"level"`
+		Replaces []string            `json:"replaces,omitempty"`
+		Text     string              `json:"text"`
+	} `json:"protection,omitempty"`
 	Pruned []string `json:"pruned,omitempty"`
 	Sets   []struct {
 		Changes []EntryDiff `json:"changes"`
@@ -3749,6 +3806,9 @@ type DiffDeployments1 struct {
 type Diff_Deployments_Item struct {
 	union json.RawMessage
 }
+
+// DiffProtectionLevel `fail` means that a change that breaks every request or every process would commit, or that no change can commit
+type DiffProtectionLevel string
 
 // Effective defines model for Effective.
 type Effective struct {
@@ -3836,6 +3896,22 @@ type EventPage struct {
 	// Next the cursor for the next page
 	Next *string `json:"next"`
 }
+
+// Finding defines model for Finding.
+type Finding struct {
+	// Code a stable name, such as `requests-ignored`
+	Code string `json:"code"`
+
+	// Fix a command, or a line of YAML for the Group's `spec` unless its comment names another place
+	Fix string `json:"fix"`
+
+	// Level `fail` means that a change that breaks every request or every process would commit, or that no change can commit
+	Level FindingLevel `json:"level"`
+	Text  string       `json:"text"`
+}
+
+// FindingLevel `fail` means that a change that breaks every request or every process would commit, or that no change can commit
+type FindingLevel string
 
 // GetAdminAuditNamespaceAnswer defines model for GetAdminAuditNamespaceAnswer.
 type GetAdminAuditNamespaceAnswer struct {
@@ -3926,6 +4002,16 @@ type GetComparisonAnswer struct {
 	} `json:"items"`
 	Sides    []string `json:"sides"`
 	Warnings []string `json:"warnings,omitempty"`
+}
+
+// GetDoctorAnswer defines model for GetDoctorAnswer.
+type GetDoctorAnswer struct {
+	Central []Finding `json:"central"`
+	Groups  []struct {
+		Name       string    `json:"name"`
+		Protection []Finding `json:"protection"`
+	} `json:"groups"`
+	Skipped []string `json:"skipped"`
 }
 
 // GetEngineStatesPathAnswer defines model for GetEngineStatesPathAnswer.
@@ -4442,7 +4528,12 @@ type GetOverviewAnswer struct {
 		Items  []Deployment     `json:"items"`
 	} `json:"deployments"`
 	Groups struct {
-		All    int64   `json:"all"`
+		All    int64 `json:"all"`
+		AtRisk *struct {
+			// Count the number of groups with a `fail` finding
+			Count int64    `json:"count"`
+			Names []string `json:"names"`
+		} `json:"atRisk,omitempty"`
 		Items  []Group `json:"items"`
 		Moving int64   `json:"moving"`
 		Steady int64   `json:"steady"`
@@ -4730,7 +4821,8 @@ type GossipPreset string
 // Group defines model for Group.
 type Group struct {
 	// AbsentAfter how long a node can be offline before rollouts stop waiting for it
-	AbsentAfter *string `json:"absentAfter,omitempty"`
+	AbsentAfter *string  `json:"absentAfter,omitempty"`
+	AcceptRisks []string `json:"acceptRisks,omitempty"`
 	After       *struct {
 		Groups   []string            `json:"groups"`
 		Soak     *string             `json:"soak,omitempty"`
@@ -4815,7 +4907,10 @@ type Group struct {
 	Policy    string    `json:"policy"`
 	Previous  *Revision `json:"previous,omitempty"`
 	Processes []string  `json:"processes,omitempty"`
-	Reason    *string   `json:"reason,omitempty"`
+
+	// Protection the findings of `konor doctor`, the most severe first. Lists omit them
+	Protection []Finding `json:"protection,omitempty"`
+	Reason     *string   `json:"reason,omitempty"`
 
 	// Requests with `watchRequests`, which processes count requests; at most 64 rows, problems first
 	Requests []struct {
@@ -9056,6 +9151,18 @@ type PostDiffParams struct {
 // PostDiffJSONBody1 defines model for PostDiffJSONBody.1.
 type PostDiffJSONBody1 = []Manifest
 
+// GetDoctorParams defines parameters for GetDoctor.
+type GetDoctorParams struct {
+	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
+	Index *string `form:"index,omitempty" json:"index,omitempty"`
+
+	// Fresh perform a linearizable read
+	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// Groups a comma-separated list of the only groups to check
+	Groups *string `form:"groups,omitempty" json:"groups,omitempty"`
+}
+
 // GetEnginePlansPathParams defines parameters for GetEnginePlansPath.
 type GetEnginePlansPathParams struct {
 	// Index wait until this central has applied the journal up to this TIMELINE-SEQ
@@ -13198,6 +13305,11 @@ type ClientInterface interface {
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithApplicationVndKonorSourcesPlusJSONBody(ctx context.Context, params *PostDiffParams, body PostDiffApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// GetDoctor Check whether each group would stop a bad change, and whether central is set up for production
+	//
+	// Corresponds with GET /api/v1/doctor (the `GetDoctor` operationId).
+	GetDoctor(ctx context.Context, params *GetDoctorParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetEnginePlansPath Get the latest engine plan of a deployment
 	//
 	// Corresponds with GET /api/v1/engine-plans/{path} (the `GetEnginePlansPath` operationId).
@@ -13277,7 +13389,7 @@ type ClientInterface interface {
 	// Corresponds with DELETE /api/v1/groups/{name} (the `DeleteGroupsName` operationId).
 	DeleteGroupsName(ctx context.Context, name string, params *DeleteGroupsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// GetGroupsName Get a group with its committed revision, rollout and held paths
+	// GetGroupsName Get a group with its committed revision, rollout, held paths and findings
 	//
 	// Corresponds with GET /api/v1/groups/{name} (the `GetGroupsName` operationId).
 	GetGroupsName(ctx context.Context, name string, params *GetGroupsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -15444,6 +15556,21 @@ func (c *Client) PostDiffWithApplicationVndKonorSourcesPlusJSONBody(ctx context.
 	return c.Client.Do(req)
 }
 
+// GetDoctor Check whether each group would stop a bad change, and whether central is set up for production
+//
+// Corresponds with GET /api/v1/doctor (the `GetDoctor` operationId).
+func (c *Client) GetDoctor(ctx context.Context, params *GetDoctorParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetDoctorRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetEnginePlansPath Get the latest engine plan of a deployment
 //
 // Corresponds with GET /api/v1/engine-plans/{path} (the `GetEnginePlansPath` operationId).
@@ -15673,7 +15800,7 @@ func (c *Client) DeleteGroupsName(ctx context.Context, name string, params *Dele
 	return c.Client.Do(req)
 }
 
-// GetGroupsName Get a group with its committed revision, rollout and held paths
+// GetGroupsName Get a group with its committed revision, rollout, held paths and findings
 //
 // Corresponds with GET /api/v1/groups/{name} (the `GetGroupsName` operationId).
 func (c *Client) GetGroupsName(ctx context.Context, name string, params *GetGroupsNameParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -25080,6 +25207,84 @@ func NewPostDiffRequestWithBody(server string, params *PostDiffParams, contentTy
 			req.Header.Set("Konor-Message-Body", headerParam2)
 		}
 
+	}
+
+	return req, nil
+}
+
+// NewGetDoctorRequest constructs an http.Request for the GetDoctor method
+func NewGetDoctorRequest(server string, params *GetDoctorParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/api/v1/doctor"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if params.Index != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "index", *params.Index, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Fresh != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.Groups != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "groups", *params.Groups, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil
@@ -39747,6 +39952,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse(ctx context.Context, params *PostDiffParams, body PostDiffApplicationVndKonorSourcesPlusJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDiffResponse, error)
 
+	// GetDoctorWithResponse Check whether each group would stop a bad change, and whether central is set up for production
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /api/v1/doctor (the `GetDoctor` operationId).
+	GetDoctorWithResponse(ctx context.Context, params *GetDoctorParams, reqEditors ...RequestEditorFn) (*GetDoctorResponse, error)
+
 	// GetEnginePlansPathWithResponse Get the latest engine plan of a deployment
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -39852,7 +40064,7 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with DELETE /api/v1/groups/{name} (the `DeleteGroupsName` operationId).
 	DeleteGroupsNameWithResponse(ctx context.Context, name string, params *DeleteGroupsNameParams, reqEditors ...RequestEditorFn) (*DeleteGroupsNameResponse, error)
 
-	// GetGroupsNameWithResponse Get a group with its committed revision, rollout and held paths
+	// GetGroupsNameWithResponse Get a group with its committed revision, rollout, held paths and findings
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -43541,6 +43753,46 @@ func (r PostDiffResponse) Status() string {
 
 // StatusCode returns HTTPResponse.StatusCode
 func (r PostDiffResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// GetDoctorResponse200Headers the declared response headers of an HTTP 200 response for GetDoctor
+type GetDoctorResponse200Headers struct {
+	KonorIndex *string
+}
+
+// GetDoctorResponseDefaultHeaders the declared response headers of an HTTP default response for GetDoctor
+type GetDoctorResponseDefaultHeaders struct {
+	KonorIndex *string
+	RetryAfter *string
+}
+
+type GetDoctorResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *GetDoctorAnswer
+	// ApplicationProblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationProblemJSONDefault *Problem
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *GetDoctorResponse200Headers
+	// HeadersDefault the parsed response headers for an HTTP default response
+	HeadersDefault *GetDoctorResponseDefaultHeaders
+}
+
+// Status returns HTTPResponse.Status
+func (r GetDoctorResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetDoctorResponse) StatusCode() int {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.StatusCode
 	}
@@ -50488,6 +50740,19 @@ func (c *ClientWithResponses) PostDiffWithApplicationVndKonorSourcesPlusJSONBody
 	return ParsePostDiffResponse(rsp)
 }
 
+// GetDoctorWithResponse Check whether each group would stop a bad change, and whether central is set up for production
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /api/v1/doctor (the `GetDoctor` operationId).
+func (c *ClientWithResponses) GetDoctorWithResponse(ctx context.Context, params *GetDoctorParams, reqEditors ...RequestEditorFn) (*GetDoctorResponse, error) {
+	rsp, err := c.GetDoctor(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetDoctorResponse(rsp)
+}
+
 // GetEnginePlansPathWithResponse Get the latest engine plan of a deployment
 //
 // Returns a wrapper object for the known response body format(s).
@@ -50683,7 +50948,7 @@ func (c *ClientWithResponses) DeleteGroupsNameWithResponse(ctx context.Context, 
 	return ParseDeleteGroupsNameResponse(rsp)
 }
 
-// GetGroupsNameWithResponse Get a group with its committed revision, rollout and held paths
+// GetGroupsNameWithResponse Get a group with its committed revision, rollout, held paths and findings
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -57373,6 +57638,69 @@ func ParsePostDiffResponse(rsp *http.Response) (*PostDiffResponse, error) {
 		response.Headers200 = &headers
 	case true:
 		var headers PostDiffResponseDefaultHeaders
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		if values := rsp.Header.Values("Retry-After"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Retry-After", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.RetryAfter = &value
+		}
+		response.HeadersDefault = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetDoctorResponse parses an HTTP response from a GetDoctorWithResponse call
+func ParseGetDoctorResponse(rsp *http.Response) (*GetDoctorResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetDoctorResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest GetDoctorAnswer
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Problem
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationProblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers GetDoctorResponse200Headers
+		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.KonorIndex = &value
+		}
+		response.Headers200 = &headers
+	case true:
+		var headers GetDoctorResponseDefaultHeaders
 		if values := rsp.Header.Values("Konor-Index"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "Konor-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

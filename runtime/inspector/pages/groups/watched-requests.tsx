@@ -1,9 +1,4 @@
-import {
-  COVERAGE_TEXTS,
-  coverageLabel,
-  isUnprotected,
-  type RequestCoverage,
-} from '../../../core/contract/request-coverage.ts'
+import { COVERAGE_TEXTS, type RequestCoverage } from '../../../core/contract/request-coverage.ts'
 import { Panel } from '../../parts/panel.tsx'
 import { Status, type Tone } from '../../parts/status.tsx'
 import { Table } from '../../parts/table.tsx'
@@ -11,9 +6,6 @@ import { Table } from '../../parts/table.tsx'
 export function WatchedRequests({ rows }: { readonly rows: readonly RequestCoverage[] }) {
   return (
     <Panel title="Watched requests">
-      {rows.some(isUnprotected) && (
-        <p class="note warn">A change that fails every request of an unprotected process can commit.</p>
-      )}
       <Table
         caption="Which processes count requests"
         empty="No processes."
@@ -21,7 +13,7 @@ export function WatchedRequests({ rows }: { readonly rows: readonly RequestCover
         rows={rows}
         columns={[
           { title: 'Process', cell: ({ process }) => process },
-          { title: 'State', cell: one => <Status is={coverageLabel(one)} tone={toneOf(one)} /> },
+          { title: 'State', cell: one => <Status is={one.state} tone={toneOf(one)} /> },
           { title: 'Nodes', cell: ({ nodes }) => nodes, isNumber: true },
           { title: 'Reason', cell: ({ state }) => COVERAGE_TEXTS[state] },
         ]}
@@ -30,7 +22,7 @@ export function WatchedRequests({ rows }: { readonly rows: readonly RequestCover
   )
 }
 
-function toneOf(one: RequestCoverage): Tone {
-  if (isUnprotected(one)) return 'warn'
-  return one.state === 'failing' ? 'bad' : coverageLabel(one) === 'protected' ? 'good' : 'quiet'
+function toneOf({ state }: RequestCoverage): Tone {
+  if (state === 'unsupported' || state === 'uncounted') return 'warn'
+  return state === 'failing' ? 'bad' : state === 'counted' || state === 'canary' ? 'good' : 'quiet'
 }

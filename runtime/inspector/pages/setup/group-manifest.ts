@@ -24,7 +24,17 @@ export function groupManifest(group: GroupView): Declared {
   return documentOf(
     'Group',
     { name, ...withoutEmpty({ namespace, labels }) },
-    withoutEmpty({ sets, merge, overrides, policy, after, ...nodes, processes, absentAfter }),
+    withoutEmpty({
+      sets,
+      merge,
+      overrides,
+      policy,
+      after,
+      ...nodes,
+      processes,
+      absentAfter,
+      acceptRisks: group.acceptRisks,
+    }),
   )
 }
 

@@ -340,6 +340,7 @@ function groupsWithChangedLayers(
       ...(layering && { layering }),
       policy,
       ...traits,
+      ...(group.acceptRisks && { acceptRisks: group.acceptRisks }),
       ...(group.after && { after: group.after }),
       ...specOfSelector(group.selector),
       origin: ORIGIN,

@@ -1,4 +1,5 @@
 import type { OverviewView } from '../../../core/contract/overview-views.ts'
+import { FINDING_GROUPS_MAX } from '../../../core/contract/preview-warnings.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { ALL, groupCase } from './group-cases.ts'
@@ -36,12 +37,14 @@ export async function buildOverview(reads: StateReads): Promise<OverviewView> {
     { limit: IN_PROGRESS_MAX },
     { state: ['changing', 'deleting'] },
   )
+  const atRisk = reads.groupsAtRisk()
   return {
     groups: {
       all: all.length,
       steady: [...unreported].filter(({ statuses }) => statuses?.[0]?.phase === 'steady').length,
       moving: moving.length,
       items: moving.slice(0, IN_PROGRESS_MAX),
+      atRisk: { count: atRisk.length, names: atRisk.slice(0, FINDING_GROUPS_MAX) },
     },
     jobs: { ...jobs, items: jobs.items.slice(0, IN_PROGRESS_MAX) },
     deployments,

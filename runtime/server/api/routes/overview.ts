@@ -1,6 +1,7 @@
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { requestAddress, upgradeAddress } from '../../../../actors/domain/addresses.ts'
 import { needsSchema, overviewSchema, searchSchema } from '../../../core/contract/overview-views.ts'
+import { DOCTOR_GROUPS_LENGTH_MAX, doctorSchema } from '../../../core/contract/protection-views.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { integer, text } from '../../../core/manifest/json-schema.ts'
@@ -40,6 +41,24 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     query: query(atQuery),
     answers: { 200: overviewSchema },
     handler: async (request, reply) => buildOverview(await readsAt(context, request, reply)),
+  })
+
+  addRoute(app, 'GET', '/api/v1/doctor', {
+    access: 'filtered',
+    tag,
+    summary: 'Check whether each group would stop a bad change, and whether central is set up for production',
+    query: query({
+      groups: {
+        ...text('a comma-separated list of the only groups to check'),
+        maxLength: DOCTOR_GROUPS_LENGTH_MAX,
+      },
+    }),
+    answers: { 200: doctorSchema },
+    handler: request =>
+      context.control.doctor(
+        readerOf(context, request),
+        request.query.groups?.split(',').filter(Boolean) ?? [],
+      ),
   })
 
   addRoute(app, 'GET', '/api/v1/search', {

@@ -7,7 +7,6 @@ import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
 import { createMetrics } from '../../api/metrics/create-metrics.ts'
 import { renewCertificate } from '../../api/renew-certificate.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import type { DiskSpace } from '../../../lib/ports/node/node-disk.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
@@ -29,7 +28,7 @@ function setUp(
   return {
     ...options,
     tls,
-    findings: (kind: string) => conditions.find(one => one.kind === kind)?.evaluate({} as StateView)?.length,
+    findings: (kind: string) => conditions.find(one => one.kind === kind)?.evaluate()?.length,
     async level(name: string) {
       const [, value] = new RegExp(`^${name}(?:\\{.*\\})? (.*)$`, 'm').exec(await metrics.text()) ?? []
       return value === undefined ? undefined : Number(value)

@@ -29,8 +29,11 @@ export interface OperationsOptions {
   readonly logger: Logger
 }
 
+/** A condition that needs no state of the cluster. */
+type LocalCondition = Omit<Condition, 'evaluate'> & { evaluate(): ReturnType<Condition['evaluate']> }
+
 export interface OperationsWatch {
-  readonly conditions: readonly Condition[]
+  readonly conditions: readonly LocalCondition[]
   /** Pass this to the listener, so that the watch learns of each renewed certificate. */
   readonly tls: TlsFiles | undefined
 }
@@ -54,7 +57,7 @@ export function watchOperations(
   return { conditions, tls: { ...tls, onRenewed: pair => void (served = validityOf(pair)) } }
 }
 
-function watchBackup(options: OperationsOptions, metrics: Metrics): Condition {
+function watchBackup(options: OperationsOptions, metrics: Metrics): LocalCondition {
   const { dataDir, clock, logger, backupAgeMsMax = BACKUP_AGE_MS_MAX } = options
   const lastMs = lastBackupMs(dataDir)
   logger.info({ at: lastMs === undefined ? 'unknown' : isoTime(lastMs) }, 'last backup')
@@ -89,7 +92,7 @@ function validityOf({ cert }: TlsPair): Validity {
   return { fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) }
 }
 
-function watchCertificate(served: () => Validity, clock: Clock, metrics: Metrics): Condition {
+function watchCertificate(served: () => Validity, clock: Clock, metrics: Metrics): LocalCondition {
   metrics.onScrape(() => {
     const { fromMs, untilMs } = served()
     metrics.set('konor_certificate_age_seconds', { of: 'rest' }, (clock.wallMs() - fromMs) / 1_000)
@@ -109,7 +112,7 @@ function watchCertificate(served: () => Validity, clock: Clock, metrics: Metrics
   }
 }
 
-function watchDisk(readSpace: () => DiskSpace | undefined, metrics: Metrics): Condition {
+function watchDisk(readSpace: () => DiskSpace | undefined, metrics: Metrics): LocalCondition {
   metrics.onScrape(() => {
     const space = readSpace()
     metrics.resetGauge('konor_disk_free_bytes')

@@ -41,6 +41,7 @@ import type { TimeReference } from './rollout-view.ts'
 import { stateText } from './lookup.ts'
 import { waitForIndex, WaiterRegistry } from './waiter-registry.ts'
 import { type Evaluator, INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
+import { type DoctorSources, runDoctor } from '../protection/doctor.ts'
 import type { ServerRegistry } from '../module.ts'
 import type { KeyRing } from '../../../lib/sealing/key-ring.ts'
 import { Seals } from '../../../lib/sealing/seals.ts'
@@ -63,6 +64,7 @@ export interface ReadsOptions {
   readonly ring?: KeyRing
   /** Additional readiness checks, such as listeners and disk. */
   healthChecks?(): readonly HealthCheck[]
+  readonly setup?: DoctorSources['setup']
 }
 
 /** Implements the read side of `Control` from the durable state, and from the journal for history. */
@@ -126,6 +128,8 @@ export function createReads(options: ReadsOptions): ControlReads {
         },
         page,
       ),
+    doctor: (reader, groups) =>
+      runDoctor({ state: leader, blobs, clock, version, setup: options.setup }, reader, groups),
     frozen: () => freezeOf(leader.view) !== null,
     audit: (page, filter) => readAudit({ leader, journal }, page, filter),
     index: () => indexText(leader.position),

@@ -41,7 +41,9 @@ import {
   suspectOf,
 } from '../../../core/leader/suspected-change.ts'
 import { groupStatuses } from './group-statuses.ts'
-import { requestCoverage } from './request-coverage.ts'
+import { optionsOfChain } from '../link-host/desired-state.ts'
+import { fleetOf } from '../protection/assessment.ts'
+import { requestCoverage } from '../protection/survey-services.ts'
 
 /** @param wallMs the current time, for ages. `now` may be as old as the newest record. */
 export function groupView(
@@ -61,7 +63,8 @@ export function groupView(
   const rollout = isMoving ? rolloutView(view, group, now, counts.absent ?? 0, wallMs) : undefined
   const why = group.reason === null ? {} : reasonOf(view, group, group.reason)
   const waiting = waitView(view, group.name, now)
-  const requests = requestCoverage(view, group.name)
+  const isWatched = optionsOfChain(view, group).some(({ watchRequests }) => watchRequests === true)
+  const requests = isWatched ? requestCoverage(fleetOf(view, group.name).services) : []
   const shown: GroupView = {
     name: group.name,
     ...ownerField(group),
@@ -83,6 +86,7 @@ export function groupView(
     ...named,
     absentAfter: group.absentAfter ?? ABSENT_AFTER_DEFAULT,
     ...(group.processes === undefined ? {} : { processes: group.processes }),
+    ...(group.acceptRisks && { acceptRisks: group.acceptRisks }),
     ...(requests.length > 0 && { requests }),
     ...(group.selector && { selector: group.selector }),
     ...(group.after && { after: group.after }),

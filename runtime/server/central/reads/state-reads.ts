@@ -34,6 +34,7 @@ import type { Evaluator } from '../../../core/manifest/evaluation.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import { type ServerRegistry, type ReadContext } from '../module.ts'
 import { mergeControlParts } from '../merge-control-parts.ts'
+import { Assessment, liveGroups } from '../protection/assessment.ts'
 import { explainValues } from './explain-values.ts'
 import { listFlags } from './list-flags.ts'
 import { pathUsage } from './path-usage.ts'
@@ -69,6 +70,7 @@ export function createStateReads(sources: StateSources): StateReads {
       sources.seals,
     ),
     ...valueReads(sources),
+    ...protectionReads(sources),
     ...nodeReads(positioned, version),
     ...policyReads(positioned),
     ...createDocumentReads(positioned),
@@ -90,6 +92,27 @@ function valueReads({
       explainValues(reading(reader), contextOf(groupRecord(state, name)), node),
     pathUsage: (path, page, key, reader) => pathUsage(reading(reader), path, page, key),
     flags: (below, reader) => listFlags(reading(reader), below),
+  }
+}
+
+function protectionReads({
+  state,
+  wallMs,
+  version,
+}: StateSources): Pick<StateReads, 'protection' | 'groupsAtRisk'> {
+  const assess = (reader?: ValueReader): Assessment =>
+    new Assessment(state.view, { wallMs: wallMs(), version, reader })
+  return {
+    protection(name, reader) {
+      const [group, assessment] = [contextOf(groupRecord(state, name)), assess(reader)]
+      return assessment.mayRead(name) ? assessment.of(group) : undefined
+    },
+    groupsAtRisk(reader) {
+      const assessment = assess(reader)
+      return liveGroups(state.view)
+        .filter(one => assessment.mayRead(one.name) && assessment.failuresOf(one).length > 0)
+        .map(({ name }) => name)
+    },
   }
 }
 

@@ -40,7 +40,6 @@ import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { type AmendApply, applyOrRequest } from './pipeline-requests.ts'
 import { baseWarnings } from './base-warnings.ts'
-import { unprotectedWarnings } from '../reads/request-coverage.ts'
 
 type DeclarationWrites = Pick<
   ControlWrites,
@@ -89,10 +88,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         context,
         submission,
         preparation => runAtOnce(prepare(preparation)),
-        made => [
-          ...baseWarnings(change, made.from, leader, caller.principal),
-          ...unprotectedWarnings(leader.view, caller.principal, made.from?.compiled.groupPlans),
-        ],
+        made => baseWarnings(change, made.from, leader, caller.principal),
       )
     },
     async changeEntries(change, caller) {

@@ -23,7 +23,7 @@ import { continuedRedelivery, type PipelineApply } from './earlier-requests.ts'
 import { proposalFor } from './pipeline-requests.ts'
 import { undoWarnings } from './undo-warnings.ts'
 import { previewWaves } from '../../../core/leader/prepare/delivery/preview-waves.ts'
-import { unprotectedWarnings } from '../reads/request-coverage.ts'
+import { withProtection } from '../protection/preview-protection.ts'
 
 /** Parses manifests and runs the checks that an apply by this caller runs before preparation. */
 export type CheckSources = (
@@ -122,7 +122,10 @@ export async function previewJob<Made extends PreparedApply>(
     ...warningsOf(made),
     ...layerWarnings(made.from, context.leader, submission.caller.principal),
   ]
-  return withPlainSecrets({ ...made.diff, ...(warnings.length > 0 && { warnings }) })
+  const diff = { ...made.diff, ...(warnings.length > 0 && { warnings }) }
+  // No policy judges an undo, so its findings would only distract.
+  const isUndo = submission.undoes !== undefined
+  return withPlainSecrets(isUndo ? diff : assessed(context, submission.caller.principal, diff, made))
 }
 
 /** The fold denies every input from a read-only key, so this checks read access instead. */
@@ -176,7 +179,16 @@ async function completePreview(
   let diff = waves.length === 0 ? view.diff : { ...view.diff, waves }
   for (const module of context.modules)
     diff = (await module.extendDiff?.(context, caller, diff, apply)) ?? diff
-  return { ...view, diff: await withPlainSecrets(diff) }
+  return { ...view, diff: await withPlainSecrets(assessed(context, caller.principal, diff, made)) }
+}
+
+function assessed(
+  { leader, clock }: WritesContext,
+  principal: string,
+  diff: DiffView,
+  { from }: PreparedApply,
+): DiffView {
+  return from ? withProtection(diff, from, { view: leader.view, principal, wallMs: clock.wallMs() }) : diff
 }
 
 async function withWarnings(
@@ -197,7 +209,6 @@ async function withWarnings(
     ...(preview.diff.warnings ?? []),
     ...(await existingValueWarnings(context, caller, documents, rulesChanged(view, documents))),
     ...layerWarnings(from, context.leader, principal),
-    ...unprotectedWarnings(view, principal, from?.compiled.groupPlans),
     ...policyWarnings(view, documents),
     ...moduleWarnings(context.leader, principal, documents),
   ]

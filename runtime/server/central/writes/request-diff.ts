@@ -28,6 +28,7 @@ import {
   prepareContent,
   UNRESTRICTED,
 } from './request-content.ts'
+import { withProtection } from '../protection/preview-protection.ts'
 import { returningValueWarnings } from './returning-values.ts'
 import { withPlainSecrets, withWarnings } from './warnings.ts'
 import type { WritesContext } from './writes-context.ts'
@@ -44,7 +45,7 @@ interface DiffedRequest {
 
 /** The caller must remove what `principal` may not read from the changes. The warnings are already filtered. */
 export async function contentDiff(
-  { leader }: WritesContext,
+  { leader, clock }: WritesContext,
   read: ReadSources,
   request: DiffedRequest,
   principal: string,
@@ -83,7 +84,9 @@ export async function contentDiff(
     ...(await returningValueWarnings(leader.view, principal, sets)(leader)),
     ...warnings,
   ])
-  return withPlainSecrets(withWarnings<DiffView>(diff, [...all]))
+  const shown = withWarnings<DiffView>(diff, [...all])
+  const reading = { view: leader.view, principal, wallMs: clock.wallMs() }
+  return withPlainSecrets(isOpen ? withProtection(shown, from, reading) : shown)
 }
 
 function laterGroupWarnings({ view }: Preparation, principal: string, groups: readonly string[]): string[] {

@@ -119,7 +119,7 @@ export function refuseTooManyNodes(view: StateView, plans: readonly GroupPlan[])
 }
 
 /** Returns the smallest `maxNodes` in a policy chain. */
-function maxNodesOf({ options, then }: ResolvedPolicy): number | undefined {
+export function maxNodesOf({ options, then }: ResolvedPolicy): number | undefined {
   const own = options.maxNodes
   const next = then === undefined ? undefined : maxNodesOf(then)
   if (typeof own !== 'number') return next

@@ -71,7 +71,7 @@ export function restoredSpecs(
 
 /** Returns a group's current declaration, with these layers. */
 export function groupDocument(group: GroupContext, { sets, layering }: Layered = group): GroupDocument {
-  const { name, labels, policy, absentAfter, processes, after, selector } = group
+  const { name, labels, policy, absentAfter, processes, acceptRisks, after, selector } = group
   return {
     kind: 'Group',
     origin: ORIGIN,
@@ -83,6 +83,7 @@ export function groupDocument(group: GroupContext, { sets, layering }: Layered =
     ...ownerField(group),
     ...(absentAfter !== undefined && { absentAfter }),
     ...(processes && { processes }),
+    ...(acceptRisks && { acceptRisks }),
     ...(after && { after }),
     ...specOfSelector(selector),
   }

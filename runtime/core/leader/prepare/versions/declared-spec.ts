@@ -62,6 +62,7 @@ export function groupSpec(
     labels,
     absentAfter: customAbsentAfter,
     processes,
+    acceptRisks: group.acceptRisks,
     nodes,
     nodesOf,
     after: group.after,

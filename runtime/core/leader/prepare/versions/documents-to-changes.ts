@@ -319,6 +319,7 @@ export function declaredGroups(documents: readonly ManifestDocument[]): DeclareB
     labels,
     ...(absentAfter === undefined ? {} : { absentAfter }),
     ...(processes === undefined ? {} : { processes }),
+    ...(spec.acceptRisks && { acceptRisks: spec.acceptRisks }),
     ...(spec.after && { after: spec.after }),
     ...(spec.nodes && { selector: selectorOf(spec) as NodeLabels }),
   }))

@@ -1,0 +1,83 @@
+// The codes of findings, in the order in which views list them. `docs/reference/protection.md` is generated from these.
+
+export const FINDING_LEVELS = ['fail', 'warn', 'note'] as const
+export type FindingLevel = (typeof FINDING_LEVELS)[number]
+
+/** When a code has each level. */
+export type FindingMeanings = Readonly<Partial<Record<FindingLevel, string>>>
+
+export const GROUP_CODES = {
+  'no-waves': {
+    fail: 'The policy has no waves and no canary, like `eventual` and `strong`. A change commits before a process can crash on it.',
+    warn: 'The first wave has all nodes, and no group comes after this one.',
+  },
+  'short-bake': {
+    fail: 'No wave bakes for a second.',
+    warn: 'The bake is shorter than 30 seconds.',
+  },
+  'requests-ignored': { fail: 'The policy lacks `watchRequests`.' },
+  'large-budget': {
+    fail: '`failureBudget` is 100%.',
+    warn: '`failureBudget` is above 50%.',
+  },
+  'max-nodes': { fail: 'The group has more nodes than `maxNodes`, so central refuses every change.' },
+  'empty-wave': {
+    fail: 'No wave matches a node, so no node bakes.',
+    warn: 'One wave matches no node. The waves of `guarded-strict` are exempt.',
+  },
+  'no-process': { fail: 'No process runs on an online node.' },
+  'missing-process': {
+    fail: 'Over a third of the online nodes lack a process of `spec.processes`, so changes time out.',
+    warn: 'Fewer nodes lack it.',
+  },
+  uncounted: {
+    fail: 'A service has counted no request on any node in the last day.',
+    warn: 'A service cannot count on some nodes, or its agents do not report whether it counts.',
+    note: 'A service has been idle for an hour, or has no requests on some nodes.',
+  },
+  'empty-upstream': {
+    fail: 'A group in `after` lacks the processes that must run a change, so shared changes wait.',
+    warn: 'A group in `after` has never had a process, so its soak is only a timer.',
+  },
+  'refusals-ignored': { warn: '`onRefusals` is not `rollback`.' },
+  'routes-ignored': { warn: '`onBrokenRoute` is not `rollback`.' },
+  'no-routes': { warn: 'A service counts requests but no routes, as an SDK before 0.7.0 does.' },
+  'unclean-exit': {
+    warn: 'A service has only ever ended without closing its connection, on at least half of its nodes. Its deploys count as crashes.',
+    note: 'That happened on fewer nodes.',
+  },
+  'unlisted-process': { warn: 'The group has no `spec.processes`.' },
+  'one-node': { warn: 'The group has one online node, and no group comes after it.' },
+  'no-upstream': {
+    warn: 'The group has no `after`, and shares a ConfigSet with a group that is named like a staging environment.',
+    note: 'It shares one with another group of its Namespace.',
+  },
+  'old-agent': { warn: 'An online node runs an earlier release than central.' },
+  'zero-budget': { note: 'A percentage in `failureBudget` rounds down to no node.' },
+} as const satisfies Readonly<Record<string, FindingMeanings>>
+
+export const CENTRAL_CODES = {
+  'no-receiver': { warn: 'Central has no alert receiver and no alert webhook.' },
+  'no-backup': { warn: 'Central knows of no backup, or the last one is older than `--alert-backup-age`.' },
+  'no-tls': { warn: 'The API has no certificate, and `--public-url` names no HTTPS proxy.' },
+  certificate: { warn: 'The TLS certificate expires soon.' },
+  'low-disk': { warn: 'The data disk is nearly full.' },
+  'open-access': { warn: 'Central runs without `--strict-access`.' },
+  'root-key': { warn: "The root key started most of the last week's newest 20 jobs." },
+  'plain-secret': { warn: 'A value looks like a secret, and is not sealed.' },
+  'take-over': { warn: 'Central was started with `--take-over`.' },
+  'open-nats': { warn: 'Central does not require TLS from NATS, or sends it no credentials.' },
+  'weak-cluster': {
+    warn: 'An alert reports a lost central, or too little storage or too few replicas on NATS.',
+  },
+  'single-central': { note: 'The cluster has one central.' },
+  'no-schema': { note: 'No Namespace has a Schema.' },
+  'no-audit-log': { note: 'Central writes no audit log file.' },
+  'no-scrape': { note: "Nothing has read this central's `/metrics` for ten minutes." },
+  'no-dns-name': { note: 'Join tokens name central by an IP address.' },
+  'no-retention': { note: 'Central keeps its whole history.' },
+  'no-label': { note: 'The web UI does not name the environment.' },
+} as const satisfies Readonly<Record<string, FindingMeanings>>
+
+export type GroupCode = keyof typeof GROUP_CODES
+export type CentralCode = keyof typeof CENTRAL_CODES

@@ -1,0 +1,170 @@
+import { groupAddress } from '../../../../actors/domain/addresses.ts'
+import type { ResolvedPolicy } from '../../../../actors/domain/group-plan.ts'
+import type { GroupContext } from '../../../../actors/group/context.ts'
+import { guarded, guardedStrict } from '../../../../policies/guarded.ts'
+import { isCustomStatechart } from '../../../../policies/kit/policy-statechart.ts'
+import { chainOf, type DeclaredPolicy } from '../../../../policies/resolve-policy.ts'
+import { FINDING_LEVELS, GROUP_CODES, type GroupCode } from '../../../core/contract/protection-codes.ts'
+import type { FindingView } from '../../../core/contract/protection-views.ts'
+import type { ValueReader } from '../../../core/contract/reads.ts'
+import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.ts'
+import { declaredPolicy } from '../../../core/leader/state-queries.ts'
+import { followersOf } from '../../../core/leader/waves/wave-outlook.ts'
+import { FLEET_RULES, isNamedLikeStaging } from './fleet-rules.ts'
+import type { AssessedGroup, Fleet, GroupFacts, GroupRule } from './group-facts.ts'
+import { POLICY_RULES } from './policy-rules.ts'
+import { hasProcesses, PROCESS_RULES } from './process-rules.ts'
+import { surveyServices } from './survey-services.ts'
+
+const RULES: Readonly<Record<GroupCode, GroupRule>> = { ...POLICY_RULES, ...PROCESS_RULES, ...FLEET_RULES }
+const CODES = Object.keys(GROUP_CODES) as readonly GroupCode[]
+const FAIL_CODES = CODES.filter(code => 'fail' in GROUP_CODES[code])
+
+/** These findings assume that processes and their requests decide a rollout. */
+const ABOUT_PROCESSES: ReadonlySet<GroupCode> = new Set([
+  'no-waves',
+  'short-bake',
+  'requests-ignored',
+  'refusals-ignored',
+  'routes-ignored',
+  ...(Object.keys(PROCESS_RULES) as GroupCode[]),
+])
+
+/** Maximum findings of one code in one group. Each names another process, wave or group. */
+const FINDINGS_OF_CODE_MAX = 16
+
+export interface AssessmentOptions {
+  readonly wallMs: number
+  readonly version?: string | undefined
+  /** Findings name no group that this reader may not read. */
+  readonly reader?: ValueReader | undefined
+  /** The Policies that a previewed write declares. */
+  readonly policies?: readonly DeclaredPolicy[]
+}
+
+/** Assesses groups. It remembers what they share, so it must not outlast the request that it serves. */
+export class Assessment {
+  readonly #view: StateView
+  readonly #options: AssessmentOptions
+  readonly #policies = new Map<string, ResolvedPolicy | undefined>()
+  #upstream: ReadonlySet<string> | undefined
+  #firstOfSet: ReadonlyMap<string, GroupContext> | undefined
+
+  constructor(view: StateView, options: AssessmentOptions) {
+    this.#view = view
+    this.#options = options
+  }
+
+  /** Process names are free text, so a reader that may only list a group gets no findings. */
+  mayRead(group: string): boolean {
+    return this.#options.reader?.mayReadText(groupAddress(group)) ?? true
+  }
+
+  /** Returns all findings, the most severe first. */
+  of(group: AssessedGroup): readonly FindingView[] {
+    return bySeverity(this.#judge(group, CODES))
+  }
+
+  failuresOf(group: AssessedGroup): readonly FindingView[] {
+    return this.#judge(group, FAIL_CODES).filter(({ level }) => level === 'fail')
+  }
+
+  /** Returns undefined if the policy does not exist. */
+  factsOf(group: AssessedGroup): GroupFacts | undefined {
+    const view = this.#view
+    const { wallMs, version, policies } = this.#options
+    if (!this.#policies.has(group.policy))
+      this.#policies.set(group.policy, policyNamed(view, group.policy, policies))
+    const policy = this.#policies.get(group.policy)
+    if (policy === undefined) return undefined
+    const chain = chainOf(policy)
+    this.#upstream ??= new Set(liveGroups(view).flatMap(({ after }) => after?.groups ?? []))
+    return {
+      ...fleetOf(view, group.name),
+      view,
+      wallMs,
+      version,
+      group,
+      policy,
+      chain,
+      isCustom: chain.some(({ chart }) => isCustomStatechart(chart)),
+      preset: (declaredPolicy(view, guardedStrict.name) === undefined ? guardedStrict : guarded).name,
+      isUpstream: this.#upstream.has(group.name),
+      firstSibling: () => this.#firstSibling(group),
+      fleetOf: name => (this.mayRead(name) ? fleetOf(view, name) : undefined),
+    }
+  }
+
+  #judge(group: AssessedGroup, codes: readonly GroupCode[]): readonly FindingView[] {
+    const facts = this.factsOf(group)
+    if (facts === undefined) return []
+    return codes.flatMap(code => {
+      const verdicts = [RULES[code](facts) ?? []].flat()
+      const excuse = verdicts.length === 0 ? undefined : excuseFor(facts, code)
+      return bySeverity(verdicts.map(one => ({ code, ...one })))
+        .slice(0, FINDINGS_OF_CODE_MAX)
+        .map(one =>
+          excuse === undefined || one.level === 'note'
+            ? one
+            : { ...one, level: 'note' as const, text: `${excuse}: ${one.text}` },
+        )
+    })
+  }
+
+  #firstSibling({ name, namespace, sets }: AssessedGroup): string | undefined {
+    const keyOf = (owner: string | undefined, path: string): string => `${owner} ${path}`
+    // A later entry of a map replaces an earlier one.
+    this.#firstOfSet ??= new Map(
+      liveGroups(this.#view)
+        .filter(one => this.mayRead(one.name))
+        .sort((one, other) => stagingOrder(other, one))
+        .flatMap(one => one.sets.map(path => [keyOf(one.namespace, path), one] as const)),
+    )
+    const [first] = sets
+      .flatMap(path => this.#firstOfSet?.get(keyOf(namespace, path)) ?? [])
+      .filter(one => one.name !== name)
+      .sort(stagingOrder)
+    return isNamedLikeStaging(name) ? undefined : first?.name
+  }
+}
+
+export function liveGroups(view: StateView): GroupContext[] {
+  return view.list('group').flatMap(record => (isDone(record) ? [] : contextOf(record)))
+}
+
+export function fleetOf(view: StateView, group: string): Fleet {
+  const online = followersOf(view, group).filter(({ offline }) => !offline)
+  return { online, services: surveyServices(online) }
+}
+
+export function bySeverity(found: readonly FindingView[]): readonly FindingView[] {
+  return found.toSorted(
+    (one, other) => FINDING_LEVELS.indexOf(one.level) - FINDING_LEVELS.indexOf(other.level),
+  )
+}
+
+function stagingOrder(one: GroupContext, other: GroupContext): number {
+  return (
+    Number(isNamedLikeStaging(other.name)) - Number(isNamedLikeStaging(one.name)) ||
+    one.nodes - other.nodes ||
+    (one.name < other.name ? -1 : 1)
+  )
+}
+
+/** Returns why the findings of a code are only notes in this group. */
+function excuseFor(facts: GroupFacts, code: GroupCode): string | undefined {
+  const { group, chain, isCustom, online } = facts
+  if (group.acceptRisks?.includes(code)) return 'accepted'
+  if (!ABOUT_PROCESSES.has(code)) return undefined
+  if (isCustom) return 'unless the custom statechart prevents it'
+  if (!hasProcesses(facts) && !group.processes?.length && online.some(({ ranOnce }) => ranOnce))
+    return 'only konor run --once reads the group'
+  // No check lets a wave pass without its listed processes.
+  const stalls =
+    code === 'missing-process' || (code === 'no-process' && online.length > 0 && group.processes?.length)
+  return !stalls && chain.some(({ options }) => options.checks?.length)
+    ? 'unless a health check prevents it'
+    : undefined
+}

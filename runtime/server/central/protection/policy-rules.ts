@@ -1,0 +1,140 @@
+// Judges the effective options of a group's policy. Central cannot interpret those of a custom statechart.
+
+import { durationMs } from '../../../../actors/domain/duration.ts'
+import { failureBudgetOf, type ResolvedPolicy } from '../../../../actors/domain/group-plan.ts'
+import { hasMatchingWave, unmatchedWaves } from '../../../../policies/forecast-waves.ts'
+import { listsOf } from '../../../../policies/kit/expected-waves.ts'
+import type { GroupCode } from '../../../core/contract/protection-codes.ts'
+import { maxNodesOf } from '../../../core/leader/prepare/checks/job-limits.ts'
+import { declaredPolicy, groupNamed } from '../../../core/leader/state-queries.ts'
+import { countedNodesOf } from '../../../core/leader/waves/wave-outlook.ts'
+import { type GroupFacts, type GroupRule, nodesText, type Verdict } from './group-facts.ts'
+
+const BAKE_MS_MIN = 1_000
+/** Failed requests need this long for a rollback. */
+const SHORT_BAKE_MS = 30_000
+
+export const POLICY_RULES = {
+  'no-waves': facts => {
+    const { policy, online, isUpstream, isCustom } = facts
+    if (isCustom) return undefined
+    const [first] = stagesOf(facts).flatMap(listsOf)
+    if (first === undefined)
+      return failure(facts, `${policy.name} sends a change to all nodes at once, and waits for no crash`)
+    const [wave] = first.waves
+    const hasAll = wave === '100%' || (typeof wave === 'number' && wave >= online.length)
+    if (!hasAll || online.length < 2 || isUpstream) return undefined
+    const text = `the first wave of ${policy.name} has all nodes, so a bad change reaches all users`
+    return { level: 'warn', text, fix: `policy: ${facts.preset}` }
+  },
+
+  'short-bake': facts => {
+    const [longest] = stagesOf(facts).toSorted((one, other) => bakeMsOf(other) - bakeMsOf(one))
+    if (longest === undefined || bakeMsOf(longest) >= SHORT_BAKE_MS) return undefined
+    const text = `a bake of ${longest.options.bake} can end before a process crashes or its requests fail`
+    return bakeMsOf(longest) < BAKE_MS_MIN ? failure(facts, text) : warning(facts, longest, text, 'bake: 5m')
+  },
+
+  'requests-ignored': facts =>
+    requestJudgeOf(facts)
+      ? undefined
+      : failure(
+          facts,
+          `${facts.policy.name} lacks watchRequests, so it commits a change that fails every request`,
+        ),
+
+  'large-budget': facts => {
+    const [stage] = stagesOf(facts).toSorted((one, other) => budgetShareOf(one) - budgetShareOf(other))
+    if (stage === undefined || budgetShareOf(stage) <= 50) return undefined
+    const text = `the failure budget of ${stage.name} lets a change crash ${budgetShareOf(stage)}% of the nodes`
+    return budgetShareOf(stage) === 100
+      ? failure(facts, text)
+      : warning(facts, stage, text, 'failureBudget: 5%')
+  },
+
+  'max-nodes': facts => {
+    const { view, group, policy } = facts
+    const [max = Infinity, nodes = 0] = [maxNodesOf(policy), groupNamed(view, group.name)?.nodes]
+    const text = `${policy.name} allows a change to reach ${nodesText(max)}, and the group has ${nodes}, so central refuses every change`
+    return nodes > max ? failure(facts, text) : undefined
+  },
+
+  'empty-wave': facts => {
+    const { view, group, policy, online, isCustom } = facts
+    const readNodes = () => countedNodesOf(view, group.name)
+    const waves = online.length === 0 ? [] : unmatchedWaves(policy, readNodes)
+    if (waves.length === 0) return undefined
+    const judge = requestJudgeOf(facts)
+    if (!isCustom && judge !== undefined && !hasMatchingWave(judge, readNodes()))
+      return failure(
+        facts,
+        `no wave of ${judge.name} matches the labels of a node, so no node bakes a change`,
+      )
+    return waves.map(wave => ({
+      level: 'warn',
+      text: `the wave "${wave}" of ${policy.name} matches the labels of no node`,
+      fix: `policy: ${facts.preset}`,
+    }))
+  },
+
+  'refusals-ignored': facts =>
+    unlessRollback(facts, 'onRefusals', 'a change that answers every user with status 401 or 404'),
+
+  'routes-ignored': facts => unlessRollback(facts, 'onBrokenRoute', 'a change that breaks one route'),
+
+  'zero-budget': facts => {
+    const { policy, online, isCustom, preset } = facts
+    const budget = failureBudgetOf(policy)
+    // Half of a service's nodes is a limit of its own, so a budget changes little for two nodes.
+    if (isCustom || typeof budget !== 'string' || online.length < 3) return undefined
+    if (Number.parseInt(budget, 10) * online.length >= 100) return undefined
+    return {
+      level: 'note',
+      text: `a failure budget of ${budget} is no node in this group, so one node that fails during a rollout stops it`,
+      fix:
+        optionLine(facts, facts.chain.at(-1) ?? policy, 'failureBudget: 1') ??
+        `failureBudget: 1 # in spec.with of a Policy that uses ${preset}`,
+    }
+  },
+} satisfies Partial<Record<GroupCode, GroupRule>>
+
+/** Returns the policy that judges the requests of its waves. */
+export function requestJudgeOf({ chain }: Pick<GroupFacts, 'chain'>): ResolvedPolicy | undefined {
+  return chain.find(({ options }) => options.watchRequests === true)
+}
+
+/** Returns the policies with waves or a canary. */
+function stagesOf({ chain, isCustom }: GroupFacts): readonly ResolvedPolicy[] {
+  return isCustom ? [] : chain.filter(({ options }) => options.bake !== undefined)
+}
+
+function bakeMsOf({ options }: ResolvedPolicy): number {
+  return durationMs(options.bake ?? '0s')
+}
+
+function budgetShareOf({ options: { failureBudget } }: ResolvedPolicy): number {
+  return typeof failureBudget === 'string' ? Number.parseInt(failureBudget, 10) : 0
+}
+
+function unlessRollback(
+  facts: GroupFacts,
+  option: 'onRefusals' | 'onBrokenRoute',
+  change: string,
+): Verdict | undefined {
+  const judge = requestJudgeOf(facts)
+  if (judge === undefined || judge.options[option] === 'rollback') return undefined
+  return warning(facts, judge, `${judge.name} commits ${change}, and only warns`, `${option}: rollback`)
+}
+
+function failure({ preset }: GroupFacts, text: string): Verdict {
+  return { level: 'fail', text, fix: `policy: ${preset}` }
+}
+
+function warning(facts: GroupFacts, policy: ResolvedPolicy, text: string, option: string): Verdict {
+  return { level: 'warn', text, fix: optionLine(facts, policy, option) ?? `policy: ${facts.preset}` }
+}
+
+/** Returns undefined for a built-in policy, whose options are fixed. */
+function optionLine({ view }: GroupFacts, { name }: ResolvedPolicy, option: string): string | undefined {
+  return declaredPolicy(view, name) && `${option} # in spec.with of Policy ${name}`
+}

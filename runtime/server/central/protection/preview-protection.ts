@@ -1,0 +1,95 @@
+import { kindOf, pathAfterKind, type Address } from '../../../../actors/domain/address.ts'
+import type { GroupPlan } from '../../../../actors/domain/group-plan.ts'
+import type { SharedFinding } from '../../../core/contract/protection-views.ts'
+import { COVERAGE_TEXTS } from '../../../core/contract/request-coverage.ts'
+import type { DiffView } from '../../../core/contract/views.ts'
+import { readerOf } from '../../../core/governance/reader.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { groupNamed, usersOfPolicies } from '../../../core/leader/state-queries.ts'
+import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { chainOf } from '../../../../policies/resolve-policy.ts'
+import { groupBy } from '../../../lib/collections/group-by.ts'
+import { visibleText } from '../../../lib/text/printable-text.ts'
+import { Assessment } from './assessment.ts'
+import { type AssessedGroup, nodesText } from './group-facts.ts'
+import { POLICY_RULES, requestJudgeOf } from './policy-rules.ts'
+import { watchedServices } from './process-rules.ts'
+import { requestCoverage } from './survey-services.ts'
+
+const WARNINGS_MAX = 10
+
+interface PreviewedWrite {
+  readonly declared: readonly ManifestDocument[]
+  readonly compiled?: { readonly groupPlans: readonly GroupPlan[] } | undefined
+}
+
+/** Adds the failures of the groups whose values, declaration or policy a write changes, once for each code. */
+export function withProtection(
+  diff: DiffView,
+  { declared, compiled }: PreviewedWrite,
+  {
+    view,
+    principal,
+    wallMs,
+  }: { readonly view: StateView; readonly principal: string; readonly wallMs: number },
+): DiffView {
+  const policies = declared.filter(one => one.kind === 'Policy')
+  const assessment = new Assessment(view, { wallMs, policies, reader: readerOf(view, principal) })
+  const documents = new Map(declared.flatMap(one => (one.kind === 'Group' ? [[one.name, one]] : [])))
+  const plans = new Map(compiled?.groupPlans.map(one => [one.group, one]))
+  const assessed = [...new Set([...plans.keys(), ...redeclaredGroups(view, diff)])].flatMap(name => {
+    const current = groupNamed(view, name)
+    const group = documents.get(name) ?? current
+    if (group === undefined || (current !== undefined && !assessment.mayRead(name))) return []
+    // A new group has no nodes yet.
+    const failures = assessment
+      .failuresOf(group)
+      .filter(({ code }) => current !== undefined || code in POLICY_RULES)
+    return { name, failures, warnings: uncountedWarnings(assessment, group, plans.get(name)) }
+  })
+  const warnings = assessed.flatMap(one => one.warnings).slice(0, WARNINGS_MAX)
+  const failures = assessed.flatMap(({ failures: own, ...group }) =>
+    own.map(finding => ({ ...group, finding })),
+  )
+  const protection = [...groupBy(failures, ({ finding }) => finding.code).values()].flatMap(
+    (same): readonly SharedFinding[] =>
+      same.slice(0, 1).map(({ finding }) => ({
+        ...finding,
+        groups: [...new Set(same.map(({ name }) => name))],
+        ...(finding.code === 'uncounted' && {
+          replaces: warnings.filter(text => same.some(one => one.warnings.includes(text))),
+        }),
+      })),
+  )
+  return {
+    ...diff,
+    ...(warnings.length > 0 && { warnings: [...(diff.warnings ?? []), ...warnings] }),
+    ...(protection.length > 0 && { protection }),
+  }
+}
+
+function redeclaredGroups(view: StateView, { documents = [] }: DiffView): readonly string[] {
+  const namesOf = (kind: string): readonly string[] =>
+    documents.flatMap(({ address }) =>
+      kindOf(address as Address) === kind ? pathAfterKind(address as Address) : [],
+    )
+  const policies = namesOf('policy')
+  return [...namesOf('group'), ...(policies.length === 0 ? [] : usersOfPolicies(view, policies).groups)]
+}
+
+/** Programs read these from `warnings`. They also name a process that counts on only some of its nodes. */
+function uncountedWarnings(
+  assessment: Assessment,
+  group: AssessedGroup,
+  plan: GroupPlan | undefined,
+): readonly string[] {
+  if (plan === undefined || !requestJudgeOf({ chain: chainOf(plan.policy) })) return []
+  const facts = group.acceptRisks?.includes('uncounted') ? undefined : assessment.factsOf(group)
+  return requestCoverage(facts ? watchedServices(facts) : [])
+    .filter(({ state }) => state === 'unsupported' || state === 'uncounted')
+    .map(
+      ({ process, state, nodes }) =>
+        `${visibleText(process)} counts no requests on ${nodesText(nodes)} of group ${group.name}, ` +
+        `so only its uptime is judged: ${COVERAGE_TEXTS[state]}. See konor doctor ${group.name}`,
+    )
+}

@@ -1,0 +1,196 @@
+// Judges what the online nodes report about their processes.
+
+import type { ProcessReport } from '../../../../actors/domain/report.ts'
+import type { GroupCode } from '../../../core/contract/protection-codes.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
+import { formatNames } from '../../../lib/text/format-names.ts'
+import { visibleText } from '../../../lib/text/printable-text.ts'
+import { optionsOfChain } from '../link-host/desired-state.ts'
+import {
+  type Fleet,
+  type GroupFacts,
+  type GroupRule,
+  nodesText,
+  quotedName,
+  type Verdict,
+} from './group-facts.ts'
+import { requestJudgeOf } from './policy-rules.ts'
+import { coverageOf, type Service } from './survey-services.ts'
+
+const DAY_MS = 86_400_000
+const NAMES_MAX = 3
+
+export const PROCESS_RULES = {
+  'no-process': facts => {
+    const { group, online } = facts
+    if (hasProcesses(facts)) return undefined
+    if (online.length === 0)
+      return {
+        level: 'fail',
+        text: 'the group has no online node, so nothing tests a change',
+        fix: `konor token create ${group.name}`,
+      }
+    const [listed] = group.processes ?? []
+    const result = listed === undefined ? 'nothing tests a change' : 'changes time out'
+    return {
+      level: 'fail',
+      text: `no process reads the group, so ${result}. Start the service with an SDK or under konor run`,
+      fix: runCommand(facts, listed),
+    }
+  },
+
+  'missing-process': facts => {
+    const { group, online, services } = facts
+    const listed = group.processes ?? []
+    const unlisted = services.map(({ process }) => process).filter(name => !listed.includes(name))
+    return (hasProcesses(facts) ? missingProcesses(facts, listed) : []).map(({ process, nodes, stalls }) => {
+      const [name, others] = [visibleText(process), listed.filter(one => one !== process)]
+      if (nodes.length === online.length) {
+        const running =
+          unlisted.length === 0 ? '' : `. Running: ${formatNames(unlisted.map(visibleText), NAMES_MAX)}`
+        const text = `no node runs ${name}, so changes time out${running}`
+        return { level: 'fail', text, fix: processesLine([...others, ...unlisted]) }
+      }
+      const result = stalls ? 'changes time out' : 'rollouts test nothing there'
+      return {
+        level: stalls ? 'fail' : 'warn',
+        text: `${name} is missing on ${formatNames(nodes, NAMES_MAX)}, so ${result}. Start it there, or drain those nodes`,
+        fix: `${processesLine(others)} # only if some nodes need not run ${name}`,
+      }
+    })
+  },
+
+  uncounted: facts => watchedServices(facts).flatMap(service => judgeCounting(facts, service) ?? []),
+
+  'no-routes': facts =>
+    watchedServices(facts).flatMap(({ process, reports }) => {
+      const without = reports.filter(one => one.withoutRoutes)
+      if (without.length === 0) return []
+      const name = visibleText(process)
+      const remedy = without.some(one => one.wrapper)
+        ? 'Use --access-log, or metrics with a route label'
+        : 'Upgrade its SDK, or pass a route to countRequest'
+      return {
+        level: 'warn',
+        text: `${name} counts no routes, so a change that breaks one route commits. ${remedy}`,
+        fix: acceptLine(facts, 'no-routes', `${name} has a single kind of request`),
+      }
+    }),
+
+  'unclean-exit': facts =>
+    servicesOf(facts).flatMap(({ process, reports }) => {
+      // `konor run` handles the signal for its program.
+      const ends = reports.flatMap(one => (one.wrapper ? [] : (one.ends ?? [])))
+      if (ends.length === 0 || ends.includes('clean')) return []
+      const name = visibleText(process)
+      return {
+        level: 2 * ends.length >= reports.length ? 'warn' : 'note',
+        text:
+          `${name} has only ever ended without closing its connection, so a deploy during a rollout counts as a crash. ` +
+          'Close the SDK in a SIGTERM handler. The next clean stop clears this finding',
+        fix: acceptLine(facts, 'unclean-exit', 'those ends were crashes'),
+      }
+    }),
+
+  'unlisted-process': ({ group, services, online }) => {
+    if (group.processes?.length || services.length === 0) return undefined
+    const everywhere = services.filter(({ nodes }) => nodes.size === online.length)
+    return {
+      level: everywhere.length > 0 ? 'warn' : 'note',
+      text: 'the group lists no processes, so a node whose service is down counts as applied',
+      fix:
+        everywhere.length > 0
+          ? processesLine(everywhere.map(({ process }) => process))
+          : `${processesLine(services.map(({ process }) => process))} # once every node runs them`,
+    }
+  },
+} satisfies Partial<Record<GroupCode, GroupRule>>
+
+/** An agent that is too old to name its processes still counts them. */
+export function hasProcesses({ services, online }: Fleet): boolean {
+  return services.length > 0 || online.some(({ known, processes }) => known === undefined && processes > 0)
+}
+
+/** Returns each listed process that some nodes lack. A rollout excuses at most a third of the nodes. */
+export function missingProcesses({ online, services }: Fleet, listed: readonly string[]) {
+  return listed.flatMap(process => {
+    const running = services.find(one => one.process === process)?.nodes
+    const nodes = online.flatMap(({ node, known }) => (known === undefined || running?.has(node) ? [] : node))
+    return nodes.length === 0 ? [] : { process, nodes, stalls: 3 * nodes.length > online.length }
+  })
+}
+
+/** In a group that lists its services, any other process may be a script. */
+function servicesOf({ group: { processes = [] }, services }: GroupFacts): readonly Service[] {
+  return processes.length === 0 ? services : services.filter(({ process }) => processes.includes(process))
+}
+
+/** Agents count only under the group's current policy, which a previewed write may replace. */
+export function watchedServices(facts: GroupFacts): readonly Service[] {
+  const current = groupNamed(facts.view, facts.group.name)
+  const isCounting = current && optionsOfChain(facts.view, current).some(one => one.watchRequests === true)
+  return isCounting && requestJudgeOf(facts) ? servicesOf(facts) : []
+}
+
+function judgeCounting(facts: GroupFacts, { process, reports }: Service): Verdict | undefined {
+  const name = visibleText(process)
+  const stateOf = (one: ProcessReport) =>
+    facts.wallMs - (one.idleSinceMs ?? Infinity) > DAY_MS && coverageOf(one) === 'idle'
+      ? 'uncounted'
+      : coverageOf(one)
+  const having = (...states: readonly string[]) => reports.filter(one => states.includes(stateOf(one)))
+  const [unsupported, without] = [having('unsupported'), having('unsupported', 'uncounted')]
+  const { remedy, fix } = countingAdvice(facts, process, unsupported[0] ?? without[0])
+  if (without.length === reports.length) {
+    const what = unsupported.length > 0 ? 'cannot count requests' : 'has counted no request in the last day'
+    const text = `${name} ${what}, so a change that fails every request commits. ${remedy}`
+    return { level: 'fail', text, fix }
+  }
+  if (unsupported.length > 0)
+    return {
+      level: 'warn',
+      text: `${name} cannot count requests on ${nodesText(unsupported.length)}. ${remedy}`,
+      fix,
+    }
+  if (having('counted', 'canary', 'failing', 'idle').length === 0)
+    return {
+      level: 'warn',
+      text: `the agents have not reported whether ${name} counts requests. Upgrade them`,
+      fix,
+    }
+  if (having('counted', 'canary', 'failing').length === 0)
+    return {
+      level: 'note',
+      text: `${name} has been idle for an hour. Without traffic, only uptime judges a change`,
+      fix,
+    }
+  const text = `${name} has no requests on ${nodesText(without.length)}, so only uptime judges a change there`
+  return without.length === 0 ? undefined : { level: 'note', text, fix }
+}
+
+/** Central cannot change a program, so the only fix in a manifest is to accept the risk. */
+function countingAdvice(facts: GroupFacts, process: string, report: ProcessReport | undefined) {
+  const fix = acceptLine(facts, 'uncounted', `${visibleText(process)} serves no requests`)
+  if (report?.slow) return { remedy: 'Give kube-sync a canary pod with scrape', fix }
+  if (report?.requests === 'unsupported')
+    return report.wrapper
+      ? { remedy: 'Give konor run --access-log or --scrape', fix: runCommand(facts, process) }
+      : { remedy: 'Upgrade its SDK, or give konor run --access-log or --scrape', fix }
+  const check = report?.wrapper
+    ? 'read the output of konor run about its access log or metrics'
+    : "add the SDK's HTTP middleware, or call countRequest"
+  return { remedy: `Send it a request that is no health probe. If it has traffic, ${check}`, fix }
+}
+
+function runCommand({ group }: GroupFacts, process: string | undefined): string {
+  const name = process === undefined ? 'NAME' : quotedName(process, 'shell')
+  return `konor run --group ${group.name} --process ${name} --access-log - -- COMMAND`
+}
+
+function processesLine(names: readonly string[]): string {
+  return `processes: [${names.map(one => quotedName(one, 'yaml')).join(', ')}]`
+}
+
+export function acceptLine({ group }: GroupFacts, code: GroupCode, condition: string): string {
+  return `acceptRisks: [${[...new Set([...(group.acceptRisks ?? []), code])].join(', ')}] # only if ${condition}`
+}
