@@ -23,7 +23,7 @@ const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
 const blockWith = (text: string): string => blockOfPage('docs/reference/applying-manifests.md', text)
 const PIPELINE = exampleWorkflow()
 /** These tests need no bakes. */
-const MANIFESTS = blockWith('# config/shop.yaml').replace('policy: guarded', 'policy: eventual')
+const MANIFESTS = blockWith('# config/shop.yaml').replace('policy: guarded-strict', 'policy: eventual')
 
 async function checkout(t: ExecutionContext) {
   const central = await startTestCentral(t)

@@ -63,5 +63,8 @@ test("a command's help shows its own options and examples, and only refers to th
   )
   t.regex(help, /\nRun "konor --help" for the global options.*\n$/)
   t.notRegex(help, /--api-key-file/)
-  t.regex(await helpOf(), /^Get started:\n[^]*\nUsage: konor [^]*\nOptions:\n[^]*--api-key-file/)
+  t.regex(
+    await helpOf(),
+    /^Konorkestra rolls out .*\n.*\n\nUsage: konor .*\n\nGet started:\n[^]*\nOptions:\n[^]*--api-key-file/,
+  )
 })

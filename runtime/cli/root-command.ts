@@ -17,7 +17,7 @@ export function createRootCommand(
 ): CliCommand {
   const program = new CliCommand('konor')
     .description(
-      'Roll out configuration to the processes on your nodes, and roll it back when they reject it.',
+      'Konorkestra rolls out configuration to the processes on your nodes, and rolls it back when they reject it.',
     )
     .version(programVersion(), '-V, --version', 'Print the version.')
     .configureHelp({
@@ -43,10 +43,10 @@ function throwUsageErrors(command: Command, words: string): void {
   for (const subcommand of command.commands) throwUsageErrors(subcommand, `${words} ${subcommand.name()}`)
 }
 
-/** The help of `konor` itself lists the commands first. Its usage line and the global options follow. */
+/** The help of `konor` itself starts with what the program is, and lists the commands before the global options. */
 function formatHelp(command: Command, help: Help): string {
   const text = Help.prototype.formatHelp.call(help, command, help)
   if (command.parent !== null) return text
   const [usage, description, options, ...commands] = text.trimEnd().split('\n\n')
-  return `${[...commands, usage, description, options].join('\n\n')}\n`
+  return `${[description, usage, ...commands, options].join('\n\n')}\n`
 }

@@ -36,13 +36,14 @@ const createsFirstResources: Scenario = async (t, { ben, person, page }) => {
   await page.getByLabel('bake', { exact: true }).fill('1s')
   await reviewAndApply(page, 'careful')
   t.like((await ben('GET', 'policies/careful')).body, {
-    uses: 'guarded',
+    uses: 'guarded-strict',
     with: { waves: [1, '50%', '100%'], bake: '1s' },
   })
 
   await person.goTo('/begin/group')
   await page.getByLabel('Name', { exact: true }).fill('shop')
   await page.getByLabel('ConfigSets', { exact: true }).selectOption('/shop')
+  t.is(await page.getByLabel('Policy', { exact: true }).inputValue(), 'guarded-strict')
   await page.getByLabel('Policy', { exact: true }).selectOption('careful')
   await reviewAndApply(page, 'shop')
 

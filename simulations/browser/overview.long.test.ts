@@ -148,3 +148,15 @@ testInBrowser('on a busy day, the overview has one card for each job', async (t,
   await page.getByRole('link', { name: 'in progress 14' }).waitFor()
   t.deepEqual(person.pageErrors, [])
 })
+
+testInBrowser("nothing covers the environment's label, on a desktop or a phone", async (t, chromium) => {
+  t.timeout(5 * 60_000)
+  const environment = { label: 'production', colour: 'crimson' }
+  const { url, rootKey } = await startTestCentral(t, { environment })
+  const control = { url, apiKey: () => rootKey }
+  const { page } = await InspectorUser.signIn(await openBrowser(t, chromium), { control })
+  for (const width of [1440, 375]) {
+    await page.setViewportSize({ width, height: 667 })
+    t.is(await page.evaluate(`document.elementFromPoint(${width / 2}, 10).textContent`), 'production')
+  }
+})

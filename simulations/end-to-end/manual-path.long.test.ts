@@ -21,12 +21,15 @@ const CLEAN_UP = blockOfPage('docs/tutorials/first-rollout.md', 'kill $(jobs -p)
 const PIPELINE = exampleWorkflow()
 const KILL_SWITCH = blockOfPage('docs/guides/operate/stop-a-change.md', '--urgent')
 const UNDO = blockOfPage('docs/guides/operate/stop-a-change.md', 'konor job undo')
-/** The example's policies and production group. The path's shop has no Namespace, and no layer for production. */
+/** The path's policy, which staging keeps. */
+const CAREFUL = /kind: Policy\n.*?---\n/s.exec(
+  blockOfPage('docs/tutorials/first-rollout.md', 'kind: Policy'),
+)?.[0]
+/** The example's policy and production group. The path's shop has no Namespace, and no layer for production. */
 const PRODUCTION =
-  `${readExample('config/policies.yaml')}---\n${readExample('config/prod.yaml').split('---')[0]}`
+  `apiVersion: konorkestra/v1\n${CAREFUL}${readExample('config/policies.yaml')}---\n${readExample('config/prod.yaml').split('---')[0]}`
     .replaceAll(', namespace: /shop', '')
     .replace(', /shop/prod', '')
-    .replace('bake: 5m', 'bake: 2s')
     .replace('bake: 10m', 'bake: 10s')
     .replace('soak: 30m', 'soak: 5s')
 

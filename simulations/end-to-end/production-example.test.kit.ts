@@ -6,6 +6,7 @@ import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { ExecutionContext } from 'ava'
+import { manifests } from '../kit/central.test.kit.ts'
 import { freePort } from '../kit/free-port.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { selfSigned } from '../kit/self-signed.test.kit.ts'
@@ -94,7 +95,12 @@ function copyExample(home: string, api: number, link: number): void {
     }
     writeFileSync(path, content)
   }
-  replace('config/policies.yaml', { 'bake: 5m': 'bake: 6s', 'bake: 10m': 'bake: 2s' })
+  replace('config/policies.yaml', { 'bake: 10m': 'bake: 2s' })
+  replace('config/staging.yaml', { 'policy: guarded-strict': 'policy: quick' })
+  writeFileSync(
+    join(home, 'shop/config/quick.yaml'),
+    manifests('Policy quick@/shop { uses: guarded-strict, with: { bake: 6s } }'),
+  )
   replace('config/prod.yaml', { 'soak: 30m': 'soak: 2s' })
   replace('servers/central.yaml', {
     '0.0.0.0': '127.0.0.1',

@@ -8,11 +8,10 @@ apiVersion: konorkestra/v1
 kind: Policy
 metadata: { name: rolling }
 spec:
-  # Also rolls back a value that makes requests fail.
-  uses: guarded
+  # Up to four pods change one at a time. With more pods, a quarter of them change at a time.
+  # If the agents have a `zone` label, the second wave has one pod in each zone.
+  uses: guarded-strict
   with:
-    # Up to four pods change one at a time. With more pods, a quarter of them change at a time.
-    waves: [1, 25%, 50%, 75%, 100%]
     # Longer than the readiness probe's period, so that a pod is back in its Service before the next one restarts.
     bake: 10s
     # The first pod that fails rolls the change back.

@@ -210,7 +210,7 @@ function demoManifests(values: Readonly<Record<string, unknown>>): string {
     {
       kind: 'Policy',
       metadata: { name: 'careful' },
-      spec: { uses: 'guarded', with: { waves: [1, '100%'], bake: '2s' } },
+      spec: { uses: 'guarded-strict', with: { bake: '2s' } },
     },
     {
       kind: 'Group',

@@ -82,7 +82,7 @@ async function runScenario(cluster: DemoCluster, io: CliIo): Promise<void> {
   await settled(cluster, values => values['rate-limit'] === 250)
   printLine(
     io,
-    `   job ${good.id} ${good.state}: the change baked on one node for two seconds, then reached all nodes. Every process acknowledged it.`,
+    `   job ${good.id} ${good.state}: the change reached one node at a time, and baked for two seconds on each. Every process acknowledged it.`,
   )
   show(cluster, io)
   expect(good.state === 'succeeded', 'the good change should have succeeded')
@@ -97,7 +97,7 @@ async function failRequests(cluster: DemoCluster, io: CliIo): Promise<void> {
   printLine(io, `\n${title}  konor config set /teams/payments payment-provider=acne`)
   printLine(
     io,
-    '   The processes accept it, but their HTTP requests fail. The policy `guarded` has no health check or threshold.',
+    '   The processes accept it, but their HTTP requests fail. The policy `guarded-strict` has no health check or threshold.',
   )
   printLine(
     io,

@@ -159,6 +159,7 @@ test('strict access restricts everything outside a Namespace to operators', asyn
     t.is(outcome(await shop.admin.apply(line)), DENIED, line)
     t.is(outcome(await operator.apply(line)), 'ok', line)
   }
+  t.is(outcome(await shop.admin.apply('Group safe { sets: [/shop/runners], policy: guarded-strict }')), 'ok')
   t.is(outcome(await shop.admin.ask('GET', 'config/open/runners/')), DENIED)
   t.is(outcome(await shop.admin.ask('POST', 'tokens', { group: 'open-runners' })), DENIED)
   t.is(outcome(await shop.admin.apply('Group own { sets: [/shop/runners], policy: eventual }')), 'ok')

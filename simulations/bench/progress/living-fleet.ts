@@ -113,7 +113,7 @@ export class LivingFleet {
   }
 }
 
-/** The policy of the production checklist, without its optional check of a reported metric. */
+/** The options of `guarded-strict`, without its waves of 50 % and 75 %. */
 function productionPolicy(speed: number): PolicyPlan {
   return {
     uses: 'guarded',

@@ -7,7 +7,7 @@ spec:
   processes: [shop] # the services that each node must run
   after: { groups: [shop-staging], soak: 30m }
 ---
-# Staging cannot test these values. Only production's waves protect them.
+# Staging cannot test these values. Only production's waves do.
 apiVersion: konorkestra/v1
 kind: ConfigSet
 metadata: { path: /shop/prod }

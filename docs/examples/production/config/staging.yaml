@@ -3,7 +3,7 @@ kind: Group
 metadata: { name: shop-staging, namespace: /shop }
 spec:
   sets: [/shop/base, /shop/staging]
-  policy: careful
+  policy: guarded-strict
   processes: [shop]
 ---
 apiVersion: konorkestra/v1

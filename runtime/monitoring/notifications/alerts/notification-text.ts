@@ -116,7 +116,8 @@ const KINDS: Readonly<Record<string, KindText>> = {
   },
   'refused-requests': {
     title: 'change refuses requests',
-    advice: 'To stop such changes automatically, set onRefusals: rollback in the policy.',
+    advice:
+      'To stop such changes automatically, use guarded-strict or set onRefusals: rollback in the policy.',
   },
   'rising-round-trip': {
     title: 'node latency is high',
