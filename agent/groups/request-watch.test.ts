@@ -363,3 +363,69 @@ test('a process is uncounted while its log is unreadable, and the evidence of lo
   shop.serve(2, 0)
   t.is(counting(), 'counted')
 })
+
+test('a process is uncounted after a minute without its metrics, but not during a restart', t => {
+  const { clock, runtime, shop } = startNode()
+  const countingAfter = (seconds: number) => {
+    for (let poll = 0; poll < seconds; poll++) {
+      clock.advanceBy(1_000)
+      runtime.requests.record(shop.registration, { counts: [], unreachable: true })
+    }
+    return reportOfGroup(runtime.state).programs?.[0]?.requests
+  }
+  shop.serve(3)
+  t.deepEqual([countingAfter(30), countingAfter(32)], ['counted', 'uncounted'])
+})
+
+test('a process lacks routes from its first success until it counts one', t => {
+  const { runtime, shop } = startNode()
+  const lacksRoutes = () => reportOfGroup(runtime.state).programs?.[0]?.withoutRoutes
+  shop.serve(2, 10, 10)
+  t.is(lacksRoutes(), undefined)
+  shop.serve(2)
+  t.true(lacksRoutes())
+  const count = { total: 1, failed: 0 }
+  runtime.requests.record(shop.registration, {
+    counts: [{ revision: 1, ...count, routes: [{ route: 'GET /', ...count }] }],
+  })
+  shop.serve(2)
+  t.is(lacksRoutes(), undefined)
+})
+
+test('an idle process keeps the time of its last request through a restart of the agent', t => {
+  const { clock, runtime, shop } = startNode()
+  shop.serve(2)
+  const servedMs = clock.wallMs()
+  shop.serve(3_610, 0)
+  const restarted = startNode(runtime.state.record)
+  restarted.want()
+  restarted.shop.serve(2, 0)
+  for (const { state } of [runtime, restarted.runtime])
+    t.like(reportOfGroup(state).programs?.[0], { requests: 'idle', idleSinceMs: servedMs })
+  restarted.shop.serve(2)
+  t.is(reportOfGroup(restarted.runtime.state).programs?.[0]?.idleSinceMs, undefined)
+})
+
+test('an end is abrupt only on committed values, and one clean end outweighs it', t => {
+  const { runtime, shop, join, offer, want } = startNode()
+  const end = (type: 'BYE' | 'DISCONNECTED', { registration }: typeof shop, next: string) => {
+    runtime.dispatch({ type, registration })
+    return join('shop', next)
+  }
+  const ends = () => reportOfGroup(runtime.state).programs?.[0]?.ends
+  offer(2)
+  const second = end('DISCONNECTED', shop, '2')
+  t.is(ends(), undefined)
+  want({ committed: generation(2) })
+  const third = end('DISCONNECTED', second, '3')
+  t.is(ends(), 'abrupt')
+  end('DISCONNECTED', end('BYE', third, '4'), '5')
+  t.is(ends(), 'clean')
+})
+
+test('a one-off program is reported, also after a restart of the agent', t => {
+  const { runtime } = startNode()
+  t.is(reportOfGroup(runtime.state).ranOnce, undefined)
+  runtime.dispatch({ type: 'RAN_ONCE' })
+  t.true(reportOfGroup(startNode(runtime.state.record).runtime.state).ranOnce)
+})
