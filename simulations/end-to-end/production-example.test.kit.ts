@@ -11,7 +11,12 @@ import { freePort } from '../kit/free-port.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { selfSigned } from '../kit/self-signed.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
-import { blockOfPage, PRODUCTION_EXAMPLE, TutorialShell } from '../kit/tutorial-shell.test.kit.ts'
+import {
+  blockOfPage,
+  PRODUCTION_EXAMPLE,
+  readExample,
+  TutorialShell,
+} from '../kit/tutorial-shell.test.kit.ts'
 import { findProjectRoot } from '../tidy/project-files.ts'
 
 export const PASSWORD = 'correct horse battery staple'
@@ -71,7 +76,17 @@ export async function startProduction(t: ExecutionContext, openssl: string): Pro
       export GROUP=shop-${node.split('-')[0]} PORT=${ports.get(node)} KONOR_SOCKET=~/${node}.sock
       (cd; until '${process.execPath}' shop/shop.mjs; do sleep 1; done) >&2 &`)
   }
-  await shell.run('rm ~/central/admin.key ~/shop-secrets/olga.key')
+  const users = await startUsers(t, ports)
+  // The doctor judges the example's own bakes and soak, which the rest of the test shortens.
+  const declarations = ['policies', 'staging', 'prod'].map(
+    name => readExample(`config/${name}.yaml`).split('---')[0],
+  )
+  writeFileSync(join(home, 'unchanged.yaml'), declarations.join('---\n'))
+  await shell.run(`konor apply -f ~/unchanged.yaml --wait
+    (cd; ${blockOfReadme('konor backup').replace('/var/lib/konor', 'central')})
+    until konor doctor; do sleep 1; done`)
+  t.regex(await shell.run(blockOfReadme('konor doctor')), /^\s*(note .*\n){1,3}2 groups checked: 2 ok\n$/)
+  await shell.run('konor apply -f config/ --wait; rm ~/central/admin.key ~/shop-secrets/olga.key')
 
   const as: Production['as'] = async (caller, script, exitCode = 0) => {
     const printed = await shell.run(`code=0
@@ -81,7 +96,7 @@ export async function startProduction(t: ExecutionContext, openssl: string): Pro
     if (Number(code) !== exitCode) throw new Error(`${caller} ran:\n${script}\nIt printed:${printed}`)
     return output.trim()
   }
-  return { as, notifications, ...(await startUsers(t, ports)) }
+  return { as, notifications, ...users }
 }
 
 function copyExample(home: string, api: number, link: number): void {
