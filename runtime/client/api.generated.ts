@@ -2470,6 +2470,18 @@ export interface PostPromotionsPreviewAnswer {
   }
   /** SHA-256 */
   readonly digest: string
+  /** the `fail` findings of the groups that change, once for each code */
+  readonly protection?: ReadonlyArray<{
+    /** a stable name, such as `requests-ignored` */
+    readonly code: string
+    /** `fail` means that a change that breaks every request or every process would commit, or that no change can commit */
+    readonly level: "fail" | "warn" | "note"
+    readonly text: string
+    /** a command, or a line of YAML for the Group's `spec` unless its comment names another place */
+    readonly fix: string
+    readonly groups: ReadonlyArray<string>
+    readonly replaces?: ReadonlyArray<string>
+  }>
   readonly warnings?: ReadonlyArray<string>
 }
 
@@ -2610,6 +2622,8 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
     readonly seq: number
     readonly verdict: string
     readonly findings: ReadonlyArray<string>
+    /** true if the verdict is `passed` only because there was no health check, or too few requests to judge */
+    readonly isUnjudged?: boolean
   }>
   readonly decisions: ReadonlyArray<{
     /** ISO 8601, UTC */
@@ -2705,6 +2719,8 @@ export interface GetGroupsNameRevisionsRevisionCourseAnswer {
     readonly seq: number
     readonly verdict: string
     readonly findings: ReadonlyArray<string>
+    /** true if the verdict is `passed` only because there was no health check, or too few requests to judge */
+    readonly isUnjudged?: boolean
   }>
   readonly decisions: ReadonlyArray<{
     /** ISO 8601, UTC */

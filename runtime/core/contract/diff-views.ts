@@ -13,7 +13,7 @@ import {
   text,
 } from '../manifest/json-schema.ts'
 import { enginePreviewSchema } from './deployment-views.ts'
-import { sharedFindingSchema } from './protection-views.ts'
+import { previewFindings } from './protection-views.ts'
 import { writeWarnings } from './problem-views.ts'
 
 const mergedFrom = array(text('with `merge: deep`, a ConfigSet that may contribute to the values'))
@@ -88,10 +88,7 @@ export const diffSchema = object(
     },
     hidden: array(text('a group that is omitted because the caller cannot view some of its ConfigSets')),
     mergedFrom,
-    protection: {
-      ...array(sharedFindingSchema),
-      description: 'the `fail` findings of the groups that change, once for each code',
-    },
+    protection: previewFindings,
     warnings: writeWarnings,
   },
 )

@@ -12,6 +12,7 @@ import {
 } from '../manifest/json-schema.ts'
 import { entriesDiff } from './diff-views.ts'
 import { writeWarnings } from './problem-views.ts'
+import { previewFindings } from './protection-views.ts'
 
 const cell = object({
   value: anyValue,
@@ -67,7 +68,7 @@ export const promotionSchema = object(
     evidence: evidenceSchema,
     digest,
   },
-  { warnings: writeWarnings },
+  { protection: previewFindings, warnings: writeWarnings },
 )
 /** What a promotion would do now. */
 export interface PromotionView extends Infer<typeof promotionSchema> {}

@@ -19,7 +19,7 @@ export interface FindingView extends Infer<typeof findingSchema> {}
 
 export const findings = array(ref<FindingView>('Finding'))
 
-export const sharedFindingSchema = object(
+const sharedFindingSchema = object(
   {
     ...findingFields,
     groups: array(text('a group with a `fail` of this code. `text` and `fix` are those of the first')),
@@ -27,6 +27,11 @@ export const sharedFindingSchema = object(
   { replaces: array(text('an entry of `warnings` that states the same')) },
 )
 export interface SharedFinding extends Infer<typeof sharedFindingSchema> {}
+
+export const previewFindings = {
+  ...array(sharedFindingSchema),
+  description: 'the `fail` findings of the groups that change, once for each code',
+}
 
 export const doctorSchema = object({
   groups: array(object({ name: text(), protection: findings })),

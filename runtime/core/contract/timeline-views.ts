@@ -65,7 +65,14 @@ const phase = object(
 /** A policy state, which lasts until the next phase starts. */
 export interface TimelinePhase extends Infer<typeof phase> {}
 
-const check = object({ ...recorded, verdict: text(), findings: array(text()) })
+const check = object(
+  { ...recorded, verdict: text(), findings: array(text()) },
+  {
+    isUnjudged: flag(
+      'true if the verdict is `passed` only because there was no health check, or too few requests to judge',
+    ),
+  },
+)
 export interface TimelineCheck extends Infer<typeof check> {}
 
 const requestCount = object({ total: integer, failed: integer }, { refused: integer })

@@ -2278,6 +2278,27 @@ func (e PostJobsIDCancelBodyMode) Valid() bool {
 	}
 }
 
+// Defines values for PostPromotionsPreviewAnswerProtectionLevel.
+const (
+	PostPromotionsPreviewAnswerProtectionLevelFail PostPromotionsPreviewAnswerProtectionLevel = "fail"
+	PostPromotionsPreviewAnswerProtectionLevelNote PostPromotionsPreviewAnswerProtectionLevel = "note"
+	PostPromotionsPreviewAnswerProtectionLevelWarn PostPromotionsPreviewAnswerProtectionLevel = "warn"
+)
+
+// Valid indicates whether the value is a known member of the PostPromotionsPreviewAnswerProtectionLevel enum.
+func (e PostPromotionsPreviewAnswerProtectionLevel) Valid() bool {
+	switch e {
+	case PostPromotionsPreviewAnswerProtectionLevelFail:
+		return true
+	case PostPromotionsPreviewAnswerProtectionLevelNote:
+		return true
+	case PostPromotionsPreviewAnswerProtectionLevelWarn:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for PostRehearsalsBodyFaults.
 const (
 	PostRehearsalsBodyFaultsHeavy PostRehearsalsBodyFaults = "heavy"
@@ -4119,8 +4140,11 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 		// At ISO 8601, UTC
 		At       time.Time `json:"at"`
 		Findings []string  `json:"findings"`
-		Seq      int64     `json:"seq"`
-		Verdict  string    `json:"verdict"`
+
+		// IsUnjudged true if the verdict is `passed` only because there was no health check, or too few requests to judge
+		IsUnjudged *bool  `json:"isUnjudged,omitempty"`
+		Seq        int64  `json:"seq"`
+		Verdict    string `json:"verdict"`
 	} `json:"checks"`
 	Decisions []struct {
 		Action string `json:"action"`
@@ -4240,8 +4264,11 @@ type GetGroupsNameRevisionsRevisionTimelineAnswer struct {
 		// At ISO 8601, UTC
 		At       time.Time `json:"at"`
 		Findings []string  `json:"findings"`
-		Seq      int64     `json:"seq"`
-		Verdict  string    `json:"verdict"`
+
+		// IsUnjudged true if the verdict is `passed` only because there was no health check, or too few requests to judge
+		IsUnjudged *bool  `json:"isUnjudged,omitempty"`
+		Seq        int64  `json:"seq"`
+		Verdict    string `json:"verdict"`
 	} `json:"checks"`
 	Decisions []struct {
 		Action string `json:"action"`
@@ -6656,13 +6683,31 @@ type PostPromotionsPreviewAnswer struct {
 	} `json:"evidence"`
 
 	// NeedsRequest true if the promotion creates a change request instead of a job
-	NeedsRequest bool   `json:"needsRequest"`
-	To           string `json:"to"`
+	NeedsRequest bool `json:"needsRequest"`
+
+	// Protection the `fail` findings of the groups that change, once for each code
+	Protection []struct {
+		// Code a stable name, such as `requests-ignored`
+		Code string `json:"code"`
+
+		// Fix a command, or a line of YAML for the Group's `spec` unless its comment names another place
+		Fix    string   `json:"fix"`
+		Groups []string `json:"groups"`
+
+		// Level `fail` means that a change that breaks every request or every process would commit, or that no change can commit
+		Level    PostPromotionsPreviewAnswerProtectionLevel `json:"level"`
+		Replaces []string                                   `json:"replaces,omitempty"`
+		Text     string                                     `json:"text"`
+	} `json:"protection,omitempty"`
+	To string `json:"to"`
 
 	// Unchanged the number of selected keys that the target already has
 	Unchanged int64    `json:"unchanged"`
 	Warnings  []string `json:"warnings,omitempty"`
 }
+
+// PostPromotionsPreviewAnswerProtectionLevel `fail` means that a change that breaks every request or every process would commit, or that no change can commit
+type PostPromotionsPreviewAnswerProtectionLevel string
 
 // PostPromotionsPreviewBody defines model for PostPromotionsPreviewBody.
 type PostPromotionsPreviewBody struct {

@@ -18,21 +18,23 @@ import { requestCoverage } from './survey-services.ts'
 
 const WARNINGS_MAX = 10
 
+type Preview = Pick<DiffView, 'documents' | 'warnings' | 'protection'>
+
 interface PreviewedWrite {
   readonly declared: readonly ManifestDocument[]
   readonly compiled?: { readonly groupPlans: readonly GroupPlan[] } | undefined
 }
 
 /** Adds the failures of the groups whose values, declaration or policy a write changes, once for each code. */
-export function withProtection(
-  diff: DiffView,
+export function withProtection<Shown extends Preview>(
+  diff: Shown,
   { declared, compiled }: PreviewedWrite,
   {
     view,
     principal,
     wallMs,
   }: { readonly view: StateView; readonly principal: string; readonly wallMs: number },
-): DiffView {
+): Shown {
   const policies = declared.filter(one => one.kind === 'Policy')
   const assessment = new Assessment(view, { wallMs, policies, reader: readerOf(view, principal) })
   const documents = new Map(declared.flatMap(one => (one.kind === 'Group' ? [[one.name, one]] : [])))
@@ -68,7 +70,7 @@ export function withProtection(
   }
 }
 
-function redeclaredGroups(view: StateView, { documents = [] }: DiffView): readonly string[] {
+function redeclaredGroups(view: StateView, { documents = [] }: Preview): readonly string[] {
   const namesOf = (kind: string): readonly string[] =>
     documents.flatMap(({ address }) =>
       kindOf(address as Address) === kind ? pathAfterKind(address as Address) : [],

@@ -50,7 +50,7 @@ test('a timeline shows waves, bake times, checks and decisions, both live and af
   await scenario.wait(MINUTE)
   const [waiting, atSeq] = [await timeline(), core.leader.position.seq]
   t.like(waiting.phases.at(-1), { state: 'waiting', waitsFor: 'person' })
-  t.like(waiting.checks.at(-1), { verdict: 'passed', findings: ['as told'] })
+  t.like(waiting.checks.at(-1), { verdict: 'passed', findings: ['as told'], isUnjudged: undefined })
   t.deepEqual(
     waiting.waves.map(({ target, offeredAt }) => `${target} ${offeredAt !== undefined}`),
     ['1 node true', '50% false', '100% false'],

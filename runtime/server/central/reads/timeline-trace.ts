@@ -8,6 +8,7 @@ import {
   rolloutAddress,
 } from '../../../../actors/domain/addresses.ts'
 import { type Cohort, isOffered, type WaveSize } from '../../../../actors/domain/cohort.ts'
+import type { RequestResult } from '../../../../policies/vocabulary/request-record.ts'
 import type {
   TimelineCheck,
   TimelineDecision,
@@ -212,14 +213,23 @@ export class TimelineTrace {
       if (route !== 'effect') continue
       const { key, event } = body as unknown as {
         key: string
-        event: Pick<TimelineCheck, 'verdict' | 'findings'> & { type: string; requests?: unknown }
+        event: Pick<TimelineCheck, 'verdict' | 'findings'> & { type: string; requests?: RequestResult }
       }
       if (!key.startsWith(prefix) || event.type !== 'CHECKED') continue
       if (run !== undefined && event.requests !== undefined) {
         this.#recordRequests(seq, run)
         if (!this.#admitRequestVerdict(run, event.verdict)) continue
       }
-      this.#keep(this.checks, { seq, at: isoTime(wallMs), verdict: event.verdict, findings: event.findings })
+      const { verdict, findings, requests } = event
+      // Every health check reports a finding. A canary also asks for a verdict if it has no check.
+      const isUnjudged = verdict === 'passed' && (requests?.isUnjudged ?? findings.length === 0)
+      this.#keep(this.checks, {
+        seq,
+        at: isoTime(wallMs),
+        verdict,
+        findings,
+        ...(isUnjudged && { isUnjudged }),
+      })
     }
   }
 

@@ -24,13 +24,16 @@ import { receiptOf } from '../../../core/leader/commands/idempotency.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import { keysText, valueIn } from '../../../core/leader/committed-values.ts'
 import { auditReveal } from './seal-writes.ts'
-import type { ComparedValue, ComparedKey } from '../../../core/contract/promotion-views.ts'
+import type { ComparedValue, ComparedKey, PromotionView } from '../../../core/contract/promotion-views.ts'
 import { Seals } from '../../../lib/sealing/seals.ts'
 import { sameValue } from '../../../core/planner/resolve-bundle.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
 import { returningValueWarnings } from './returning-values.ts'
+import { withProtection } from '../protection/preview-protection.ts'
 
 const TITLE_LENGTH_MAX = 200
+
+type PreparedPromotion = PreparedApply & { readonly plan: PromotionPlan }
 
 type Cell = Omit<ComparedValue, 'match'> & { readonly layers: readonly string[] }
 
@@ -39,18 +42,18 @@ export function promotionWrites(
   context: WritesContext,
   { createRequest }: Pick<RequestWrites, 'createRequest'>,
 ): PromotionWrites {
-  const { leader } = context
+  const { leader, clock } = context
   return {
     compare: async sides => compareSides(leader.seals, sides),
     async previewPromotion(promotion, caller) {
-      const { plan, needsRequest } = await dryRunPromotion(context, promotion, caller)
+      const { plan, from, needsRequest } = await dryRunPromotion(context, promotion, caller)
       const { evidence, warnings: ofEvidence } = await collectEvidence(context, caller.principal, plan)
       const { changes, unchanged, digest } = plan
       const { path, set, remove } = plan.change
       const written = { path, entries: set, keys: new Set([...Object.keys(set), ...remove]) }
       const returning = await returningValueWarnings(leader.view, caller.principal, [written])(leader)
       const warnings = [...returning, ...plan.warnings, ...ofEvidence]
-      return {
+      const preview: PromotionView = {
         to: promotion.to,
         changes,
         unchanged,
@@ -59,6 +62,8 @@ export function promotionWrites(
         digest,
         ...(warnings.length > 0 && { warnings }),
       }
+      const reading = { view: leader.view, principal: caller.principal, wallMs: clock.wallMs() }
+      return from ? withProtection(preview, from, reading) : preview
     },
     async promote(promotion, caller) {
       // A retry gets the first result, even though the target or the approval rules have changed since.
@@ -92,7 +97,7 @@ function preparePromotion(
   preparation: Preparation,
   submission: JobRequest,
   promotion: Promotion,
-): PreparedApply & { readonly plan: PromotionPlan } {
+): PreparedPromotion {
   const plan = planPromotion(preparation, submission.caller.principal, promotion)
   if (promotion.digest !== undefined && promotion.digest !== plan.digest)
     throw new KonorError(
@@ -117,19 +122,18 @@ async function dryRunPromotion(
   context: WritesContext,
   promotion: Promotion,
   { principal, scopes }: Caller,
-): Promise<{ readonly plan: PromotionPlan; readonly needsRequest: boolean }> {
+): Promise<PreparedPromotion & { readonly needsRequest: boolean }> {
   const submission = jobRequest(context, { principal, scopes }, PROMOTE_ACTION)
-  let plan: PromotionPlan | undefined
+  let prepared: PreparedPromotion | undefined
   try {
     const made = await dryRunJob(context, submission, preparation => {
-      const prepared = preparePromotion(preparation, submission, promotion)
-      plan = prepared.plan
+      prepared = preparePromotion(preparation, submission, promotion)
       return prepared
     })
-    return { plan: made.plan, needsRequest: false }
+    return { ...made, needsRequest: false }
   } catch (thrown) {
-    if (plan === undefined || !isKonorError(thrown, 'KONOR_REQUEST_NEEDED')) throw thrown
-    return { plan, needsRequest: true }
+    if (prepared === undefined || !isKonorError(thrown, 'KONOR_REQUEST_NEEDED')) throw thrown
+    return { ...prepared, needsRequest: true }
   }
 }
 
