@@ -66,6 +66,7 @@ const TESTS = [
     'editing',
     'every-page',
     'daily-history',
+    'protection',
   ].map(page => ['browser', `simulations/browser/${page}`]),
   ['login', 'runtime/cli/login/login'],
   ['gossip', 'simulations/end-to-end/agents-gossip'],

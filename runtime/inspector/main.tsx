@@ -12,6 +12,7 @@ import './styles/overview.css'
 import './styles/orders.css'
 import './styles/environments.css'
 import './styles/flags.css'
+import './styles/findings.css'
 
 applyTheme()
 followLinks()

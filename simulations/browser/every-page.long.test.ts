@@ -45,7 +45,13 @@ function pagesBelow(
 ): Readonly<Record<InspectorSection['path'], readonly string[]>> {
   return {
     '/': [],
-    '/groups': ['checkout-staging', 'checkout-prod', 'checkout-prod?node=prod-eu-1', 'checkout-prod/edit'],
+    '/groups': [
+      '?findings=fail',
+      'checkout-staging',
+      'checkout-prod',
+      'checkout-prod?node=prod-eu-1',
+      'checkout-prod/edit',
+    ],
     '/nodes': ['prod-eu-1'],
     '/apps': ['prod-eu-1/storefront'],
     '/config': ['shared', 'checkout/base', 'checkout/prod?key=pool'],

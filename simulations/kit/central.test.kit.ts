@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { type AgentOptions, startAgent } from '../../agent/agent.ts'
-import { connect } from '../../agent/sdk/index.ts'
+import { connect, type ConnectOptions } from '../../agent/sdk/index.ts'
 import { createTcpTransport } from '../../runtime/network/links/tcp-link.ts'
 import type { ApiDependencies, Centrals } from '../../runtime/server/api/api-context.ts'
 import { createApi } from '../../runtime/server/api/create-api.ts'
@@ -160,6 +160,7 @@ export async function joinNode(
   t: TeardownContext,
   group: string,
   node: Pick<AgentOptions, 'name' | 'tokens' | 'apps' | 'labels'>,
+  more: Pick<ConnectOptions, 'countRequests'> = {},
 ) {
   const dataDir = tempDir(t)
   const agent = await startAgent({
@@ -170,7 +171,7 @@ export async function joinNode(
     ...node,
   })
   t.teardown(() => agent.stop())
-  const options = { group, process: 'app', socket: agent.socketPath, require: true }
+  const options = { group, process: 'app', socket: agent.socketPath, require: true, ...more }
   // The other tests of a file start their programs at the same time, so this join may be scheduled last.
   const client = await pollUntil('the agent serves the group', () => connect(options), { timeoutMs: 150_000 })
   t.teardown(() => client.close())

@@ -4,17 +4,22 @@ import type { SharedFinding } from './protection-views.ts'
 /** Maximum groups that one line names. */
 export const FINDING_GROUPS_MAX = 3
 
-/** Returns a preview's warnings, and then one for each `fail`. */
-export function previewWarnings({
-  warnings = [],
-  protection = [],
-}: {
+interface Warned {
   readonly warnings?: readonly string[] | undefined
   readonly protection?: readonly SharedFinding[] | undefined
-}): readonly string[] {
+}
+
+/** Returns the warnings of a preview that none of its findings states too. */
+export function unreplacedWarnings({ warnings = [], protection = [] }: Warned): readonly string[] {
   const replaced = new Set(protection.flatMap(({ replaces = [] }) => replaces))
+  return warnings.filter(one => !replaced.has(one))
+}
+
+/** Returns a preview's warnings, and then one for each `fail`. */
+export function previewWarnings(preview: Warned): readonly string[] {
+  const { protection = [] } = preview
   return [
-    ...warnings.filter(one => !replaced.has(one)),
+    ...unreplacedWarnings(preview),
     ...protection.map(({ code, groups: [first, ...others], text: what, fix }) => {
       const also =
         others.length === 0 ? '' : ` Also in ${formatNames(others, FINDING_GROUPS_MAX)}: see konor doctor.`

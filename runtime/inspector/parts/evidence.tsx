@@ -2,7 +2,6 @@ import type { EvidenceView, RunView } from '../../core/contract/promotion-views.
 import { namesText, pathHref, formatSpan } from './format-text.ts'
 import { Table } from './table.tsx'
 import { Time } from './time.tsx'
-import { Warnings } from './panel.tsx'
 
 /** More rows would freeze the page. */
 const ROWS_MAX = 500
@@ -12,13 +11,8 @@ interface Row {
   readonly run?: RunView
 }
 
-interface EvidenceProps {
-  readonly evidence: EvidenceView
-  readonly warnings?: readonly string[] | undefined
-}
-
 /** Shows where promoted values ran, on how many processes, and for how long. */
-export function Evidence({ evidence: { from, at, items }, warnings = [] }: EvidenceProps) {
+export function Evidence({ evidence: { from, at, items } }: { readonly evidence: EvidenceView }) {
   const rows = items.flatMap(({ keys, groups }): Row[] =>
     groups.length === 0 ? [{ keys }] : groups.map(run => ({ keys, run })),
   )
@@ -28,7 +22,6 @@ export function Evidence({ evidence: { from, at, items }, warnings = [] }: Evide
         Promoted from <a href={pathHref(from.path)}>{from.path}</a> version {from.version}. Central collected
         this evidence at <Time at={at} />.
       </p>
-      <Warnings of={warnings} />
       <Table
         caption="Where the values ran"
         empty="The promotion sets no values."

@@ -5,8 +5,9 @@ import { Problem, problemOf, send, type Write } from '../data/api.ts'
 import { createStore, type Store } from '../data/store.ts'
 import { Action, type ActionProps } from './action.tsx'
 import { EntryChanges } from './diff.tsx'
+import { WithWarnings } from './findings.tsx'
 import { GroupEffects } from './group-effects.tsx'
-import { ProblemNotice, Warnings } from './panel.tsx'
+import { ProblemNotice } from './panel.tsx'
 
 /** A write whose route accepts `dryRun`. */
 interface JobWrite extends Write {
@@ -96,13 +97,12 @@ function EffectiveChanges({
   diff,
   isSecret = () => false,
 }: Pick<PreviewProps, 'isSecret'> & { readonly diff: DiffView }) {
-  const { sets, documents = [], nodes = [], hidden = [], warnings } = diff
+  const { sets, documents = [], nodes = [], hidden = [] } = diff
   const isEffective = diff.groups.some(({ changes }) => changes.length > 0)
   // If no group gets other values, only the ConfigSets show what the write does.
   const declared = isEffective ? [] : sets
   return (
-    <>
-      <Warnings of={warnings} />
+    <WithWarnings of={diff}>
       {!isEffective && hidden.length === 0 && (
         <p class="note warn">No committed values change in any group.</p>
       )}
@@ -124,6 +124,6 @@ function EffectiveChanges({
           key={group}
         >{`Nodes of ${group}: ${joining.length} will join, and ${leaving.length} will leave.`}</p>
       ))}
-    </>
+    </WithWarnings>
   )
 }

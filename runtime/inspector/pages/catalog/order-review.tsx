@@ -13,6 +13,7 @@ import { deploymentHref, namesText } from '../../parts/format-text.ts'
 import { EnginePlan } from '../deployments/engine-plan.tsx'
 import type { Order } from './order.ts'
 import { QuotasAt } from './quotas.tsx'
+import { WithWarnings } from '../../parts/findings.tsx'
 import { Warnings } from '../../parts/panel.tsx'
 
 /**
@@ -183,13 +184,15 @@ function Preview({ diff, isChange }: { readonly diff: DiffView; readonly isChang
       ) : (
         <EnginePlan plan={plan} />
       )}
-      <Warnings of={[...denied, ...(diff.warnings ?? [])]} />
-      {isChange && changes.length > 0 && (
-        <>
-          <h3>Manifest changes</h3>
-          <EntryChanges changes={changes} />
-        </>
-      )}
+      <Warnings of={denied} />
+      <WithWarnings of={diff}>
+        {isChange && changes.length > 0 && (
+          <>
+            <h3>Manifest changes</h3>
+            <EntryChanges changes={changes} />
+          </>
+        )}
+      </WithWarnings>
     </section>
   )
 }

@@ -20,7 +20,7 @@ import type { Editing } from './use-edits.ts'
 import type { BaseVersion } from './base-version.tsx'
 import { MESSAGE_LENGTH_MAX } from '../../../core/contract/change-message.ts'
 import { GroupEffects } from '../../parts/group-effects.tsx'
-import { Warnings } from '../../parts/panel.tsx'
+import { WithWarnings } from '../../parts/findings.tsx'
 
 interface ReviewProps {
   readonly start: BaseVersion
@@ -289,9 +289,8 @@ function EditEffect({ start: { set, from }, groups, change, isSecret }: EditEffe
   if (found instanceof Problem)
     return <p class="note warn">Cannot compute the effect in each group: {found.message}</p>
   return (
-    <>
-      <Warnings of={found.warnings} />
+    <WithWarnings of={found}>
       <GroupEffects diff={found} isSecret={isSecret} />
-    </>
+    </WithWarnings>
   )
 }

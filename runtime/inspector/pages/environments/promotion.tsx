@@ -8,6 +8,7 @@ import { createStore } from '../../data/store.ts'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Evidence } from '../../parts/evidence.tsx'
+import { WithWarnings } from '../../parts/findings.tsx'
 import { namesText, plural } from '../../parts/format-text.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
 import { layersOf, useAffectedGroups } from '../groups/affected-groups.ts'
@@ -160,13 +161,15 @@ function Preview({ pair, onLoad }: PreviewProps) {
   }, [pair])
   if (problem !== undefined) return <ProblemNotice problem={problem} />
   if (preview === undefined) return <p class="quiet">Loading…</p>
-  const { to, changes, evidence, needsRequest, warnings } = preview
+  const { to, changes, evidence, needsRequest } = preview
   return (
     <>
       {needsRequest && <p>{to} requires approval, so this creates a change request.</p>}
       <p>{reach.text}</p>
-      <Evidence evidence={evidence} warnings={warnings} />
-      <EntryChanges changes={changes} />
+      <WithWarnings of={preview}>
+        <Evidence evidence={evidence} />
+        <EntryChanges changes={changes} />
+      </WithWarnings>
     </>
   )
 }

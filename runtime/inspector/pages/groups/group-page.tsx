@@ -13,7 +13,7 @@ import { NodeMap } from '../nodes/node-map.tsx'
 import { NodeButton, NodeDetailsPanel } from '../nodes/node-details-panel.tsx'
 import { STATUS_STYLES, NodeStatusTag } from '../nodes/node-statuses.tsx'
 import { RolloutTimeline } from './rollout-timeline.tsx'
-import { isOpen, isRolling } from './is-open.ts'
+import { isRolling } from './is-open.ts'
 import { Revisions } from './revisions.tsx'
 import { GroupPhases } from './rollout-card.tsx'
 import { CurrentRollout } from './current-rollout.tsx'
@@ -21,11 +21,12 @@ import { ConfigStatus } from './config-status.tsx'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import { StepLink } from '../../parts/links.tsx'
 import { GroupValues } from './running-values.tsx'
-import { WatchedRequests } from './watched-requests.tsx'
+import { FailsLink, GroupProtection } from './group-protection.tsx'
 
 export function GroupPage({ name }: { readonly name: string }) {
   const path = groupHref(name)
-  const group = useResource<GroupView>(path, { changesContinuously: isRolling, isOpen })
+  // Findings change without an event, as when a process stops or starts to count.
+  const group = useResource<GroupView>(path, { changesContinuously: isRolling, isOpen: () => true })
   return (
     <>
       <Heading
@@ -39,6 +40,7 @@ export function GroupPage({ name }: { readonly name: string }) {
         }
       >
         {group.data !== undefined && <GroupPhases group={group.data} />}
+        {group.data !== undefined && <FailsLink group={group.data} />}
       </Heading>
       <Loaded of={group}>
         {found => (
@@ -56,7 +58,7 @@ export function GroupPage({ name }: { readonly name: string }) {
               found.reason !== found.rollout.reason && <p class="note warn">{found.reason}</p>}
             <SelectedTimeline group={found} />
             <GroupNodes path={path} group={found} />
-            {found.requests && <WatchedRequests rows={found.requests} />}
+            <GroupProtection group={found} />
             <ConfigStatus group={found} />
             <p>
               ConfigSets:{' '}

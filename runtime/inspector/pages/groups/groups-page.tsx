@@ -2,8 +2,10 @@ import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
 import { useAll } from '../../app/list.ts'
+import { useRoute } from '../../app/route.ts'
 import { Heading } from '../../parts/panel.tsx'
 import { Age } from '../../parts/time.tsx'
+import { AT_RISK_HREF, GroupsAtRiskPage } from './groups-at-risk.tsx'
 import { isOpen, isRolling } from './is-open.ts'
 import { GroupPhases } from './rollout-card.tsx'
 import { StepLink, GroupLink } from '../../parts/links.tsx'
@@ -11,13 +13,27 @@ import { ListTable } from '../../parts/table.tsx'
 import { isInProgress, phasesOf } from '../../../core/contract/group-status.ts'
 
 export function GroupsPage() {
+  return useRoute().query.get('findings') === 'fail' ? <GroupsAtRiskPage /> : <AllGroups />
+}
+
+function AllGroups() {
   const groups = useAll<GroupView>('/groups', {
     changesContinuously: ({ items }) => items.some(isRolling),
     isOpen: ({ items }) => items.some(isOpen),
   })
   return (
     <>
-      <Heading title="Groups" aside={<StepLink href="/begin/group">New group</StepLink>} />
+      <Heading
+        title="Groups"
+        aside={
+          <>
+            <a href={AT_RISK_HREF} data-now>
+              Groups at risk
+            </a>
+            <StepLink href="/begin/group">New group</StepLink>
+          </>
+        }
+      />
       <ListTable
         of={groups}
         caption="Groups"

@@ -5,10 +5,9 @@ export function isRolling({ state }: GroupView): boolean {
   return state === 'rolling'
 }
 
-/** Whether the group can change without an event. Slow nodes apply a revision late, and processes start to count. */
-export function isOpen({ statuses = [], counts, requests }: GroupView): boolean {
+/** Whether the group can change without an event. Slow nodes apply a revision late. */
+export function isOpen({ statuses = [], counts }: GroupView): boolean {
   return (
-    requests !== undefined ||
     statuses.some(({ subject }) => subject === 'rollout' || subject === 'pending') ||
     !isFullyRolledOut({ counts })
   )

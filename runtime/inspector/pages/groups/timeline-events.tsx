@@ -48,12 +48,13 @@ export function decisionLine({ at, action, by, detail }: TimelineDecision): Line
 
 const VERDICTS: Readonly<Record<string, readonly [did: string, tone: Tone]>> = {
   passed: ['passed', 'good'],
+  unjudged: ['had nothing to judge', 'quiet'],
   failed: ['failed', 'bad'],
   unknown: ['had no data', 'warn'],
 }
 
-export function checkLine({ at, verdict, findings }: TimelineCheck): Line {
-  const [did, tone] = VERDICTS[verdict] ?? ['were inconclusive', 'warn']
+export function checkLine({ at, verdict, findings, isUnjudged }: TimelineCheck): Line {
+  const [did, tone] = VERDICTS[isUnjudged ? 'unjudged' : verdict] ?? ['were inconclusive', 'warn']
   return { at, tone, who: 'The checks', isPerson: false, did, detail: findings.join('; ') || undefined }
 }
 
@@ -69,8 +70,8 @@ function linesOf({ decisions, checks, phases, endedAt }: RolloutTimelineView): r
     return [{ at, tone: waitsFor === 'person' ? 'waits' : 'quiet', who: 'The policy', isPerson: false, did }]
   })
   // Of consecutive checks with the same verdict, show only the newest.
-  const changed = checks.filter(({ verdict }, index) => checks[index + 1]?.verdict !== verdict)
-  return [...changed.map(checkLine), ...decisions.map(decisionLine), ...waits].sort(
+  const changed = checks.map(checkLine).filter(({ did }, index, all) => all[index + 1]?.did !== did)
+  return [...changed, ...decisions.map(decisionLine), ...waits].sort(
     (a, b) => Date.parse(a.at) - Date.parse(b.at),
   )
 }

@@ -103,13 +103,19 @@ const NEED_TEXTS: Readonly<Record<NeedKind, NeedTexts>> = {
   },
 }
 
+interface NeedListProps {
+  readonly needs: NeedsView
+  /** Whether it is known that no group has a `fail`. Only then does an empty list get a green mark. */
+  readonly isSafe: boolean
+}
+
 /** Lists the items that need attention, each with its reason, link and button. */
-export function NeedList({ needs: { items, unseen } }: { readonly needs: NeedsView }) {
+export function NeedList({ needs: { items, unseen }, isSafe }: NeedListProps) {
   const title = items.length === 1 ? '1 item needs attention' : `${items.length} items need attention`
   return (
     <section class="needs" aria-label="Needs attention">
       <h2 aria-live="polite">
-        {items.length === 0 && <Shape tone="good" />}
+        {items.length === 0 && <Shape tone={isSafe ? 'good' : 'quiet'} />}
         {items.length === 0 ? 'Nothing needs attention' : title}
       </h2>
       {items.length > 0 && (

@@ -15,6 +15,7 @@ import { NeedList } from './needs.tsx'
 import { NodeLink } from '../../parts/links.tsx'
 import { Authors } from '../jobs/authors.tsx'
 import { JobCard } from './job-card.tsx'
+import { AtRiskLine } from '../groups/groups-at-risk.tsx'
 import { isRolling } from '../groups/is-open.ts'
 
 /** Shows items that need attention, then work in progress, then healthy resources. */
@@ -26,15 +27,17 @@ export function OverviewPage() {
   })
   const mayFreeze = needs.data?.items.every(({ kind }) => kind !== 'frozen') === true
   const isEmpty = overview.data !== undefined && isClusterEmpty(overview.data)
+  const isSafe = overview.data?.groups.atRisk?.count === 0
   return (
     <>
       <Heading title="Overview" aside={<LiveOnly>{mayFreeze && <Freeze />}</LiveOnly>} />
       <Loaded of={needs}>
-        {found => (!isEmpty || found.items.length > 0) && <NeedList needs={found} />}
+        {found => (!isEmpty || found.items.length > 0) && <NeedList needs={found} isSafe={isSafe} />}
       </Loaded>
       <Loaded of={overview}>
         {found => (
           <>
+            <AtRiskLine {...found} />
             {isEmpty ? <GetStarted /> : <InProgress {...found} />}
             <HealthySummary {...found} />
             <div class="columns below">

@@ -10,7 +10,8 @@ import { Action, LiveOnly } from '../../parts/action.tsx'
 import { Redacted } from '../../parts/redacted.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { Evidence } from '../../parts/evidence.tsx'
-import { Heading, Loaded, Panel, Warnings } from '../../parts/panel.tsx'
+import { WithWarnings } from '../../parts/findings.tsx'
+import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { LongTable } from '../../parts/table.tsx'
 import { Status } from '../../parts/status.tsx'
 import { Age, Time } from '../../parts/time.tsx'
@@ -158,8 +159,7 @@ function Effect({ request }: { readonly request: RequestView }) {
     <Panel title="Changes">
       <Loaded of={diff}>
         {found => (
-          <>
-            <Warnings of={found.warnings} />
+          <WithWarnings of={found}>
             {[
               ...found.sets.map(({ path, changes }) => ({ address: path, changes })),
               ...(found.documents ?? []),
@@ -170,7 +170,7 @@ function Effect({ request }: { readonly request: RequestView }) {
               </section>
             ))}
             <GroupEffects diff={found} />
-          </>
+          </WithWarnings>
         )}
       </Loaded>
       {request.documents !== undefined && (

@@ -9,7 +9,8 @@ import { Field, Form, SecretText } from '../../parts/form.tsx'
 import { plural } from '../../parts/format-text.ts'
 import { fieldChanges, redactedDocument, type Declared } from './documents.ts'
 import type { Base } from './use-edit.tsx'
-import { FocusedHeading, Warnings } from '../../parts/panel.tsx'
+import { WithWarnings } from '../../parts/findings.tsx'
+import { FocusedHeading } from '../../parts/panel.tsx'
 
 /** Longer changes are collapsed, so that the button below them stays in view. */
 const COLLAPSE_ABOVE_CHARACTERS = 600
@@ -144,7 +145,7 @@ function Review(props: ResourceFormProps & Reviewed) {
               <EntryChanges changes={changes} />
             </details>
           ))}
-          <Warnings of={diff.warnings} />
+          <WithWarnings of={diff} />
         </div>
         <Field
           label="Message"
