@@ -33,6 +33,7 @@ const SPEC = {
   nodesOf: '/shop',
   after: { groups: ['dev'], untested: 'warn' },
   processes: ['web server'],
+  acceptRisks: ['uncounted'],
 }
 
 const infersTypesLikeTheCli: Scenario = async (t, { ben, person, page }) => {
