@@ -1,15 +1,25 @@
 import { isIP } from 'node:net'
 import type { NatsAddress } from '../../../journal/jetstream/nats-address.ts'
 import { parseLinkAddress } from '../../../network/links/link.ts'
+import type { ApiOptions } from '../../api/api-context.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
 import type { CentralSetup } from '../protection/central-rules.ts'
-import type { CentralOptions } from '../start-central.ts'
+import type { AnalyticsSettings } from '../central-analytics.ts'
 import { lastBackupMs } from './last-backup.ts'
-import type { OperationsWatch } from './watch-operations.ts'
+import type { OperationsOptions, OperationsWatch } from './watch-operations.ts'
+
+interface SetupOptions extends OperationsOptions, Pick<ApiOptions, 'auditLog' | 'environment'> {
+  readonly link: string
+  readonly advertise?: string
+  readonly analytics?: AnalyticsSettings
+  readonly keepHistoryMs?: number
+  readonly takeOver?: boolean
+  readonly log?: NatsAddress
+}
 
 /** Returns what `konor doctor` checks about this central. Receivers and files can change while it runs. */
 export function watchSetup(
-  options: CentralOptions & { readonly log?: NatsAddress },
+  options: SetupOptions,
   metrics: Metrics,
   { conditions }: OperationsWatch,
 ): () => CentralSetup {

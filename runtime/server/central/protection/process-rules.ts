@@ -69,7 +69,7 @@ export const PROCESS_RULES = {
       const name = visibleText(process)
       const remedy = without.some(one => one.wrapper)
         ? 'Use --access-log, or metrics with a route label'
-        : 'Upgrade its SDK, or pass a route to countRequest'
+        : 'Upgrade its SDK. If it calls countRequest, add a second call with a route'
       return {
         level: 'warn',
         text: `${name} counts no routes, so a change that breaks one route commits. ${remedy}`,
