@@ -80,11 +80,6 @@ export function unmatchedWaves(
   return [...new Set(unmatched.map(wave => describeWave(wave)))]
 }
 
-/** Whether any of the policy's own waves can select one of these nodes. */
-export function hasMatchingWave(policy: ResolvedPolicy, nodes: readonly EligibleNode[]): boolean {
-  return listsOf(policy).some(({ waves }) => waves.some(wave => matchesNode(wave, nodes)))
-}
-
 function matchesNode(wave: WaveSize, nodes: readonly EligibleNode[]): boolean {
   if (typeof wave !== 'object') return true
   const hasLabel = (label: string): boolean => nodes.some(node => labelOf(node, label) !== undefined)

@@ -12,23 +12,25 @@ export const GROUP_CODES = {
     warn: 'The first wave has all nodes, and no group comes after this one.',
   },
   'short-bake': {
-    fail: 'No wave bakes for a second.',
+    fail: 'No node with a process bakes for a second, so a change can commit before it crashes.',
     warn: 'The bake is shorter than 30 seconds.',
   },
-  'requests-ignored': { fail: 'The policy lacks `watchRequests`.' },
-  'large-budget': {
-    fail: '`failureBudget` is 100%.',
-    warn: '`failureBudget` is above 50%.',
+  'requests-ignored': {
+    fail: 'The policy lacks `watchRequests`, or its waves leave all nodes that count requests to the unbaked rest.',
   },
-  'max-nodes': { fail: 'The group has more nodes than `maxNodes`, so central refuses every change.' },
+  'large-budget': { warn: '`failureBudget` is above 50%.' },
+  'max-nodes': {
+    fail: 'The group and those that share its ConfigSets have more nodes than `maxNodes`, so central refuses every change.',
+    warn: 'That holds for only some of its ConfigSets.',
+  },
   'empty-wave': {
-    fail: 'No wave matches a node, so no node bakes.',
-    warn: 'One wave matches no node. The waves of `guarded-strict` are exempt.',
+    fail: 'The canary, or a first wave without `skipEmptyWaves`, matches no node, so changes time out.',
+    warn: 'Another wave matches no node. The waves of `guarded-strict` are exempt.',
   },
   'no-process': { fail: 'No process runs on an online node.' },
   'missing-process': {
-    fail: 'Over a third of the online nodes lack a process of `spec.processes`, so changes time out.',
-    warn: 'Fewer nodes lack it.',
+    fail: 'More nodes lack a process of `spec.processes` than the policy tolerates, so changes time out. Waves excuse at most a third.',
+    warn: 'The policy tolerates the nodes that lack it.',
   },
   uncounted: {
     fail: 'A service has counted no request on any node in the last day.',
@@ -36,8 +38,8 @@ export const GROUP_CODES = {
     note: 'A service has been idle for an hour, or has no requests on some nodes.',
   },
   'empty-upstream': {
-    fail: 'A group in `after` lacks the processes that must run a change, so shared changes wait.',
-    warn: 'A group in `after` has never had a process, so its soak is only a timer.',
+    fail: 'A group in `after` lacks the nodes or processes that must run a change, so shared changes never pass it.',
+    warn: 'A group in `after` has no process and lets changes pass, so its soak is only a timer.',
   },
   'refusals-ignored': { warn: '`onRefusals` is not `rollback`.' },
   'routes-ignored': { warn: '`onBrokenRoute` is not `rollback`.' },

@@ -10,7 +10,7 @@ import type { ValueReader } from '../../../core/contract/reads.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.ts'
-import { declaredPolicy } from '../../../core/leader/state-queries.ts'
+import { declaredPolicy, groupNamed, groupsLayering, pathsOf } from '../../../core/leader/state-queries.ts'
 import { followersOf } from '../../../core/leader/waves/wave-outlook.ts'
 import { FLEET_RULES, isNamedLikeStaging } from './fleet-rules.ts'
 import type { AssessedGroup, Fleet, GroupFacts, GroupRule } from './group-facts.ts'
@@ -49,6 +49,7 @@ export class Assessment {
   readonly #view: StateView
   readonly #options: AssessmentOptions
   readonly #policies = new Map<string, ResolvedPolicy | undefined>()
+  readonly #nodesOfSets = new Map<string, number>()
   #upstream: ReadonlySet<string> | undefined
   #firstOfSet: ReadonlyMap<string, GroupContext> | undefined
 
@@ -93,7 +94,11 @@ export class Assessment {
       preset: (declaredPolicy(view, guardedStrict.name) === undefined ? guardedStrict : guarded).name,
       isUpstream: this.#upstream.has(group.name),
       firstSibling: () => this.#firstSibling(group),
-      fleetOf: name => (this.mayRead(name) ? fleetOf(view, name) : undefined),
+      factsOf: name => {
+        const other = this.mayRead(name) ? groupNamed(view, name) : undefined
+        return other && this.factsOf(other)
+      },
+      otherNodesOf: path => this.#otherNodesOf(group.name, path),
     }
   }
 
@@ -111,6 +116,15 @@ export class Assessment {
             : { ...one, level: 'note' as const, text: `${excuse}: ${one.text}` },
         )
     })
+  }
+
+  #otherNodesOf(group: string, path: string): number {
+    const all =
+      this.#nodesOfSets.get(path) ??
+      groupsLayering(this.#view, path).reduce((sum, { nodes }) => sum + nodes, 0)
+    this.#nodesOfSets.set(path, all)
+    const own = groupNamed(this.#view, group)
+    return own && pathsOf(own).has(path) ? all - own.nodes : all
   }
 
   #firstSibling({ name, namespace, sets }: AssessedGroup): string | undefined {

@@ -1,13 +1,17 @@
 // Judges a group's nodes, and its place among the environments.
 
 import { nodeAddress } from '../../../../actors/domain/addresses.ts'
+import { durationMs } from '../../../../actors/domain/duration.ts'
+import { isWidespread } from '../../../../actors/domain/process-health.ts'
 import type { GroupCode } from '../../../core/contract/protection-codes.ts'
 import { versionSkew } from '../../../core/contract/version-skew.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
+import { processNodeLabelsOf } from '../../../core/leader/prepare/delivery/soak-evidence.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
+import { gapsOf, hasEmptyStart, isStalled } from './forecast-rollout.ts'
 import type { GroupFacts, GroupRule, Verdict } from './group-facts.ts'
-import { acceptLine, hasProcesses, missingProcesses } from './process-rules.ts'
+import { acceptLine, hasProcesses } from './process-rules.ts'
 
 const NAMES_MAX = 3
 
@@ -53,14 +57,28 @@ export function isNamedLikeStaging(group: string): boolean {
 }
 
 function judgeUpstream(facts: GroupFacts, name: string): Verdict | undefined {
-  const [upstream, fleet] = [groupNamed(facts.view, name), facts.fleetOf(name)]
-  if (upstream === undefined || fleet === undefined) return undefined
-  const fix = fleet.online.length === 0 ? `konor token create ${name}` : `konor doctor ${name}`
-  if (missingProcesses(fleet, upstream.processes ?? []).some(({ stalls }) => stalls))
-    return { level: 'fail', text: `${name} lacks a listed process, so shared changes never pass it`, fix }
-  if (hasProcesses(fleet)) return undefined
-  const lacks = `${name} has no ${fleet.online.length === 0 ? 'online node' : 'process'}`
-  return upstream.runTime === undefined
-    ? { level: 'warn', text: `${lacks}, so its soak is only a timer`, fix }
-    : { level: 'fail', text: `${lacks}, so shared changes wait for it`, fix }
+  const upstream = facts.factsOf(name)
+  if (upstream === undefined) return undefined
+  const { view, online } = upstream
+  const [gaps, nodes] = [gapsOf(upstream), groupNamed(view, name)?.nodes ?? 0]
+  const lacking = new Set(gaps.flatMap(gap => gap.nodes)).size
+  const fix = nodes === 0 ? `konor token create ${name}` : `konor doctor ${name}`
+  const fail = (cause: string): Verdict => ({
+    level: 'fail',
+    text: `${name} ${cause}, so shared changes never pass it`,
+    fix,
+  })
+  if (hasEmptyStart(upstream)) return fail('has no node in its first wave')
+  const lacks =
+    online.length === 0 ? 'has no online node' : lacking > 0 ? 'lacks a listed process' : undefined
+  if (isStalled(upstream, gaps)) return fail(lacks ?? 'has too few online nodes for its policy')
+  // A soak needs half of the nodes, once a node has or expects a process.
+  const needsEvidence =
+    durationMs(facts.group.after?.soak ?? '0s') > 0 && processNodeLabelsOf(view, name).length > 0
+  const isEmpty = !hasProcesses(upstream)
+  if (needsEvidence && (isEmpty || isWidespread(lacking, online.length, 0)))
+    return fail(lacks ?? 'has no process')
+  return isEmpty
+    ? { level: 'warn', text: `${name} ${lacks ?? 'has no process'}, so it tests no change`, fix }
+    : undefined
 }

@@ -37,7 +37,9 @@ export interface GroupFacts extends Fleet {
   /** Returns the likeliest staging group among those of its Namespace that share a ConfigSet with it. */
   firstSibling(): string | undefined
   /** Returns undefined if the group is hidden from the reader. */
-  fleetOf(group: string): Fleet | undefined
+  factsOf(group: string): GroupFacts | undefined
+  /** Counts the nodes of the other groups that use a ConfigSet. */
+  otherNodesOf(path: string): number
 }
 
 export type Verdict = Omit<FindingView, 'code'>

@@ -2,12 +2,14 @@
 
 import { durationMs } from '../../../../actors/domain/duration.ts'
 import { failureBudgetOf, type ResolvedPolicy } from '../../../../actors/domain/group-plan.ts'
-import { hasMatchingWave, unmatchedWaves } from '../../../../policies/forecast-waves.ts'
+import { unmatchedWaves } from '../../../../policies/forecast-waves.ts'
 import { listsOf } from '../../../../policies/kit/expected-waves.ts'
+import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import type { GroupCode } from '../../../core/contract/protection-codes.ts'
 import { maxNodesOf } from '../../../core/leader/prepare/checks/job-limits.ts'
 import { declaredPolicy, groupNamed } from '../../../core/leader/state-queries.ts'
 import { countedNodesOf } from '../../../core/leader/waves/wave-outlook.ts'
+import { hasEmptyStart, stagesBaking, stagesOf } from './forecast-rollout.ts'
 import { type GroupFacts, type GroupRule, nodesText, type Verdict } from './group-facts.ts'
 
 const BAKE_MS_MIN = 1_000
@@ -29,47 +31,65 @@ export const POLICY_RULES = {
   },
 
   'short-bake': facts => {
-    const [longest] = stagesOf(facts).toSorted((one, other) => bakeMsOf(other) - bakeMsOf(one))
-    if (longest === undefined || bakeMsOf(longest) >= SHORT_BAKE_MS) return undefined
+    if (stagesOf(facts).length === 0 || hasEmptyStart(facts)) return undefined
+    const baking = stagesBaking(
+      facts,
+      nodesWith(facts, () => true),
+    )
+    const [longest] = baking.toSorted((one, other) => bakeMsOf(other) - bakeMsOf(one))
+    if (longest === undefined)
+      return failure(
+        facts,
+        `the waves of ${facts.policy.name} bake no node with a process, so a crash stops nothing`,
+      )
+    if (bakeMsOf(longest) >= SHORT_BAKE_MS) return undefined
     const text = `a bake of ${longest.options.bake} can end before a process crashes or its requests fail`
     return bakeMsOf(longest) < BAKE_MS_MIN ? failure(facts, text) : warning(facts, longest, text, 'bake: 5m')
   },
 
-  'requests-ignored': facts =>
-    requestJudgeOf(facts)
+  'requests-ignored': facts => {
+    const [judge, { name }] = [requestJudgeOf(facts), facts.policy]
+    const result = 'so it commits a change that fails every request'
+    if (judge === undefined) return failure(facts, `${name} lacks watchRequests, ${result}`)
+    if (facts.isCustom || hasEmptyStart(facts)) return undefined
+    const counting = nodesWith(
+      facts,
+      ({ requests }) => requests !== 'uncounted' && requests !== 'unsupported',
+    )
+    return stagesBaking(facts, counting).includes(judge)
       ? undefined
-      : failure(
-          facts,
-          `${facts.policy.name} lacks watchRequests, so it commits a change that fails every request`,
-        ),
+      : failure(facts, `${name} watches no wave with a node that counts requests, ${result}`)
+  },
 
+  // No budget lets a value that crashes every process commit, because a wave also needs finished bakes.
   'large-budget': facts => {
     const [stage] = stagesOf(facts).toSorted((one, other) => budgetShareOf(one) - budgetShareOf(other))
     if (stage === undefined || budgetShareOf(stage) <= 50) return undefined
-    const text = `the failure budget of ${stage.name} lets a change crash ${budgetShareOf(stage)}% of the nodes`
-    return budgetShareOf(stage) === 100
-      ? failure(facts, text)
-      : warning(facts, stage, text, 'failureBudget: 5%')
+    const text = `the failure budget of ${stage.name} lets a change crash ${budgetShareOf(stage)}% of the nodes without a rollback`
+    return warning(facts, stage, text, 'failureBudget: 5%')
   },
 
   'max-nodes': facts => {
     const { view, group, policy } = facts
-    const [max = Infinity, nodes = 0] = [maxNodesOf(policy), groupNamed(view, group.name)?.nodes]
-    const text = `${policy.name} allows a change to reach ${nodesText(max)}, and the group has ${nodes}, so central refuses every change`
-    return nodes > max ? failure(facts, text) : undefined
+    const [max, nodes = 0] = [maxNodesOf(policy), groupNamed(view, group.name)?.nodes]
+    if (max === undefined) return undefined
+    const limit = `${policy.name} allows a change to reach ${nodesText(max)}`
+    if (nodes > max)
+      return failure(facts, `${limit}, and the group has ${nodes}, so central refuses every change`)
+    const wide = group.sets.filter(path => nodes + facts.otherNodesOf(path) > max)
+    if (wide.length === 0) return undefined
+    const text = `${limit}, and the groups that share ${wide[0]} have more, so central refuses its changes`
+    return { ...failure(facts, text), level: wide.length === group.sets.length ? 'fail' : 'warn' }
   },
 
   'empty-wave': facts => {
-    const { view, group, policy, online, isCustom } = facts
-    const readNodes = () => countedNodesOf(view, group.name)
-    const waves = online.length === 0 ? [] : unmatchedWaves(policy, readNodes)
-    if (waves.length === 0) return undefined
-    const judge = requestJudgeOf(facts)
-    if (!isCustom && judge !== undefined && !hasMatchingWave(judge, readNodes()))
+    const { view, group, policy, online } = facts
+    if (hasEmptyStart(facts))
       return failure(
         facts,
-        `no wave of ${judge.name} matches the labels of a node, so no node bakes a change`,
+        `the first wave of ${policy.name} matches the labels of no node, so changes time out`,
       )
+    const waves = online.length === 0 ? [] : unmatchedWaves(policy, () => countedNodesOf(view, group.name))
     return waves.map(wave => ({
       level: 'warn',
       text: `the wave "${wave}" of ${policy.name} matches the labels of no node`,
@@ -103,9 +123,13 @@ export function requestJudgeOf({ chain }: Pick<GroupFacts, 'chain'>): ResolvedPo
   return chain.find(({ options }) => options.watchRequests === true)
 }
 
-/** Returns the policies with waves or a canary. */
-function stagesOf({ chain, isCustom }: GroupFacts): readonly ResolvedPolicy[] {
-  return isCustom ? [] : chain.filter(({ options }) => options.bake !== undefined)
+/** Returns the online nodes that run such a process. An agent that names no processes may run any. */
+function nodesWith({ online }: GroupFacts, matches: (report: ProcessReport) => boolean): readonly string[] {
+  return online
+    .filter(
+      ({ known, processes }) => known?.some(one => one.state !== 'gone' && matches(one)) ?? processes > 0,
+    )
+    .map(({ node }) => node)
 }
 
 function bakeMsOf({ options }: ResolvedPolicy): number {

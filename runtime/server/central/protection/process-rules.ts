@@ -6,6 +6,7 @@ import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
 import { optionsOfChain } from '../link-host/desired-state.ts'
+import { gapsOf, isStalled } from './forecast-rollout.ts'
 import {
   type Fleet,
   type GroupFacts,
@@ -43,17 +44,24 @@ export const PROCESS_RULES = {
     const { group, online, services } = facts
     const listed = group.processes ?? []
     const unlisted = services.map(({ process }) => process).filter(name => !listed.includes(name))
-    return (hasProcesses(facts) ? missingProcesses(facts, listed) : []).map(({ process, nodes, stalls }) => {
+    const gaps = hasProcesses(facts) ? gapsOf(facts) : []
+    const stalling = gaps.length > 0 && isStalled(facts, gaps) ? gaps : []
+    // Gaps on different nodes can also stall a rollout only together.
+    const causes = stalling.filter(gap => isStalled(facts, [gap]))
+    return gaps.map(gap => {
+      const { process, nodes } = gap
+      const stalls = (causes.length > 0 ? causes : stalling).includes(gap)
+      const level = stalls ? 'fail' : 'warn'
       const [name, others] = [visibleText(process), listed.filter(one => one !== process)]
       if (nodes.length === online.length) {
         const running =
           unlisted.length === 0 ? '' : `. Running: ${formatNames(unlisted.map(visibleText), NAMES_MAX)}`
-        const text = `no node runs ${name}, so changes time out${running}`
-        return { level: 'fail', text, fix: processesLine([...others, ...unlisted]) }
+        const text = `no node runs ${name}, so ${stalls ? 'changes time out' : 'nothing tests it'}${running}`
+        return { level, text, fix: processesLine([...others, ...unlisted]) }
       }
       const result = stalls ? 'changes time out' : 'rollouts test nothing there'
       return {
-        level: stalls ? 'fail' : 'warn',
+        level,
         text: `${name} is missing on ${formatNames(nodes, NAMES_MAX)}, so ${result}. Start it there, or drain those nodes`,
         fix: `${processesLine(others)} # only if some nodes need not run ${name}`,
       }
@@ -109,15 +117,6 @@ export const PROCESS_RULES = {
 /** An agent that is too old to name its processes still counts them. */
 export function hasProcesses({ services, online }: Fleet): boolean {
   return services.length > 0 || online.some(({ known, processes }) => known === undefined && processes > 0)
-}
-
-/** Returns each listed process that some nodes lack. A rollout excuses at most a third of the nodes. */
-export function missingProcesses({ online, services }: Fleet, listed: readonly string[]) {
-  return listed.flatMap(process => {
-    const running = services.find(one => one.process === process)?.nodes
-    const nodes = online.flatMap(({ node, known }) => (known === undefined || running?.has(node) ? [] : node))
-    return nodes.length === 0 ? [] : { process, nodes, stalls: 3 * nodes.length > online.length }
-  })
 }
 
 /** In a group that lists its services, any other process may be a script. */

@@ -57,7 +57,7 @@ interface KeyChange {
 /** The token labels of each node of a group that has a process, even if it is down or the node is absent. */
 type ProcessNodeLabels = readonly (NodeLabels | undefined)[]
 
-function processNodeLabelsOf(view: StateView, group: string): ProcessNodeLabels {
+export function processNodeLabelsOf(view: StateView, group: string): ProcessNodeLabels {
   return view
     .listBelow(`sub/${group}/`)
     .filter(record => !isInState(record, 'draining') && (contextOf(record).programs ?? 'none') !== 'none')
