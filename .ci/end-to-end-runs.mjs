@@ -23,6 +23,7 @@ const TESTS = [
     'an operation uses*',
   ],
   ['argocd', 'simulations/end-to-end/argocd'],
+  ['doctor', 'simulations/doctor/doctor'],
   ['company', 'simulations/company/growth'],
   ['company', 'simulations/company/company', 'seed 1:*', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
   ['kube-sync', 'agent/kube-sync/kube-sync'],

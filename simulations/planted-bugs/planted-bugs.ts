@@ -1,5 +1,6 @@
 import { BOUNDARY_BUGS } from './boundary-bugs.ts'
 import { COMPANY_BUGS } from './company-bugs.ts'
+import { DOCTOR_BUGS } from './doctor-bugs.ts'
 
 /** A deliberate bug for mutation testing: a small mistake that a hurried review would miss. */
 export interface PlantedBug {
@@ -527,4 +528,5 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...ROLLOUT_BUGS,
   ...BOUNDARY_BUGS,
   ...COMPANY_BUGS,
+  ...DOCTOR_BUGS,
 ]
