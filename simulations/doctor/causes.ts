@@ -46,6 +46,14 @@ export const CAUSES: Readonly<Record<FailCode, readonly Cause[]>> = {
       wrong: 'crashing',
     },
     {
+      title: 'a second after a canary of all nodes',
+      setup: {
+        policy: before('canary', { cohort: '100%', bake: '0s' }, guarded({ bake: '1s' })),
+        nodes: TWO,
+      },
+      wrong: 'crashing',
+    },
+    {
       title: 'the only wave has no process',
       setup: {
         policy: guarded({ waves: [{ where: CANARIES }] }),

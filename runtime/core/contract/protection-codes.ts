@@ -12,7 +12,7 @@ export const GROUP_CODES = {
     warn: 'The first wave has all nodes, and no group comes after this one.',
   },
   'short-bake': {
-    fail: 'No node with a process bakes for a second, so a change can commit before it crashes.',
+    fail: 'No node with a process bakes for a second, or for two after a shorter canary, so a change can commit before it crashes.',
     warn: 'The bake is shorter than 30 seconds.',
   },
   'requests-ignored': {

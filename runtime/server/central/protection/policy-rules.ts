@@ -13,6 +13,8 @@ import { hasEmptyStart, stagesBaking, stagesOf } from './forecast-rollout.ts'
 import { type GroupFacts, type GroupRule, nodesText, type Verdict } from './group-facts.ts'
 
 const BAKE_MS_MIN = 1_000
+/** Only central's timer bakes the nodes of an earlier canary, and an agent reports a crash up to a second late. */
+const LATER_BAKE_MS_MIN = 2_000
 /** Failed requests need this long for a rollback. */
 const SHORT_BAKE_MS = 30_000
 
@@ -44,7 +46,11 @@ export const POLICY_RULES = {
       )
     if (bakeMsOf(longest) >= SHORT_BAKE_MS) return undefined
     const text = `a bake of ${longest.options.bake} can end before a process crashes or its requests fail`
-    return bakeMsOf(longest) < BAKE_MS_MIN ? failure(facts, text) : warning(facts, longest, text, 'bake: 5m')
+    const [first] = stagesOf(facts)
+    const catchesCrash = baking.some(
+      one => bakeMsOf(one) >= (one === first ? BAKE_MS_MIN : LATER_BAKE_MS_MIN),
+    )
+    return catchesCrash ? warning(facts, longest, text, 'bake: 5m') : failure(facts, text)
   },
 
   'requests-ignored': facts => {
