@@ -29,7 +29,7 @@ export interface GroupReport {
   readonly ended?: readonly string[]
   /** The agent cannot write even a small file. */
   readonly unwritable?: true
-  /** `konor run --once` has read the group on this node. */
+  /** `konor run --once` has read the group on this node, and no service ever has. */
   readonly ranOnce?: true
 }
 

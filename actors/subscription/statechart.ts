@@ -53,7 +53,7 @@ export interface SubscriptionContext extends Omit<
   readonly outcomes?: GroupReport['outcomes']
   /** As in `GroupReport`. */
   readonly ended?: readonly string[] | undefined
-  readonly ranOnce?: true
+  readonly ranOnce?: true | undefined
   /** The last records in which the node lost its last process, and in which it got one while it had none. */
   readonly emptiedSeq?: number
   readonly occupiedSeq?: number
@@ -344,7 +344,7 @@ function recordReport(
     ...processes,
     ...rebakeRequirement(rebakeMs),
     ...exitsAfter(exits, received),
-    ...(received.ranOnce && { ranOnce: true }),
+    ...((received.ranOnce ?? context.ranOnce) && { ranOnce: received.ranOnce }),
     ...(at.fold >= SINCE.rejectionsHaveOutcomes && { outcomes: outcomesOf(received) }),
     ...((pendingRestarts !== undefined || received.programs?.some(one => one.restartRequired)) && {
       pendingRestarts: pendingRestartsAfter({ active, pendingRestarts }, received),

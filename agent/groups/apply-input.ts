@@ -89,9 +89,9 @@ export function applyInput(draft: Draft, input: GroupInput): void {
 }
 
 function onRanOnce(draft: Draft): void {
-  if (draft.state.ranOnce) return
+  if (draft.state.readBy !== null) return
   draft.actions.push({ do: 'report', isDetail: true })
-  change(draft, { ranOnce: true, namesDueMs: draft.now.monotonicMs })
+  change(draft, { readBy: 'once', namesDueMs: draft.now.monotonicMs })
 }
 
 /** Ends the rounds that are due. An instance that has not even sent a deferred acknowledgement is then overdue. */

@@ -92,7 +92,8 @@ function onRegistered(draft: Draft, input: InputOf<'REGISTERED'>): void {
   const registrations = new Map(state.registrations).set(key, registration)
   const programs = withConnected(state.programs, registration, draft.now)
   const crashes = withNewConnection(state.crashes, registration, heldActivation !== undefined)
-  change(draft, { guard, applying, absences, registrations, programs, crashes })
+  const readBy = registration.once ? state.readBy : 'service'
+  change(draft, { guard, applying, absences, registrations, programs, crashes, readBy })
   const arrival = {
     isReconnect: heldActivation === state.bake?.activation,
     isAwaited: state.programs.missed.has(process),

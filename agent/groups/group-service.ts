@@ -38,6 +38,8 @@ export interface Registration {
   readonly requests?: true
   /** It acts for another program, as `konor run` does. */
   readonly wrapper?: true
+  /** It is a one-off program. */
+  readonly once?: true
 }
 
 export interface Acknowledgement {

@@ -77,7 +77,7 @@ export interface GroupState {
   /** From the last `COUNTING_CHANGED`. */
   readonly countingGaps: CountingGaps
   readonly ends: ProcessEnds
-  readonly ranOnce: boolean
+  readonly readBy: GroupRecord['readBy']
   /** From the last `REQUESTS_JUDGED`. Before that, from the record. */
   readonly requests: GroupRecord['requests']
   /** When to persist the process names, in monotonic milliseconds, unless an earlier write includes them. */
@@ -175,7 +175,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     hung: [],
     countingGaps: { withoutSource: [], withoutRoutes: [] },
     ends: new Map(),
-    ranOnce: record.ranOnce,
+    readBy: record.readBy,
     requests: record.requests,
     namesDueMs: Infinity,
     absences: [],
@@ -327,7 +327,7 @@ export function write(draft: Draft, record: GroupRecord, cause: WriteCause): voi
         excusedLoops: excusedLoops(state),
         bake,
         requests: state.requests,
-        ranOnce: state.ranOnce,
+        readBy: state.readBy,
         mitigation: state.mitigation,
         ...safeguards(state, record, cause),
       }

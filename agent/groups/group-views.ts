@@ -78,7 +78,7 @@ export function reportOfGroup(state: GroupState): GroupReport {
     processes: countProcesses(state),
     programs,
     ...endedField(state),
-    ...(state.ranOnce && { ranOnce: true }),
+    ...(state.readBy === 'once' && { ranOnce: true }),
   }
 }
 

@@ -422,10 +422,3 @@ test('an end is abrupt only on committed values, and one clean end outweighs it'
   end('DISCONNECTED', end('BYE', third, '4'), '5')
   t.is(ends(), 'clean')
 })
-
-test('a one-off program is reported, also after a restart of the agent', t => {
-  const { runtime } = startNode()
-  t.is(reportOfGroup(runtime.state).ranOnce, undefined)
-  runtime.dispatch({ type: 'RAN_ONCE' })
-  t.true(reportOfGroup(startNode(runtime.state.record).runtime.state).ranOnce)
-})

@@ -310,6 +310,7 @@ export class ProcessSession implements RegistrationHolder {
       ...(restartsOnChange && { restartsOnChange }),
       ...(requests && { requests }),
       ...(wrapper && { wrapper }),
+      ...(hello.once && { once: hello.once }),
     }
     const taken = new Set<RegistrationHolder>()
     for (const { group, observe } of hello.groups) {

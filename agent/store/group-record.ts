@@ -186,8 +186,8 @@ export interface GroupRecord {
   /** The last generation that the node retried automatically. */
   readonly retried: (HeldGeneration & OwnRetry) | null
   readonly requests: readonly StoredRequests[]
-  /** `konor run --once` has read the group. */
-  readonly ranOnce: boolean
+  /** `once` while only one-off programs have read the group. */
+  readonly readBy: 'once' | 'service' | null
   /** The highest honored retry counter, and the timeline that it belongs to. */
   readonly retry: number
   readonly retryTimeline: number
@@ -219,7 +219,7 @@ export function emptyRecord(group: string, activation = 0): GroupRecord {
     excusedLoops: [],
     retried: null,
     requests: [],
-    ranOnce: false,
+    readBy: null,
     retry: 0,
     retryTimeline: 0,
     fallback: null,

@@ -128,6 +128,16 @@ test('a diff names each failure once, as the files declare the group, and keeps 
   t.regex(diff.err, /group shop fails the check requests-ignored: .* Fix: policy: guarded-strict/)
 })
 
+test("a diff quotes no option of another team's Policy", async t => {
+  const { root, withKey, apply } = await setup(t, 'policy: guarded-strict')
+  await apply('Policy hasty@/bank { uses: guarded, with: { bake: 500ms } }')
+  const { key } = (await root('POST', 'keys', { name: 'diff', teams: ['shop'], readOnly: true })).body
+  const diffAs = async (call: typeof root) =>
+    JSON.stringify((await call('POST', 'diff', manifests(shop('policy: hasty')))).body)
+  t.regex(await diffAs(root), /500ms/)
+  t.notRegex(await diffAs(withKey(key)), /500ms/)
+})
+
 test('acceptRisks takes only known codes, needs the rights for the policy, and survives konor get', async t => {
   const { konor, person, apply } = await setup(t, 'policy: guarded-strict')
   const accepting = manifests(shop('policy: guarded-strict, acceptRisks: [no-process]'))
@@ -177,14 +187,17 @@ test('a real service fails until it counts, and warns after an end without a SIG
   await waitFor('warn unclean-exit', false)
 })
 
-test('konor run gets its own fix, and a group of one-off programs has only notes', async t => {
+test('konor run gets its own fix, and one-off programs excuse only a group without a service', async t => {
   const { konor, home, addNode, waitFor, findings } = await setup(t, 'policy: guarded-strict')
   const run = ['run', '--group', 'shop', '--socket', await addNode()]
   await waitFor('fail no-process')
   t.is((await konor([...run, '--once', '--', 'true'])).code, 0)
   await waitFor('note no-process')
   writeFileSync(join(home, 'web.mjs'), 'setInterval(() => {}, 1000)')
-  spawnKonor(t, [...run, '--process', 'web', '--', process.execPath, join(home, 'web.mjs')])
+  const service = spawnKonor(t, [...run, '--process', 'web', '--', process.execPath, join(home, 'web.mjs')])
   await waitFor('fail uncounted')
   t.is((await findings())[0]?.fix, 'konor run --group shop --process web --access-log - -- COMMAND')
+  await service.stop()
+  t.is((await konor([...run, '--once', '--', 'true'])).code, 0)
+  await waitFor('fail no-process')
 })

@@ -10,7 +10,7 @@ export function declareDoctor(program: CliCommand): void {
     .command('doctor')
     .summary('check whether each group would stop a bad change')
     .description(
-      'Check whether each group would stop a bad change. Without names, also check whether central is set up for production. A `fail` means that a change that breaks every request or every process would commit, or that no change can commit. The exit code is then 1. The command changes nothing, and shows only what you may read. With `-o name`, it lists the groups that cause exit code 1.',
+      'Check whether each group would stop a bad change. Without names, also check whether central is set up for production. A `fail` means that a change that breaks every request or every process would commit, or that no change can commit. The exit code is then 1. The command changes nothing, and shows only what you may read. It exits with code 5 if it had to skip a named group. With `-o name`, it lists the groups that cause exit code 1.',
     )
     .argument('[group...]', 'the only groups to check')
     .option('--strict', 'also exit with code 1 on a warning')

@@ -1,4 +1,9 @@
-import { CENTRAL_CODES, type FindingMeanings, GROUP_CODES } from '../../core/contract/protection-codes.ts'
+import {
+  CENTRAL_CODES,
+  type FindingMeanings,
+  GROUP_CODES,
+  PROCESS_CODES,
+} from '../../core/contract/protection-codes.ts'
 
 /** Returns `docs/reference/protection.md`. */
 export function renderProtectionReference(): string {
@@ -32,7 +37,8 @@ A database serves no HTTP requests. This line in its Group's \`spec\` turns that
 acceptRisks: [uncounted]
 \`\`\`
 
-It covers all processes of the group. Changing it needs the same rights and approvals as changing \`policy\`.
+It covers all processes of the group. These codes can also name one, as in \`uncounted:mailer\`: ${PROCESS_CODES.map(code => `\`${code}\``).join(', ')}.
+Changing the list needs the same rights and approvals as changing \`policy\`.
 
 ### What central cannot judge
 

@@ -33,7 +33,7 @@ export const GROUP_CODES = {
     warn: 'The policy tolerates the nodes that lack it.',
   },
   uncounted: {
-    fail: 'A service has counted no request on any node in the last day.',
+    fail: 'A service has counted no request on any of its current nodes in the last day.',
     warn: 'A service cannot count on some nodes, or its agents do not report whether it counts.',
     note: 'A service has been idle for an hour, or has no requests on some nodes.',
   },
@@ -48,7 +48,10 @@ export const GROUP_CODES = {
     warn: 'A service has only ever ended without closing its connection, on at least half of its nodes. Its deploys count as crashes.',
     note: 'That happened on fewer nodes.',
   },
-  'unlisted-process': { warn: 'The group has no `spec.processes`.' },
+  'unlisted-process': {
+    warn: 'The group has no `spec.processes`. Accept this if pods move between hosts that keep their agent.',
+    note: 'No service runs on every node.',
+  },
   'one-node': { warn: 'The group has one online node, and no group comes after it.' },
   'no-upstream': {
     warn: 'The group has no `after`, and shares a ConfigSet with a group that is named like a staging environment.',
@@ -67,6 +70,7 @@ export const CENTRAL_CODES = {
   'open-access': { warn: 'Central runs without `--strict-access`.' },
   'root-key': { warn: "The root key started most of the last week's newest 20 jobs." },
   'plain-secret': { warn: 'A value looks like a secret, and is not sealed.' },
+  frozen: { warn: 'The cluster is frozen.' },
   'take-over': { warn: 'Central was started with `--take-over`.' },
   'open-nats': { warn: 'Central does not require TLS from NATS, or sends it no credentials.' },
   'weak-cluster': {
@@ -80,6 +84,13 @@ export const CENTRAL_CODES = {
   'no-retention': { note: 'Central keeps its whole history.' },
   'no-label': { note: 'The web UI does not name the environment.' },
 } as const satisfies Readonly<Record<string, FindingMeanings>>
+
+/** `acceptRisks` can limit these to one process, as in `uncounted:mailer`. */
+export const PROCESS_CODES: readonly string[] = [
+  'uncounted',
+  'no-routes',
+  'unclean-exit',
+] satisfies GroupCode[]
 
 export type GroupCode = keyof typeof GROUP_CODES
 export type CentralCode = keyof typeof CENTRAL_CODES

@@ -28,7 +28,7 @@ import {
 import { nodesSection } from './node-sections.ts'
 import { AFTER_GROUPS_MAX } from './order.ts'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
-import { GROUP_CODES } from '../../contract/protection-codes.ts'
+import { GROUP_CODES, PROCESS_CODES } from '../../contract/protection-codes.ts'
 import { findingSchema } from '../../contract/protection-views.ts'
 import { COVERAGE_TEXTS } from '../../contract/request-coverage.ts'
 
@@ -39,6 +39,8 @@ type GroupSpec = Pick<
   readonly merge?: 'replace' | 'deep'
   readonly overrides?: readonly Override[]
 }
+
+const RISKS_MAX = 128
 
 const ABSENT_AFTER = `how long a node can be offline before rollouts stop waiting for it, such as \`90m\` (default: ${ABSENT_AFTER_DEFAULT})`
 
@@ -112,8 +114,14 @@ export const group = defineKind<GroupView>({
       acceptRisks: {
         type: 'array',
         uniqueItems: true,
-        items: oneOf(...Object.keys(GROUP_CODES)),
-        description: 'the codes of the findings of `konor doctor` that are only notes in this group',
+        maxItems: RISKS_MAX,
+        items: {
+          type: 'string',
+          maxLength: PROCESS_NAME_LENGTH_MAX + 32,
+          examples: Object.keys(GROUP_CODES),
+        },
+        description:
+          'the codes of the findings of `konor doctor` that are only notes. `uncounted:mailer` covers one process',
       },
     },
   ),
@@ -136,6 +144,7 @@ export const group = defineKind<GroupView>({
     ...repeatedSets(document),
     ...tooManyVariants(document),
     ...nodesOfWithoutNodes(document),
+    ...unknownRisks(document),
   ],
   components: {
     Group: groupSchema,
@@ -208,6 +217,17 @@ function tooManyVariants({ layering }: GroupDocument): readonly Problem[] {
 function nodesOfWithoutNodes({ nodes, nodesOf }: GroupDocument): readonly Problem[] {
   if (nodesOf === undefined || nodes !== undefined) return []
   return [{ pointer: '/spec/nodesOf', message: 'requires spec.nodes with the labels to select' }]
+}
+
+function unknownRisks({ acceptRisks = [] }: GroupDocument): readonly Problem[] {
+  return acceptRisks.flatMap((risk, index) => {
+    const [, code = ''] = /^([^:]*):./.exec(risk) ?? []
+    if (Object.hasOwn(GROUP_CODES, risk) || PROCESS_CODES.includes(code)) return []
+    const message = Object.hasOwn(GROUP_CODES, code)
+      ? `${code} covers the whole group. Only ${PROCESS_CODES.join(', ')} can name a process`
+      : `expected the code of a finding of a group: ${Object.keys(GROUP_CODES).join(', ')}`
+    return { pointer: pointerOf(['spec', 'acceptRisks', index]), message }
+  })
 }
 
 function reasonsOf({ reason, rollout, waiting, frozen }: GroupView): readonly { readonly reason: string }[] {

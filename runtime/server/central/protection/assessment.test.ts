@@ -96,3 +96,22 @@ test('a group that shares values with staging gets the line that orders them', a
   await declare(`policy: good, processes: [web], ${findings()[0]?.fix}`)
   t.deepEqual(levels(), ['warn empty-upstream'])
 })
+
+test('the fix for one of two services hides nothing about the other', async t => {
+  const { core, declare, findings, levels } = await setup(t)
+  const report = async (requests: 'counted' | 'uncounted') => {
+    for (const node of NODES) {
+      core.programs.set(node, [
+        { ...WEB, requests },
+        { ...WEB, process: 'mailer', requests: 'uncounted' },
+      ])
+      await core.applied('shop', 1, node)
+    }
+  }
+  await declare('policy: good, processes: [web, mailer]')
+  await report('counted')
+  await declare(`policy: good, processes: [web, mailer], ${findings()[0]?.fix}\n`)
+  t.deepEqual(levels(), ['note uncounted'])
+  await report('uncounted')
+  t.deepEqual(levels(), ['fail uncounted', 'note uncounted'])
+})

@@ -15,7 +15,7 @@ import { followersOf } from '../../../core/leader/waves/wave-outlook.ts'
 import { FLEET_RULES, isNamedLikeStaging } from './fleet-rules.ts'
 import type { AssessedGroup, Fleet, GroupFacts, GroupRule } from './group-facts.ts'
 import { POLICY_RULES } from './policy-rules.ts'
-import { hasProcesses, PROCESS_RULES } from './process-rules.ts'
+import { PROCESS_RULES } from './process-rules.ts'
 import { surveyServices } from './survey-services.ts'
 
 const RULES: Readonly<Record<GroupCode, GroupRule>> = { ...POLICY_RULES, ...PROCESS_RULES, ...FLEET_RULES }
@@ -50,6 +50,7 @@ export class Assessment {
   readonly #options: AssessmentOptions
   readonly #policies = new Map<string, ResolvedPolicy | undefined>()
   readonly #nodesOfSets = new Map<string, number>()
+  readonly #others = new Map<string, GroupFacts | undefined>()
   #upstream: ReadonlySet<string> | undefined
   #firstOfSet: ReadonlyMap<string, GroupContext> | undefined
 
@@ -96,7 +97,8 @@ export class Assessment {
       firstSibling: () => this.#firstSibling(group),
       factsOf: name => {
         const other = this.mayRead(name) ? groupNamed(view, name) : undefined
-        return other && this.factsOf(other)
+        if (!this.#others.has(name)) this.#others.set(name, other && this.factsOf(other))
+        return this.#others.get(name)
       },
       otherNodesOf: path => this.#otherNodesOf(group.name, path),
     }
@@ -107,14 +109,15 @@ export class Assessment {
     if (facts === undefined) return []
     return codes.flatMap(code => {
       const verdicts = [RULES[code](facts) ?? []].flat()
-      const excuse = verdicts.length === 0 ? undefined : excuseFor(facts, code)
-      return bySeverity(verdicts.map(one => ({ code, ...one })))
-        .slice(0, FINDINGS_OF_CODE_MAX)
-        .map(one =>
-          excuse === undefined || one.level === 'note'
-            ? one
-            : { ...one, level: 'note' as const, text: `${excuse}: ${one.text}` },
-        )
+      const found = verdicts.map(({ process, ...one }): FindingView => {
+        const excuse = one.level === 'note' ? undefined : excuseFor(facts, code, process)
+        return {
+          code,
+          ...one,
+          ...(excuse !== undefined && { level: 'note', text: `${excuse}: ${one.text}` }),
+        }
+      })
+      return bySeverity(found).slice(0, FINDINGS_OF_CODE_MAX)
     })
   }
 
@@ -168,17 +171,23 @@ function stagingOrder(one: GroupContext, other: GroupContext): number {
 }
 
 /** Returns why the findings of a code are only notes in this group. */
-function excuseFor(facts: GroupFacts, code: GroupCode): string | undefined {
+function excuseFor(facts: GroupFacts, code: GroupCode, process = ''): string | undefined {
   const { group, chain, isCustom, online } = facts
-  if (group.acceptRisks?.includes(code)) return 'accepted'
+  if (group.acceptRisks?.some(one => one === code || one === `${code}:${process}`)) return 'accepted'
   if (!ABOUT_PROCESSES.has(code)) return undefined
   if (isCustom) return 'unless the custom statechart prevents it'
-  if (!hasProcesses(facts) && !group.processes?.length && online.some(({ ranOnce }) => ranOnce))
-    return 'only konor run --once reads the group'
+  if (hasOnlyOneOffPrograms(facts)) return 'only konor run --once reads the group'
   // No check lets a wave pass without its listed processes.
   const stalls =
     code === 'missing-process' || (code === 'no-process' && online.length > 0 && group.processes?.length)
   return !stalls && chain.some(({ options }) => options.checks?.length)
     ? 'unless a health check prevents it'
     : undefined
+}
+
+function hasOnlyOneOffPrograms({ group, online }: GroupFacts): boolean {
+  const hasHadService = online.some(
+    one => !one.ranOnce && (one.processes > 0 || Boolean(one.known?.length) || one.emptiedSeq !== undefined),
+  )
+  return !group.processes?.length && !hasHadService && online.some(({ ranOnce }) => ranOnce)
 }

@@ -5,6 +5,7 @@ import { declaredDocuments, isStrict } from '../../../core/governance/access.ts'
 import { isRootKey } from '../../../core/governance/user.ts'
 import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
 import type { Verdict } from './group-facts.ts'
 
@@ -98,6 +99,9 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
       )
     )
   },
+
+  frozen: ({ view }) =>
+    freezeOf(view) !== null && warn('the cluster is frozen, so ordinary changes wait', 'konor thaw'),
 
   'take-over': ({ isTakeover }) =>
     isTakeover &&

@@ -16,7 +16,7 @@ import { acceptLine, hasProcesses } from './process-rules.ts'
 const NAMES_MAX = 3
 
 export const FLEET_RULES = {
-  'empty-upstream': facts => facts.group.after?.groups.flatMap(name => judgeUpstream(facts, name) ?? []),
+  'empty-upstream': facts => facts.group.after?.groups.flatMap(name => upstreamVerdict(facts, name) ?? []),
 
   'one-node': ({ group, online, services, isUpstream }) => {
     const hasCanaryPod = services.some(({ reports }) => reports.some(({ canary }) => canary !== undefined))
@@ -56,9 +56,21 @@ export function isNamedLikeStaging(group: string): boolean {
   return /(^|[-_.])(stag(e|ing)|test(ing)?|dev(elopment)?|qa|uat|pre-?prod|canary)($|[-_.\d])/.test(group)
 }
 
-function judgeUpstream(facts: GroupFacts, name: string): Verdict | undefined {
+/** Hundreds of groups can come after one large group. */
+const upstreamVerdicts = new WeakMap<GroupFacts, Map<boolean, Verdict | undefined>>()
+
+function upstreamVerdict(facts: GroupFacts, name: string): Verdict | undefined {
   const upstream = facts.factsOf(name)
   if (upstream === undefined) return undefined
+  const hasSoak = durationMs(facts.group.after?.soak ?? '0s') > 0
+  const known = upstreamVerdicts.get(upstream) ?? new Map<boolean, Verdict | undefined>()
+  if (!known.has(hasSoak))
+    upstreamVerdicts.set(upstream, known.set(hasSoak, judgeUpstream(upstream, hasSoak)))
+  return known.get(hasSoak)
+}
+
+function judgeUpstream(upstream: GroupFacts, hasSoak: boolean): Verdict | undefined {
+  const { name } = upstream.group
   const { view, online } = upstream
   const [gaps, nodes] = [gapsOf(upstream), groupNamed(view, name)?.nodes ?? 0]
   const lacking = new Set(gaps.flatMap(gap => gap.nodes)).size
@@ -73,8 +85,7 @@ function judgeUpstream(facts: GroupFacts, name: string): Verdict | undefined {
     online.length === 0 ? 'has no online node' : lacking > 0 ? 'lacks a listed process' : undefined
   if (isStalled(upstream, gaps)) return fail(lacks ?? 'has too few online nodes for its policy')
   // A soak needs half of the nodes, once a node has or expects a process.
-  const needsEvidence =
-    durationMs(facts.group.after?.soak ?? '0s') > 0 && processNodeLabelsOf(view, name).length > 0
+  const needsEvidence = hasSoak && processNodeLabelsOf(view, name).length > 0
   const isEmpty = !hasProcesses(upstream)
   if (needsEvidence && (isEmpty || isWidespread(lacking, online.length, 0)))
     return fail(lacks ?? 'has no process')

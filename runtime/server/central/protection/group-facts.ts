@@ -42,7 +42,8 @@ export interface GroupFacts extends Fleet {
   otherNodesOf(path: string): number
 }
 
-export type Verdict = Omit<FindingView, 'code'>
+/** `acceptRisks` can name the `process` of a verdict. */
+export type Verdict = Omit<FindingView, 'code'> & { readonly process?: string }
 export type GroupRule = (facts: GroupFacts) => Verdict | readonly Verdict[] | undefined
 
 export function nodesText(count: number): string {
@@ -51,6 +52,6 @@ export function nodesText(count: number): string {
 
 /** A process chooses its own name, so a fix quotes it unless it is plain in YAML and in a shell. */
 export function quotedName(name: string, syntax: 'yaml' | 'shell'): string {
-  if (/^[A-Za-z][\w./-]*$/.test(name) && !/^(true|false|null)$/i.test(name)) return name
+  if (/^[A-Za-z]([\w./:-]*[\w./-])?$/.test(name) && !/^(true|false|null)$/i.test(name)) return name
   return syntax === 'yaml' ? JSON.stringify(name) : `'${visibleText(name).replaceAll("'", "'\\''")}'`
 }

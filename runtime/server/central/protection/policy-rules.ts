@@ -56,7 +56,10 @@ export const POLICY_RULES = {
   'requests-ignored': facts => {
     const [judge, { name }] = [requestJudgeOf(facts), facts.policy]
     const result = 'so it commits a change that fails every request'
-    if (judge === undefined) return failure(facts, `${name} lacks watchRequests, ${result}`)
+    const last = facts.chain.at(-1) ?? facts.policy
+    const option = 'waves' in last.options && optionLine(facts, last, 'watchRequests: true')
+    const other = option ? `. To keep the other options of ${last.name}, add watchRequests: true to it` : ''
+    if (judge === undefined) return failure(facts, `${name} lacks watchRequests, ${result}${other}`)
     if (facts.isCustom || hasEmptyStart(facts)) return undefined
     const counting = nodesWith(
       facts,

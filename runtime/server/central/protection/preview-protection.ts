@@ -1,11 +1,13 @@
 import { kindOf, pathAfterKind, type Address } from '../../../../actors/domain/address.ts'
+import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import type { GroupPlan } from '../../../../actors/domain/group-plan.ts'
 import type { SharedFinding } from '../../../core/contract/protection-views.ts'
 import { COVERAGE_TEXTS } from '../../../core/contract/request-coverage.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { groupNamed, usersOfPolicies } from '../../../core/leader/state-queries.ts'
+import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.ts'
+import { declaredPolicy, groupNamed, usersOfPolicies } from '../../../core/leader/state-queries.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { chainOf } from '../../../../policies/resolve-policy.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
@@ -36,13 +38,21 @@ export function withProtection<Shown extends Preview>(
   }: { readonly view: StateView; readonly principal: string; readonly wallMs: number },
 ): Shown {
   const policies = declared.filter(one => one.kind === 'Policy')
-  const assessment = new Assessment(view, { wallMs, policies, reader: readerOf(view, principal) })
+  const reader = readerOf(view, principal)
+  const assessment = new Assessment(view, { wallMs, policies, reader })
+  // Findings quote options, and a preview may name another team's Policy.
+  const hiddenPolicies = (group: AssessedGroup | undefined, upcoming: typeof policies): readonly string[] => {
+    const policy = group && !reader.seesAll ? policyNamed(view, group.policy, upcoming) : undefined
+    const names = policy ? chainOf(policy).map(({ name }) => name) : []
+    return names.filter(name => declaredPolicy(view, name) && !reader.mayList(policyAddress(name)))
+  }
   const documents = new Map(declared.flatMap(one => (one.kind === 'Group' ? [[one.name, one]] : [])))
   const plans = new Map(compiled?.groupPlans.map(one => [one.group, one]))
   const assessed = [...new Set([...plans.keys(), ...redeclaredGroups(view, diff)])].flatMap(name => {
     const current = groupNamed(view, name)
     const group = documents.get(name) ?? current
     if (group === undefined || (current !== undefined && !assessment.mayRead(name))) return []
+    if (hiddenPolicies(group, policies).some(one => !hiddenPolicies(current, []).includes(one))) return []
     // A new group has no nodes yet.
     const failures = assessment
       .failuresOf(group)
@@ -86,9 +96,13 @@ function uncountedWarnings(
   plan: GroupPlan | undefined,
 ): readonly string[] {
   if (plan === undefined || !requestJudgeOf({ chain: chainOf(plan.policy) })) return []
-  const facts = group.acceptRisks?.includes('uncounted') ? undefined : assessment.factsOf(group)
+  const facts = assessment.factsOf(group)
+  const isAccepted = (process: string) =>
+    group.acceptRisks?.some(one => ['uncounted', `uncounted:${process}`].includes(one))
   return requestCoverage(facts ? watchedServices(facts) : [])
-    .filter(({ state }) => state === 'unsupported' || state === 'uncounted')
+    .filter(
+      ({ state, process }) => (state === 'unsupported' || state === 'uncounted') && !isAccepted(process),
+    )
     .map(
       ({ process, state, nodes }) =>
         `${visibleText(process)} counts no requests on ${nodesText(nodes)} of group ${group.name}, ` +

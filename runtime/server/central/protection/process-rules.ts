@@ -2,6 +2,7 @@
 
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import type { GroupCode } from '../../../core/contract/protection-codes.ts'
+import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
@@ -25,12 +26,7 @@ export const PROCESS_RULES = {
   'no-process': facts => {
     const { group, online } = facts
     if (hasProcesses(facts)) return undefined
-    if (online.length === 0)
-      return {
-        level: 'fail',
-        text: 'the group has no online node, so nothing tests a change',
-        fix: `konor token create ${group.name}`,
-      }
+    if (online.length === 0) return withoutNodes(facts)
     const [listed] = group.processes ?? []
     const result = listed === undefined ? 'nothing tests a change' : 'changes time out'
     return {
@@ -68,7 +64,11 @@ export const PROCESS_RULES = {
     })
   },
 
-  uncounted: facts => watchedServices(facts).flatMap(service => judgeCounting(facts, service) ?? []),
+  uncounted: facts =>
+    watchedServices(facts).flatMap(service => {
+      const verdict = judgeCounting(facts, service)
+      return verdict ? { ...verdict, process: service.process } : []
+    }),
 
   'no-routes': facts =>
     watchedServices(facts).flatMap(({ process, reports }) => {
@@ -81,7 +81,8 @@ export const PROCESS_RULES = {
       return {
         level: 'warn',
         text: `${name} counts no routes, so a change that breaks one route commits. ${remedy}`,
-        fix: acceptLine(facts, 'no-routes', `${name} has a single kind of request`),
+        fix: acceptLine(facts, 'no-routes', `${name} has a single kind of request`, process),
+        process,
       }
     }),
 
@@ -96,7 +97,8 @@ export const PROCESS_RULES = {
         text:
           `${name} has only ever ended without closing its connection, so a deploy during a rollout counts as a crash. ` +
           'Close the SDK in a SIGTERM handler. The next clean stop clears this finding',
-        fix: acceptLine(facts, 'unclean-exit', 'those ends were crashes'),
+        fix: acceptLine(facts, 'unclean-exit', 'those ends were crashes', process),
+        process,
       }
     }),
 
@@ -108,11 +110,22 @@ export const PROCESS_RULES = {
       text: 'the group lists no processes, so a node whose service is down counts as applied',
       fix:
         everywhere.length > 0
-          ? processesLine(everywhere.map(({ process }) => process))
+          ? `${processesLine(everywhere.map(({ process }) => process))} # unless pods move between the nodes`
           : `${processesLine(services.map(({ process }) => process))} # once every node runs them`,
     }
   },
 } satisfies Partial<Record<GroupCode, GroupRule>>
+
+function withoutNodes({ view, group: { name } }: GroupFacts): Verdict {
+  const drained = view
+    .listBelow(`sub/${name}/`)
+    .find(one => isInState(one, 'draining') && !contextOf(one).offline)
+  return {
+    level: 'fail',
+    text: `the group has ${drained ? 'only drained nodes online' : 'no online node'}, so nothing tests a change`,
+    fix: drained ? `konor node undrain ${contextOf(drained).node}` : `konor token create ${name}`,
+  }
+}
 
 /** An agent that is too old to name its processes still counts them. */
 export function hasProcesses({ services, online }: Fleet): boolean {
@@ -141,7 +154,10 @@ function judgeCounting(facts: GroupFacts, { process, reports }: Service): Verdic
   const [unsupported, without] = [having('unsupported'), having('unsupported', 'uncounted')]
   const { remedy, fix } = countingAdvice(facts, process, unsupported[0] ?? without[0])
   if (without.length === reports.length) {
-    const what = unsupported.length > 0 ? 'cannot count requests' : 'has counted no request in the last day'
+    const what =
+      unsupported.length > 0
+        ? 'cannot count requests'
+        : 'has counted no request on its current nodes in the last day'
     const text = `${name} ${what}, so a change that fails every request commits. ${remedy}`
     return { level: 'fail', text, fix }
   }
@@ -169,7 +185,7 @@ function judgeCounting(facts: GroupFacts, { process, reports }: Service): Verdic
 
 /** Central cannot change a program, so the only fix in a manifest is to accept the risk. */
 function countingAdvice(facts: GroupFacts, process: string, report: ProcessReport | undefined) {
-  const fix = acceptLine(facts, 'uncounted', `${visibleText(process)} serves no requests`)
+  const fix = acceptLine(facts, 'uncounted', `${visibleText(process)} serves no requests`, process)
   if (report?.slow) return { remedy: 'Give kube-sync a canary pod with scrape', fix }
   if (report?.requests === 'unsupported')
     return report.wrapper
@@ -190,6 +206,10 @@ function processesLine(names: readonly string[]): string {
   return `processes: [${names.map(one => quotedName(one, 'yaml')).join(', ')}]`
 }
 
-export function acceptLine({ group }: GroupFacts, code: GroupCode, condition: string): string {
-  return `acceptRisks: [${[...new Set([...(group.acceptRisks ?? []), code])].join(', ')}] # only if ${condition}`
+/** Among several services, the line names one, so that it hides nothing about the others. */
+export function acceptLine(facts: GroupFacts, code: GroupCode, condition: string, process?: string): string {
+  const { acceptRisks = [], processes = [] } = facts.group
+  const isOneOfMany = process !== undefined && Math.max(processes.length, servicesOf(facts).length) > 1
+  const risks = [...new Set([...acceptRisks, isOneOfMany ? `${code}:${process}` : code])]
+  return `acceptRisks: [${risks.map(one => quotedName(one, 'yaml')).join(', ')}] # only if ${condition}`
 }
