@@ -100,6 +100,8 @@ export interface ProcessReport {
   readonly requests?: RequestCounting
   /** With `idle`: when it last counted a request, by the agent's clock. Agents up to release 0.7.0 omit it. */
   readonly idleSinceMs?: number
+  /** It has counted no request for a minute, since a change or a restart that came amid traffic. */
+  readonly countsStopped?: true
   /** An instance has counted successes, and never a route. */
   readonly withoutRoutes?: true
   /**

@@ -27,6 +27,8 @@ export interface CountingGaps {
   /** They have lost their access log or their metrics. */
   readonly withoutSource: readonly string[]
   readonly withoutRoutes: readonly string[]
+  /** Their counts ended together with a change or a restart. */
+  readonly stopped: readonly string[]
 }
 
 /** The inputs of a group's state machine. */

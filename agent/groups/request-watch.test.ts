@@ -422,3 +422,21 @@ test('an end is abrupt only on committed values, and one clean end outweighs it'
   end('DISCONNECTED', end('BYE', third, '4'), '5')
   t.is(ends(), 'clean')
 })
+
+test('counts that end together with a change have stopped, and those that end by themselves have not', t => {
+  const { runtime, shop, offer, want } = startNode()
+  const haveStopped = () => reportOfGroup(runtime.state).programs?.[0]?.countsStopped
+  shop.serve(20)
+  shop.serve(70, 0)
+  t.is(haveStopped(), undefined)
+  shop.serve(20)
+  offer(2)
+  want({ committed: generation(2) })
+  shop.serve(70, 0)
+  t.true(haveStopped())
+  offer(3, { committed: 2 })
+  shop.serve(2, 0)
+  t.true(haveStopped())
+  shop.serve(2)
+  t.is(haveStopped(), undefined)
+})

@@ -15,6 +15,7 @@ import { candidateOf, committedOf, type GroupState, instanceKey, isUnlisted } fr
 import { RequestHistory } from './request-history.ts'
 import { RegressionWatch } from './regression-watch.ts'
 import { restartingProcesses } from './restart-turns.ts'
+import { StoppedCounts } from './stopped-counts.ts'
 import { RouteWatch } from './route-watch.ts'
 
 const POLL_MS = 1_000
@@ -56,6 +57,12 @@ interface PolledInstance {
   hasRoutes?: boolean
 }
 
+interface ServedProcess {
+  readonly history: RequestHistory
+  readonly counts: StoppedCounts
+  leftMs: number
+}
+
 /** Polls a group's processes for request counts, keeps the history, and reports to the bake which ones answer. */
 export class RequestWatch {
   readonly routes: RouteWatch
@@ -66,8 +73,9 @@ export class RequestWatch {
   /** When each unanswered poll was sent. */
   readonly #askedMs = new Map<string, number>()
   /** The process names that have counted a request, and when an instance of each last left. */
-  readonly #served = new Map<string, { readonly history: RequestHistory; leftMs: number }>()
+  readonly #served = new Map<string, ServedProcess>()
   #candidate: { readonly generation: ActiveGeneration; readonly sinceMs: number } | undefined
+  #activation: number | undefined
   #restarting: readonly string[] = []
   /** When a process last returned from a restart for a candidate. */
   #returnedMs = -Infinity
@@ -97,6 +105,9 @@ export class RequestWatch {
     if (!wasOn) this.#regressions.start()
     this.#followCandidate()
     this.#followRestarts()
+    if (record.active?.activation !== this.#activation)
+      for (const { counts } of this.#served.values()) counts.changed(this.#clock.monotonicMs())
+    this.#activation = record.active?.activation
     this.routes.follow(record.active?.revision)
     this.#regressions.follow()
     if (!wasOn) for (const registration of registrations.values()) this.#add(registration)
@@ -241,6 +252,7 @@ export class RequestWatch {
     this.#askedMs.delete(instanceKey(registration))
     const served = this.#served.get(registration.process)
     if (served !== undefined) served.leftMs = this.#clock.monotonicMs()
+    served?.counts.changed(served.leftMs)
   }
 
   #ask(keys: readonly string[]): void {
@@ -294,6 +306,7 @@ export class RequestWatch {
       ...new Set([...this.#instances.values()].filter(lacks).map(({ process }) => process)),
     ]
     const gaps = {
+      stopped: namesOf(one => this.#served.get(one.process)?.counts.haveStopped(this.#clock.monotonicMs())),
       withoutSource: namesOf(one => one.hasLostSource).filter(name =>
         this.#instancesOf(name).every(one => one.hasLostSource),
       ),
@@ -344,6 +357,7 @@ export class RequestWatch {
     if (count.total === 0) return
     this.#regressions.add(instance.process, count)
     const history = this.#served.get(instance.process)?.history ?? this.#openHistory(instance)
+    this.#served.get(instance.process)?.counts.counted(this.#clock.monotonicMs())
     history?.advanceTo(this.#second)
     if (count.revision === this.#candidate?.generation.revision)
       history?.add(count, Math.max(instance.nextSecond, secondOf(this.#candidate.sinceMs)), true)
@@ -361,7 +375,7 @@ export class RequestWatch {
     }
     const history = new RequestHistory(firstSecond)
     if (this.#candidate !== undefined) history.startCandidate(secondOf(this.#candidate.sinceMs))
-    this.#served.set(process, { history, leftMs: 0 })
+    this.#served.set(process, { history, counts: new StoppedCounts(), leftMs: 0 })
     return history
   }
 }

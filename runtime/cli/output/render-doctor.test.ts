@@ -24,6 +24,7 @@ test('900 groups print a few lines, and -o wide names each', t => {
       `      fix for g${one}: run g${one}`,
     ]),
     '      also in g3, g303, g603 and 888 more: use -o wide to list each',
+    "A YAML fix belongs in the Group's spec, unless its comment names another place",
     '900 groups checked: 900 with a fail',
     '',
   ])

@@ -8,6 +8,7 @@ import { type CliIo, wrapLine } from '../cli-io.ts'
 /** Maximum different findings that are printed for one code and level. */
 const VARIANTS_MAX = 3
 const STYLES = { fail: 'red', warn: 'yellow', note: 'dim' } as const
+const WHERE_TO_FIX = "A YAML fix belongs in the Group's spec, unless its comment names another place"
 const INDENT = ' '.repeat(6)
 
 interface Layout {
@@ -35,7 +36,13 @@ export function renderDoctor({ groups, central, skipped }: DoctorView, layout: L
       ).values(),
     ].flatMap(same => linesOfCode(same, layout)),
   )
-  return [...lines, ...skipped.map(text => `skipped ${text}`), summaryOf(groups, central)]
+  const hasFixes = groups.some(({ protection }) => protection.some(({ level }) => level !== 'note'))
+  return [
+    ...lines,
+    ...(hasFixes ? [WHERE_TO_FIX] : []),
+    ...skipped.map(text => `skipped ${text}`),
+    summaryOf(groups, central),
+  ]
     .map(line => `${line}\n`)
     .join('')
 }

@@ -34,7 +34,7 @@ export const GROUP_CODES = {
   },
   uncounted: {
     fail: 'A service has counted no request on any of its current nodes in the last day.',
-    warn: 'A service cannot count on some nodes, or its agents do not report whether it counts.',
+    warn: 'A service cannot count on some nodes, its counts ended with a change or a restart, or its agents do not report them.',
     note: 'A service has been idle for an hour, or has no requests on some nodes.',
   },
   'empty-upstream': {
@@ -52,7 +52,7 @@ export const GROUP_CODES = {
     warn: 'The group has no `spec.processes`. Accept this if pods move between hosts that keep their agent.',
     note: 'No service runs on every node.',
   },
-  'one-node': { warn: 'The group has one online node, and no group comes after it.' },
+  'one-node': { warn: 'The group has one online node with a process, and no group comes after it.' },
   'no-upstream': {
     warn: 'The group has no `after`, and shares a ConfigSet with a group that is named like a staging environment.',
     note: 'It shares one with another group of its Namespace.',

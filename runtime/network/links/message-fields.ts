@@ -344,6 +344,7 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'unlisted',
       'looping',
       'hung',
+      'countsStopped',
       'withoutRoutes',
       'wrapper',
     ),

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net'
+import { resolve } from 'node:path'
 import type { NatsAddress } from '../../../journal/jetstream/nats-address.ts'
 import { parseLinkAddress } from '../../../network/links/link.ts'
 import type { ApiOptions } from '../../api/api-context.ts'
@@ -37,6 +38,7 @@ export function watchSetup(
     isTakeover: options.takeOver === true,
     unscrapedMs: clock.monotonicMs() - scrapedMs,
     ...(log && { nats: natsSetupOf(log) }),
+    dataDir: resolve(options.dataDir),
     hasBackup: lastBackupMs(options.dataDir) !== undefined,
     problems: new Map(
       conditions.flatMap(one => one.evaluate()?.map(({ summary }) => [one.kind, summary] as const) ?? []),

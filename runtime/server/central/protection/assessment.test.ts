@@ -39,6 +39,8 @@ test("a service's reports decide the level of its findings", async t => {
     [{ requests: 'idle', idleSinceMs: DAY_MS + 1 }, 4, 'note uncounted'],
     [{ requests: 'idle', idleSinceMs: DAY_MS - 1 }, 4, 'fail uncounted'],
     [{ requests: 'unsupported', canary: 'ready' }, 4, ''],
+    [{ countsStopped: true }, 4, 'warn uncounted'],
+    [{ countsStopped: true }, 3, ''],
     [{ withoutRoutes: true }, 1, 'warn no-routes'],
     [{ ends: 'abrupt' }, 2, 'warn unclean-exit'],
     [{ ends: 'abrupt' }, 1, 'note unclean-exit'],

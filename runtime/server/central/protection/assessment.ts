@@ -15,7 +15,7 @@ import { followersOf } from '../../../core/leader/waves/wave-outlook.ts'
 import { FLEET_RULES, isNamedLikeStaging } from './fleet-rules.ts'
 import type { AssessedGroup, Fleet, GroupFacts, GroupRule } from './group-facts.ts'
 import { POLICY_RULES } from './policy-rules.ts'
-import { PROCESS_RULES } from './process-rules.ts'
+import { hasOnlyOneOffPrograms, PROCESS_RULES } from './process-rules.ts'
 import { surveyServices } from './survey-services.ts'
 
 const RULES: Readonly<Record<GroupCode, GroupRule>> = { ...POLICY_RULES, ...PROCESS_RULES, ...FLEET_RULES }
@@ -183,11 +183,4 @@ function excuseFor(facts: GroupFacts, code: GroupCode, process = ''): string | u
   return !stalls && chain.some(({ options }) => options.checks?.length)
     ? 'unless a health check prevents it'
     : undefined
-}
-
-function hasOnlyOneOffPrograms({ group, online }: GroupFacts): boolean {
-  const hasHadService = online.some(
-    one => !one.ranOnce && (one.processes > 0 || Boolean(one.known?.length) || one.emptiedSeq !== undefined),
-  )
-  return !group.processes?.length && !hasHadService && online.some(({ ranOnce }) => ranOnce)
 }

@@ -30,6 +30,7 @@ export interface CentralSetup {
   /** Set if the journal is on NATS, where central knows of no backups. */
   readonly nats?: { readonly hasTls: boolean; readonly hasCredentials: boolean }
   readonly hasBackup: boolean
+  readonly dataDir: string
   /** The summary of each condition that would raise an alert now, by alert kind. */
   readonly problems: ReadonlyMap<string, string>
 }
@@ -51,11 +52,11 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
   'no-receiver': ({ hasReceiver }) =>
     !hasReceiver && warn('alerts have no receiver', setting('alert-receivers: /etc/konor/receivers.yaml')),
 
-  'no-backup': ({ nats, hasBackup, problems }) => {
+  'no-backup': ({ nats, hasBackup, dataDir, problems }) => {
     const text = hasBackup
       ? problems.get('old-backup')
       : "no backup is known. Schedule one on central's machine"
-    return nats === undefined && text !== undefined && warn(text, 'konor backup FILE')
+    return nats === undefined && text !== undefined && warn(text, `konor backup FILE --data ${dataDir}`)
   },
 
   'no-tls': ({ hasTls }) =>

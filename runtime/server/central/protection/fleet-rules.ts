@@ -20,7 +20,7 @@ export const FLEET_RULES = {
 
   'one-node': ({ group, online, services, isUpstream }) => {
     const hasCanaryPod = services.some(({ reports }) => reports.some(({ canary }) => canary !== undefined))
-    if (online.length !== 1 || isUpstream || hasCanaryPod) return undefined
+    if (online.length !== 1 || services.length === 0 || isUpstream || hasCanaryPod) return undefined
     return {
       level: 'warn',
       text: 'the group has one node, so a change reaches all users at once, and refusals only warn',

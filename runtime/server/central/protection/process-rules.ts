@@ -28,6 +28,12 @@ export const PROCESS_RULES = {
     if (hasProcesses(facts)) return undefined
     if (online.length === 0) return withoutNodes(facts)
     const [listed] = group.processes ?? []
+    if (hasOnlyOneOffPrograms(facts))
+      return {
+        level: 'note',
+        text: 'only konor run --once reads the group, so no process tests a change',
+        fix: acceptLine(facts, 'no-process', 'the group has no service'),
+      }
     const result = listed === undefined ? 'nothing tests a change' : 'changes time out'
     return {
       level: 'fail',
@@ -132,6 +138,13 @@ export function hasProcesses({ services, online }: Fleet): boolean {
   return services.length > 0 || online.some(({ known, processes }) => known === undefined && processes > 0)
 }
 
+export function hasOnlyOneOffPrograms({ group, online }: GroupFacts): boolean {
+  const hasHadService = online.some(
+    one => !one.ranOnce && (one.processes > 0 || Boolean(one.known?.length) || one.emptiedSeq !== undefined),
+  )
+  return !group.processes?.length && !hasHadService && online.some(({ ranOnce }) => ranOnce)
+}
+
 /** In a group that lists its services, any other process may be a script. */
 function servicesOf({ group: { processes = [] }, services }: GroupFacts): readonly Service[] {
   return processes.length === 0 ? services : services.filter(({ process }) => processes.includes(process))
@@ -167,6 +180,15 @@ function judgeCounting(facts: GroupFacts, { process, reports }: Service): Verdic
       text: `${name} cannot count requests on ${nodesText(unsupported.length)}. ${remedy}`,
       fix,
     }
+  const stopped = reports.filter(one => one.countsStopped)
+  if (stopped.length > 0 && reports.every(one => one.countsStopped || without.includes(one)))
+    return {
+      level: 'warn',
+      text:
+        `${name} has counted no request since a change or a restart, so a change that fails every request would commit now. ` +
+        countingAdvice(facts, process, stopped[0]).remedy,
+      fix,
+    }
   if (having('counted', 'canary', 'failing', 'idle').length === 0)
     return {
       level: 'warn',
@@ -192,7 +214,7 @@ function countingAdvice(facts: GroupFacts, process: string, report: ProcessRepor
       ? { remedy: 'Give konor run --access-log or --scrape', fix: runCommand(facts, process) }
       : { remedy: 'Upgrade its SDK, or give konor run --access-log or --scrape', fix }
   const check = report?.wrapper
-    ? 'read the output of konor run about its access log or metrics'
+    ? 'check its log level, and what konor run prints about its access log or metrics'
     : "add the SDK's HTTP middleware, or call countRequest"
   return { remedy: `Send it a request that is no health probe. If it has traffic, ${check}`, fix }
 }

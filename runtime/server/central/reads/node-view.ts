@@ -90,6 +90,7 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       hung: _hung,
       requests: _requests,
       idleSinceMs: _idleSinceMs,
+      countsStopped: _countsStopped,
       withoutRoutes: _withoutRoutes,
       ends: _ends,
       wrapper: _wrapper,
