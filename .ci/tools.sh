@@ -18,7 +18,7 @@ install_tools() {
     install_nats &&
     install_debian age ansible-core binutils busybox-static chromium chromium-headless-shell curl \
       docker.io git-lfs haproxy iproute2 iptables \
-      nginx openssl postgresql prometheus || return
+      nginx openssh-server openssl postgresql prometheus || return
   [ "${1:-}" = full ] || return 0
   install_conda full kubernetes-node=1.34 coredns &&
     install_debian conntrack containerd containernetworking-plugins debootstrap docker-registry rpm runc \

@@ -228,6 +228,13 @@ export interface DeploymentContext {
   readonly delivery?: Delivery
   /** The plan that a runner took with it while it waited for a merge. Its approvals cover the next plan. */
   readonly lostPlan?: StoredEnginePlan | null
+  /** Set while `task` repeats a plan or an apply that could not reach its Git host. */
+  readonly outage?: {
+    readonly why: string
+    readonly failures: number
+    readonly sinceMs: number
+    readonly failedAtMs: number
+  } | null
 }
 
 /** Returns whether the operation waits for the merge of its branch. Its task then occupies no runner. */
@@ -274,6 +281,8 @@ export type DeploymentEvent =
   /** `refused` explains why the outputs could not become a ConfigSet version. */
   | { readonly type: 'DONE'; readonly outputs: PublishedOutputs; readonly refused: string | null }
   | { readonly type: 'FAILED'; readonly diagnostics: readonly Diagnostic[] }
+  /** The task failed because of an outage of its Git host, and is repeated later. Since fold version 33. */
+  | { readonly type: 'POSTPONED'; readonly diagnostics: readonly Diagnostic[] }
   /** An apply was interrupted. `unknown` lists the changes that it may have made. */
   | { readonly type: 'CUT_OFF'; readonly unknown: readonly ResourceChange[] }
   | { readonly type: 'LOST' }

@@ -23,6 +23,7 @@ import {
 import type { CborValue } from '../domain/canonical/cbor-value.ts'
 import { digestOf } from '../domain/canonical/digest.ts'
 import { isAborted, belongsToJob, deploymentInstructions } from './instructions.ts'
+import { clearOutage, recordOutage, showsProgress } from './outage.ts'
 import { type StoredText, storedText } from '../domain/stored-text.ts'
 
 /** An apply that is killed this many times, for example for lack of memory, is not retried. */
@@ -131,6 +132,7 @@ export const deploymentStatechart = defineStatechart<Context>()({
             { target: 'applying', actions: ['setPlan', 'dropLostPlan'] },
           ],
           FAILED: ON_FAILURE,
+          POSTPONED: { actions: ['recordOutage', 'createPlanTask'] },
         },
       },
       paused: {
@@ -190,6 +192,10 @@ export const deploymentStatechart = defineStatechart<Context>()({
               actions: ['recordStoppedApply', 'reportProblem', 'clearOperation'],
             },
             ...ON_FAILURE,
+          ],
+          POSTPONED: [
+            { guard: 'hasNextOperation', target: 'choosing' },
+            { actions: ['recordOutage', 'createApplyTask'] },
           ],
           PROPOSED: [
             {
@@ -283,6 +289,7 @@ export const deploymentStatechart = defineStatechart<Context>()({
     joinNextOperation: ({ next }, { order }: Event<'ORDER'>) => ({ next: mergeJobs(next, order) }),
     takeNextOperation: context => ({
       task: null,
+      ...clearOutage(context),
       ...(context.next !== null && { order: context.next, next: null, cuts: 0 }),
       ...(context.next?.flags?.adopt !== undefined && { hasAdopted: true as const }),
       ...(context.next?.to === 'change' && replacedState(context, context.next)),
@@ -296,11 +303,13 @@ export const deploymentStatechart = defineStatechart<Context>()({
     }),
     createPlanTask: context => ({ ...newTask(context, 'plan'), plan: null }),
     createApplyTask: context => newTask(context, 'apply'),
-    createWatchTask: context => newTask(context, 'watch'),
+    createWatchTask: context => ({ ...newTask(context, 'watch'), ...clearOutage(context) }),
+    recordOutage,
     keepLostPlan: ({ plan }) => ({ lostPlan: plan }),
     dropLostPlan: ({ lostPlan }) => (lostPlan ? { lostPlan: null } : {}),
-    inheritApprovals: ({ lostPlan }, { plan }: Event<'PLANNED'>) => ({
-      plan: { ...plan, approvals: lostPlan?.approvals ?? [] },
+    inheritApprovals: (context, { plan }: Event<'PLANNED'>) => ({
+      ...clearOutage(context),
+      plan: { ...plan, approvals: context.lostPlan?.approvals ?? [] },
       task: null,
     }),
     assignRunner: (
@@ -326,11 +335,14 @@ export const deploymentStatechart = defineStatechart<Context>()({
     }),
     ...stateUpdates,
     setMissingOutputs: (_, { keys }: Event<'OUTPUTS_MISSING'>) => ({ missingOutputs: keys }),
-    setDelivery: (_, { delivery }: Event<'DELIVERED'>) => ({ delivery }),
+    setDelivery: (context, { delivery }: Event<'DELIVERED'>) => ({
+      delivery,
+      ...(showsProgress(context, delivery) && clearOutage(context)),
+    }),
     abortForNewerOperation: ({ task }, { order, at }: Event<'ORDER'>) => ({
       task: task && { ...task, abortedBy: task.abortedBy ?? storedText(at).newerOperation(order.by) },
     }),
-    setPlan: (_, { plan }: Event<'PLANNED'>) => ({ plan, task: null }),
+    setPlan: (context, { plan }: Event<'PLANNED'>) => ({ plan, task: null, ...clearOutage(context) }),
     addApproval: ({ plan }, { by }: Event<'APPROVE' | 'PROMOTE'>) => ({
       plan: plan && { ...plan, approvals: [...new Set([...plan.approvals, by])] },
     }),
@@ -432,7 +444,9 @@ function isCoveredByLostPlan({ lostPlan, order, touched }: Context, { plan }: Ev
 
 /** A pushed branch outlives its operation, and someone may still merge it. */
 function problemAfterAbort(context: Context, by: string, text: StoredText): DeploymentProblem | null {
-  const { trouble, touched, delivery } = context
+  const { trouble, touched, delivery, outage, task, plan } = context
+  // The host may have applied a push just before its outage.
+  if (outage && task?.do === 'apply') return stopped({ ...task, abortedBy: by }, plan, text)
   if (delivery?.proposal !== undefined && (trouble === null || awaitsMerge(context)))
     return leftOpen(by, delivery.proposal.branch, text)
   return trouble ?? (touched === null ? failure(text.abortedBeforeApply(by)) : null)

@@ -83,6 +83,8 @@ export interface Diagnostic {
   readonly line?: number
   /** Another writer changed the files that a delivery would write. A user must resolve the conflict. */
   readonly isConflict?: true
+  /** A delivery could not reach its Git host. The same step may succeed later. */
+  readonly isOutage?: true
 }
 
 /** Returns whether the change destroys an existing resource. */

@@ -217,6 +217,7 @@ export const SINCE = {
   silenceHoldsNoMitigation: 32,
 
   // Version 33. A group can accept risks. A report can state that only one-off programs read the group.
+  // A deployment can repeat a task after an outage of its Git host.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -156,8 +156,8 @@ export function runnerOf(
     }).run()
     return reports.at(-1) ?? { log: [] }
   }
-  const runSaved = (what: Task['do'], id: string) =>
-    run({ ...planned, id, do: what, planTask: planned.id, files: {} })
+  const runSaved = (what: Task['do'], id: string, saved = planned) =>
+    run({ ...saved, id, do: what, planTask: saved.id, files: {} })
   return {
     world,
     files,
@@ -182,6 +182,11 @@ export function runnerOf(
     },
     apply: () => runSaved('apply', `apply ${planned.id}`),
     watch: () => runSaved('watch', `watch ${reports.length}`),
+    /** Returns a function that starts the watch of the current plan, even after a plan for another path. */
+    watchOf:
+      (saved = planned) =>
+      () =>
+        runSaved('watch', `watch ${saved.id}`, saved),
     /** Applies the same plan in a new task, as after a merge. */
     applyAgain: () => runSaved('apply', `apply ${reports.length}`),
   }

@@ -8,6 +8,7 @@ import {
   type PlanNote,
   type ResourceChange,
 } from '../../actors/domain/engine-plan.ts'
+import { isOutage } from '../../runtime/lib/git/remote-failure.ts'
 import type { Target } from '../../runtime/network/links/runner-protocol.ts'
 import type { Program } from './engine-process.ts'
 
@@ -138,6 +139,12 @@ export class EngineFailure extends Error {
     super(diagnostics.map(diagnosticText).join('; '))
     this.diagnostics = diagnostics
   }
+}
+
+/** Returns the diagnostics of any error that an engine throws. */
+export function diagnosticsOf(thrown: unknown): readonly Diagnostic[] {
+  if (thrown instanceof EngineFailure) return thrown.diagnostics
+  return [{ summary: (thrown as Error).message, ...(isOutage(thrown) && { isOutage: true }) }]
 }
 
 /** Builds a diagnostic from the last output lines, for a program without structured diagnostics. */

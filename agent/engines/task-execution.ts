@@ -6,7 +6,6 @@ import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
 import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import type { Delivery } from '../../actors/domain/delivery.ts'
 import {
-  type Diagnostic,
   diagnosticText,
   noteText,
   countChanges,
@@ -16,6 +15,7 @@ import {
 import { clipText } from '../../runtime/network/links/clip-text.ts'
 import {
   DIAGNOSTICS_MAX,
+  failedByOutage,
   LOG_LINE_LENGTH_MAX,
   LOG_LINES_MAX,
   OUTPUTS_BYTES_MAX,
@@ -33,7 +33,7 @@ import {
 } from '../../runtime/network/links/runner-protocol.ts'
 import { sealValue, type ValueKey } from '../../runtime/lib/sealing/value-key.ts'
 import type { RunEnd } from './engine-process.ts'
-import { type Engine, EngineFailure, type EnginePlan, type EngineContext } from './engine.ts'
+import { diagnosticsOf, type Engine, EngineFailure, type EnginePlan, type EngineContext } from './engine.ts'
 import { Secrets } from './secrets.ts'
 import type { WorkDir, StoredResult } from './work-dir.ts'
 import { sealPart } from '../../runtime/lib/sealing/engine-state.ts'
@@ -174,7 +174,8 @@ export class TaskExecution {
     const ended = { log: this.#log, delivery: this.#delivery, result: toStored(result) }
     await workDir.saveRecord({
       lease,
-      ...(result.is === 'proposed' && { planned }),
+      // Central requests the same plan again after the merge or the outage.
+      ...((result.is === 'proposed' || failedByOutage(result)) && { planned }),
       applied: { task: task.id, ...ended },
     })
     await this.#cleanUp(result)
@@ -353,9 +354,8 @@ export class TaskExecution {
   }
 
   #failed(thrown: unknown): TaskResult {
-    const { name, message } = thrown as Error
-    const summary = name === 'TimeoutError' ? `timed out after ${PLAN_TIMEOUT_MS / 60_000} minutes` : message
-    const all: readonly Diagnostic[] = thrown instanceof EngineFailure ? thrown.diagnostics : [{ summary }]
+    const summary = `timed out after ${PLAN_TIMEOUT_MS / 60_000} minutes`
+    const all = (thrown as Error).name === 'TimeoutError' ? [{ summary }] : diagnosticsOf(thrown)
     const diagnostics = this.#redacted(all.slice(0, DIAGNOSTICS_MAX))
     this.#appendLog(diagnostics.map(one => `error: ${diagnosticText(one)}`))
     return { is: 'failed', diagnostics }

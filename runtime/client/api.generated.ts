@@ -302,6 +302,8 @@ export interface Deployment {
     readonly file?: string
     readonly line?: number
     readonly isConflict?: boolean
+    /** true if the Git host of a delivery was unavailable */
+    readonly isOutage?: boolean
   }>
   readonly unknown?: ReadonlyArray<{
     readonly address: string

@@ -20,6 +20,7 @@ export interface FetchedRepository {
   readonly commit: string
   readonly source: GitSource
   readonly hooks?: string
+  readonly ignoredSettings?: string | undefined
   /** The group whose entry selected the commit. */
   readonly group?: string
 }
@@ -83,12 +84,13 @@ async function fetchRepository(
         return { ...common, ...given, group, content: contentOf(tree, given.files) }
       }),
   )
-  const { hooks } = checkout
+  const { hooks, ignoredSettings } = checkout
   return {
     repository: {
       name,
       commit,
       source,
+      ignoredSettings,
       ...(hooks === undefined ? {} : { hooks }),
       ...(commitFrom === undefined ? {} : { group: commitFrom.group }),
     },

@@ -48,7 +48,8 @@ test('reports the SSH error for a repository that is inaccessible over SSH', asy
   t.teardown(() => delete process.env['GIT_SSH_COMMAND'])
   const settings = { name: '', url: 'git@localhost:infra.git', branch: 'main', path: '' }
   await t.throwsAsync(new GitSource(settings, tempDir(t)).fetch(), {
-    message: 'cannot access git@localhost:infra.git: git@localhost: Permission denied (publickey).',
+    message:
+      /^cannot access git@localhost:infra.git: git@localhost: Permission denied \(publickey\)\. .*SSH key/,
   })
 })
 

@@ -8,7 +8,8 @@ import { composeFilesOf } from './compose-call.ts'
 import { findReferencedPaths } from './compose-paths.ts'
 import { variablesIn } from './env-file.ts'
 import { setModes } from './folder-files.ts'
-import { GitMirror, sourceError } from '../lib/git/git-mirror.ts'
+import { GitMirror } from '../lib/git/git-mirror.ts'
+import { sourceError } from '../lib/git/remote-failure.ts'
 import { largeFileIn } from './large-files.ts'
 import { LAYOUT_FILE, type Layout, PLAIN_LAYOUT, releaseTreeOf } from './release-tree.ts'
 import { reasonOf } from '../lib/ports/node/run-command.ts'
@@ -17,6 +18,7 @@ import { findMisleadingSpace } from '../lib/text/no-break-spaces.ts'
 
 /** The file in an application's folder that names the group whose values it uses. */
 const GROUP_FILE = 'konor.yaml'
+const SETTINGS_FILE = 'konta.yaml'
 /** Compose's rule for project names. */
 const APP_NAME = /^[a-z0-9][a-z0-9_-]{0,62}$/
 
@@ -41,6 +43,8 @@ export interface Checkout {
   readonly apps: readonly FoundApp[]
   /** The tree of the `hooks` folder, if there is one. */
   readonly hooks?: string
+  /** The path of a settings file in the repository. Only the server's own settings count. */
+  readonly ignoredSettings?: string | undefined
 }
 
 /**
@@ -80,8 +84,9 @@ export class GitSource {
     const hooks = await files.find(hooksPath)
     if (hooks.place !== 'repository')
       throw sourceError(`${hooksPath} is a symbolic link that points outside the repository`)
-    if (hooks.entry?.children === undefined) return { commit, apps }
-    return { commit, apps, hooks: await releaseTreeOf({ copy: this.#copy, files }, '', hooks.entry) }
+    const found = { commit, apps, ignoredSettings: await settingsFileIn(files, [base, '']) }
+    if (hooks.entry?.children === undefined) return found
+    return { ...found, hooks: await releaseTreeOf({ copy: this.#copy, files }, '', hooks.entry) }
   }
 
   async #app(files: CommitFiles, path: string, entry: Entry): Promise<FoundApp> {
@@ -141,6 +146,13 @@ export class GitSource {
     await setModes(folder)
     return layout
   }
+}
+
+async function settingsFileIn(files: CommitFiles, folders: readonly string[]): Promise<string | undefined> {
+  for (const folder of folders)
+    if ((await files.find(folder)).entry?.children?.has(SETTINGS_FILE))
+      return posix.join(folder, SETTINGS_FILE)
+  return undefined
 }
 
 async function readTextFile(files: CommitFiles, path: string): Promise<string> {

@@ -20,6 +20,7 @@ import {
   installPolicy,
 } from '../../agent/kube-sync/bound-cluster.test.kit.ts'
 import { referencesIn } from '../../agent/kube-sync/references.ts'
+import { startGitDaemon } from '../kit/git-host.test.kit.ts'
 import { pollUntil } from '../kit/poll-until.test.kit.ts'
 import { NAME, startDelivery } from './deliver.test.kit.ts'
 import { DB } from './platform.test.kit.ts'
@@ -51,6 +52,21 @@ aloneWithArgo(
     t.is(await sizeOf('migrate'), 'v2')
   },
 )
+
+aloneWithArgo('a sync that cannot fetch its commit is an outage, and the same plan syncs again', async t => {
+  const outage = { result: { diagnostics: [{ isOutage: true }] } }
+  const cut = startArgoRunner(t, argo, 'unreachable')
+  // Argo CD has its own network, so only the runner reaches this host.
+  const { url } = await startGitDaemon(t, cut.repository.url)
+  const failed = await cut.order([mapOf('small')], { url })
+  t.like(failed, outage, errorOf(failed))
+
+  const { plan, apply, applyAgain, sizeOf, repository } = startArgoRunner(t, argo, 'repeated')
+  await plan([mapOf('small')])
+  await argo.withoutRepoServer(async () => t.like(await apply(), outage))
+  await pollUntil('the repeated apply succeeds', async () => (await applyAgain()).result?.is === 'done', LONG)
+  t.deepEqual([await sizeOf('map'), repository.authors()], ['small', ['Ana', 'Konorkestra']])
+})
 
 withArgo(
   'a delivery through a protected branch becomes ready after a merge, and a deletion waits too',

@@ -22,6 +22,7 @@ const PROGRAMS = {
   promtool: 'https://prometheus.io/download',
   'redis-server': 'https://redis.io/downloads',
   serf: 'https://github.com/hashicorp/serf',
+  sshd: 'https://www.openssh.com',
   uwsgi_python3: 'https://uwsgi-docs.readthedocs.io',
   vault: 'https://developer.hashicorp.com/vault/install',
 } as const

@@ -3,6 +3,7 @@ import { setTimeout } from 'node:timers/promises'
 import type { Delivery } from '../../../actors/domain/delivery.ts'
 import type { Diagnostic } from '../../../actors/domain/engine-plan.ts'
 import { type Author, type FolderSnapshot } from '../../../runtime/lib/git/branch-folder.ts'
+import { isOutage } from '../../../runtime/lib/git/remote-failure.ts'
 import { EngineFailure } from '../engine.ts'
 import type { ApplyProcess } from '../kubernetes/apply-process.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
@@ -16,6 +17,7 @@ import {
   deletionText,
   isBlockedByWindow,
   isRefreshPending,
+  reportsOutage,
   resourcesText,
   observedStatusOf,
   stepOf,
@@ -208,7 +210,10 @@ export class DeliveryRun {
    */
   async #startSync(argo: Argo, live: Application, commit: string) {
     const step = this.#step()
-    if (stepOf(live.operation ?? live.status?.operationState?.operation) === step) return undefined
+    const { operation, message = '' } = live.status?.operationState ?? {}
+    // A sync that an outage ended must start again. If the host hung, the runner has terminated it.
+    const wasCutShort = reportsOutage(message) || /operation terminated/i.test(message)
+    if (stepOf(live.operation ?? (wasCutShort ? undefined : operation)) === step) return undefined
     if (live.operation !== undefined) {
       await argo.terminate(live)
       const blocked = isBlockedByWindow(live) ? ', and a sync window blocks it' : ''
@@ -309,6 +314,7 @@ async function pushFiles(
       log(`committed ${shortCommit(commit)} to ${folder} of ${source}`)
       return commit
     } catch (thrown) {
+      if (isOutage(thrown)) throw thrown
       lost.push({ head: at.head, thrown })
     }
     await setTimeout(randomInt(PAUSE_MS_MAX), undefined, { signal: stop })

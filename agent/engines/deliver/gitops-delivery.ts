@@ -1,11 +1,13 @@
 import process from 'node:process'
 import { fileURLToPath } from 'node:url'
 import type { Delivery } from '../../../actors/domain/delivery.ts'
-import type { Engine } from '../engine.ts'
+import type { Diagnostic } from '../../../actors/domain/engine-plan.ts'
+import { type Engine, EngineFailure } from '../engine.ts'
 import { commandRunnerFor } from '../kubernetes/cluster-engine.ts'
 import { Cluster } from '../kubernetes/cluster.ts'
 import { failure } from '../kubernetes/objects.ts'
 import { inspectCluster } from '../kubernetes/saved-apply.ts'
+import { reportsOutage } from './application.ts'
 import { type ArgoRule, refuseDisallowed } from './argo-allow.ts'
 import { planDelivery } from './plan.ts'
 import { MERGE_EXIT_CODE, waitForMerge } from './proposal.ts'
@@ -30,13 +32,19 @@ export function withGitOpsDelivery(
       if (deliver && flag)
         throw failure({ summary: `--${flag} does not work with deliver, which only commits files` })
       return deliver
-        ? planDelivery(engineContext, deliver, isDestroy, { kubectl, render })
+        ? planDelivery(engineContext, deliver, isDestroy, { kubectl, render }).catch((thrown: unknown) => {
+            throw thrown instanceof EngineFailure ? failure(...thrown.diagnostics.map(markOutage)) : thrown
+          })
         : plain.plan(engineContext, isDestroy)
     },
     applyCommand: (engineContext, isDestroy) =>
       engineContext.options.deliver
         ? { file: process.execPath, args: [PROGRAM, workFileOf(engineContext)], cwd: engineContext.module }
         : plain.applyCommand(engineContext, isDestroy),
+    diagnostics(engineContext, lines, code) {
+      const found = plain.diagnostics(engineContext, lines, code)
+      return engineContext.options.deliver ? found.map(markOutage) : found
+    },
     async outputs(engineContext) {
       if (engineContext.options.deliver === undefined) return plain.outputs(engineContext)
       const work = await readJson<SavedDelivery>(workFileOf(engineContext))
@@ -57,4 +65,9 @@ export function withGitOpsDelivery(
       wait: waitForMerge,
     },
   }
+}
+
+/** The host can also go down between the runner's push and Argo CD's fetch. */
+function markOutage(diagnostic: Diagnostic): Diagnostic {
+  return reportsOutage(diagnostic.summary) ? { ...diagnostic, isOutage: true } : diagnostic
 }

@@ -3,12 +3,13 @@
 
 import { once } from 'node:events'
 import { resolve } from 'node:path'
-import { setTimeout } from 'node:timers/promises'
 import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import type { Author, BranchFolder, FolderSnapshot } from '../../../runtime/lib/git/branch-folder.ts'
+import { isOutage } from '../../../runtime/lib/git/remote-failure.ts'
 import { Semaphore } from '../../../runtime/lib/io/semaphore.ts'
 import { type EngineContext, EngineFailure } from '../engine.ts'
 import { failure } from '../kubernetes/objects.ts'
+import { RepositoryPoll } from './repository-poll.ts'
 import {
   branchOf,
   type DeliveryState,
@@ -23,9 +24,6 @@ import {
 
 /** The exit code of an apply that needs a merge to continue (`EX_TEMPFAIL`). */
 export const MERGE_EXIT_CODE = 75
-/** Within these bounds, the pause between two checks is a tenth of the time waited so far. */
-const PAUSE_MS_MIN = 1_000
-const PAUSE_MS_MAX = 30_000
 const CHECKS_AT_ONCE_MAX = 4
 
 const checks = new Semaphore(CHECKS_AT_ONCE_MAX)
@@ -68,7 +66,14 @@ export async function propose(
   const tip = await ownTip(branch, at, known)
   await record(known)
   const commit = await branch.commit(at, texts, work.message, author)
-  await branch.replace(name, commit, tip)
+  try {
+    await branch.replace(name, commit, tip)
+  } catch (thrown) {
+    // The host may have merged and deleted the branch after a push whose response was lost.
+    if (isOutage(thrown) || (await textsToWrite(work, branch, await branch.fetchHead())).size > 0)
+      throw thrown
+    return undefined
+  }
   const proposal = { branch: name, pushed: { commit, job, names, digest } }
   await record(proposal)
   log(
@@ -77,7 +82,7 @@ export async function propose(
   return proposal
 }
 
-/** Deletes a branch that is merged or no longer wanted. A host may forbid that, so a failure is only a warning. */
+/** Deletes a branch that is merged or no longer wanted. A host may forbid that, so a refusal is only a warning. */
 export async function withdraw(
   work: SavedDelivery,
   proposal: RecordedProposal,
@@ -90,6 +95,7 @@ export async function withdraw(
     await branch.replace(proposal.branch, null, tip)
     log(`deleted branch ${proposal.branch}, which was at ${shortCommit(tip)}`)
   } catch (thrown) {
+    if (isOutage(thrown)) throw thrown
     log(`warning: cannot delete branch ${proposal.branch}: ${(thrown as Error).message}`)
   }
 }
@@ -108,34 +114,46 @@ export async function waitForMerge(
   engineContext: EngineContext,
   onCheck: (problem?: string) => void,
 ): Promise<void> {
-  const { stop, stateFile, module } = engineContext
+  const { stop, stateFile, module, shared } = engineContext
   const saved = await readJson<SavedDelivery>(workFileOf(engineContext))
   const proposal = (await readJson<DeliveryState>(stateFile))?.proposal
   if (saved === undefined || proposal === undefined)
     throw failure({ summary: 'this runner has lost its record of the pushed branch' })
   const work = mapPaths(saved, file => resolve(module, file))
   const branch = branchOf(work, stop)
-  let checkedHead: string | undefined
+  const poll = RepositoryPoll.join(shared, work)
+  const polled = branchOf({ ...work, copyFolder: poll.copyFolder }, stop)
+  let checked = fingerprintOf(Object.entries(work.files).map(([name, { seen }]) => [name, seen]))
   const check = async (): Promise<boolean> => {
-    // A host deletes the branch after its merge, so read that branch first.
-    const isOpen = (await branch.headOf(proposal.branch)) !== undefined
-    const head = await branch.headOf()
-    if (isOpen && head !== undefined && head === checkedHead) return false
-    if (await isMerged(work, branch, proposal, isOpen)) return true
-    checkedHead = head
-    return false
+    const heads = await poll.next(stop)
+    const [head, isOpen] = [heads.get(work.delivery.branch), heads.has(proposal.branch)]
+    return inTurn(async () => {
+      const files = head === undefined ? [] : [...(await polled.snapshotAt(head)).files]
+      const found = fingerprintOf(files.map(([name, { id }]) => [name, id]))
+      // Only a change of its own folder or branch costs a deployment a connection.
+      if (isOpen && found === checked) return false
+      if (await isMerged(work, branch, proposal, isOpen)) return true
+      checked = found
+      return false
+    }, stop)
   }
-  for (const startMs = performance.now(); ;) {
-    try {
-      if (await inTurn(check, stop)) return
-      onCheck()
-    } catch (thrown) {
-      if (thrown instanceof EngineFailure || stop.aborted) throw thrown
-      onCheck((thrown as Error).message)
-    }
-    const pauseMs = Math.min(Math.max((performance.now() - startMs) / 10, PAUSE_MS_MIN), PAUSE_MS_MAX)
-    await setTimeout(pauseMs, undefined, { signal: stop })
+  try {
+    for (;;)
+      try {
+        if (await check()) return
+        onCheck()
+      } catch (thrown) {
+        if (thrown instanceof EngineFailure || stop.aborted) throw thrown
+        onCheck((thrown as Error).message)
+      }
+  } finally {
+    poll.leave()
   }
+}
+
+/** Identifies a folder's content by the name and blob of each file. A null blob means no file. */
+function fingerprintOf(files: readonly (readonly [string, string | null])[]): string {
+  return digestOf(Object.fromEntries(files.filter(([, id]) => id !== null)))
 }
 
 /** Throws if no merge can deliver the planned files any more. */

@@ -2,6 +2,7 @@ import { join } from 'node:path'
 import type { ArgoStatus, Delivery } from '../../../actors/domain/delivery.ts'
 import type { Diagnostic } from '../../../actors/domain/engine-plan.ts'
 import { BranchFolder, type FolderSnapshot, idOfText } from '../../../runtime/lib/git/branch-folder.ts'
+import type { Remote } from '../../../runtime/lib/git/git-mirror.ts'
 import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
 import { readIfExists } from '../engine-process.ts'
 import type { EngineContext } from '../engine.ts'
@@ -142,13 +143,15 @@ export function recordObserved(
 }
 
 export function branchOf({ copyFolder, delivery }: DeliveryLocation, stop: AbortSignal): BranchFolder {
-  const { url, branch, folder } = delivery
+  return new BranchFolder(copyFolder, remoteOf(delivery, stop), delivery.folder)
+}
+
+export function remoteOf({ url, branch }: DeliveryLocation['delivery'], stop: AbortSignal): Remote {
   const stalled = new Promise<string>(resolve => {
     if (stop.aborted) resolve('it was stopped')
     stop.addEventListener('abort', () => resolve('it was stopped'), { once: true })
   })
-  const tokenSetting = "the Git credentials of the runner's user"
-  return new BranchFolder(copyFolder, { url, branch, stalled, tokenSetting }, folder)
+  return { url, branch, stalled, tokenSetting: "the Git credentials of the runner's user" }
 }
 
 /** Describes who changed a file. The history must already be fetched. */

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises'
 import type { Diagnostic } from '../../../actors/domain/engine-plan.ts'
-import { EngineFailure } from '../engine.ts'
+import { diagnosticsOf } from '../engine.ts'
 import { Secrets } from '../secrets.ts'
 import type { ApplyLine } from './cluster-engine.ts'
 import { failure } from './objects.ts'
@@ -34,11 +34,9 @@ export class ApplyProgress {
       await work()
       return true
     } catch (thrown) {
-      const own =
-        thrown instanceof EngineFailure ? thrown.diagnostics : [{ summary: (thrown as Error).message }]
       const all: readonly Diagnostic[] = this.#stop.aborted
         ? [{ summary: 'the apply was stopped before it finished' }]
-        : own
+        : diagnosticsOf(thrown)
       const redact = (text: string): string => this.secrets.redact(text)
       const diagnostics = all.map(one => ({
         ...one,

@@ -27,7 +27,14 @@ const counts = countsBy(CHANGE_ACTIONS)
 const changes = array(object({ address: text(), action: oneOf(...CHANGE_ACTIONS) }, { why: text() }))
 const diagnostic = object(
   { summary: text() },
-  { detail: text(), address: text(), file: text(), line: integer, isConflict: flag() },
+  {
+    detail: text(),
+    address: text(),
+    file: text(),
+    line: integer,
+    isConflict: flag(),
+    isOutage: flag('true if the Git host of a delivery was unavailable'),
+  },
 )
 const notes = array(
   object({ kind: oneOf(...NOTE_KINDS), text: text() }, { address: text(), needsApproval: flag() }),

@@ -1,9 +1,8 @@
 import { createHash } from 'node:crypto'
 import { pathSegments } from './commit-files.ts'
-import { GitMirror, type Remote, sourceError } from './git-mirror.ts'
+import { GitMirror, HISTORY_COMMITS_MAX, type Remote } from './git-mirror.ts'
+import { sourceError } from './remote-failure.ts'
 
-/** Fetch depth when searching for the commit that changed a file. */
-const HISTORY_COMMITS_MAX = 500
 export const FOLDER_FILES_MAX = 1_000
 /** Larger files are not read. */
 const TEXT_BYTES_MAX = 2 * 1024 * 1024
@@ -48,12 +47,16 @@ export class BranchFolder {
     const newest = await this.#copy.newestIfAny()
     if (newest === undefined) {
       // If other branches exist, a missing branch is probably a typo.
-      if (!(await this.#copy.isEmpty())) throw this.#copy.noBranch()
+      if ((await this.#copy.heads()).size > 0) throw this.#copy.noBranch()
       return { head: undefined, files: new Map() }
     }
     await this.#copy.prepare(newest)
     await this.#copy.fetch(url, `refs/heads/${branch}`, REF)
-    const head = (await this.#copy.read(['rev-parse', '--verify', REF])).trim()
+    return this.snapshotAt((await this.#copy.read(['rev-parse', '--verify', REF])).trim())
+  }
+
+  /** Lists the folder at a commit that the clone already has. */
+  async snapshotAt(head: string): Promise<FolderSnapshot> {
     let entries = await this.#list(head)
     for (const part of pathSegments(this.#folder)) {
       const found = entries.find(({ name }) => name === part)
@@ -103,7 +106,7 @@ export class BranchFolder {
   }
 
   /** Returns the head of a branch according to the remote, without a fetch. */
-  async headOf(branch = this.#remote.branch): Promise<string | undefined> {
+  async headOf(branch: string): Promise<string | undefined> {
     await this.#copy.prepare()
     return this.#copy.newestIfAny(branch)
   }

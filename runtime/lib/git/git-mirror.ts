@@ -1,8 +1,10 @@
-import { randomUUID } from 'node:crypto'
+import { randomInt, randomUUID } from 'node:crypto'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { setTimeout } from 'node:timers/promises'
+import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { type CommandOptions, type CommandResult, reasonOf, runCommand } from '../ports/node/run-command.ts'
+import { isFolder, isOutage, masked, remoteFailure, sourceError } from './remote-failure.ts'
 
 /** Idle timeout. A download may be slow, but Git reports progress every second. */
 const FETCH_IDLE_TIMEOUT_MS = 5 * 60_000
@@ -17,13 +19,13 @@ const FETCH_SETTINGS = [
 ]
 /** Enough to list a repository with two million files. */
 const OUTPUT_CHARACTERS_MAX = 256 * 1024 * 1024
-/** Git's messages for a missing commit or branch. */
-const REF_NOT_FOUND = /not our ref|unadvertised object|find remote ref/
-const AUTH_FAILED = /could not read (Username|Password)|Authentication failed|returned error: 40[13]/
-/** Messages from the Git host and its hooks, and the branch's status line. */
-const PUSH_REFUSED = /^remote: +\S.*|(?<=^ ! ).*/gm
-/** Generic advice that Git appends to SSH's error. */
-const ADVICE = /^fatal: Could not read from remote repository\.[^]*/m
+/** The pauses before the retries after a connection error. Each is shortened by up to half, at random. */
+const RETRY_PAUSES_MS = [1_000, 3_000, 9_000]
+/** No retry starts this long after the first failure, because each attempt on a silent host takes minutes. */
+const RETRYING_MS_MAX = 30_000
+/** Fetch depth when searching a branch's history. */
+export const HISTORY_COMMITS_MAX = 500
+const PUSHED_REF = 'refs/konor/pushed'
 /** Git sets these variables for hooks, and a hook may call konta. They would point to the wrong repository. */
 const HOOK_VARIABLES =
   /^GIT_(DIR|WORK_TREE|INDEX_FILE|COMMON_DIR|NAMESPACE|QUARANTINE_PATH|\w*OBJECT_DIRECTOR\w+)$/
@@ -136,7 +138,8 @@ export class GitMirror {
   /** Pushes a commit to the branch. Never forces, so the remote rejects a non-fast-forward push. */
   async push(commit: string): Promise<void> {
     const { url, branch } = this.#settings
-    await this.remote(url, ['push', '--no-verify', '--', url, `${commit}:refs/heads/${branch}`])
+    const args = ['push', '--no-verify', '--', url, `${commit}:refs/heads/${branch}`]
+    await this.#push(args, () => this.#isOnBranch(branch, commit))
   }
 
   /** Sets another branch to `commit`, or deletes it for null. Fails unless that branch is at `expected`, or missing. */
@@ -144,7 +147,33 @@ export class GitMirror {
     const { url } = this.#settings
     const ref = `refs/heads/${branch}`
     const lease = `--force-with-lease=${ref}:${expected ?? ''}`
-    await this.remote(url, ['push', '--no-verify', lease, '--', url, `${commit ?? ''}:${ref}`])
+    await this.#push(['push', '--no-verify', lease, '--', url, `${commit ?? ''}:${ref}`], async () =>
+      commit === null ? (await this.newestIfAny(branch)) === undefined : this.#isOnBranch(branch, commit),
+    )
+  }
+
+  /**
+   * A push may have been applied although its response was lost. Repeating it then changes nothing, but the host
+   * rejects it if the branch has moved on. `hasLanded` decides in that case.
+   */
+  async #push(args: readonly string[], hasLanded: () => Promise<boolean>): Promise<void> {
+    let isInDoubt = false
+    const attempt = () =>
+      this.#attempt(this.#settings.url, args).catch((thrown: unknown) => {
+        isInDoubt ||= isOutage(thrown)
+        throw thrown
+      })
+    try {
+      await this.#retrying(attempt)
+    } catch (thrown) {
+      if (!isInDoubt || !(await hasLanded())) throw thrown
+    }
+  }
+
+  async #isOnBranch(branch: string, commit: string): Promise<boolean> {
+    if ((await this.newestIfAny(branch)) === undefined) return false
+    await this.fetch(this.#settings.url, `refs/heads/${branch}`, PUSHED_REF, HISTORY_COMMITS_MAX)
+    return (await this.run(['merge-base', '--is-ancestor', commit, PUSHED_REF])).code === 0
   }
 
   /** Returns the branch head according to the remote. */
@@ -164,10 +193,12 @@ export class GitMirror {
     return /^([0-9a-f]{40,64})\t/.exec(await this.remote(url, args))?.[1]
   }
 
-  /** Returns whether the remote has no branches. */
-  async isEmpty(): Promise<boolean> {
+  /** Returns the head of every branch according to the remote. */
+  async heads(): Promise<ReadonlyMap<string, string>> {
     const { url } = this.#settings
-    return (await this.remote(url, ['ls-remote', '--heads', ...this.#uploadPack(url), '--', url])) === ''
+    const listed = await this.remote(url, ['ls-remote', '--heads', ...this.#uploadPack(url), '--', url])
+    const found = [...listed.matchAll(/^(\w+)\trefs\/heads\/(.+)$/gm)]
+    return new Map(found.map(([, commit = '', branch = '']) => [branch, commit]))
   }
 
   /**
@@ -227,11 +258,33 @@ export class GitMirror {
     })
   }
 
+  /** Runs a command that only reads from `url`, and repeats it after a connection error. */
+  remote(url: string, args: readonly string[]): Promise<string> {
+    return this.#retrying(() => this.#attempt(url, args))
+  }
+
+  async #retrying(attempt: () => Promise<string>): Promise<string> {
+    let untilMs: number | undefined
+    for (const pauseMs of RETRY_PAUSES_MS)
+      try {
+        return await attempt()
+      } catch (thrown) {
+        untilMs ??= performance.now() + RETRYING_MS_MAX
+        if (!isOutage(thrown) || performance.now() > untilMs) throw thrown
+        const stalled = new AbortController()
+        void this.#settings.stalled?.then(() => stalled.abort())
+        await setTimeout(randomInt(pauseMs / 2, pauseMs), undefined, { signal: stalled.signal }).catch(() => {
+          throw thrown
+        })
+      }
+    return attempt()
+  }
+
   /**
-   * Runs a command against `url`. The token is passed in the environment, so it never appears in the process list or
-   * the clone's config. It is only sent to the repository's own origin.
+   * The token is passed in the environment, so it never appears in the process list or the clone's config. It is only
+   * sent to the repository's own origin.
    */
-  async remote(url: string, args: readonly string[]): Promise<string> {
+  async #attempt(url: string, args: readonly string[]): Promise<string> {
     const { token = '', user = 'x-access-token', url: own } = this.#settings
     const { stalled, tokenSetting = 'token_file' } = this.#settings
     const origin = URL.canParse(own) ? new URL(own).origin : 'null'
@@ -241,6 +294,7 @@ export class GitMirror {
     const result = await runCommand('git', ['--git-dir', this.folder, ...args], {
       timeoutMs: FETCH_TIMEOUT_MS,
       silenceMs: FETCH_IDLE_TIMEOUT_MS,
+      outputMax: OUTPUT_CHARACTERS_MAX,
       ...(stalled && { stalled }),
       inherits: name => !HOOK_VARIABLES.test(name),
       env: {
@@ -260,30 +314,7 @@ export class GitMirror {
       },
     })
     if (result.code === 0) return result.stdout
-    const stderr = result.stderr.replace(ADVICE, '')
-    const reason = masked(reasonOf(stderr.trim() === '' ? result : { ...result, stderr: stderr }))
-    const refusal = stderr.match(PUSH_REFUSED)?.map(line => line.trim())
-    if (args[0] === 'push' && refusal)
-      throw sourceError(masked(`${url} rejected the push: ${refusal.join('; ')}`))
-    if (REF_NOT_FOUND.test(result.stderr))
-      throw sourceError(`not found in ${masked(url)}: ${reason}. Check that it was pushed`)
-    const hint = AUTH_FAILED.test(result.stderr)
-      ? `. The repository requires a valid token: see ${tokenSetting}`
-      : ''
-    throw sourceError(`cannot access ${masked(url)}: ${reason}${hint}`, { mayPass: true })
+    const secrets = token === '' ? [] : [basic, token]
+    throw remoteFailure({ url, isPush: args[0] === 'push', stderr: result.stderr, tokenSetting, secrets })
   }
-}
-
-/** Distinguishes a local folder from `host:path` and `https://…`, as Git does. */
-function isFolder(url: string): boolean {
-  return url.startsWith('file://') || !/^[^/]*:/.test(url)
-}
-
-/** Redacts credentials in URLs. */
-function masked(text: string): string {
-  return text.replaceAll(/\/\/[^/@\s]+@/g, '//…@')
-}
-
-export function sourceError(message: string, details: { readonly mayPass?: boolean } = {}): KonorError {
-  return new KonorError('KONOR_APPS_SOURCE', message, { details })
 }

@@ -143,6 +143,10 @@ export type TaskResult =
    */
   | { readonly is: 'cut-off'; readonly unknown: readonly ResourceChange[] }
 
+export function failedByOutage(result: TaskResult): boolean {
+  return result.is === 'failed' && result.diagnostics.some(({ isOutage }) => isOutage)
+}
+
 export interface Progress {
   readonly t: 'progress'
   readonly task: string
@@ -268,6 +272,7 @@ function decodeDiagnostic(fields: MessageFields): Diagnostic {
     ...textsOf(fields, ['detail', 'address', 'file']),
     ...(fields.has('line') && { line: fields.integer('line') }),
     ...(fields.has('isConflict') && fields.boolean('isConflict') && { isConflict: true as const }),
+    ...(fields.has('isOutage') && fields.boolean('isOutage') && { isOutage: true as const }),
   }
 }
 

@@ -38,6 +38,8 @@ export interface ControlStackBody {
   readonly seen?: string
 }
 
+const WITHOUT_OUTCOME = new Set<DeploymentEvent['type']>(['POSTPONED', 'MIRRORED', 'UNMIRRORED', 'KEPT'])
+
 export function stackFactsCommand(applyDeclare: CommandHandler<DeclareBody>): CommandHandler<StackFacts> {
   return (view, input, at, position) => {
     const { path, task, events, log, declare } = input.body
@@ -55,7 +57,9 @@ export function stackFactsCommand(applyDeclare: CommandHandler<DeclareBody>): Co
       on: stack.runner?.node ?? '',
       digest: log ?? null,
     }
-    const logged = log === undefined || awaitsMerge(stack) ? [] : (stack.order?.jobs ?? [])
+    // A job's log has one part per task, so it must not grow with each attempt during an outage.
+    const isRepeat = Boolean(stack.outage) && events.every(({ type }) => WITHOUT_OUTCOME.has(type))
+    const logged = log === undefined || awaitsMerge(stack) || isRepeat ? [] : (stack.order?.jobs ?? [])
     const audit = outputs?.audit ?? commitAudit(stack, events)
     return {
       ...(audit && { audit }),

@@ -3569,8 +3569,11 @@ type Deployment struct {
 		Detail     *string `json:"detail,omitempty"`
 		File       *string `json:"file,omitempty"`
 		IsConflict *bool   `json:"isConflict,omitempty"`
-		Line       *int64  `json:"line,omitempty"`
-		Summary    string  `json:"summary"`
+
+		// IsOutage true if the Git host of a delivery was unavailable
+		IsOutage *bool  `json:"isOutage,omitempty"`
+		Line     *int64 `json:"line,omitempty"`
+		Summary  string `json:"summary"`
 	} `json:"diagnostics,omitempty"`
 
 	// DriftCheckError since when drift checks have failed, and why

@@ -1,12 +1,14 @@
 import test, { type ExecutionContext } from 'ava'
 import type { DeploymentContext } from '../../../../actors/deployment/context.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { countChanges } from '../../../../actors/domain/engine-plan.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { orderForDriftCheck } from '../drift-schedule.ts'
 import { upgradeWrites } from '../writes/upgrade-writes.ts'
 import { deploymentConditions } from './deployment-conditions.ts'
 import { manifest, output, startFakePlatform, deploymentAt } from './fake-platform.test.kit.ts'
-import { startFakeUpgrades } from './fake-upgrades.test.kit.ts'
+import { db, dbOffer, startFakeUpgrades } from './fake-upgrades.test.kit.ts'
 
 const TEAM = manifest('Source', { name: 'team' }, { url: 'git@git.example:team.git', target: true })
 const DELIVER = { git: 'team', path: 'staging/{name}' }
@@ -231,4 +233,79 @@ test('a plan that replaces a lost one keeps its approval, unless it destroys mor
   runner.amend = () => ({ result: { is: 'planned', counts: countChanges(changes), changes, text: '' } })
   await endWatch('/web', { is: 'cut-off', unknown: [] })
   t.regex(condition('/web')?.waitsFor ?? '', /^approval .* destroy volume/)
+})
+
+const OUTAGE = { is: 'failed', diagnostics: [{ summary: 'cannot access team.git', isOutage: true }] } as const
+
+/** Upgrades the first of two deployments, and then takes the Git host down for one step of the second. */
+async function startOutage(t: ExecutionContext, step: 'plan' | 'apply') {
+  const platform = await startFakeUpgrades(t, { waves: [1, '100%'], failureBudget: 0 })
+  const { apply, runner, pass, on } = platform
+  const paths = ['/a', '/b']
+  await apply(paths.map(path => db(path)).join(''))
+  await apply(dbOffer({ release: 2 }))
+  const [first = '', second = ''] = [...on(2, paths), ...on(1, paths)]
+  runner.amend = task => (task.do === step ? { result: OUTAGE } : {})
+  await pass(1)
+  return { ...platform, paths, first, second }
+}
+
+for (const step of ['plan', 'apply'] as const)
+  test(`an outage during the ${step} pauses an upgrade for days, with backoff and one alert`, async t => {
+    const platform = await startOutage(t, step)
+    const { core, runner, tasks, settle, pass, failOver, upgrade, alerts, on, stack, paths, second } =
+      platform
+    const logOf = () => contextAt(core.leader.view, jobAddress(stack(second)?.job ?? ''))?.logs
+    t.like(upgrade(), { state: 'paused', needsPerson: false, waves: [{ upgraded: 1 }, { failed: 0 }] })
+    t.deepEqual(alerts(), [])
+    const [before, log] = [tasks.length, logOf()]
+    for (let seconds = 0; seconds < 600; seconds += 5) {
+      core.clock.advanceBy(5_000)
+      await settle()
+    }
+    const attempts = tasks.length - before
+    t.true(attempts > 3 && attempts < 12, `${attempts} attempts`)
+    failOver()
+    await pass(72)
+    t.regex(upgrade().reason, /^the upgrade is waiting for a Git host/)
+    t.regex(platform.condition(second)?.waitsFor ?? '', /^the Git host, .*cannot access team\.git$/)
+    t.deepEqual(alerts(), [`waiting-deployment deployment${second}`])
+    t.deepEqual(logOf(), log)
+    runner.amend = () => ({})
+    for (const hours of [1, 1, 1]) await pass(hours)
+    t.deepEqual([upgrade().state, on(2, paths), alerts()], ['succeeded', paths, []])
+  })
+
+test('a rollback also outlasts an outage, and strands no deployment', async t => {
+  const { controlUpgrade, pass, runner, upgrade, on, paths } = await startOutage(t, 'apply')
+  await controlUpgrade('abort')
+  await pass(1)
+  t.like(upgrade(), { state: 'returning', counts: { 'going-back': 2 } })
+  t.regex(upgrade().reason, /The rollback is waiting for a Git host/)
+  runner.amend = () => ({})
+  await pass(1)
+  t.deepEqual([upgrade().state, on(1, paths)], ['undone', paths])
+})
+
+test('a freeze holds a postponed apply, and its abort reports that it may have been applied', async t => {
+  const { core, control, condition, pass, runner, tasks, second } = await startOutage(t, 'apply')
+  await core.submit(ROOT, 'freeze', {})
+  runner.amend = () => ({})
+  const before = tasks.length
+  await pass(1)
+  t.is(tasks.length, before)
+  await control('abort', second)
+  t.regex(condition(second)?.waitsFor ?? '', /aborted .* may /)
+})
+
+test("an outage fails a user's operation, and another error after an outage counts against the version", async t => {
+  const { apply, condition, pass, runner, upgrade } = await startOutage(t, 'plan')
+  await apply(db('/new'))
+  t.is(condition('/new')?.state, 'failed')
+  runner.amend = ({ do: what, values }) =>
+    what === 'plan' && values['release'] === 2
+      ? { result: { is: 'failed', diagnostics: [{ summary: 'no' }] } }
+      : {}
+  for (const hours of [1, 1]) await pass(hours)
+  t.is(upgrade().state, 'undone')
 })

@@ -14,18 +14,20 @@ import { runnerAccess } from '../runner-access.ts'
 
 /** A short cloud outage should not page anyone. */
 export const DRIFT_CHECK_FAILURE_GRACE_MS = 60 * 60_000
+const OUTAGE_GRACE_MS = 10 * 60_000
 
 // An alert keeps its first summary. With one kind, a failure just after an approval would send no notification.
-const waiting: Condition = {
+const waiting = (clock: Pick<Clock, 'wallMs'>): Condition => ({
   kind: 'waiting-deployment',
   clearReason: 'the operation continued, or was aborted or replaced',
   evaluate: evaluateNeed((record, view) => {
     if (isInState(record, 'paused')) return 'has a plan that waits for approval'
-    const { path, order, task } = contextOf(record)
+    const { path, order, task, outage } = contextOf(record)
+    if (outage && clock.wallMs() - outage.sinceMs >= OUTAGE_GRACE_MS) return 'cannot reach its Git host'
     if (order === null || order.isForgetting || task?.isAssigned !== false) return undefined
     return runnerAccess(view, path, order).to === 'none' ? 'has no runner group that may run it' : undefined
   }),
-}
+})
 
 const unmerged: Condition = {
   kind: 'unmerged-deployment',
@@ -100,7 +102,7 @@ export function deploymentConditions(clock: Pick<Clock, 'wallMs'>): readonly Con
       }))
     },
   }
-  return [waiting, unmerged, failed, drifted, conflicting, rolledBack, checksFailing]
+  return [waiting(clock), unmerged, failed, drifted, conflicting, rolledBack, checksFailing]
 }
 
 function evaluateProblemState(is: 'drifted' | 'conflict', description: string): Condition['evaluate'] {

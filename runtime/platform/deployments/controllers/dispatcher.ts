@@ -19,6 +19,7 @@ import {
   type RunnerFeature,
   type TaskResult,
 } from '../../../network/links/runner-protocol.ts'
+import { backoffMs } from '../../../lib/io/backoff.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import type { Random } from '../../../lib/ports/random.ts'
@@ -54,6 +55,8 @@ const PREVIEWS_MAX = 64
  */
 export const CONCURRENT_DRIFT_CHECKS_MAX = 2
 const POLL_INTERVAL_MS = 1_000
+/** The pause before a task is repeated during an outage of its Git host. */
+const OUTAGE_BACKOFF = { minMs: 5_000, maxMs: 2 * 60_000 }
 
 export interface DispatcherOptions {
   readonly leader: SealingLeader
@@ -316,7 +319,7 @@ export class Dispatcher {
     const isFrozen = task.do === 'apply' && contextAt(leader.view, CLUSTER)?.frozen !== null
     if (order.to === 'push' && task.do === 'apply') return isFrozen ? undefined : record({ type: 'PUSHED' })
     if (!task.isAssigned && order.to !== 'push') {
-      if (dependencyWaitOf(leader.view, path, order) !== undefined) return undefined
+      if (this.#mustWait(stack, order)) return undefined
       if (order.isForgetting) return completeForgetTask(this.#options, stack)
       const isUnresolved =
         order.to !== 'destroy' && order.needs && order.given !== currentOutputsDigest(leader.view, order)
@@ -337,6 +340,15 @@ export class Dispatcher {
     if (linked !== undefined && supportsOrder(linked, order, stack) && isAllowed)
       return this.#sendTask(linked, stack)
     return task.isLost || !this.#isRunnerGone(node) ? undefined : record({ type: 'LOST' })
+  }
+
+  /** Returns whether a task waits for another deployment, or for its next attempt during an outage. */
+  #mustWait({ path, outage }: DeploymentContext, order: DeploymentOperation): boolean {
+    const { leader, clock } = this.#options
+    if (dependencyWaitOf(leader.view, path, order) !== undefined) return true
+    if (!outage) return false
+    // A wall clock that was set back must not extend the pause.
+    return Math.abs(clock.wallMs() - outage.failedAtMs) < backoffMs(OUTAGE_BACKOFF, outage.failures, 1)
   }
 
   #sendTask({ link, sent }: RunnerLink, stack: DeploymentContext): Promise<void> | undefined {

@@ -9,6 +9,8 @@ import {
   sponsorsOf,
   totalChanges,
 } from '../../../../actors/deployment/context.ts'
+import { isAborted } from '../../../../actors/deployment/instructions.ts'
+import { outlastsOutage } from '../../../../actors/deployment/outage.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { deploymentStateAddress } from '../../../../actors/domain/addresses.ts'
 import { decodeCanonical } from '../../../../actors/domain/canonical/decode-cbor.ts'
@@ -34,6 +36,7 @@ import type { Input } from '../../../core/kernel/input.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import {
   DIAGNOSTICS_MAX,
+  failedByOutage,
   type PlanResult,
   type Progress,
   type TaskResult,
@@ -217,6 +220,8 @@ function factOf(
   if (result.is === 'merged' && awaitsMerge(stack)) return { event: { type: 'MERGED' } }
   if (result.is === 'done' && isApply) return completionFact(preparation, request, stack, result.outputs)
   if (result.is === 'failed') {
+    if (failedByOutage(result) && outlastsOutage(stack) && !isAborted(stack) && (isPlan || isApply))
+      return { event: { type: 'POSTPONED', diagnostics: result.diagnostics } }
     const diagnostics = withUndeliveredOutputs(preparation.view, stack, result.diagnostics)
     return { event: { type: 'FAILED', diagnostics } }
   }

@@ -36,10 +36,12 @@ export function runnerWait(
 }
 
 function runnerText(view: StateView, stack: DeploymentContext): string {
-  const { order, task, runner, touched } = stack
+  const { order, task, runner, touched, outage } = stack
   const engine = order?.engine
   const node = runner === null ? undefined : view.get(nodeAddress(runner.node))
   const liveness = node === undefined || isDone(node) ? 'removed' : livenessOf(node)
+  if (outage && liveness === 'alive' && task?.abortedBy === null)
+    return `the Git host, to repeat the ${task.do} on ${runner?.node}: ${outage.why}`
   if (task?.isAssigned === true) {
     const doing = task.abortedBy === null ? task.do : 'stop'
     const status = liveness === 'alive' ? '' : ` (the node is ${liveness === 'left' ? 'stopped' : liveness})`

@@ -14,7 +14,7 @@ import type { PositionedState } from '../../../core/leader/leader.ts'
 import { freezeOf, declaredDocument } from '../../../core/leader/state-queries.ts'
 import { upgradeActionsOf } from '../upgrades/commands.ts'
 import { upgradePolicy } from '../upgrades/upgrade-policy.ts'
-import { type DeploymentUpgradeStatus, upgradeStatusesOf } from '../upgrades/upgrade-status.ts'
+import { type DeploymentUpgradeStatus, isOpen, upgradeStatusesOf } from '../upgrades/upgrade-status.ts'
 import { duePolicyOf, hasFailed, isOptInWave, defaultPolicyOf } from '../upgrades/upgrade-waves.ts'
 import {
   type ActorRecord,
@@ -64,14 +64,16 @@ export function createUpgradeReads(positioned: PositionedState, now: () => TimeR
       const upgrade = contextOf(record)
       const rollingBack = all.filter(({ is }) => is === 'going-back')
       const isRollbackAtGate = rollingBack.length > 0 && rollingBack.every(isRollbackHeld)
+      const hasOutage = isOpen(record) && all.some(({ turn, stack }) => turn !== undefined && stack.outage)
+      const isHeld = upgrade.hold !== null || (hasOutage && isInState(record, 'rolling'))
       return {
         ...common,
-        state: upgrade.hold === null ? (stateValueOf(record) as UpgradeState) : 'paused',
+        state: isHeld ? 'paused' : (stateValueOf(record) as UpgradeState),
         number: upgrade.number,
         policy: upgrade.policy.name,
         wave: upgrade.wave?.wave ?? 0,
         waves: wavesOf(upgrade, counted, isOwner),
-        ...upgradeText(view, record, isOwner ? counts : countsOf(all), isRollbackAtGate),
+        ...upgradeText(view, record, isOwner ? counts : countsOf(all), { isRollbackAtGate, hasOutage }),
         ...untilOf(view, record, now()),
         by: upgrade.by,
         startedAt: isoTime(upgrade.startedAtMs),

@@ -61,9 +61,10 @@ export function upgradeStatusText(status: DeploymentUpgradeStatus, upgrade?: Act
   const cause = turn?.failure
     ? `version ${turn.to.version} failed in job ${turn.failure.job}: ${turn.failure.reason}`
     : ((upgrade && contextOf(upgrade).back?.reason) ?? 'the upgrade was rolled back')
+  const outage = stack.outage ? `waiting for the Git host (${stack.outage.why})` : undefined
   const atGate = isRollbackHeld(status)
     ? ` and waiting for manual action (see konor rollout status ${path})`
-    : ''
+    : outage && ` and ${outage}`
   const texts: Readonly<Record<UpgradeStatus, string>> = {
     current: 'no upgrade needed',
     upgraded: `${healthyStatus(stack)} with version ${stack.applied?.offer.version}`,
@@ -71,9 +72,9 @@ export function upgradeStatusText(status: DeploymentUpgradeStatus, upgrade?: Act
     never: 'the manifest sets upgrade: never',
     'left-out': `skipped: ${why}`,
     waiting: waitingText(upgrade, due === undefined),
-    upgrading: `version ${declared.offer.version} is being planned or applied`,
+    upgrading: `version ${declared.offer.version} is ${outage ?? 'being planned or applied'}`,
     'at-gate': `version ${declared.offer.version} is waiting for manual action (see konor rollout status ${path})`,
-    'going-back': `rolling back to version ${turn?.from.version}${atGate}: ${cause}`,
+    'going-back': `rolling back to version ${turn?.from.version}${atGate ?? ''}: ${cause}`,
     'went-back': `rolled back: ${cause}`,
     stranded: `cannot roll back to version ${turn?.from.version}: ${why}`,
   }
@@ -94,13 +95,18 @@ export function upgradeText(
   view: StateView,
   record: ActorRecord<'upgrade'>,
   counts: StatusCounts,
-  isRollbackAtGate: boolean,
+  { isRollbackAtGate, hasOutage }: { readonly isRollbackAtGate: boolean; readonly hasOutage: boolean },
 ): { readonly reason: string; readonly needsPerson: boolean } {
   const { offer, to, back, fallback, tally } = contextOf(record)
   const command = (action: string): string => `konor rollout ${action} offer/${offer}`
   const frozen = isOpen(record) ? freezeOf(view) : null
   if (frozen !== null)
     return { reason: `waiting for konor thaw: ${frozen.by} froze the cluster`, needsPerson: true }
+  if (hasOutage && !isPaused(contextOf(record))) {
+    const what = back === null ? 'the upgrade' : `${back.reason}. The rollback`
+    const reason = `${what} is waiting for a Git host that its runner cannot reach, and continues when that host responds`
+    return { reason, needsPerson: false }
+  }
   if (isInState(record, 'rolling')) return rollingText(view, record, counts, command)
   const fresh = `new deployments use version ${fallback}`
   const texts: Readonly<Record<string, string>> = {

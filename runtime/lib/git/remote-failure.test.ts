@@ -1,0 +1,47 @@
+import test from 'ava'
+import { isOutage, remoteFailure } from './remote-failure.ts'
+
+const HUNG_UP = 'fatal: the remote end hung up unexpectedly'
+
+function failureOf(stderr: string, url = 'https://git.example/a.git') {
+  return remoteFailure({ url, isPush: true, stderr, tokenSetting: 'tokenFile', secrets: ['hunter2'] })
+}
+
+test('a failure of the host or the network is an outage', t => {
+  for (const stderr of [
+    "fatal: unable to access 'https://git.example/a.git/': The requested URL returned error: 503",
+    "fatal: unable to access 'https://git.example/a.git/': The requested URL returned error: 429",
+    `error: RPC failed; HTTP 502 curl 22\n${HUNG_UP}`,
+    'ssh: Could not resolve hostname git.example: Temporary failure in name resolution',
+    'ssh: connect to host git.example port 22: Connection timed out',
+    'remote: Internal Server Error\n ! [remote rejected] a -> main (Internal Server Error)',
+    `remote: Resolving deltas: 100% (1/1)\nremote: checking\n${HUNG_UP}`,
+    'it made no progress for 300 s',
+  ])
+    t.true(isOutage(failureOf(stderr)), stderr)
+})
+
+test('a lasting error is no outage, even if it also closes the connection', t => {
+  for (const stderr of [
+    `error: RPC failed; HTTP 413 curl 22\n${HUNG_UP}`,
+    `fatal: write error: No space left on device\n${HUNG_UP}`,
+    'ana@bastion: Permission denied (publickey).\nkex_exchange_identification: Connection closed by remote host',
+    'Received disconnect from 192.0.2.1 port 22:2: Too many authentication failures',
+    "fatal: repository 'https://git.example/a.git/' not found",
+    'remote: ticket check: HTTP 503\n ! [remote rejected] a -> main (pre-receive hook declined)',
+    'server certificate verification failed',
+    'it was stopped',
+  ])
+    t.false(isOutage(failureOf(stderr)), stderr)
+  t.false(isOutage(failureOf(HUNG_UP, '/srv/a.git')))
+})
+
+test('an error is one bounded line without credentials or control characters', t => {
+  const stderr = `${'banner\n'.repeat(50)}${'x'.repeat(9_000)}
+\u001B[31mbad token hunter2\u001B[0m
+cannot get https://ana:hunter3@lfs.example/a?signature=hunter4`
+  const { message } = failureOf(stderr, 'https://ana:hunter5@git.example/a.git')
+  t.regex(message, /bad token …; cannot get https:\/\/…@lfs\.example\/a\?…$/)
+  t.notRegex(message, /hunter|\p{Cc}/u)
+  t.true(message.length < 500)
+})
