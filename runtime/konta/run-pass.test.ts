@@ -27,6 +27,9 @@ test('a group whose commit does not run gets the reason, however the sync failed
   for (const folder of ['apps/web', 'hooks']) mkdirSync(join(url, folder), { recursive: true })
   writeFileSync(join(url, 'apps/web/compose.yaml'), 'services: {}\n')
   writeFileSync(join(url, 'hooks/pre.sh'), 'echo it is Friday >&2; exit 1\n')
+  writeFileSync(join(url, 'konta.yaml'), 'hooks: { pre: other.sh }\n')
+  const warnings: string[] = []
+  const log = (text: string, level?: string): void => void (level === 'warn' && warnings.push(text))
   const git = (...args: readonly string[]): string =>
     execFileSync('git', ['-C', url, '-c', 'user.name=t', '-c', 'user.email=t@example.org', ...args], {
       encoding: 'utf8',
@@ -46,7 +49,7 @@ test('a group whose commit does not run gets the reason, however the sync failed
     }
     const commitFrom = { group: 'edge', key: 'commit' }
     const settings = { repositories: [{ name: '', url, branch: 'main', path: '', commitFrom }], ...SETTINGS }
-    const common = { settings, version: '1', dataDir, only: [], log: () => undefined }
+    const common = { settings, version: '1', dataDir, only: [], log }
     await t.throwsAsync(runPass({ ...common, values, willRetry }))
     return problems[0]
   }
@@ -64,6 +67,7 @@ test('a group whose commit does not run gets the reason, however the sync failed
   const refused = await reportedProblem()
   t.regex(refused?.reason ?? '', /pre hook failed.*it is Friday/)
   t.false(refused?.mayPass)
+  t.regex(warnings.join('\n'), /^konta\.yaml in the repository is ignored, including its hooks/)
   const { troubles } = await readState(dataDir)
   t.regex(troubles?.['']?.reason ?? '', /it is Friday/)
 

@@ -100,6 +100,7 @@ async function pass(request: PassRequest): Promise<PassReport> {
   }
   if (notRead === undefined)
     for (const [name, { message }] of fetched.unread) log(`${name}: ${message}`, 'error')
+  warnOfIgnoredSettings(request, fetched, state.now)
   const compose = new Compose(state.now.instance, dataDir)
   const releases = new Releases(dataDir, settings.ageKeyFile)
   const renewed = await releases.appsWithChangedEnv(state.now)
@@ -143,6 +144,20 @@ async function pass(request: PassRequest): Promise<PassReport> {
     ...report,
     ...(await executePlan(request, { state, fetched, compose, releases, containers, wanted, isUpdated })),
   }
+}
+
+/** Continuous syncs warn only until the commit is reconciled. */
+function warnOfIgnoredSettings(
+  { log, willRetry }: PassRequest,
+  { repositories }: Fetched,
+  { commits }: KontaState,
+): void {
+  for (const { name, commit, ignoredSettings } of repositories)
+    if (ignoredSettings !== undefined && (willRetry !== true || commits?.[name] !== commit))
+      log(
+        `${ignoredSettings} in ${name || 'the repository'} is ignored, including its hooks: konta reads settings only from this server's configuration file`,
+        'warn',
+      )
 }
 
 interface Planned {
