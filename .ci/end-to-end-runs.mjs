@@ -23,6 +23,7 @@ const TESTS = [
     'an operation uses*',
   ],
   ['argocd', 'simulations/end-to-end/argocd'],
+  ['git', 'simulations/end-to-end/git-outage'],
   ['doctor', 'simulations/doctor/doctor'],
   ['company', 'simulations/company/growth'],
   ['company', 'simulations/company/company', 'seed 1:*', 'seed 5:*', 'seed 16:*', 'seed 18:*'],
@@ -50,6 +51,7 @@ const TESTS = [
     'an unhealthy release is rolled back once*',
   ],
   ['ansible', 'agent/engines/ansible/ansible', 'ansible: creates*', 'a removal is destructive*'],
+  ['ansible', 'agent/engines/ansible/bastion', '*a bastion*'],
   ['terraform', 'simulations/end-to-end/adoption'],
   ...[
     'overview',

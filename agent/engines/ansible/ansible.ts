@@ -68,6 +68,24 @@ fi
 exec "$@"
 `
 
+/**
+ * Gives a run its own SSH master connections, and closes them afterwards. A shared master would lose its bastion when
+ * the run that opened it ends. The folder is in `/tmp`, because the path of a socket has at most 104 bytes.
+ */
+const WITH_OWN_CONNECTIONS = `
+sockets=$(mktemp -d /tmp/konor-ssh.XXXXXX 2>/dev/null) || exec "$@"
+ANSIBLE_SSH_CONTROL_PATH_DIR=$sockets "$@" &
+child=$!
+trap 'kill -TERM $child 2>/dev/null' TERM
+wait $child; code=$?
+while kill -0 $child 2>/dev/null; do wait $child; code=$?; done
+for socket in "$sockets"/*; do
+  [ ! -S "$socket" ] || ssh -F /dev/null -S "$socket" -O exit master 2>/dev/null
+done
+rm -rf "$sockets"
+exit $code
+`
+
 /** Written by the callback after a successful run. The result of the last apply is the state. */
 interface Result {
   /** The digest of the module and the values. */
@@ -88,12 +106,8 @@ export function ansibleEngine(file: string): Engine {
     plan: (engineContext, isDestroy) => plan(file, engineContext, isDestroy),
     applyCommand(engineContext, isDestroy) {
       const run = playbookCommand(file, engineContext, isDestroy, engineContext.stateFile)
-      if (isDestroy) return run
-      return {
-        ...run,
-        file: '/bin/sh',
-        args: ['-c', CHECK_THEN_APPLY, 'sh', engineContext.scratch, file, ...run.args],
-      }
+      const checked = isDestroy ? run : wrappedIn(CHECK_THEN_APPLY, run, engineContext.scratch)
+      return wrappedIn(WITH_OWN_CONNECTIONS, checked)
     },
     readLine: logLineOf,
     isCleanExit(code, lines) {
@@ -125,11 +139,13 @@ async function plan(file: string, engineContext: EngineContext, isDestroy: boole
   await writeFile(join(scratch, 'order.json'), JSON.stringify({ order }))
   await writeFile(join(scratch, 'losses'), '')
   const run = playbookCommand(file, engineContext, isDestroy, join(scratch, 'result'))
-  const { code, stdout, stderr } = await engineContext.run({
-    ...run,
-    args: [...run.args, '--check', '--diff'],
-    env: { ...run.env, KONOR_LOSSES: join(scratch, 'losses') },
-  })
+  const { code, stdout, stderr } = await engineContext.run(
+    wrappedIn(WITH_OWN_CONNECTIONS, {
+      ...run,
+      args: [...run.args, '--check', '--diff'],
+      env: { ...run.env, KONOR_LOSSES: join(scratch, 'losses') },
+    }),
+  )
   const lines = `${stdout}\n${stderr}`.split('\n')
   const checked = await readResult(join(scratch, 'result'))
   if (code !== 0 || checked === undefined) throw new EngineFailure(parseDiagnostics(module, lines, code))
@@ -179,6 +195,11 @@ function playbookCommand(
     KONOR_RESULT: result,
   }
   return { file, args, cwd: module, env }
+}
+
+/** Returns a shell that runs `script`, whose arguments are `before` and then the program's command line. */
+function wrappedIn(script: string, program: Program, ...before: readonly string[]): Program {
+  return { ...program, file: '/bin/sh', args: ['-c', script, 'sh', ...before, program.file, ...program.args] }
 }
 
 function playbookOf(module: string, name: string): string | undefined {
