@@ -35,25 +35,27 @@ const BUNDLES = {
   konor: { main: 'runtime/cli/main.ts', packages: BUNDLED },
   agent: { main: 'runtime/cli/agent-main.ts', packages: ['commander', 'pino'] },
   run: { main: 'runtime/cli/run-main.ts', packages: ['commander'] },
+  client: { main: 'runtime/cli/client-main.ts', packages: BUNDLED },
   konta: { main: 'runtime/cli/konta/main.ts', packages: BUNDLED },
 }
 
 /** The entry points. They replace the compiler's output at these paths. */
-const PROGRAMS = {
+const programsFor = clientVerbs => ({
   'build/runtime/cli/main.js': `#!/usr/bin/env node
 import { runBundle } from './run-bundle.js'
 
 const verb = process.argv[2]
-const name = verb === 'agent' || verb === 'run' ? verb : 'konor'
+const isClient = ${JSON.stringify(clientVerbs)}.includes(verb)
+const name = isClient ? 'client' : verb === 'agent' || verb === 'run' ? verb : 'konor'
 const bundle = new URL('../../bundle/' + name + '.js', import.meta.url)
-await runBundle(bundle, verb === 'up' ? 'central' : 'main')
+await runBundle(bundle, isClient ? verb : verb === 'up' ? 'central' : 'main')
 `,
   'build/runtime/cli/konta/main.js': `#!/usr/bin/env node
 import { runBundle } from '../run-bundle.js'
 
 await runBundle(new URL('../../../bundle/konta.js', import.meta.url), 'main')
 `,
-}
+})
 
 export async function bundlePrograms() {
   if (!existsSync('node_modules/esbuild')) return
@@ -63,8 +65,9 @@ export async function bundlePrograms() {
     await Promise.all(Object.entries(BUNDLES).map(([name, parts]) => bundle(name, parts)))
     writeFileSync(STAMP, stamp)
   }
+  const { CLIENT_COMMANDS } = await import('../build/runtime/cli/client-commands.js')
   // The compiler overwrites these files when their source changes.
-  for (const [file, text] of Object.entries(PROGRAMS))
+  for (const [file, text] of Object.entries(programsFor(Object.keys(CLIENT_COMMANDS))))
     if (readFileSync(file, 'utf8') !== text) writeFileSync(file, text)
 }
 
@@ -77,8 +80,8 @@ async function bundle(name, { main, packages }) {
   await bundleScript(main, join(TARGET, `${name}.js`), {
     external,
     plugins: [moduleLocations],
-    // V8 keeps the source in memory, and every node runs these two. Stack traces keep their function names.
-    ...(['agent', 'run'].includes(name) && { minifyWhitespace: true, lineLimit: 200 }),
+    // V8 keeps the source in memory, and many copies of these run at once. Stack traces keep their function names.
+    ...(['agent', 'run', 'client'].includes(name) && { minifyWhitespace: true, lineLimit: 200 }),
   })
 }
 

@@ -49,8 +49,12 @@ export class CliCommand extends Command {
 }
 
 /** Dependencies that the program passes to command declarations. */
-export interface ProgramParts {
+export interface ClientParts {
   readonly resources: readonly ResourceType[]
+}
+
+/** Only the full program has the simulator. */
+export interface ProgramParts extends ClientParts {
   readonly simulator: Simulator
 }
 

@@ -1,17 +1,5 @@
-import { execFile } from 'node:child_process'
-import process from 'node:process'
-import { fileURLToPath } from 'node:url'
 import test from 'ava'
-
-const MAIN = fileURLToPath(new URL('main.js', import.meta.url))
-
-function outcomeOf(args: readonly string[]): Promise<object> {
-  return new Promise(resolve => {
-    execFile(process.execPath, [MAIN, ...args], { env: {} }, (error, stdout, stderr) =>
-      resolve({ code: error?.code ?? 0, stdout, stderr }),
-    )
-  })
-}
+import { outcomeOf } from './outcome-of.test.kit.ts'
 
 for (const [code, ...args] of [
   [0, '--help'],

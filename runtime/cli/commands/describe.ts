@@ -1,7 +1,7 @@
 import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { showRequest } from './request.ts'
 import { sequence, usageError } from '../arguments.ts'
-import type { CliCommand, ProgramParts } from '../cli-command.ts'
+import type { CliCommand, ClientParts } from '../cli-command.ts'
 import { describeKey } from '../resources/config-sets.ts'
 
 interface Options {
@@ -9,7 +9,7 @@ interface Options {
   readonly key?: string
 }
 
-export function declareDescribe(program: CliCommand, parts: ProgramParts): void {
+export function declareDescribe(program: CliCommand, parts: ClientParts): void {
   const resources = supportedBy('describe', parts.resources)
   const names = [...resources.map(({ singular }) => singular), 'request']
   program

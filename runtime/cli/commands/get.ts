@@ -1,7 +1,7 @@
 import type { ResourceType } from '../resources/resource-type.ts'
 import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { printValues } from '../resources/group-values.ts'
-import type { CliCommand, ProgramParts } from '../cli-command.ts'
+import type { CliCommand, ClientParts } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 
 type Flags = Readonly<Record<string, string | true>>
@@ -13,7 +13,7 @@ const EMPTY_LIST_NOTES: Readonly<Record<string, string>> = {
   quota: 'no quotas found; a Namespace sets them in spec.quota',
 }
 
-export function declareGet(program: CliCommand, parts: ProgramParts): void {
+export function declareGet(program: CliCommand, parts: ClientParts): void {
   const resources = supportedBy('get', parts.resources)
   const names = [...resources.map(({ plural }) => plural), 'values']
   program

@@ -14,7 +14,7 @@ import { withInterruptHint } from '../cli-io.ts'
 import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
 import { upgradeRoute } from '../follow-upgrade.ts'
 import { displayName } from '../../core/contract/display-name.ts'
-import type { CliCommand, ProgramParts } from '../cli-command.ts'
+import type { CliCommand, ClientParts } from '../cli-command.ts'
 import type { ResourceType } from '../resources/resource-type.ts'
 import { waitForRequest } from '../wait-for-request.ts'
 import { waitForSubmission } from '../wait-for-submission.ts'
@@ -23,7 +23,7 @@ import { usageError } from '../arguments.ts'
 
 const POLL_MS = 200
 
-export function declareWait(program: CliCommand, { resources }: ProgramParts): void {
+export function declareWait(program: CliCommand, { resources }: ClientParts): void {
   program
     .command('wait')
     .summary('wait for a resource to meet a condition')

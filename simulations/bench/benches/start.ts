@@ -72,7 +72,7 @@ export const cliBench: Bench = {
         unit: 'ms',
         ours: spreadOf(commandMs),
         beside,
-        goals: [{ of: 'ratio', atMost: 5 }],
+        goals: [{ of: 'ratio', atMost: 3.5 }],
       },
     ]
   },
