@@ -104,6 +104,11 @@ function isApplied({ committed, counts }: GroupView): boolean {
   return committed !== null && isFullyRolledOut({ counts })
 }
 
+/** Whether a job can meet the condition only by ending. */
+export function isJobEnd(condition: string): boolean {
+  return [...JOB_ENDS, 'ended'].includes(conditionName(condition))
+}
+
 function jobVerdict(state: string, wanted: string): ConditionState {
   const hasEnded = JOB_ENDS.includes(state)
   if (state === wanted || (wanted === 'ended' && hasEnded)) return 'holds'

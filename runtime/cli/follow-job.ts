@@ -18,6 +18,7 @@ import { jobTimeoutHelp } from './output/timeout-help.ts'
 import { hintOf, isFrozen } from './output/waiting-text.ts'
 import { createTimeoutCheck } from './follow-timeout.ts'
 import type { Session } from './session.ts'
+import { createPollDelay } from './poll-delay.ts'
 import { sleep } from './sleep.ts'
 import { noteText } from '../../actors/domain/engine-plan.ts'
 import { jobRoute, groupRoute } from './client/routes.ts'
@@ -208,6 +209,7 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
   const isTimedOut = createTimeoutCheck(timeoutMs)
   const reads = retryingClient(client, io, timeoutMs, true)
   const progress = new RolloutProgress(io, reads, accepted.groups.length > 1)
+  const delayMs = createPollDelay(session, POLL_MS)
   let job = accepted
   const printDeploymentWaits = createDeploymentWaitPrinter(io)
   if (!hasEnded(job.state)) await client.discoverCentrals()
@@ -221,7 +223,7 @@ export async function untilEnded(session: Session, client: Client, accepted: Job
     const rolling = groups.filter(({ rollout }) => rollout?.job === active.id)
     const replaced = active === job ? [] : [`job ${job.id} continues as job ${active.id}`]
     await progress.show(rolling, [...replaced, ...statusLines(active, rolling)])
-    await sleep(POLL_MS)
+    await sleep(delayMs())
     job = await reads.get<JobView>(jobRoute(job.id))
     for (const { group, revision, outcome } of job.groups)
       if (outcome === 'committed') progress.commit(group, revision)

@@ -11,8 +11,6 @@ import { groupLines, JobProgress } from './output/job-progress.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 
-const POLL_MS = 200
-
 interface JobPoll {
   readonly verdict: ConditionState
   /** The jobs whose progress is shown. */
@@ -43,7 +41,7 @@ export async function waitForJobs<Poll extends JobPoll>(
   { io, timeoutMs }: Pick<Session, 'io' | 'timeoutMs'>,
   timeoutText: string,
   check: () => Promise<Poll>,
-  pollMs = POLL_MS,
+  delayMs: () => number,
 ): Promise<Poll> {
   const isTimedOut = createTimeoutCheck(timeoutMs)
   const progress = new JobProgress(io)
@@ -53,7 +51,7 @@ export async function waitForJobs<Poll extends JobPoll>(
     progress.show(jobs)
     // The progress of any one job restarts the timeout.
     if (verdict === 'not-yet' && ![...jobs, undefined].map(isTimedOut).at(-1)) {
-      await sleep(pollMs)
+      await sleep(delayMs())
       continue
     }
     progress.finish(jobs)

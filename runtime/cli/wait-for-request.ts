@@ -5,6 +5,7 @@ import type { RequestProgress } from '../core/contract/request-views.ts'
 import { nodeClock } from '../lib/ports/node/node-clock.ts'
 import type { Client } from './client/client.ts'
 import { singleLine } from './client/free-text.ts'
+import { createPollDelay } from './poll-delay.ts'
 import type { Session } from './session.ts'
 import { sleep } from './sleep.ts'
 import type { WaitResult } from './wait-for-jobs.ts'
@@ -20,6 +21,7 @@ export async function waitForRequest(
   first: string,
 ): Promise<WaitResult> {
   const startedMs = nodeClock.monotonicMs()
+  const delayMs = createPollDelay({ io, timeoutMs }, POLL_MS)
   let [id, printed] = [first, '']
   for (;;) {
     const progress = await client.get<RequestProgress>(`/api/v1/requests/${encodeURIComponent(id)}/progress`)
@@ -37,7 +39,7 @@ export async function waitForRequest(
     else if (FAILED_STATES.has(progress.state)) return { verdict: 'never', details: { request: progress } }
     else if (leftMs !== undefined && leftMs <= 0)
       throw new KonorError('KONOR_CLI_TIMED_OUT', `request/${id} is not published yet`)
-    else await sleep(POLL_MS)
+    else await sleep(delayMs())
   }
 }
 

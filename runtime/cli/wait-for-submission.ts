@@ -8,6 +8,7 @@ import type { JobView } from '../core/contract/views.ts'
 import type { Client } from './client/client.ts'
 import { singleLine } from './client/free-text.ts'
 import { jobRoute } from './client/routes.ts'
+import { createPollDelay } from './poll-delay.ts'
 import type { Session } from './session.ts'
 import { type WaitResult, waitForJobs } from './wait-for-jobs.ts'
 
@@ -40,7 +41,12 @@ export async function waitForSubmission(
     const verdict = state === 'committed' ? 'holds' : state === 'pending' ? 'not-yet' : 'never'
     return { verdict, jobs, submission } as const
   }
-  const { verdict, submission } = await waitForJobs(session, `job/${id} is not committed yet`, check, POLL_MS)
+  const { verdict, submission } = await waitForJobs(
+    session,
+    `job/${id} is not committed yet`,
+    check,
+    createPollDelay(session, POLL_MS),
+  )
   const { kept, stopped, lagging } = submission
   for (const { text } of verdict === 'holds' ? [...kept, ...lagging] : stopped) io.note(singleLine(text))
   return { verdict, details: { kept, stopped, lagging } }

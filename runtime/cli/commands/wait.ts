@@ -1,7 +1,7 @@
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { retryingClient } from '../client/client.ts'
 import { unlessMissing } from '../../client/remote-error.ts'
-import { conditionName, conditionOf, type ConditionState } from '../condition.ts'
+import { conditionName, conditionOf, type ConditionState, isJobEnd } from '../condition.ts'
 import { ExitWith } from '../run-program.ts'
 import type { DeploymentView } from '../../core/contract/deployment-views.ts'
 import type { UpgradeView } from '../../core/contract/upgrade-views.ts'
@@ -9,6 +9,7 @@ import type { GroupView } from '../../core/contract/views.ts'
 import { rolledBackText } from '../output/held-text.ts'
 import { createTimeoutCheck } from '../follow-timeout.ts'
 import type { Session } from '../session.ts'
+import { createPollDelay } from '../poll-delay.ts'
 import { sleep } from '../sleep.ts'
 import { withInterruptHint } from '../cli-io.ts'
 import { supportedBy, resourceTypeNamed } from '../resources/resource-types.ts'
@@ -86,8 +87,16 @@ async function waitFor(
   const isOfUpgrade = kind.singular === 'offer' && !['exists', 'deleted'].includes(wanted)
   const route = isOfUpgrade ? upgradeRoute(name) : kind.route(name)
   const client = connect()
-  if (isJob)
-    return waitForJobs(session, `${target} is not ${wanted} yet`, stateCheck(client, route, condition))
+  if (isJob) {
+    // A slow poll could miss a state that the job only passes through.
+    const delayMs = isJobEnd(wanted) ? createPollDelay(session, POLL_MS) : () => POLL_MS
+    return waitForJobs(
+      session,
+      `${target} is not ${wanted} yet`,
+      stateCheck(client, route, condition),
+      delayMs,
+    )
+  }
   const printReason = createReasonPrinter(session, target)
   const verdict = await poll(session, target, wanted, async () => {
     const view = await unlessMissing(client.get<unknown>(route))
