@@ -62,6 +62,22 @@ const undoesSoakingChange: Scenario = async (t, { ben, person, page }) => {
   t.is(await page.getByRole('row', { name: /\/undone/ }).count(), 0)
 }
 
+/** The Jobs page loads one page, and its text filter still finds an older job. */
+const loadsOnePageOfJobs: Scenario = async (t, { ben, person, page }) => {
+  await ben('PUT', 'config/paged/a', { value: 0 }, { 'konor-message': 'The oldest of its kind' })
+  for (let value = 1; value <= 50; value++) await ben('PUT', 'config/paged/a', { value })
+  const oldest = page.getByRole('row', { name: /The oldest of its kind/ })
+  const listed = page.waitForResponse(/api\/v1\/jobs\?/)
+  await person.goTo('/jobs')
+  t.is((await (await listed).json()).items.length, 50)
+  await page.getByRole('link', { name: 'Older jobs' }).click()
+  await oldest.waitFor()
+  await page.getByRole('link', { name: 'Newest jobs' }).click()
+  await oldest.waitFor({ state: 'detached' })
+  await page.getByRole('searchbox', { name: /Jobs, newest first/i }).fill('oldest of its')
+  await oldest.waitFor()
+}
+
 /** Tabs share a session. A tab adopts a new session and reports when the session ends. */
 const sharesSessionAcrossTabs: Scenario = async (_, { ben, person, page }) => {
   await page.clock.install()
@@ -182,6 +198,7 @@ const SCENARIOS = [
   undoesSoakingChange,
   showsPolicyCounterexample,
   stylesDiagrams,
+  loadsOnePageOfJobs,
   // Must run last, because it signs out.
   sharesSessionAcrossTabs,
 ]

@@ -1,11 +1,10 @@
 import { useState } from 'preact/hooks'
 import type { DeploymentOutcome, DeploymentView } from '../../../core/contract/deployment-views.ts'
-import type { Page } from '../../../core/contract/views.ts'
 import type { GroupOutcome, GroupView, JobView } from '../../../core/contract/views.ts'
 import { isTimeout } from '../../../core/contract/cause.ts'
 import { undoCommand } from '../../../core/contract/stop-command.ts'
 import { isExplainedByGroups } from '../../../core/contract/job-stages.ts'
-import { useAll } from '../../app/list.ts'
+import { useAll, useList } from '../../app/list.ts'
 import { useRoute, withQuery } from '../../app/route.ts'
 import { send } from '../../data/api.ts'
 import { useResource } from '../../data/resource.ts'
@@ -35,28 +34,31 @@ import { statusOf } from '../../../core/contract/group-status.ts'
 /** The end of a job ID is random, so it is enough to recognize the job. */
 const ID_CHARACTERS = 6
 
-/** A filtered list includes diffs, so it loads one page at a time. */
-const FILTERED_MAX = 50
+/** A job can have thousands of groups, so the list loads one page at a time. */
+const PAGE_JOBS = 50
 
 export function JobsPage() {
   const route = useRoute()
-  const query = useJobQuery()
-  const all = useAll<JobView>(query === '' ? '/jobs' : undefined)
-  const filtered = useResource<Page<JobView>>(
-    query === '' ? undefined : `/jobs?${query}&diff=true&limit=${FILTERED_MAX}`,
-  )
-  const similar = useSimilarGroups(filtered.data?.items.length === 0)
-  const older = filtered.data?.next
+  const query = new URLSearchParams(useJobQuery())
+  const isFiltered = [...query.keys()].some(name => name !== 'cursor')
+  if (isFiltered) query.set('diff', 'true')
+  const page = useList<JobView>(['/jobs', query.toString()].filter(Boolean).join('?'), {}, PAGE_JOBS)
+  // The table filters by text and state in the browser, so it then needs every job.
+  const isSearched = !isFiltered && ['find', 'state'].some(name => route.query.has(name))
+  const all = useAll<JobView>(isSearched ? '/jobs' : undefined)
+  const similar = useSimilarGroups(page.data?.items.length === 0)
+  const jobs = (all.data ?? all.problem) === undefined ? page : all
+  const older = isSearched ? undefined : page.data?.next
   return (
     <>
       <Heading title="Jobs" />
       <JobFilters />
       {similar?.note}
       <ListTable
-        of={query === '' ? all : (similar?.jobs ?? filtered)}
+        of={similar?.jobs ?? jobs}
         caption="Jobs, newest first"
         empty={
-          query === '' ? 'No jobs yet. Every change creates a job.' : 'No retained job matches these filters.'
+          isFiltered ? 'No retained job matches these filters.' : 'No jobs yet. Every change creates a job.'
         }
         keyOf={({ id }) => id}
         searchTextOf={searchTextOf}
@@ -94,8 +96,8 @@ export function JobsPage() {
         ]}
       />
       <p class="fields">
-        {route.query.has('cursor') && <a href={withQuery(route, { cursor: null })}>Newest</a>}
-        {older && <a href={withQuery(route, { cursor: older })}>Older</a>}
+        {route.query.has('cursor') && <a href={withQuery(route, { cursor: null })}>Newest jobs</a>}
+        {older && <a href={withQuery(route, { cursor: older })}>Older jobs</a>}
       </p>
     </>
   )
