@@ -53,6 +53,9 @@ import type { HealthView } from './fleet-views.ts'
 /** Filters a list by name, before counting and pagination. */
 export type NameFilter = (name: string) => boolean
 
+/** A long read calls it between its steps, so that other work can run. The state may advance meanwhile. */
+export type Pause = () => Promise<void>
+
 export type ValueReader = Pick<Reader, 'may' | 'mayList' | 'mayReadText'>
 
 /** Queries that work on the current state or a historical one. */
@@ -86,8 +89,8 @@ export interface StateReads extends ModuleReads {
   groups(page: PageRequest, keep?: NameFilter): Page<GroupView>
   /** Returns a group's findings, or undefined if the reader may only list the group. */
   protection(name: string, reader?: ValueReader): readonly FindingView[] | undefined
-  /** Returns the names of the groups with a `fail`. */
-  groupsAtRisk(reader?: ValueReader): readonly string[]
+  /** Whether a group has a `fail` that the reader may see. */
+  isAtRisk(name: string, reader?: ValueReader): boolean
   groupRevisions(name: string, page: PageRequest): Page<RevisionView>
   groupDiff(name: string, from: number, to: number): Promise<DiffView>
   /** `awaited` selects only nodes that have a problem or are still in progress. */
@@ -185,7 +188,7 @@ export interface JournalReads {
   /** Resolves with the job when it finishes, or with its current state after `timeoutMs`. */
   waitForJob(id: string, timeoutMs: number): Promise<JobView>
   /** Compares everything that a job submitted with the groups' committed values. */
-  jobSubmission(id: string, reader: ValueReader): Promise<SubmissionView>
+  jobSubmission(id: string, reader: ValueReader, pause?: Pause): Promise<SubmissionView>
   audit(page: HistoryRequest, filter: AuditFilter): Promise<Page<AuditView>>
   /**
    * Returns an actor now or after record `atSeq`. A historical read is a replay, with limits on concurrency
@@ -224,13 +227,15 @@ export interface JournalReads {
 /** The reads that every central serves, including followers. They use only durable state. */
 export interface ControlReads extends StateReads, AccessReads, JournalReads {
   /** Assesses the named groups, or else central and every group that the reader may read. */
-  doctor(reader: Reader, groups: readonly string[]): Promise<DoctorView>
+  doctor(reader: Reader, groups: readonly string[], pause?: Pause): Promise<DoctorView>
   frozen(): boolean
   health(): HealthView
 }
 
 export interface JobFilter {
   readonly state?: string
+  /** Matches the jobs that have not ended. */
+  readonly isOpen?: true
   readonly group?: string
   /** Matches ConfigSets and deployments at or below this path. */
   readonly path?: string

@@ -12,6 +12,8 @@ import type { Tracer } from '../../lib/tracing/tracer.ts'
 import type { StreamLimits } from './event-stream.ts'
 import type { Rehearsals } from '../../core/rehearsals/rehearsals.ts'
 import type { PageFiles } from './page-files.ts'
+import type { ReadScheduler } from './read-scheduler.ts'
+import type { SharedRuns } from './shared-polls.ts'
 import type { Metrics } from './metrics/create-metrics.ts'
 import type { Sessions } from './sessions/sessions.ts'
 
@@ -96,4 +98,6 @@ export interface ApiContext extends ApiDependencies {
   /** Aborted when the server closes, which ends event streams and waits. */
   readonly closing: AbortSignal
   readonly streams: StreamLimits
+  readonly scheduler: ReadScheduler
+  readonly polls: SharedRuns
 }

@@ -32,6 +32,7 @@ import {
 } from './parse-request.ts'
 import { forwardToLeader } from './forward-to-leader.ts'
 import { countDenied, limitRate } from './rate-limits.ts'
+import { prioritizeWrites } from './read-scheduler.ts'
 import type { TlsPair } from './renew-certificate.ts'
 import { enforceAccessRules } from './route-access.ts'
 import { ADMIN_AUDIT } from './routes/admin.ts'
@@ -58,6 +59,7 @@ export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<Fast
   limitRate(app, context)
   forwardToLeader(app, context)
   enforceReadConsistency(app, context)
+  prioritizeWrites(app, context.scheduler)
   acceptJsonBodies(app)
   for (const declare of routes) await app.register(async scope => declare(scope, context))
   await app.ready()

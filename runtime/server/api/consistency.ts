@@ -1,7 +1,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { INDEX_WAIT_MS_MAX } from '../../core/contract/rest-terms.ts'
-import type { AccessReads, StateReads } from '../../core/contract/reads.ts'
+import type { AccessReads, StateReads, Pause } from '../../core/contract/reads.ts'
 import type { Reader } from '../../core/governance/vocabulary.ts'
 import { integer } from '../../core/manifest/json-schema.ts'
 import type { ApiContext } from './api-context.ts'
@@ -9,7 +9,7 @@ import { sendProblem } from './error-handler.ts'
 import { authenticatedCallerOf } from './authenticate.ts'
 import { guardReads, mapGroups } from './guard-reads.ts'
 import { recordAccessStep } from './route-access.ts'
-import { withPermittedActions } from './guard-actions.ts'
+import { keepPermittedActions } from './guard-actions.ts'
 
 interface ConsistencyQuery {
   readonly index?: string
@@ -86,9 +86,35 @@ export async function readsAt(
   const { at } = request.query as { readonly at?: number }
   const reads =
     at === undefined ? context.control : await context.control.at(at, disconnectSignal(context, reply))
-  return mapGroups(guardReads(reads, readerOf({ control: reads }, request)), group =>
-    withPermittedActions(context.control, authenticatedCallerOf(request), group),
+  return mapGroups(
+    guardReads(reads, readerOf({ control: reads }, request)),
+    keepPermittedActions(context.control, authenticatedCallerOf(request)),
   )
+}
+
+/**
+ * Like `readsAt`, for a long read that calls `pause` between its steps. A write can take away a role during a pause, so
+ * the reads then get the caller's new permissions.
+ */
+export async function pausableReads(
+  context: Pick<ApiContext, 'control' | 'closing' | 'scheduler'>,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): Promise<{ readonly reads: StateReads; readonly pause: Pause }> {
+  const { control, scheduler } = context
+  await scheduler.pause()
+  let index = control.index()
+  const reads = Object.create(await readsAt(context, request, reply)) as StateReads
+  const isPast = 'at' in (request.query as object)
+  return {
+    reads,
+    async pause() {
+      await scheduler.pause()
+      if (isPast || index === control.index()) return
+      index = control.index()
+      Object.setPrototypeOf(reads, await readsAt(context, request, reply))
+    },
+  }
 }
 
 /** Returns the sender's read permissions. Current permissions also apply to past states. */

@@ -6,7 +6,9 @@ import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './event-stream.ts'
 import { isLoopback } from '../../core/contract/rest-terms.ts'
 import { type Connections, trackConnections } from '../../lib/ports/node/drain-connections.ts'
+import { ReadScheduler } from './read-scheduler.ts'
 import { renewCertificate, type TlsFiles } from './renew-certificate.ts'
+import { SharedRuns } from './shared-polls.ts'
 import { Sessions } from './sessions/sessions.ts'
 
 /** How long a central that stops waits for pending requests. */
@@ -35,6 +37,8 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
       dependencies.sessions ?? new Sessions({ ...dependencies, secret: dependencies.random.bytes(32) }),
     closing: closing.signal,
     streams: createStreamLimits(),
+    scheduler: new ReadScheduler(dependencies.clock),
+    polls: new SharedRuns(),
   }
   const apps: FastifyInstance[] = []
   const listeners: Connections[] = []

@@ -5,6 +5,8 @@ import type { Control } from '../../core/contract/control.ts'
 import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './event-stream.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
+import { ReadScheduler } from './read-scheduler.ts'
+import { SharedRuns } from './shared-polls.ts'
 import { Sessions } from './sessions/sessions.ts'
 import type { Kind } from '../../core/kinds/kind.ts'
 
@@ -31,6 +33,8 @@ export async function generateOpenApi(version: string, kinds: readonly Kind[]): 
     options: {},
     closing: AbortSignal.abort(),
     streams: createStreamLimits(),
+    scheduler: new ReadScheduler(nodeClock),
+    polls: new SharedRuns(),
   })
   try {
     return `${JSON.stringify(app.swagger(), null, 2)}\n`

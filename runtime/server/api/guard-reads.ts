@@ -101,7 +101,7 @@ function guardFleet(reads: StateReads, reader: Reader): Partial<StateReads> {
     group: name => redactGroup(reader, reads.group(group(name))),
     groups: page => mapPage(reads.groups(page, listed(reader, 'group')), one => redactGroup(reader, one)),
     protection: name => reads.protection(group(name), reader),
-    groupsAtRisk: () => reads.groupsAtRisk(reader),
+    isAtRisk: name => reads.isAtRisk(group(name), reader),
     groupRevisions: (name, page) =>
       mapPage(reads.groupRevisions(group(name), page), one => redactRevision(reader, name, one)),
     groupNodes: (name, page, filter) =>

@@ -9,6 +9,8 @@ import { createStreamLimits } from './event-stream.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
+import { ReadScheduler } from './read-scheduler.ts'
+import { SharedRuns } from './shared-polls.ts'
 import { Sessions } from './sessions/sessions.ts'
 import { KINDS } from '../../kinds.ts'
 import { startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
@@ -89,6 +91,8 @@ test("every route's request schema compiles", async t => {
     options: {},
     closing: AbortSignal.abort(),
     streams: createStreamLimits(),
+    scheduler: new ReadScheduler(nodeClock),
+    polls: new SharedRuns(),
   }
   for (const declare of routes) await app.register(async scope => declare(scope, context))
   await app.ready()

@@ -1,7 +1,7 @@
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { AlertView } from '../../../core/contract/analytics-views.ts'
 import type { CaseView } from '../../../core/contract/overview-views.ts'
-import type { StateReads } from '../../../core/contract/reads.ts'
+import type { StateReads, Pause } from '../../../core/contract/reads.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { waveText } from '../../../core/contract/wave-text.ts'
 import type { NeedKind } from '../../../core/contract/need-kinds.ts'
@@ -9,6 +9,7 @@ import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 import { type Cause, hasLostNodes, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
 import { type GroupAction, statusOf } from '../../../core/contract/group-status.ts'
+import { readInSteps } from '../read-scheduler.ts'
 
 /** A problem that needs attention. Cases with the same kind and cause form one item. */
 export interface Case {
@@ -20,6 +21,22 @@ export interface Case {
 export const ALL = { limit: Number.MAX_SAFE_INTEGER }
 /** Maximum nodes named in a reason. The rest are counted. */
 const NAMED_MAX = 3
+
+/** Cached groups take about a millisecond per step, and others about ten. */
+const STEP_GROUPS = 50
+
+/** Describes every group, with pauses. `describe` runs in the state that its group was read from. */
+export async function describeGroups<Description>(
+  reads: StateReads,
+  pause: Pause | undefined,
+  describe: (group: GroupView) => Description,
+): Promise<readonly Description[]> {
+  const { items } = await readInSteps(ALL, { stepItems: STEP_GROUPS, pause }, step => {
+    const page = reads.groups(step)
+    return { ...page, items: page.items.map(describe) }
+  })
+  return items
+}
 
 /** Returns a group's most urgent case, if any. A group has at most one. */
 export function groupCase(reads: StateReads, group: GroupView): Case | undefined {

@@ -5,8 +5,6 @@ import type { GroupView } from '../../../core/contract/views.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 import { ALL } from './group-cases.ts'
 
-const OPEN_STATES = ['accepted', 'queued', 'running', 'paused'] as const
-
 /**
  * Returns each job that is on its way to a group once, with its most relevant group. It omits a job that needs a
  * decision in all of its open groups, because `collectNeeds` reports it. A group has statuses for only its first few
@@ -16,9 +14,11 @@ export function jobsInProgress(
   reads: StateReads,
   groups: readonly GroupView[],
 ): { readonly moving: number; readonly items: readonly JobProgress[] } {
-  const open = OPEN_STATES.flatMap(state => reads.jobs(ALL, { state }).items).filter(
-    job => job.supersededBy === undefined && job.groups.some(({ outcome }) => outcome === 'pending'),
-  )
+  const open = reads
+    .jobs(ALL, { isOpen: true })
+    .items.filter(
+      job => job.supersededBy === undefined && job.groups.some(({ outcome }) => outcome === 'pending'),
+    )
   const byJob = groupBy(groups.flatMap(progressIn), ({ id }) => id)
   const items = [...byJob.values()]
     .filter(all => all.some(({ status }) => isInProgress(status)))

@@ -2,7 +2,7 @@ import { reasonExcerpt } from '../../../../actors/domain/reason-excerpt.ts'
 import type { AlertView } from '../../../core/contract/analytics-views.ts'
 import type { DeploymentView } from '../../../core/contract/deployment-views.ts'
 import type { NeedsView, NeedView } from '../../../core/contract/overview-views.ts'
-import type { StateReads } from '../../../core/contract/reads.ts'
+import type { StateReads, Pause } from '../../../core/contract/reads.ts'
 import type { RequestView } from '../../../core/contract/request-views.ts'
 import type { SourceView } from '../../../core/contract/source-views.ts'
 import type { UpgradeView } from '../../../core/contract/upgrade-views.ts'
@@ -10,7 +10,7 @@ import type { GroupView } from '../../../core/contract/views.ts'
 import type { DeploymentState } from '../../../core/contract/deployment-states.ts'
 import { NEED_TONES, type NeedKind } from '../../../core/contract/need-kinds.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
-import { ALL, type Case, failingCase, groupCase, withDetails } from './group-cases.ts'
+import { type Case, describeGroups, failingCase, groupCase, withDetails } from './group-cases.ts'
 
 /** Maximum items per kind. The last item collects all further causes. */
 export const ITEMS_OF_KIND_MAX = 4
@@ -39,11 +39,16 @@ export interface NeedsInput {
  * Returns everything that is stalled or failed and needs manual action, most severe first. The result's size is
  * bounded.
  */
-export async function collectNeeds({ reads, requests, upgrades, now }: NeedsInput): Promise<NeedsView> {
-  const groups = reads.groups(ALL).items
+export async function collectNeeds(
+  { reads, requests, upgrades, now }: NeedsInput,
+  pause?: Pause,
+): Promise<NeedsView> {
+  const described = await describeGroups(reads, pause, group => ({ group, found: groupCase(reads, group) }))
+  const groups = described.map(({ group }) => group)
+  await pause?.()
   const { cases: deployments, uncompared } = await deploymentCases(reads)
   const own = [
-    ...groups.flatMap(group => groupCase(reads, group) ?? []),
+    ...described.flatMap(({ found }) => found ?? []),
     ...groups.flatMap(group => failingCase(group, now?.alerts ?? []) ?? []),
     ...deployments,
     ...(now?.isFrozen === true ? [] : upgrades.flatMap(upgradeCases)),

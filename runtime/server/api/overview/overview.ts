@@ -1,8 +1,8 @@
 import type { OverviewView } from '../../../core/contract/overview-views.ts'
 import { FINDING_GROUPS_MAX } from '../../../core/contract/preview-warnings.ts'
-import type { StateReads } from '../../../core/contract/reads.ts'
+import type { StateReads, Pause } from '../../../core/contract/reads.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
-import { ALL, groupCase } from './group-cases.ts'
+import { describeGroups, groupCase } from './group-cases.ts'
 import { isInProgress } from '../../../core/contract/group-status.ts'
 import { jobsInProgress } from './jobs-in-progress.ts'
 
@@ -14,9 +14,15 @@ const UNREACHABLE_MAX = 5
  * Returns what is in progress, and counts of the rest. A group that needs attention is not steady, and counts as
  * moving only if another change is pending.
  */
-export async function buildOverview(reads: StateReads): Promise<OverviewView> {
-  const all = reads.groups(ALL).items
-  const unreported = new Set(all.filter(group => groupCase(reads, group) === undefined))
+export async function buildOverview(reads: StateReads, pause?: Pause): Promise<OverviewView> {
+  const described = await describeGroups(reads, pause, group => ({
+    group,
+    isReported: groupCase(reads, group) !== undefined,
+    isAtRisk: reads.isAtRisk(group.name),
+  }))
+  await pause?.()
+  const all = described.map(({ group }) => group)
+  const unreported = new Set(described.filter(({ isReported }) => !isReported).map(({ group }) => group))
   const moving = all
     .filter(group =>
       group.statuses?.some(one =>
@@ -25,6 +31,7 @@ export async function buildOverview(reads: StateReads): Promise<OverviewView> {
     )
     .sort((one, other) => Number(one.rollout === undefined) - Number(other.rollout === undefined))
   const jobs = jobsInProgress(reads, all)
+  await pause?.()
   const nodes = reads.nodeBriefs()
   const counts = { alive: 0, suspect: 0, offline: 0, left: 0 }
   for (const { liveness } of nodes) counts[liveness]++
@@ -37,7 +44,7 @@ export async function buildOverview(reads: StateReads): Promise<OverviewView> {
     { limit: IN_PROGRESS_MAX },
     { state: ['changing', 'deleting'] },
   )
-  const atRisk = reads.groupsAtRisk()
+  const atRisk = described.filter(({ isAtRisk }) => isAtRisk).map(({ group }) => group.name)
   return {
     groups: {
       all: all.length,

@@ -8,7 +8,7 @@ import { readerOf } from '../consistency.ts'
 import { query, addRoute } from '../schemas/route-schema.ts'
 import { boolean, text } from '../../../core/manifest/json-schema.ts'
 import { invalidRequest } from '../error-handler.ts'
-import { withPermittedActions } from '../guard-actions.ts'
+import { keepPermittedActions } from '../guard-actions.ts'
 
 const STREAM =
   'Each message has an `id`, the event type in `event`, and an `Event` in `data`. ' +
@@ -64,7 +64,7 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
           const shown = redactEvent(readerOf(context, request), event)
           if (shown === undefined || !('reset' in shown)) return shown
           const caller = authenticatedCallerOf(request)
-          return { ...shown, groups: shown.groups.map(one => withPermittedActions(control, caller, one)) }
+          return { ...shown, groups: shown.groups.map(keepPermittedActions(control, caller)) }
         },
         group,
         isTyped,

@@ -8,7 +8,9 @@ import type { JobView } from '../../../core/contract/views.ts'
 import type { ApiContext } from '../api-context.ts'
 import { authenticatedCallerOf, callerOf } from '../authenticate.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
-import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { atQuery, pausableReads, readerOf, readsAt } from '../consistency.ts'
+import { readInSteps } from '../read-scheduler.ts'
+import { sharePoll } from '../shared-polls.ts'
 import { pageOf } from '../schemas/components.ts'
 import {
   dryRunQuery,
@@ -26,11 +28,15 @@ interface ById {
   readonly Params: { readonly id: string }
 }
 
+/** One job can have thousands of groups. */
+const STEP_JOBS = 10
+
 const tag = 'jobs'
 const params = { id: text('the ID, or at least its last 6 characters') }
 const states = oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled')
 
 export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { scheduler } = context
   addRoute(app, 'GET', '/api/v1/jobs', {
     access: 'filtered',
     tag,
@@ -45,12 +51,19 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     }),
     answers: { 200: pageOf('Job') },
     async handler(request, reply) {
-      const reads = await readsAt(context, request, reply)
+      const { reads, pause } = await pausableReads(context, request, reply)
       const { diff, ...filter } = request.query
-      const { items, next } = reads.jobs(limitedForDiffs(pageRequest('jobs', request.query), diff), filter)
+      const page = limitedForDiffs(pageRequest('jobs', request.query), diff)
+      const { items, next } = await readInSteps(page, { stepItems: STEP_JOBS, pause }, step =>
+        reads.jobs(step, filter),
+      )
+      await pause()
       const jobs = await Promise.all(reads.withProgress(items).map(job => withSummary(reads, job)))
       // One job at a time, so that a page cannot crowd out writes in the journal's queue.
-      for (const [at, job] of jobs.entries()) jobs[at] = await reads.withRestartKeys(job)
+      for (const [at, job] of jobs.entries()) {
+        await pause()
+        jobs[at] = await reads.withRestartKeys(job)
+      }
       return withOpaqueCursor('jobs', {
         items: diff ? await withDiffs(reads, jobs, ({ id }) => id, filter) : jobs,
         next,
@@ -65,15 +78,18 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     query: query({ ...diffQuery, ...atQuery }),
     params,
     answers: { 200: ref('Job') },
-    async handler(request, reply) {
-      const reads = await readsAt(context, request, reply)
-      const stored = reads.job(request.params.id)
-      const found = await reads.withDelivery(reads.withProgress([stored])[0] ?? stored)
-      const job = await withSummary(reads, await reads.withRestartKeys(found))
-      const diff = request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true }) : undefined
-      const denied = context.control.deniedJobActions(authenticatedCallerOf(request).principal, job.id)
-      return { ...job, ...(diff && { diff }), ...(denied.length > 0 && { denied }) }
-    },
+    handler: (request, reply) =>
+      sharePoll(context, request, async () => {
+        await scheduler.pause()
+        const reads = await readsAt(context, request, reply)
+        const stored = reads.job(request.params.id)
+        const found = await reads.withDelivery(reads.withProgress([stored])[0] ?? stored)
+        const job = await withSummary(reads, await reads.withRestartKeys(found))
+        const diff =
+          request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true }) : undefined
+        const denied = context.control.deniedJobActions(authenticatedCallerOf(request).principal, job.id)
+        return { ...job, ...(diff && { diff }), ...(denied.length > 0 && { denied }) }
+      }),
   })
 
   addRoute(app, 'GET', '/api/v1/jobs/:id/plan', {
@@ -96,10 +112,13 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       'Check whether every group has committed the values that a job submitted, including repeated ones',
     params,
     answers: { 200: ref('Submission') },
-    async handler(request, reply) {
-      const reads = await readsAt(context, request, reply)
-      return context.control.jobSubmission(reads.job(request.params.id).id, readerOf(context, request))
-    },
+    handler: request =>
+      sharePoll(context, request, async () => {
+        await scheduler.pause()
+        const reader = readerOf(context, request)
+        const { id } = context.control.job(request.params.id, reader.seesJob)
+        return context.control.jobSubmission(id, reader, scheduler.pause)
+      }),
   })
   undoRoute(app, context)
   controlRoutes(app, context)

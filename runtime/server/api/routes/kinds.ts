@@ -5,10 +5,13 @@ import { respondWithJob } from '../respond-with-job.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
+import { readInSteps } from '../read-scheduler.ts'
 import { requiredVersion } from '../representations.ts'
-import { atQuery, readsAt } from '../consistency.ts'
+import { atQuery, pausableReads, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
 import { forceQuery, jobResponses, nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
+
+const STEP_ITEMS = 50
 
 /** Declares list, get and `DELETE` routes for every kind without custom routes. */
 export function kindRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -30,8 +33,12 @@ function routesOf(
     summary: summaries.list,
     query: pageQuery(atQuery),
     answers: { 200: pageOf(kind) },
-    handler: async (request, reply) =>
-      withOpaqueCursor(tag, list(await readsAt(context, request, reply), pageRequest(tag, request.query))),
+    async handler(request, reply) {
+      const { reads, pause } = await pausableReads(context, request, reply)
+      const pace = { stepItems: STEP_ITEMS, pause }
+      const page = await readInSteps(pageRequest(tag, request.query), pace, step => list(reads, step))
+      return withOpaqueCursor(tag, page)
+    },
   })
 
   addRoute(app, 'GET', `${url}/:name`, {

@@ -6,14 +6,15 @@ import type { StateReads } from '../../../core/contract/reads.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { integer, text } from '../../../core/manifest/json-schema.ts'
 import type { ApiContext } from '../api-context.ts'
-import { callerOf } from '../authenticate.ts'
-import { atQuery, readerOf, readsAt } from '../consistency.ts'
+import { authenticatedCallerOf } from '../authenticate.ts'
+import { atQuery, pausableReads, readerOf, readsAt } from '../consistency.ts'
 import { listed, shownRequest } from '../guard-reads.ts'
 import { ALL } from '../overview/group-cases.ts'
 import { type NeedsInput, collectNeeds } from '../overview/needs.ts'
 import { buildOverview } from '../overview/overview.ts'
 import { NEWEST_MAX, search } from '../overview/search.ts'
 import { query, addRoute } from '../schemas/route-schema.ts'
+import { sharePoll } from '../shared-polls.ts'
 import { withBlockers } from './requests.ts'
 import { maySeeSource } from './sources.ts'
 
@@ -30,8 +31,11 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     summary: 'List the problems that need attention, most severe first, with one item per cause',
     query: query(atQuery),
     answers: { 200: needsSchema },
-    handler: async (request, reply) =>
-      collectNeeds(await collectNeedsInput(context, request, await readsAt(context, request, reply))),
+    handler: (request, reply) =>
+      sharePoll(context, request, async () => {
+        const { reads, pause } = await pausableReads(context, request, reply)
+        return collectNeeds(await collectNeedsInput(context, request, reads), pause)
+      }),
   })
 
   addRoute(app, 'GET', '/api/v1/overview', {
@@ -40,7 +44,11 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     summary: 'List the jobs, rollouts and deployments in progress, with counts for the rest',
     query: query(atQuery),
     answers: { 200: overviewSchema },
-    handler: async (request, reply) => buildOverview(await readsAt(context, request, reply)),
+    handler: (request, reply) =>
+      sharePoll(context, request, async () => {
+        const { reads, pause } = await pausableReads(context, request, reply)
+        return buildOverview(reads, pause)
+      }),
   })
 
   addRoute(app, 'GET', '/api/v1/doctor', {
@@ -58,6 +66,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
       context.control.doctor(
         readerOf(context, request),
         request.query.groups?.split(',').filter(Boolean) ?? [],
+        context.scheduler.pause,
       ),
   })
 
@@ -98,7 +107,7 @@ async function collectNeedsInput(
     ['pending-review', 'approved'].map(state => requestsOf(reads, reader, state)),
   )
   const requests = open.flatMap(({ items }) => items.map(one => withBlockers(context, request, one)))
-  const { principal } = callerOf(request)
+  const { principal } = authenticatedCallerOf(request)
   const mayControl = (offer: string) =>
     reader.seesOffer(offer) && control.blocker(principal, upgradeAddress(offer)) === undefined
   const upgrades = reads

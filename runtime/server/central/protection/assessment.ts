@@ -1,5 +1,4 @@
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
-import type { ResolvedPolicy } from '../../../../actors/domain/group-plan.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { guarded, guardedStrict } from '../../../../policies/guarded.ts'
 import { isCustomStatechart } from '../../../../policies/kit/policy-statechart.ts'
@@ -8,12 +7,12 @@ import { FINDING_LEVELS, GROUP_CODES, type GroupCode } from '../../../core/contr
 import type { FindingView } from '../../../core/contract/protection-views.ts'
 import type { ValueReader } from '../../../core/contract/reads.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { ActorIndex, StateView } from '../../../core/kernel/kernel-state.ts'
 import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.ts'
 import { declaredPolicy, groupNamed, groupsLayering, pathsOf } from '../../../core/leader/state-queries.ts'
 import { followersOf } from '../../../core/leader/waves/wave-outlook.ts'
-import { FLEET_RULES, isNamedLikeStaging } from './fleet-rules.ts'
-import type { AssessedGroup, Fleet, GroupFacts, GroupRule } from './group-facts.ts'
+import { FLEET_RULES, isNamedLikeStaging, judgeUpstream } from './fleet-rules.ts'
+import type { AssessedGroup, Fleet, GroupFacts, GroupRule, Verdict } from './group-facts.ts'
 import { POLICY_RULES } from './policy-rules.ts'
 import { hasOnlyOneOffPrograms, PROCESS_RULES } from './process-rules.ts'
 import { surveyServices } from './survey-services.ts'
@@ -35,23 +34,27 @@ const ABOUT_PROCESSES: ReadonlySet<GroupCode> = new Set([
 /** Maximum findings of one code in one group. Each names another process, wave or group. */
 const FINDINGS_OF_CODE_MAX = 16
 
+const BY_UPSTREAM: ActorIndex<'group'> = {
+  kind: 'group',
+  keysOf: record => new Set(isDone(record) ? [] : contextOf(record).after?.groups),
+}
+
 export interface AssessmentOptions {
   readonly wallMs: number
   readonly version?: string | undefined
   /** Findings name no group that this reader may not read. */
-  readonly reader?: ValueReader | undefined
+  readonly reader?: Pick<ValueReader, 'mayReadText'> | undefined
   /** The Policies that a previewed write declares. */
   readonly policies?: readonly DeclaredPolicy[]
+  /** Caches a part that many groups share and that is the same for all readers. By default, the assessment does. */
+  share?<Part>(key: string, compute: (assessment: Assessment) => Part): Part
 }
 
 /** Assesses groups. It remembers what they share, so it must not outlast the request that it serves. */
 export class Assessment {
   readonly #view: StateView
   readonly #options: AssessmentOptions
-  readonly #policies = new Map<string, ResolvedPolicy | undefined>()
-  readonly #nodesOfSets = new Map<string, number>()
-  readonly #others = new Map<string, GroupFacts | undefined>()
-  #upstream: ReadonlySet<string> | undefined
+  readonly #shared = new Map<string, unknown>()
   #firstOfSet: ReadonlyMap<string, GroupContext> | undefined
 
   constructor(view: StateView, options: AssessmentOptions) {
@@ -77,12 +80,11 @@ export class Assessment {
   factsOf(group: AssessedGroup): GroupFacts | undefined {
     const view = this.#view
     const { wallMs, version, policies } = this.#options
-    if (!this.#policies.has(group.policy))
-      this.#policies.set(group.policy, policyNamed(view, group.policy, policies))
-    const policy = this.#policies.get(group.policy)
+    const policy = this.#share(`policy ${group.policy}`, one =>
+      policyNamed(one.#view, group.policy, policies),
+    )
     if (policy === undefined) return undefined
     const chain = chainOf(policy)
-    this.#upstream ??= new Set(liveGroups(view).flatMap(({ after }) => after?.groups ?? []))
     return {
       ...fleetOf(view, group.name),
       view,
@@ -93,13 +95,9 @@ export class Assessment {
       chain,
       isCustom: chain.some(({ chart }) => isCustomStatechart(chart)),
       preset: (declaredPolicy(view, guardedStrict.name) === undefined ? guardedStrict : guarded).name,
-      isUpstream: this.#upstream.has(group.name),
+      isUpstream: view.totalUnder(BY_UPSTREAM, group.name).count > 0,
       firstSibling: () => this.#firstSibling(group),
-      factsOf: name => {
-        const other = this.mayRead(name) ? groupNamed(view, name) : undefined
-        if (!this.#others.has(name)) this.#others.set(name, other && this.factsOf(other))
-        return this.#others.get(name)
-      },
+      upstreamVerdict: (name, hasSoak) => this.#upstreamVerdict(name, hasSoak),
       otherNodesOf: path => this.#otherNodesOf(group.name, path),
     }
   }
@@ -121,11 +119,26 @@ export class Assessment {
     })
   }
 
+  #share<Part>(key: string, compute: (assessment: Assessment) => Part): Part {
+    if (this.#options.share !== undefined) return this.#options.share(key, compute)
+    if (!this.#shared.has(key)) this.#shared.set(key, compute(this))
+    return this.#shared.get(key) as Part
+  }
+
+  /** Hundreds of groups can come after one large group. */
+  #upstreamVerdict(name: string, hasSoak: boolean): Verdict | undefined {
+    if (!this.mayRead(name)) return undefined
+    return this.#share(`upstream ${name} ${hasSoak}`, one => {
+      const group = groupNamed(one.#view, name)
+      const facts = group && one.factsOf(group)
+      return facts && judgeUpstream(facts, hasSoak)
+    })
+  }
+
   #otherNodesOf(group: string, path: string): number {
-    const all =
-      this.#nodesOfSets.get(path) ??
-      groupsLayering(this.#view, path).reduce((sum, { nodes }) => sum + nodes, 0)
-    this.#nodesOfSets.set(path, all)
+    const all = this.#share(`nodes ${path}`, one =>
+      groupsLayering(one.#view, path).reduce((sum, { nodes }) => sum + nodes, 0),
+    )
     const own = groupNamed(this.#view, group)
     return own && pathsOf(own).has(path) ? all - own.nodes : all
   }

@@ -6,6 +6,7 @@ import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { Pause } from '../../../core/contract/reads.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
@@ -15,8 +16,6 @@ import { visibleText } from '../../../lib/text/printable-text.ts'
 import { Assessment, bySeverity, liveGroups } from './assessment.ts'
 import { CENTRAL_RULES, type CentralFacts, type CentralSetup } from './central-rules.ts'
 
-/** Writes wait at most about this long for the doctor. */
-const SLICE_MS = 5
 const SECRET_SCAN_MS_MAX = 5_000
 const NAMES_MAX = 5
 
@@ -34,6 +33,7 @@ export async function runDoctor(
   sources: DoctorSources,
   reader: Reader,
   names: readonly string[],
+  pause: Pause = async () => {},
 ): Promise<DoctorView> {
   const { state, clock, version } = sources
   const isListed = (name: string): boolean => reader.mayList(groupAddress(name))
@@ -50,7 +50,6 @@ export async function runDoctor(
           .map(({ name }) => name)
           .filter(isListed)
   const assessment = new Assessment(state.view, { wallMs: clock.wallMs(), version, reader })
-  const pause = pacer(clock)
   const groups: DoctorView['groups'][number][] = []
   const skipped: string[] = []
   for (const name of wanted.filter(one => assessment.mayRead(one))) {
@@ -76,7 +75,7 @@ export async function runDoctor(
 async function checkCentral(
   sources: DoctorSources,
   reader: Reader,
-  pause: () => Promise<void>,
+  pause: Pause,
 ): Promise<Omit<DoctorView, 'groups'>> {
   const setup = sources.setup?.()
   if (setup === undefined) return { central: [], skipped: ['central: it is read-only'] }
@@ -100,11 +99,7 @@ async function checkCentral(
   return { central: bySeverity(found), skipped }
 }
 
-async function findPlainSecrets(
-  { state, blobs, clock }: DoctorSources,
-  reader: Reader,
-  pause: () => Promise<void>,
-) {
+async function findPlainSecrets({ state, blobs, clock }: DoctorSources, reader: Reader, pause: Pause) {
   const untilMs = clock.monotonicMs() + SECRET_SCAN_MS_MAX
   const plainSecrets: CentralFacts['plainSecrets'][number][] = []
   let unscanned = 0
@@ -118,14 +113,4 @@ async function findPlainSecrets(
     }
   }
   return { plainSecrets, unscanned }
-}
-
-/** Returns a function that yields to other work once a slice of time has passed. */
-function pacer(clock: Clock): () => Promise<void> {
-  let untilMs = clock.monotonicMs() + SLICE_MS
-  return async () => {
-    if (clock.monotonicMs() < untilMs) return
-    await new Promise<void>(resolve => void clock.startTimer(0, resolve))
-    untilMs = clock.monotonicMs() + SLICE_MS
-  }
 }

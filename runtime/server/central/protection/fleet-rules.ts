@@ -16,7 +16,10 @@ import { acceptLine, hasProcesses } from './process-rules.ts'
 const NAMES_MAX = 3
 
 export const FLEET_RULES = {
-  'empty-upstream': facts => facts.group.after?.groups.flatMap(name => upstreamVerdict(facts, name) ?? []),
+  'empty-upstream': facts => {
+    const { groups = [], soak = '0s' } = facts.group.after ?? {}
+    return groups.flatMap(name => facts.upstreamVerdict(name, durationMs(soak) > 0) ?? [])
+  },
 
   'one-node': ({ group, online, services, isUpstream }) => {
     const hasCanaryPod = services.some(({ reports }) => reports.some(({ canary }) => canary !== undefined))
@@ -56,20 +59,7 @@ export function isNamedLikeStaging(group: string): boolean {
   return /(^|[-_.])(stag(e|ing)|test(ing)?|dev(elopment)?|qa|uat|pre-?prod|canary)($|[-_.\d])/.test(group)
 }
 
-/** Hundreds of groups can come after one large group. */
-const upstreamVerdicts = new WeakMap<GroupFacts, Map<boolean, Verdict | undefined>>()
-
-function upstreamVerdict(facts: GroupFacts, name: string): Verdict | undefined {
-  const upstream = facts.factsOf(name)
-  if (upstream === undefined) return undefined
-  const hasSoak = durationMs(facts.group.after?.soak ?? '0s') > 0
-  const known = upstreamVerdicts.get(upstream) ?? new Map<boolean, Verdict | undefined>()
-  if (!known.has(hasSoak))
-    upstreamVerdicts.set(upstream, known.set(hasSoak, judgeUpstream(upstream, hasSoak)))
-  return known.get(hasSoak)
-}
-
-function judgeUpstream(upstream: GroupFacts, hasSoak: boolean): Verdict | undefined {
+export function judgeUpstream(upstream: GroupFacts, hasSoak: boolean): Verdict | undefined {
   const { name } = upstream.group
   const { view, online } = upstream
   const [gaps, nodes] = [gapsOf(upstream), groupNamed(view, name)?.nodes ?? 0]

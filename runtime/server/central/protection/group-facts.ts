@@ -36,8 +36,8 @@ export interface GroupFacts extends Fleet {
   readonly isUpstream: boolean
   /** Returns the likeliest staging group among those of its Namespace that share a ConfigSet with it. */
   firstSibling(): string | undefined
-  /** Returns undefined if the group is hidden from the reader. */
-  factsOf(group: string): GroupFacts | undefined
+  /** Judges whether shared changes can pass an upstream group. Returns undefined if it is hidden from the reader. */
+  upstreamVerdict(group: string, hasSoak: boolean): Verdict | undefined
   /** Counts the nodes of the other groups that use a ConfigSet. */
   otherNodesOf(path: string): number
 }

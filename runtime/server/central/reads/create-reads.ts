@@ -39,6 +39,7 @@ import { readAudit } from './read-audit.ts'
 import { indexText } from './record-index.ts'
 import type { TimeReference } from './rollout-view.ts'
 import { stateText } from './lookup.ts'
+import { ViewCache } from './view-cache.ts'
 import { waitForIndex, WaiterRegistry } from './waiter-registry.ts'
 import { type Evaluator, INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
 import { type DoctorSources, runDoctor } from '../protection/doctor.ts'
@@ -46,8 +47,9 @@ import type { ServerRegistry } from '../module.ts'
 import type { KeyRing } from '../../../lib/sealing/key-ring.ts'
 import { Seals } from '../../../lib/sealing/seals.ts'
 
+const NO_SECRETS = [] as const
 /** Compares sealed values by their bytes. */
-const NO_SEALS = new Seals({ secrets: () => [], refresh: () => false })
+const NO_SEALS = new Seals({ secrets: () => NO_SECRETS, refresh: () => false })
 
 export interface ReadsOptions {
   readonly leader: Leader & { readonly seals?: Seals }
@@ -77,7 +79,8 @@ export function createReads(options: ReadsOptions): ControlReads {
   const wallMs = (): number => clock.wallMs()
   const seals = leader.seals ?? (options.ring && new Seals(options.ring))
   const shared = { seals, blobs, summaries: new JobSummaries(journal, blobs, clock), registry, evaluator }
-  const present = createStateReads({ ...shared, state: leader, now, wallMs, version })
+  const cache = new ViewCache(leader, wallMs)
+  const present = createStateReads({ ...shared, state: leader, now, wallMs, version }, cache)
   const past = new PastStates(registry, journal, clock, options.kernel)
   const timelines = new RolloutTimelines({ leader, past, clock, wallAt: seq => wallAt(journal, seq) })
   const sources = { leader, journal, feed, clock, snapshot: () => snapshotOf(leader, now(), version) }
@@ -87,7 +90,8 @@ export function createReads(options: ReadsOptions): ControlReads {
     readerOf: principal => readerOf(leader.view, principal),
     whoAmI: caller => whoAmIView(leader.view, caller),
     mayUndo: (principal, job) => mayUndo(leader, principal, job),
-    deniedJobActions: (principal, job) => deniedJobActions(leader, principal, job),
+    deniedJobActions: (principal, job) =>
+      cache.get(`denied ${job} ${principal}`, view => deniedJobActions({ view, registry }, principal, job)),
     blocker: (principal, about) => blockerAt(leader, principal, about),
     stepBlockers: (principal, request) => stepBlockers(leader.view, principal, request),
     ...createActorReads(leader, journal, past, async ({ seq, timeMs }) =>
@@ -113,9 +117,9 @@ export function createReads(options: ReadsOptions): ControlReads {
     record: (seq, signal, actor) => readRecord(journal, past, seq, signal, actor),
     rolloutTimeline: (group, revision, query, signal) => timelines.of(group, revision, query, signal),
     waitForJob: (id, timeoutMs) => waitForJob(leader, waiters, id, timeoutMs),
-    jobSubmission: (id, reader) =>
+    jobSubmission: (id, reader, pause) =>
       readSubmission(
-        { leader, seals: seals ?? NO_SEALS, group: name => present.group(name) },
+        { leader, cache, pause, seals: seals ?? NO_SEALS, group: name => present.group(name) },
         jobRecord(leader, id),
         reader,
       ),
@@ -128,8 +132,8 @@ export function createReads(options: ReadsOptions): ControlReads {
         },
         page,
       ),
-    doctor: (reader, groups) =>
-      runDoctor({ state: leader, blobs, clock, version, setup: options.setup }, reader, groups),
+    doctor: (reader, groups, pause) =>
+      runDoctor({ state: leader, blobs, clock, version, setup: options.setup }, reader, groups, pause),
     frozen: () => freezeOf(leader.view) !== null,
     audit: (page, filter) => readAudit({ leader, journal }, page, filter),
     index: () => indexText(leader.position),

@@ -5,7 +5,7 @@ import { groupAddress, nodeAddress, rolloutAddress } from '../../../../actors/do
 import { type Cohort, isOffered } from '../../../../actors/domain/cohort.ts'
 import type { Control } from '../../../core/contract/control.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
-import type { GroupNodeView } from '../../../core/contract/views.ts'
+import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import {
   type ActorRecord,
   contextAt,
@@ -21,6 +21,7 @@ import { isStale, processViews, programsAt, stagedOf } from './node-view.ts'
 import { livenessOf, notFound } from './lookup.ts'
 import { numberKey, pageOf } from './page-of.ts'
 import type { TimeReference } from './rollout-view.ts'
+import { ViewCache } from './view-cache.ts'
 import { rejectionCode } from '../../../core/leader/parse-cause.ts'
 
 export type GroupReads = Pick<Control, 'group' | 'groups' | 'groupRevisions' | 'groupNodes' | 'divergedNodes'>
@@ -30,15 +31,21 @@ export function createGroupReads(
   leader: PositionedState,
   now: () => TimeReference,
   wallMs = (): number => now().wallMs,
+  cache = new ViewCache(leader, wallMs),
 ): GroupReads {
+  const group = (name: string): GroupView =>
+    cache.get(groupAddress(name), (view, ask) =>
+      groupView(view, groupRecord({ view }, name), ask(now), () => ask(wallMs)),
+    )
   return {
-    group: name => groupView(leader.view, groupRecord(leader, name), now(), wallMs()),
+    group,
     groups: (page, keep = () => true) =>
       pageOf(
         {
-          items: leader.view.list('group').filter(record => !isDone(record) && keep(contextOf(record).name)),
+          items: leader.view.list('group'),
+          keep: record => !isDone(record) && keep(contextOf(record).name),
           keyOf: record => contextOf(record).name,
-          view: record => groupView(leader.view, record, now(), wallMs()),
+          view: record => group(contextOf(record).name),
         },
         page,
       ),
@@ -81,7 +88,7 @@ export function createGroupReads(
 }
 
 /** Throws `KONOR_ENGINE_NOT_FOUND` if the group is not declared. */
-export function groupRecord({ view }: PositionedState, name: string): ActorRecord<'group'> {
+export function groupRecord({ view }: Pick<PositionedState, 'view'>, name: string): ActorRecord<'group'> {
   const record = view.get(groupAddress(name))
   if (record === undefined || isDone(record)) throw notFound('group', name)
   return record

@@ -4,8 +4,10 @@ import {
   type GroupContext,
   type GroupRevision,
 } from '../../../../actors/group/context.ts'
+import { outcomeIn } from '../../../../actors/job/context.ts'
 import { isWaitingToStart } from '../../../core/kinds/group/revision-progress.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
+import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 import type { Revision } from '../../../../actors/domain/revision.ts'
 import { deliveryStateOf, nameNodes } from './delivery-state.ts'
 import { heldSets } from './held-sets.ts'
@@ -17,7 +19,7 @@ import {
   isDone,
   isInState,
 } from '../../../core/kernel/actor-record.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { ActorIndex, StateView } from '../../../core/kernel/kernel-state.ts'
 import { jobAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { frozenGroup } from './explain-rollout-wait.ts'
@@ -45,12 +47,15 @@ import { optionsOfChain } from '../link-host/desired-state.ts'
 import { fleetOf } from '../protection/assessment.ts'
 import { requestCoverage } from '../protection/survey-services.ts'
 
-/** @param wallMs the current time, for ages. `now` may be as old as the newest record. */
+/**
+ * @param wallMs returns the current time, for ages. `now` may be as old as the newest record. A view that calls it
+ * cannot be cached.
+ */
 export function groupView(
   view: StateView,
   record: ActorRecord<'group'>,
   now: TimeReference,
-  wallMs = now.wallMs,
+  wallMs = (): number => now.wallMs,
 ): GroupView {
   const group = contextOf(record)
   const state = groupState(record)
@@ -71,7 +76,7 @@ export function groupView(
     ...specOfLayers(group),
     policy: group.policy,
     labels: group.labels,
-    specDigest: specDigestOf(view, 'Group', group.name),
+    specDigest: cachedSpecDigest(view, group),
     state,
     ...why,
     ...failureOf(view, group, state === 'degraded' ? why.reason : undefined, wallMs),
@@ -95,14 +100,25 @@ export function groupView(
   return { ...shown, statuses: groupStatuses({ view, record, group: shown, now }) }
 }
 
+const specDigests = new WeakMap<GroupContext, Digest>()
+
+/** The digest depends only on the group's own context, and would take a third of a view's time. */
+function cachedSpecDigest(view: StateView, group: GroupContext): Digest {
+  const digest = specDigests.get(group) ?? specDigestOf(view, 'Group', group.name)
+  specDigests.set(group, digest)
+  return digest
+}
+
 /** @param degraded the reason, if the group is degraded. */
 function failureOf(
   view: StateView,
   group: GroupContext,
   degraded: string | undefined,
-  wallMs: number,
+  readWallMs: () => number,
 ): Pick<GroupView, 'failure'> {
   const raised = alertedFailure(view, group)
+  if (raised === undefined && degraded === undefined) return {}
+  const wallMs = readWallMs()
   const alerted = raised && isJustRepaired(view, group, raised, wallMs) ? undefined : raised
   const problem = degraded === undefined ? alerted?.symptom : withFallbacks(degraded, view, group)
   if (problem === undefined) return {}
@@ -235,7 +251,7 @@ function hasApplied(sub: SubscriptionContext, revision: Revision): boolean {
  */
 function rolledBackChange(view: StateView, group: GroupContext, isHeld: boolean): RolledBackView | undefined {
   const [newest] = group.revisions
-  // Fast path. Most groups have no failed change, and scanning all jobs is expensive.
+  // Most groups have no failed change.
   if (!isHeld && newest?.kind !== 'restore' && !isUndone(newest)) return undefined
   const job = newestJob(view, group.name)
   if (job === undefined) return changeFromRevisions(group)
@@ -255,17 +271,29 @@ function rolledBackChange(view: StateView, group: GroupContext, isHeld: boolean)
   }
 }
 
+/** Every step of an open job updates the index, so a job with more groups has one key until it ends. */
+const INDEXED_GROUPS_MAX = 20
+const WIDE_AND_OPEN = ''
+
+const BY_CHANGED_GROUP: ActorIndex<'job'> = {
+  kind: 'job',
+  keysOf(record) {
+    const { groups, outcomes } = contextOf(record)
+    if (!isDone(record)) return groups.length > INDEXED_GROUPS_MAX ? [WIDE_AND_OPEN] : groups
+    const ends = new Map(outcomes.map(({ group, outcome }) => [group, outcome]))
+    const fallback = isInState(record, 'succeeded') ? 'unchanged' : 'failed'
+    return groups.filter(group => (ends.get(group) ?? fallback) !== 'unchanged')
+  },
+}
+
 /** Returns the group's most recently accepted job, ignoring jobs that changed nothing in it. */
 function newestJob(view: StateView, group: string): ActorRecord<'job'> | undefined {
   let newest: ActorRecord<'job'> | undefined
-  let newestSeq = -1
-  for (const record of view.list('job')) {
+  for (const record of [group, WIDE_AND_OPEN].flatMap(key => view.listUnder(BY_CHANGED_GROUP, key))) {
     const { groups, outcomes, createdSeq } = contextOf(record)
-    if (createdSeq <= newestSeq || !groups.includes(group)) continue
-    const end = outcomes.find(one => one.group === group)
-    if (end?.outcome === 'unchanged' || (end === undefined && stateText(record) === 'succeeded')) continue
-    newest = record
-    newestSeq = createdSeq
+    if (newest !== undefined && createdSeq <= contextOf(newest).createdSeq) continue
+    if (isDone(record) || (groups.includes(group) && outcomeIn(outcomes, group)?.outcome !== 'unchanged'))
+      newest = record
   }
   return newest
 }

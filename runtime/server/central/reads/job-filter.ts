@@ -4,7 +4,7 @@ import { parseTime, TIME_FORMATS } from '../../../core/contract/parse-time.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { isPath } from '../../../../actors/domain/names.ts'
 import type { JobFilter } from '../../../core/contract/reads.ts'
-import { type ActorRecord, contextOf } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import { groupsOfJob, jobStateOf } from './job-view.ts'
 
@@ -14,7 +14,7 @@ export function jobMatcher(
   filter: JobFilter,
   nowMs: number,
 ): (record: ActorRecord<'job'>) => boolean {
-  const { state, group, path, since, sees } = filter
+  const { state, group, path, since, sees, isOpen } = filter
   const sinceMs = since === undefined ? 0 : parseTime(since, nowMs)
   if (sinceMs === undefined) throw new KonorError('KONOR_ENGINE_INVALID', `since: expected ${TIME_FORMATS}`)
   const matchesPath = pathMatcher(filter)
@@ -22,6 +22,7 @@ export function jobMatcher(
   return record => {
     const job = contextOf(record)
     return (
+      !(isOpen && isDone(record)) &&
       (job.finishedAtMs ?? Infinity) >= sinceMs &&
       (state === undefined || jobStateOf(at, record) === state) &&
       (group === undefined || groupsOfJob(job).has(group)) &&

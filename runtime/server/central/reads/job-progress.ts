@@ -14,6 +14,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { successorOf } from '../../../core/leader/prepare/versions/baseline.ts'
 import { freezeOf, groupNamed } from '../../../core/leader/state-queries.ts'
 import { rolloutBlockers } from '../../../core/leader/waves/rollout-blockers.ts'
+import { oncePerKey } from '../../../lib/collections/once-per-key.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { frozenGroup } from './explain-rollout-wait.ts'
 import { pendingPhase, rolloutPhase } from './group-statuses.ts'
@@ -50,16 +51,8 @@ interface ProgressFacts extends ProgressSources {
 
 /** Implements `Control.withProgress`. The jobs list only the groups that the reader may see. */
 export function withProgress(sources: ProgressSources, jobs: readonly JobView[]): readonly JobView[] {
-  const facts = { ...sources, rolloutIn: perGroup(group => currentRollout(sources, group)) }
+  const facts = { ...sources, rolloutIn: oncePerKey((group: string) => currentRollout(sources, group)) }
   return jobs.map(job => (hasEnded(job.state) ? job : addProgress(facts, job)))
-}
-
-function perGroup<Result>(compute: (group: string) => Result): (group: string) => Result {
-  const results = new Map<string, Result>()
-  return group => {
-    if (!results.has(group)) results.set(group, compute(group))
-    return results.get(group) as Result
-  }
 }
 
 function addProgress(facts: ProgressFacts, shown: JobView): JobView {
@@ -69,7 +62,7 @@ function addProgress(facts: ProgressFacts, shown: JobView): JobView {
   const groups = reportedGroups(shown)
   if (job === undefined || groups.size === 0) return shown
   const hasEstimate = job.immediate === undefined && !shown.needsPerson && freezeOf(view) === null
-  const endOf: (group: string) => number = perGroup(group => {
+  const endOf: (group: string) => number = oncePerKey(group => {
     if (!hasEstimate) return Infinity
     return groups.has(group) ? earliestEndMs(facts, job, group, endOf) : facts.wallMs
   })
@@ -116,7 +109,7 @@ function currentRollout(
   const [group, state] = [contextOf(record), groupState(record)]
   if (state !== 'rolling' && state !== 'paused') return undefined
   const absent = view.listBelow(`sub/${name}/`).filter(one => isInState(one, 'absent')).length
-  const rollout = rolloutView(view, group, now, absent, wallMs)
+  const rollout = rolloutView(view, group, now, absent, () => wallMs)
   if (rollout === undefined) return undefined
   if (isInState(record, 'restoring')) return { rollout, phase: 'rolling-back', endMs: Infinity }
   const found = view.get(policyRunAddress(name, rollout.revision))

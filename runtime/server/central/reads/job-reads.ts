@@ -1,4 +1,5 @@
 import type { JobContext } from '../../../../actors/job/context.ts'
+import { pathAfterKind } from '../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { jobIdSuffix } from '../../../core/contract/short-job-id.ts'
@@ -16,6 +17,7 @@ import { withDelivery } from './job-delivery.ts'
 import { withSkippedValues } from './job-submission.ts'
 import { jobDiff } from './job-diff.ts'
 import { withRestartKeys } from './job-restarts.ts'
+import type { ViewCache } from './view-cache.ts'
 import { jobMatcher } from './job-filter.ts'
 
 export type JobReads = Pick<
@@ -29,25 +31,29 @@ export function createJobReads(
   blobs: DecodedBlobs,
   wallMs: () => number,
   seals: Seals | undefined,
+  cache: ViewCache,
 ): JobReads {
-  const viewOf = (record: ActorRecord<'job'>): JobView => jobView(leader, record)
+  const viewOf = ({ address }: ActorRecord<'job'>): JobView =>
+    cache.get(`${address} ${leader.position.timeline}`, view => {
+      const at = { registry: leader.registry, position: leader.position, view }
+      return jobView(at, jobRecord(at, pathAfterKind(address)))
+    })
   return {
     job: (id, keep) => viewOf(jobRecord(leader, id, keep)),
-    jobs: (page, filter = {}, keep = () => true) =>
-      pageOf(
+    jobs(page, filter = {}, keep = () => true) {
+      const matches = jobMatcher(leader, filter, wallMs())
+      return pageOf(
         {
           // IDs increase with time, and users usually want the newest job.
-          items: leader.view
-            .list('job')
-            .filter(jobMatcher(leader, filter, wallMs()))
-            .filter(record => keep(contextOf(record)))
-            .toReversed(),
+          items: leader.view.list('job').toReversed(),
           newestFirst: true,
+          keep: record => matches(record) && keep(contextOf(record)),
           keyOf: record => contextOf(record).id,
           view: viewOf,
         },
         page,
-      ),
+      )
+    },
     jobDiff: (id, options = {}) =>
       jobDiff({ view: leader.view, blobs, seals, reader: options.reader }, id, options),
     withRestartKeys: (job, reader) => withRestartKeys({ view: leader.view, blobs, seals, reader }, job),

@@ -3,7 +3,7 @@
 import { groupAddress, jobAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import { INCLUDED_TITLE } from '../../../core/contract/request-text.ts'
 import { isFailure, type JobContext, outcomeIn } from '../../../../actors/job/context.ts'
-import type { ValueReader } from '../../../core/contract/reads.ts'
+import type { ValueReader, Pause } from '../../../core/contract/reads.ts'
 import type { GroupView, JobView, StoppedValues, SubmissionView } from '../../../core/contract/views.ts'
 import {
   type ActorRecord,
@@ -32,6 +32,8 @@ import type { Seals } from '../../../lib/sealing/seals.ts'
 import { successorOf } from '../../../core/leader/prepare/versions/baseline.ts'
 import { finalJob } from '../../../core/leader/prepare/versions/patches.ts'
 import { ignoreStorageError } from './job-delivery.ts'
+import { oncePerKey } from '../../../lib/collections/once-per-key.ts'
+import type { ViewCache } from './view-cache.ts'
 import type { LayerReading } from './revision-layers.ts'
 
 /** Maximum length of each list in the view. */
@@ -53,24 +55,43 @@ interface Cluster extends Pick<Finding, 'state' | 'path' | 'job'> {
 
 interface SubmissionSources {
   readonly leader: Leader
+  readonly cache: ViewCache
+  readonly pause: Pause | undefined
   readonly seals: Seals
   readonly group: (name: string) => GroupView
 }
 
 /** Implements `Control.jobSubmission`. Each path is judged separately, so a missing blob repeats only its part. */
 export async function readSubmission(
-  { leader, seals, group }: SubmissionSources,
+  { leader, cache, pause, seals, group }: SubmissionSources,
   record: ActorRecord<'job'>,
   reader: ValueReader,
 ): Promise<SubmissionView> {
-  const read = <Result>(compute: (reading: ValueReading) => Result): Promise<Result> =>
-    computeWithBlobs(leader, blob => compute({ view: leader.view, blob, seals }))
   const job = contextOf(record)
   if (job.kind !== 'apply') return submissionView(leader.view, record, [], reader)
-  const submitted = await read(reading => submissionOf(reading, job))
-  const findings = [judgeGroups(leader.view, job, submitted)]
+  const read = async <Result>(
+    part: string,
+    compute: (reading: ValueReading, current: JobContext) => Result,
+  ): Promise<Result> => {
+    await pause?.()
+    return computeWithBlobs(leader, blob =>
+      cache.get(`submission ${job.id} ${part}`, (view, ask) => {
+        ask(() => seals.ring.secrets())
+        // Hundreds of groups pin the same few blobs.
+        return compute({ view, blob: oncePerKey(blob), seals }, contextAt(view, record.address) ?? job)
+      }),
+    )
+  }
+  const submitted = await read('values', submissionOf)
+  const findings = [
+    await read('layers', (reading, current) =>
+      judgeGroups(reading.view, current, submissionOf(reading, current)),
+    ),
+  ]
   for (const [path, set] of Object.entries(submitted.sets))
-    findings.push(await read(reading => judgeSet(reading, job, path, set)))
+    findings.push(
+      await read(`${path} ${set.version}`, (reading, current) => judgeSet(reading, current, path, set)),
+    )
   const view = submissionView(leader.view, record, findings.flat(), reader)
   if (view.state !== 'committed') return view
   // A change commits without the nodes that are excused or within the failure budget.

@@ -9,6 +9,8 @@ export interface PageSource<Item, View> {
   /** Returns a unique, stable key, which cursors store. */
   keyOf(item: Item): string
   view(item: Item): View
+  /** Filters the items. It is called only until the page is full. */
+  keep?(item: Item): boolean
   /** Items are sorted by descending key. */
   readonly newestFirst?: boolean
 }
@@ -22,9 +24,15 @@ export function pageOf<Item, View>(
   { limit, cursor }: PageRequest,
 ): Page<View> {
   const from = cursor === undefined ? 0 : firstAfter(source, keyIn(cursor))
-  const shown = source.items.slice(from, from + limit)
+  const shown: Item[] = []
+  let more = false
+  for (let at = from; at < source.items.length && !more; at++) {
+    const item = source.items[at] as Item
+    if (source.keep?.(item) === false) continue
+    if (shown.length < limit) shown.push(item)
+    else more = true
+  }
   const last = shown.at(-1)
-  const more = from + limit < source.items.length
   return {
     items: shown.map(item => source.view(item)),
     next: more && last !== undefined ? cursorOf(source.keyOf(last)) : null,

@@ -31,6 +31,20 @@ export interface TimeReference {
   readonly wallMs: number
 }
 
+/** The distance between journal time and wall clock time varies a little from record to record. */
+const DRIFT_MS_MAX = 100
+
+/** Returns the same reference for as long as it converts deadlines to the same timestamps, so views stay cached. */
+export function steadyReference(now: () => TimeReference): () => TimeReference {
+  let steady: TimeReference | undefined
+  const offsetOf = ({ timeMs, wallMs }: TimeReference): number => wallMs - timeMs
+  return () => {
+    const next = now()
+    if (steady === undefined || Math.abs(offsetOf(next) - offsetOf(steady)) > DRIFT_MS_MAX) steady = next
+    return steady
+  }
+}
+
 /**
  * Returns a group's current rollout: the candidate's, or that of a committed revision that has not settled. `until` is
  * an estimate, because journal time pauses while there is no leader.
@@ -41,7 +55,7 @@ export function rolloutView(
   group: GroupContext,
   now: TimeReference,
   absent: number,
-  wallMs = now.wallMs,
+  wallMs = (): number => now.wallMs,
 ): RolloutView | undefined {
   const revision = group.candidate?.revision ?? group.tracked
   if (revision === null) return undefined
@@ -100,13 +114,12 @@ export function rolloutView(
 function finishingBake(
   view: StateView,
   run: ActorRecord<'policy-run'>,
-  wallMs: number,
+  wallMs: () => number,
 ): (Explanation & { readonly untilMs: number }) | undefined {
   const { requests, gate } = contextOf(run)
   const checkedMs = requests?.samples.at(-1)?.atMs ?? -Infinity
-  const isRecent = Math.abs(wallMs - checkedMs) < BAKE_END_MS
-  if (stateText(run) !== 'rebaking' || gate !== undefined || !isRecent) return undefined
-  return hasOnlyRoutineBlockers(view, run)
+  if (stateText(run) !== 'rebaking' || gate !== undefined) return undefined
+  return Math.abs(wallMs() - checkedMs) < BAKE_END_MS && hasOnlyRoutineBlockers(view, run)
     ? { text: 'this wave is finishing its bake', untilMs: checkedMs + BAKE_END_MS }
     : undefined
 }

@@ -34,7 +34,10 @@ import type { Evaluator } from '../../../core/manifest/evaluation.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import { type ServerRegistry, type ReadContext } from '../module.ts'
 import { mergeControlParts } from '../merge-control-parts.ts'
-import { Assessment, liveGroups } from '../protection/assessment.ts'
+import { Assessment } from '../protection/assessment.ts'
+import { isAtRisk } from '../protection/is-at-risk.ts'
+import { steadyReference } from './rollout-view.ts'
+import { ViewCache } from './view-cache.ts'
 import { explainValues } from './explain-values.ts'
 import { listFlags } from './list-flags.ts'
 import { pathUsage } from './path-usage.ts'
@@ -53,16 +56,20 @@ export interface StateSources extends ReadContext {
 }
 
 /** Creates the reads that depend only on a state. They work on both current and past states. */
-export function createStateReads(sources: StateSources): StateReads {
-  const { state: positioned, blobs, summaries, now, wallMs, registry, version } = sources
+export function createStateReads(
+  sources: StateSources,
+  cache = new ViewCache(sources.state, sources.wallMs),
+): StateReads {
+  const { state: positioned, blobs, summaries, wallMs, registry, version } = sources
+  const now = steadyReference(sources.now)
   const durations = new RolloutDurations()
   return {
-    ...createJobReads(positioned, blobs, wallMs, sources.seals),
+    ...createJobReads(positioned, blobs, wallMs, sources.seals, cache),
     withProgress: (jobs, reader) =>
       withProgress({ view: positioned.view, now: now(), wallMs: wallMs(), durations, reader }, jobs),
     jobSummary: (id, keep) => summaries.of(positioned.view, id, keep),
     ...createConfigReads(positioned, blobs, wallMs, sources),
-    ...createGroupReads(positioned, now, wallMs),
+    ...createGroupReads(positioned, now, wallMs, cache),
     ...createEffectiveReads(
       blobs,
       name => contextOf(groupRecord(positioned, name)),
@@ -70,7 +77,7 @@ export function createStateReads(sources: StateSources): StateReads {
       sources.seals,
     ),
     ...valueReads(sources),
-    ...protectionReads(sources),
+    ...protectionReads(sources, cache),
     ...nodeReads(positioned, version),
     ...policyReads(positioned),
     ...createDocumentReads(positioned),
@@ -95,24 +102,18 @@ function valueReads({
   }
 }
 
-function protectionReads({
-  state,
-  wallMs,
-  version,
-}: StateSources): Pick<StateReads, 'protection' | 'groupsAtRisk'> {
-  const assess = (reader?: ValueReader): Assessment =>
-    new Assessment(state.view, { wallMs: wallMs(), version, reader })
+function protectionReads(
+  { state, wallMs, version }: StateSources,
+  cache: ViewCache,
+): Pick<StateReads, 'protection' | 'isAtRisk'> {
   return {
     protection(name, reader) {
-      const [group, assessment] = [contextOf(groupRecord(state, name)), assess(reader)]
+      const group = contextOf(groupRecord(state, name))
+      const assessment = new Assessment(state.view, { wallMs: wallMs(), version, reader })
       return assessment.mayRead(name) ? assessment.of(group) : undefined
     },
-    groupsAtRisk(reader) {
-      const assessment = assess(reader)
-      return liveGroups(state.view)
-        .filter(one => assessment.mayRead(one.name) && assessment.failuresOf(one).length > 0)
-        .map(({ name }) => name)
-    },
+    isAtRisk: (name, reader) =>
+      isAtRisk(cache, contextOf(groupRecord(state, name)), { wallMs: wallMs(), version, reader }),
   }
 }
 
@@ -159,7 +160,7 @@ function policyReads(positioned: PositionedState): Pick<StateReads, 'policy' | '
   return {
     policy,
     policies: (page, keep = () => true) =>
-      pageOf({ items: policyNames(positioned.view).filter(keep), keyOf: name => name, view: policy }, page),
+      pageOf({ items: policyNames(positioned.view), keep, keyOf: name => name, view: policy }, page),
   }
 }
 
@@ -174,9 +175,8 @@ function createDocumentReads(leader: PositionedState): Pick<Control, 'document' 
     documents: (kind, page, keep = () => true) =>
       pageOf(
         {
-          items: leader.view
-            .list(documentKind(kind))
-            .filter(record => !isInState(record, 'deleted') && keep(contextOf(record).name)),
+          items: leader.view.list(documentKind(kind)),
+          keep: record => !isInState(record, 'deleted') && keep(contextOf(record).name),
           keyOf: record => contextOf(record).name,
           view: record => documentView(leader.view, contextOf(record)),
         },

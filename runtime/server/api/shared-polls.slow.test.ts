@@ -1,0 +1,89 @@
+import test, { type ExecutionContext } from 'ava'
+import { serveApi } from '../../../simulations/kit/central.test.kit.ts'
+import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
+import type { Control } from '../../core/contract/control.ts'
+import type { OverviewView } from '../../core/contract/overview-views.ts'
+import { twoTeams } from '../../core/governance/two-teams.test.kit.ts'
+import { nodeClock } from '../../lib/ports/node/node-clock.ts'
+
+/** Starts a second API on which every long read stops at its first pause, until the test releases it. */
+async function startHeldApi(t: ExecutionContext) {
+  const central = await twoTeams(t, [
+    'ConfigSet /shop/base { entries: { a: 1 } }',
+    'Group staging { sets: [/shop/base], policy: eventual }',
+    'Group prod { sets: [/shop/base], policy: eventual, after: { groups: [staging], soak: 2h } }',
+  ])
+  const counts = { requests: 0, overviews: 0 }
+  const control: Control = {
+    ...central.control,
+    principalOf(holder) {
+      counts.requests++
+      return central.control.principalOf(holder)
+    },
+    nodeBriefs() {
+      counts.overviews++
+      return central.control.nodeBriefs()
+    },
+  }
+  let [nowMs, isHeld] = [0, true]
+  const held: (() => void)[] = []
+  const clock = {
+    ...nodeClock,
+    monotonicMs: () => (nowMs += 10),
+    startTimer: (delayMs: number, fire: () => void) =>
+      nodeClock.startTimer(delayMs, () => (isHeld ? held.push(fire) : fire())),
+  }
+  const { call } = await serveApi(t, { control, rootKey: central.rootKey }, { clock })
+  return {
+    root: central.root,
+    counts,
+    /** Returns a function that reads a route with a new key of that team. */
+    async readerIn(team: string) {
+      const { key } = (await central.root.ask('POST', 'keys', { name: `of-${team}`, teams: [team] })).body
+      return async (route: string) =>
+        (await call(`/api/v1/${route}`, { headers: { 'x-api-key': key } })).text()
+    },
+    untilArrived: (requests: number) =>
+      pollUntil('the reads pause', async () => counts.requests >= requests && held.length > 0),
+    release() {
+      isHeld = false
+      for (const fire of held.splice(0)) fire()
+    },
+  }
+}
+
+test("one caller's concurrent polls share a response, which is its own and includes earlier writes", async t => {
+  const { root, counts, readerIn, untilArrived, release } = await startHeldApi(t)
+  const [shop, bank] = [await readerIn('shop-publisher'), await readerIn('bank-admin')]
+  const early = shop('overview')
+  await untilArrived(1)
+  await root.ask('PUT', 'config/shop/base/a', { value: 2 }, { prefer: 'wait=0' })
+  const phase = async () => (await root.ask('GET', 'groups/prod')).body.statuses[0].phase
+  await pollUntil('the change soaks', async () => (await phase()) === 'soaking')
+  const polls = [shop, bank, shop, bank, shop, shop].map(async read => {
+    const [status] = (JSON.parse(await read('overview')) as OverviewView).groups.items[0]?.statuses ?? []
+    return `${status?.actions.join()} ${status?.reason}`
+  })
+  await untilArrived(7)
+  release()
+  const own = 'skip-wait,undo,abort soaking for 2h in staging (no nodes in staging)'
+  const foreign = ' details are visible only to readers of the group'
+  t.deepEqual(await Promise.all(polls), [own, foreign, own, foreign, own, own])
+  await early
+  t.is(counts.overviews, 4)
+})
+
+test('a list that pauses shows nothing that the caller lost access to meanwhile', async t => {
+  const { root, readerIn, untilArrived, release } = await startHeldApi(t)
+  const open = 'approvals: 0, roles: { viewer: [everyone] }'
+  await root.apply(`Namespace /shop { ${open} }`, `Namespace /bank { ${open} }`)
+  const guest = await readerIn('guests')
+  const seesPins = async () => /"pins":\{"\/shop/.test(await guest('groups'))
+  const paused = seesPins()
+  await untilArrived(1)
+  t.is((await root.apply('Namespace /shop { approvals: 0 }')).body.state, 'succeeded')
+  release()
+  t.false(await paused)
+  await root.apply(`Namespace /shop { ${open} }`)
+  t.true(await seesPins())
+})
