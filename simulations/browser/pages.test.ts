@@ -76,6 +76,9 @@ const loadsOnePageOfJobs: Scenario = async (t, { ben, person, page }) => {
   await oldest.waitFor({ state: 'detached' })
   await page.getByRole('searchbox', { name: /Jobs, newest first/i }).fill('oldest of its')
   await oldest.waitFor()
+  await person.goTo('/jobs')
+  await page.getByRole('link', { name: 'All jobs in progress' }).click()
+  await person.waitForText('No rows in state “in progress”.')
 }
 
 /** Tabs share a session. A tab adopts a new session and reports when the session ends. */

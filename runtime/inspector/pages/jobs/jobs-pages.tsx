@@ -54,6 +54,12 @@ export function JobsPage() {
       <Heading title="Jobs" />
       <JobFilters />
       {similar?.note}
+      {older && !isFiltered && (
+        <p class="fields">
+          <a href="/jobs?state=in+progress">All jobs in progress</a>
+          <a href="/jobs?state=failed">All failed jobs</a>
+        </p>
+      )}
       <ListTable
         of={similar?.jobs ?? jobs}
         caption="Jobs, newest first"
