@@ -120,6 +120,8 @@ export interface Statechart<Context> {
   readonly delays?: Readonly<Record<string, (context: Context) => number>>
   /** Number of stopped actors of this kind that stay readable. Older ones remain only in the journal. Defaults to 0. */
   readonly retain?: number
+  /** Such an actor displaces no other: the last `retain` of the others also stay. */
+  readonly isMinor?: (context: Context) => boolean
   /** Receives each event in place of the config. It enforces rules on a config that users write. */
   readonly intercept?: (actor: StepControl<Context>, event: ActorEvent) => void
 }
@@ -223,7 +225,7 @@ export function defineStatechart<Context>() {
     Instructions extends Statechart<Context>['instructions'],
     Delay extends string = never,
   >(
-    chart: Pick<Statechart<Context>, 'name' | 'sinceFold' | 'retain' | 'intercept'> & {
+    chart: Pick<Statechart<Context>, 'name' | 'sinceFold' | 'retain' | 'isMinor' | 'intercept'> & {
       readonly kind: Kind
       readonly initialContext: (input: NoInfer<InputOf<Kind>>, at: Stamp, self: Address) => Context
       readonly config: InferThenCheck<

@@ -192,6 +192,10 @@ export interface JobContext {
   readonly edits?: readonly KeyEdit[]
   /** The blob that records the manifests which the job's versions do not show. The fold never reads it. */
   readonly submitted?: Digest
+  /** The blob that names all submitted ConfigSets and groups, if `submitted` omits some. The fold never reads it. */
+  readonly listed?: Digest
+  /** The manifests changed nothing. Since fold version 33. */
+  readonly isEmpty?: true
   /** If the job lists no change: some of the submitted resources, whose viewers see it. The fold never reads it. */
   readonly visibleWith?: readonly Address[]
   /** If the job lists no change: the groups whose spec it changed. The fold never reads it. */
@@ -364,6 +368,8 @@ export interface JobInput extends Pick<
   | 'stacks'
   | 'edits'
   | 'submitted'
+  | 'listed'
+  | 'isEmpty'
   | 'visibleWith'
   | 'updatedGroups'
   | 'broughtBack'

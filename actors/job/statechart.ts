@@ -37,7 +37,7 @@ import { lockGuards, lockInstructions, lockUpdates } from './locks.ts'
 import { supersedingGuards, supersedingInstructions, supersedingUpdates } from './superseding.ts'
 import { storedText } from '../domain/stored-text.ts'
 
-/** Maximum number of finished jobs that stay readable. Older ones remain only in the journal. */
+/** This many of the newest finished jobs stay readable, and as many real changes. The journal has the rest. */
 export const JOBS_KEPT_MAX = 2_000
 /** Maximum number of times that a job recompiles after a concurrent change to a group. The job then fails. */
 const REPLANS_MAX = 16
@@ -66,6 +66,7 @@ export const jobStatechart = defineStatechart<Context>()({
   kind: 'job',
   name: 'job@2',
   retain: JOBS_KEPT_MAX,
+  isMinor: ({ isEmpty }) => isEmpty === true,
   initialContext({ needsNewPlan, ...initial }, at) {
     return {
       // Keep the spread after this member. After a leading spread, Node 20 takes microseconds for each added member.

@@ -32,7 +32,7 @@ export function exceededLimits(view: StateView): Violation[] {
   const bounds: readonly (readonly [what: string, count: number, max: number])[] = [
     ['OUTBOX_MAX', view.effectCount(), OUTBOX_MAX],
     ['JOBS_OPEN_MAX', open, JOBS_OPEN_MAX],
-    ['JOBS_KEPT_MAX', view.ended('job').length, JOBS_KEPT_MAX],
+    ['JOBS_KEPT_MAX', view.ended('job').length, 2 * JOBS_KEPT_MAX],
     ['ROLLOUTS_KEPT_MAX', view.ended('rollout').length, ROLLOUTS_KEPT_MAX],
     ['RECEIPTS_PER_CALLER_MAX', view.count('request'), RECEIPTS_PER_CALLER_MAX * callers],
     ['TOKENS_MAX', view.count('token'), TOKENS_MAX],

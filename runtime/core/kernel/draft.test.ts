@@ -108,3 +108,31 @@ test('a discarded draft leaves the state unchanged', t => {
   ])
   t.deepEqual(encodeState(kernel.kernel.state), before)
 })
+
+test('the newest stopped actors stay, and so do as many of the last ones that are not minor', t => {
+  fc.assert(
+    fc.property(
+      fc.array(fc.boolean(), { maxLength: 30 }),
+      fc.integer({ min: 1, max: 4 }),
+      (minor, retain) => {
+        const draft = new TestKernel().kernel.draft()
+        const all = minor.map((_, index) => `tally/${index}` as Address)
+        for (const [index, one] of all.entries())
+          draft.keepEnded({ address: one } as never, retain, minor[index])
+        const kept = new Set([
+          ...all.slice(-retain),
+          ...all.filter((_, index) => !minor[index]).slice(-retain),
+        ])
+        t.deepEqual(
+          draft.ended('tally'),
+          all.filter(one => kept.has(one)),
+        )
+        t.deepEqual(
+          all.filter(one => draft.get(one)),
+          draft.ended('tally'),
+        )
+      },
+    ),
+    { numRuns: RUNS },
+  )
+})

@@ -83,6 +83,12 @@ export class Draft implements StateView {
     return changed === undefined ? this.#base.effect(key) : (changed ?? undefined)
   }
 
+  copy(): Draft {
+    const copy = new Draft(this.#base.copy())
+    this.mergeInto(copy)
+    return copy
+  }
+
   set(record: ActorRecord): void {
     const before = this.get(record.address)
     if (before === undefined) this.#adjustCount(record.address, 1)
@@ -98,15 +104,22 @@ export class Draft implements StateView {
     this.#ended.set(kind, addresses)
   }
 
-  /** Retains a stopped actor, and evicts the oldest of its kind beyond `retain`. */
-  keepEnded(record: ActorRecord, retain: number): void {
+  /** Retains a stopped actor. The newest `retain` of its kind stay, and so do the last `retain` that are not minor. */
+  keepEnded(record: ActorRecord, retain: number, isMinor = false): void {
     this.set(record)
     const kind = kindOf(record.address)
     const kept = [...this.ended(kind), record.address]
-    while (kept.length > retain) {
-      const oldest = kept.shift()
-      if (oldest !== undefined) this.delete(oldest)
+    // This part of `kept` has a list of its own, so that no actor must be read.
+    const minorKind = `${kind}:minor`
+    if (isMinor) this.#ended.set(minorKind, [...this.ended(minorKind), record.address])
+    const [oldestMinor, leaving] = [this.ended(minorKind)[0], kept.length - retain - 1]
+    if (oldestMinor !== undefined && kept[leaving] === oldestMinor) {
+      kept.splice(leaving, 1)
+      this.#ended.set(minorKind, this.ended(minorKind).slice(1))
+      this.delete(oldestMinor)
     }
+    for (const oldest of kept.splice(0, kept.length - this.ended(minorKind).length - retain))
+      this.delete(oldest)
     this.#ended.set(kind, kept)
   }
 

@@ -194,7 +194,12 @@ class Fold {
     }
     if (!isDone(record)) this.#draft.set(record)
     else if (machine.chart.retain === undefined) this.#draft.delete(address)
-    else this.#draft.keepEnded(record, machine.chart.retain)
+    else
+      this.#draft.keepEnded(
+        record,
+        machine.chart.retain,
+        machine.chart.isMinor?.(record.snapshot.context as never),
+      )
     this.#execute(address, step.instructions)
   }
 

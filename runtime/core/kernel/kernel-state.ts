@@ -33,6 +33,8 @@ export interface StateView {
   effectCount(): number
   /** Returns the retained stopped actors of a kind, oldest first. `retain` limits this list. */
   ended(kind: string): readonly Address[]
+  /** Returns a view that later changes do not affect. */
+  copy(): StateView
 }
 
 /** The position of the last folded record. */

@@ -99,6 +99,7 @@ test('controls and rollbacks are accepted despite a full queue or too many open 
 
   const { view, position } = core.leader
   const crowded: StateView = {
+    copy: () => crowded,
     get: address => view.get(address),
     list: kind => view.list(kind),
     listBelow: prefix => view.listBelow(prefix),

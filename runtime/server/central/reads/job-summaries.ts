@@ -101,7 +101,7 @@ export class JobSummaries {
     if (this.#audits.has(job.id)) return this.#audits.get(job.id)
     return this.#reads.attempt(job.id, async () => {
       const audit = await readJobAudit(this.#journal, job)
-      if (this.#audits.size >= JOBS_KEPT_MAX) this.#audits.delete(this.#audits.keys().next().value ?? '')
+      if (this.#audits.size >= 2 * JOBS_KEPT_MAX) this.#audits.delete(this.#audits.keys().next().value ?? '')
       this.#audits.set(job.id, audit)
       return audit
     })
