@@ -2,7 +2,9 @@ import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 
 /** Maximum total size of one job's manifests, in UTF-8 bytes. */
 export const MANIFEST_BYTES_MAX = 20 * 1024 * 1024
-/** Maximum number of documents in one job, across all files. */
+/** Maximum number of documents in one submission, across all files. It holds 500 services of 20 documents. */
+export const SUBMITTED_DOCUMENTS_MAX = 10_000
+/** Maximum number of documents that one job changes. */
 export const DOCUMENTS_MAX = 1_000
 /** Maximum number of keys in one ConfigSet. */
 export const ENTRIES_MAX = 10_000
@@ -38,13 +40,21 @@ export const SYNTAX_DEPTH_MAX = 256
 /** Maximum expansion of one file's aliases (`*name`), in characters plus nodes. Prevents a "billion laughs" attack. */
 export const ALIAS_WEIGHT_MAX = 1024 * 1024
 
-/** Throws `KONOR_MANIFEST_TOO_LARGE` if the sources exceed the size limit of one job. */
-export function refuseTooManyBytes(sources: readonly { readonly text: string }[]): void {
+/** Throws `KONOR_MANIFEST_TOO_LARGE` if the sources exceed a limit of one job. It does not parse them. */
+export function refuseLargeSources(sources: readonly { readonly text: string }[]): void {
   let sizeBytes = 0
   for (const { text } of sources) sizeBytes += Buffer.byteLength(text)
-  if (sizeBytes <= MANIFEST_BYTES_MAX) return
-  const found = `${(sizeBytes / 1024 / 1024).toFixed(1)} MiB`
-  throw tooLarge(`${found} (limit: ${MANIFEST_BYTES_MAX / 1024 / 1024} MiB)`, MANIFEST_BYTES_MAX, sizeBytes)
+  if (sizeBytes > MANIFEST_BYTES_MAX) {
+    const found = `${(sizeBytes / 1024 / 1024).toFixed(1)} MiB`
+    throw tooLarge(`${found} (limit: ${MANIFEST_BYTES_MAX / 1024 / 1024} MiB)`, MANIFEST_BYTES_MAX, sizeBytes)
+  }
+  // The parser counts the documents in other styles, which takes seconds.
+  refuseTooManyDocuments(sources.reduce((sum, { text }) => sum + (text.match(/^kind:/gm)?.length ?? 0), 0))
+}
+
+export function refuseTooManyDocuments(count: number): void {
+  if (count > SUBMITTED_DOCUMENTS_MAX)
+    throw tooLarge(`more than ${SUBMITTED_DOCUMENTS_MAX} documents`, SUBMITTED_DOCUMENTS_MAX, count)
 }
 
 export function tooLarge(what: string, bound: number, found: number): KonorError {

@@ -211,7 +211,7 @@ test('reports unknown and missing fields with a hint', t => {
     ),
     [
       '4 /spec expected the field "policy": a name such as guarded-strict',
-      '6 /spec/polcy unknown field; expected one of sets, policy, merge, overrides, absentAfter, nodes, nodesOf, after, processes (did you mean "policy"?)',
+      '6 /spec/polcy unknown field; expected one of sets, policy, merge, overrides, absentAfter, nodes, nodesOf, after, processes, acceptRisks (did you mean "policy"?)',
     ],
   )
   t.deepEqual(
@@ -282,7 +282,8 @@ test('rejects alias bombs and other oversized input', t => {
   t.regex(problemsOf(withEntries(`    a: ${'- '.repeat(1_000)}`))[0] ?? '', /nesting|expected YAML/)
   t.regex(problemsOf(withEntries(`    a: [${','.repeat(1_000_001)}`))[0] ?? '', /tokens/)
   t.is(refusalOf(() => parse(`# ${'x'.repeat(20 * 1024 * 1024)}`)).code, 'KONOR_MANIFEST_TOO_LARGE')
-  t.is(refusalOf(() => parse('---\n{a: 1}\n'.repeat(1001))).code, 'KONOR_MANIFEST_TOO_LARGE')
+  t.is(refusalOf(() => parse('---\n{a: 1}\n'.repeat(10_001))).code, 'KONOR_MANIFEST_TOO_LARGE')
+  t.is(refusalOf(() => parse('---\nkind: [\n'.repeat(10_001))).code, 'KONOR_MANIFEST_TOO_LARGE')
   const many = Array.from({ length: 10_001 }, (_, n) => `    k${n}: 1`).join('\n')
   t.regex(problemsOf(withEntries(many))[0] ?? '', /at most 10000/)
   const wide = Array.from({ length: 500 }, (_, n) => `    "k${n} ": 1`).join('\n')

@@ -2,20 +2,20 @@ import { isFlagEntry } from './flags/flag.ts'
 import { FlagBudget } from './flags/check-flag.ts'
 import { whitespaceHint } from './normalize-source.ts'
 import { createDeferredChecks } from './deferred-checks.ts'
-import { YAML_WARNINGS_MAX, DOCUMENTS_MAX, refuseTooManyBytes, tooLarge } from './manifest-bounds.ts'
+import { YAML_WARNINGS_MAX, refuseTooManyDocuments, refuseLargeSources } from './manifest-bounds.ts'
 import type { DeferredCheck, ManifestDocument, ManifestSource } from './manifest-document.ts'
 import { Problems, refusalOf } from './problems.ts'
 import type { ReadDocument } from './read-document.ts'
 import { readDocuments } from './read-documents.ts'
 import type { DocumentKind } from './document-kind.ts'
-import { type Validated, validateDocument } from './validate-document.ts'
+import { validateDocument } from './validate-document.ts'
 
 /**
  * Parses and validates all documents of all files, in order. Returns all of them, or throws one error:
  * - `KONOR_MANIFEST_INVALID`, with up to 100 problems and a count of the rest. Each has a file, a 1-based line, a JSON
  *   pointer and what was expected.
  * - `KONOR_MANIFEST_KIND_UNAVAILABLE`, if the only problems are kinds that are not supported yet.
- * - `KONOR_MANIFEST_TOO_LARGE`, past 20 MiB or 1,000 documents.
+ * - `KONOR_MANIFEST_TOO_LARGE`, past 20 MiB or 10,000 documents.
  *
  * `kinds` are the supported kinds. With `deferChecks`, runs no CEL and compiles no schema. The documents carry those
  * checks in `deferred`.
@@ -25,29 +25,54 @@ export function parseManifests(
   kinds: readonly DocumentKind[],
   { deferChecks = false } = {},
 ): ManifestDocument[] {
-  refuseTooManyBytes(sources)
+  return joinFiles(sources, parseFiles(sources, kinds, { deferChecks }))
+}
+
+/** A valid document. `target` is the resource that it declares, and `namedBy` the field with its name. */
+export interface Declared {
+  readonly document: ManifestDocument
+  readonly target: string
+  readonly namedBy: string
+}
+
+/** Like `parseManifests`, but returns the documents of each file, and accepts files without any. */
+export function parseFiles(
+  sources: readonly ManifestSource[],
+  kinds: readonly DocumentKind[],
+  { deferChecks = false } = {},
+): readonly (readonly Declared[])[] {
+  refuseLargeSources(sources)
   const problems = new Problems()
-  const declared: Declared[] = []
   const flags = new FlagBudget()
   let seen = 0
-  for (const source of sources) {
+  const files = sources.map(source => {
     problems.hint = () => whitespaceHint(source.text)
     const found = readDocuments(source, (line, problem) => problems.add(source.file, () => line, problem))
-    seen += found.length
-    if (seen > DOCUMENTS_MAX) throw tooLarge(`more than ${DOCUMENTS_MAX} documents`, DOCUMENTS_MAX, seen)
+    refuseTooManyDocuments((seen += found.length))
+    const declared: Declared[] = []
     for (const document of found)
       validate(source.file, document, { kinds, deferChecks, flags }, declared, problems)
-  }
+    return declared
+  })
+  if (problems.count === 0) return files
   problems.hint = () => ''
+  refuseDuplicates(files.flat(), problems)
+  throw refusalOf(problems)
+}
+
+/** Returns the documents of a submission, from the documents of each of its files. Throws as `parseManifests` does. */
+export function joinFiles(
+  sources: readonly ManifestSource[],
+  files: readonly (readonly Declared[])[],
+): ManifestDocument[] {
+  const [declared, problems] = [files.flat(), new Problems()]
+  refuseTooManyDocuments(declared.length)
   refuseDuplicates(declared, problems)
-  if (seen === 0 && problems.count === 0) {
+  if (declared.length === 0)
     problems.add(sources[0]?.file ?? '-', () => 1, { pointer: '', message: 'expected at least one document' })
-  }
   if (problems.count > 0) throw refusalOf(problems)
   return declared.map(({ document }) => document)
 }
-
-type Declared = Extract<Validated, { readonly document: ManifestDocument }>
 
 interface Validation {
   readonly kinds: readonly DocumentKind[]
@@ -68,9 +93,10 @@ function validate(
   const checks = deferChecks ? createDeferredChecks(read, deferred) : {}
   const validated = validateDocument(read.value, { file, line: read.lineOf(''), ...warnings }, kinds, checks)
   if ('document' in validated) {
-    const { document } = validated
-    if (deferred.length === 0) declared.push({ ...validated, document: withFlagLines(document, read, flags) })
-    else if (document.kind === 'Plain') declared.push({ ...validated, document: { ...document, deferred } })
+    const { document, kind, name } = validated
+    const names = { target: `${kind.kind} ${name}`, namedBy: kind.namedBy }
+    if (deferred.length === 0) declared.push({ ...names, document: withFlagLines(document, read, flags) })
+    else if (document.kind === 'Plain') declared.push({ ...names, document: { ...document, deferred } })
     else throw new TypeError(`a ${document.kind} cannot carry deferred checks`)
   } else if ('unavailable' in validated) {
     const { unavailable } = validated
@@ -95,15 +121,14 @@ function withFlagLines(document: ManifestDocument, read: ReadDocument, flags: Fl
 /** Rejects two documents for one resource, even if they are equal, because it is unclear which one to edit next. */
 function refuseDuplicates(declared: readonly Declared[], problems: Problems): void {
   const first = new Map<string, ManifestDocument>()
-  for (const { document, kind, name } of declared) {
-    const target = `${kind.kind} ${name}`
+  for (const { document, target, namedBy } of declared) {
     const earlier = first.get(target)
     if (earlier === undefined) {
       first.set(target, document)
       continue
     }
     const { file, line } = earlier.origin
-    const pointer = `/metadata/${kind.namedBy}`
+    const pointer = `/metadata/${namedBy}`
     const message = `duplicate ${target}: it is also declared at ${file}:${line}`
     problems.add(document.origin.file, () => document.origin.line, { pointer, message })
   }

@@ -36,6 +36,20 @@ export function sealsAnything(schema: Schema): boolean {
   return hasAnnotations(schema) && keywordValues(schema, schema, ENCRYPTED).includes(true)
 }
 
+const sealedNamesCache = new WeakMap<Schema, readonly string[] | undefined>()
+
+/** Returns the entries that the schema seals, or undefined if that takes more than its own `properties`. */
+export function sealedNames(schema: Schema): readonly string[] | undefined {
+  if (!hasAnnotations(schema)) return []
+  if (!sealedNamesCache.has(schema)) {
+    const seals = (node: unknown): boolean => keywordValues(schema, node, ENCRYPTED).includes(true)
+    const { properties, $defs: _, definitions: __, ...rest } = schema
+    const named = Object.entries(isMap(properties) ? properties : {}).filter(([, one]) => seals(one))
+    sealedNamesCache.set(schema, seals(rest) ? undefined : named.map(([name]) => name))
+  }
+  return sealedNamesCache.get(schema)
+}
+
 /** Returns true if the schema has any encryption or rotation annotation. Most have none. */
 export function hasAnnotations(schema: Schema): boolean {
   const known = hasAnnotationsCache.get(schema)
