@@ -18,6 +18,7 @@ import { Evaluations, KeyedMutex } from './evaluations.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
 import { runYielding, runAtOnce } from '../kernel/slices.ts'
 import { replyToRepeatedFact } from './repeated-facts.ts'
+import { RightOfWay } from './right-of-way.ts'
 import { BaseLeader } from './base-leader.ts'
 
 /** Maximum number of queued inputs. Beyond it, senders get a retryable error (backpressure). */
@@ -41,6 +42,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   readonly #time: JournalClock
   readonly #queue: WaitingInput[] = []
   readonly #mutex = new KeyedMutex()
+  readonly #rightOfWay = new RightOfWay()
   #order: CommandOrder
   #running: Promise<void> | undefined
   #stopped: KonorError | undefined
@@ -81,11 +83,14 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   }
 
   submit(prepare: Prepare, isControl = false): Promise<RecordedInput> {
-    const extraCapacity = isControl ? CONTROLS_WAITING_MAX : 0
-    if (this.evaluator === undefined) return this.#enqueue(false, prepare, extraCapacity)
-    const evaluations = new Evaluations(this.evaluator)
-    const attempt = () => this.#enqueue(false, given => evaluations.prepare(given, prepare), extraCapacity)
-    return evaluations.settle(attempt, this.#mutex)
+    const evaluations = this.evaluator && new Evaluations(this.evaluator)
+    const submit = (one: Prepare): Promise<RecordedInput> => {
+      const extraCapacity = isControl ? CONTROLS_WAITING_MAX : 0
+      if (evaluations === undefined) return this.#enqueue(false, one, extraCapacity)
+      const attempt = () => this.#enqueue(false, given => evaluations.prepare(given, one), extraCapacity)
+      return evaluations.settle(attempt, this.#mutex)
+    }
+    return isControl ? this.#rightOfWay.control(submit(prepare)) : this.#rightOfWay.request(prepare, submit)
   }
 
   submitFact(input: Input, rebuild = (): Input => input): Promise<RecordedInput> {

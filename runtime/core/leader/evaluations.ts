@@ -10,6 +10,7 @@ import {
   type TaskOutput,
 } from '../manifest/evaluation.ts'
 import { BlobsNeeded } from './leader.ts'
+import { GivesWay } from './right-of-way.ts'
 import { authorizeCommand } from './commands/authorize.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
 import { type Sliced, asSliced } from '../kernel/slices.ts'
@@ -99,7 +100,7 @@ export class Evaluations {
   }
 
   #failureOf(thrown: unknown): unknown {
-    if (thrown instanceof BlobsNeeded) return thrown
+    if (thrown instanceof BlobsNeeded || thrown instanceof GivesWay) return thrown
     // The input was rejected although every value was assumed valid. Only a wrong assumption about sealing can
     // change that result.
     if (isKonorError(thrown) && !this.#isAdmitted)

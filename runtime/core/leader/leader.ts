@@ -60,8 +60,8 @@ export interface Leader {
    * when the record is durable. Rejects with the fold's error as a `KonorError`, with `KONOR_ENGINE_QUEUE_FULL`, or
    * with `KONOR_ENGINE_NO_LEADER`.
    *
-   * Controls have reserved queue capacity, because one may end the overload. An input that needs the evaluator leaves
-   * the queue meanwhile, so later inputs may overtake it.
+   * Controls have reserved queue capacity, because one may end the overload. They also overtake a large request. An
+   * input that needs the evaluator leaves the queue meanwhile, so later inputs may overtake it.
    */
   submit(prepare: Prepare, isControl?: boolean): Promise<RecordedInput>
   /**
