@@ -6,7 +6,7 @@ import { Option } from 'commander'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { unreadableFile } from '../../actors/domain/errors/unreadable-file.ts'
 import { SOURCES_MEDIA_TYPE } from '../core/contract/rest-terms.ts'
-import { MANIFEST_BYTES_MAX, refuseTooManyBytes } from '../core/manifest/manifest-bounds.ts'
+import { MANIFEST_BYTES_MAX, refuseLargeSources } from '../core/manifest/manifest-bounds.ts'
 import type { ManifestSource } from '../core/manifest/manifest-document.ts'
 import type { Body } from './client/client.ts'
 import type { CliIo } from './cli-io.ts'
@@ -64,7 +64,7 @@ export async function loadManifests(
   const search: Search = { isPruning, refuseEscape: repositoryGuard(), failures: new Map() }
   const all = (await Promise.all(named.map(name => sourcesIn(name, search)))).flat()
   // Check the size locally, because central may close the connection before an oversized body is fully sent.
-  refuseTooManyBytes(all)
+  refuseLargeSources(all)
   const reader = all.some(({ text }) => text.includes('entriesFrom'))
     ? await import('./entries-from.ts')
     : undefined
@@ -73,7 +73,7 @@ export async function loadManifests(
   for (const [path, failure] of search.failures) if (!isData(path)) throw failure
   const found = all.filter(({ file }) => !isData(file))
   const sources = (await reader?.withEntriesFrom(found, named, note)) ?? found
-  refuseTooManyBytes(sources)
+  refuseLargeSources(sources)
   const blank = isPruning ? sources.find(({ text }) => text.trim() === '') : undefined
   if (blank === undefined) return sources
   throw usageError(`cannot prune, because ${blank.file} is empty`, {
@@ -130,7 +130,7 @@ export async function withOffers(
     folders.some(folder => isWithin(folder, file))
   const sources = packed.map(({ source }) => source).filter(source => !isOfModule(source))
   const files = sources.flatMap(({ offers = {} }) => Object.values(offers).flatMap(one => Object.values(one)))
-  refuseTooManyBytes([...sources, ...files.map(text => ({ text }))])
+  refuseLargeSources([...sources, ...files.map(text => ({ text }))])
   return sources
 }
 

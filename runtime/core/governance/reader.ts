@@ -89,8 +89,8 @@ interface ReaderOptions {
 
 /** The reader for a caller who is not an operator. Members are arrow functions because callers pass them as filters. */
 class RoleReader implements Reader {
-  readonly seesAll: boolean
   readonly isStrict: boolean
+  #seesAll: boolean | undefined
   readonly #view: StateView
   readonly #past: StateView | undefined
   readonly #user: User
@@ -102,11 +102,14 @@ class RoleReader implements Reader {
     this.#past = past
     this.#user = person
     this.isStrict = isStrict(view)
-    this.seesAll =
-      moment?.seesAll ??
-      (!this.isStrict &&
-        namespacePaths(view).every(this.#isViewer) &&
-        view.list('offer').every(record => this.#isOffered(contextOf(record).name)))
+    this.#seesAll = moment?.seesAll
+  }
+
+  get seesAll(): boolean {
+    return (this.#seesAll ??=
+      !this.isStrict &&
+      namespacePaths(this.#view).every(this.#isViewer) &&
+      this.#view.list('offer').every(record => this.#isOffered(contextOf(record).name)))
   }
 
   readonly asOf = (moment: number | Address<'job'>): RoleReader => {

@@ -42,7 +42,7 @@ test('a small scenario prints one line per record', async t => {
       ' 5  2025-01-01T00:00:00.000Z  node/any redeem n1  subscription.joined  identity/676b8bb84ce7267dd520deca4811c8f10a53e636352f06987f42fe425acedd80: - -> known; node/n1: - -> lifecycle.joining + liveness.alive; token/t-web-n1: active -> exhausted; sub/web/n1: - -> following.waiting; 2 more touched',
       ' 6  2025-01-01T00:00:00.000Z  node/any hello 676b8bb84ce7267dd520deca4811c8f10a53e636352f06987f42fe425acedd80  node.joined  node/n1: lifecycle.joining + liveness.alive -> lifecycle.syncing + liveness.alive',
       ' 7  2025-01-01T00:00:00.000Z  node/any report n1  -  node/n1: lifecycle.syncing + liveness.alive -> lifecycle.operating + liveness.alive; sub/web/n1: following.waiting -> following.applied; 2 more touched',
-      ' 8  2025-01-01T00:00:00.000Z  key/admin declare  job.accepted, configset.declared, group.declared, rollout.started  job/j2: - -> rolling.running; group/web: steady -> rolling.advancing; lock/group/web: free -> held; rollout/web/2: - -> rolling; policy-run/web/2: - -> applying; 2 more touched',
+      ' 8  2025-01-01T00:00:00.000Z  key/admin declare  job.accepted, configset.declared, rollout.started  job/j2: - -> rolling.running; lock/group/web: free -> held; group/web: steady -> rolling.advancing; rollout/web/2: - -> rolling; policy-run/web/2: - -> applying; 2 more touched',
       ' 9  2025-01-01T00:00:00.000Z  node/any report n1  subscription.rejected, rollout.undone, group.committed  sub/web/n1: following.applied -> following.rejected; group/web: rolling.advancing -> restoring; rollout/web/2: rolling -> undone; rollout/web/1: tracked -> superseded; policy-run/web/2: applying -> undone; rollout/web/3: - -> restoring; 1 more touched',
     ],
   )

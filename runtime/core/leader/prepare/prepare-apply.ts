@@ -41,7 +41,8 @@ import { refuseChangedSpec } from './versions/declared-spec.ts'
 import { prunedManifests, prunedSets, refuseEditedPrune } from './manifests/pruned-sets.ts'
 import { declareInput } from '../input-of.ts'
 import { misspelledKeyWarnings } from './checks/misspelled-keys.ts'
-import { validateValues } from './checks/validate-values.ts'
+import { validateValues, type Violations } from './checks/validate-values.ts'
+import { type LaterWarnings, onPresentState } from './checks/later-warnings.ts'
 import { runAtOnce, type Sliced } from '../../kernel/slices.ts'
 import { refuseInvalidFlags } from './checks/refuse-invalid-flags.ts'
 import { recordEarlierSpecs } from './versions/earlier-specs.ts'
@@ -67,14 +68,19 @@ import {
   withKeptEdits,
 } from './manifests/merge-edits.ts'
 import { type LayerMerge, withKeptLayers } from './manifests/missing-layers.ts'
-import { recordSubmission } from './manifests/submitted-values.ts'
+import { countChanges, countNew, refuseTooManyChanges, settledAmong } from './manifests/settled-documents.ts'
+import { groupNamed } from '../state-queries.ts'
+import { recordListing, recordSubmission } from './manifests/submitted-values.ts'
 import { unlistedFields } from './manifests/unlisted-fields.ts'
 import { limitedIntent, limitedMerges } from './review/limit-to-review.ts'
 
 /** An apply as one input, with its sources. `from` is absent if the caller may not see the declared resources. */
 export interface PreparedApply extends Prepared {
   readonly from?: {
+    /** Omits `settled`. */
     readonly declared: readonly ManifestDocument[]
+    /** The manifests that equal what is declared and running. */
+    readonly settled?: ReadonlySet<ManifestDocument>
     readonly compiled: Compiled
     readonly orders?: readonly PreparedOrder[]
     /** The paths that `prune` deletes. */
@@ -83,8 +89,11 @@ export interface PreparedApply extends Prepared {
     readonly keepEdits?: boolean | undefined
     /** Schema violations that do not block the job, and warnings about its pace. */
     readonly warnings?: readonly string[]
+    readonly laterWarnings?: LaterWarnings | undefined
   }
 }
+
+const PAUSING_DOCUMENTS_MIN = 100
 
 /** How each job action treats sealed values. */
 const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
@@ -118,29 +127,56 @@ export function* prepareApplySliced(
   given: readonly ManifestDocument[],
   pathRequests: readonly PathRequest[] = [],
 ): Sliced<PreparedApply> {
-  const references = authorizedReferences(preparation, request, given)
+  const hidden = firstHiddenSet(preparation.view, request.caller.principal, given)
+  if (hidden !== undefined)
+    return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
+  const isMerge =
+    request.action === 'apply' && pathRequests.length === 0 && request.options.ifSpec === undefined
+  const settled = isMerge ? settledAmong(preparation, given) : new Set<ManifestDocument>()
+  // Each pause lets a mitigation go first.
+  const isLarge = given.length >= PAUSING_DOCUMENTS_MIN
+  if (isLarge) yield
+  const references = authorizedReferences(
+    preparation,
+    request,
+    given.filter(one => !settled.has(one)),
+  )
   if ('input' in references) return references
-  const apply = validatedApply(preparation, request, given, pathRequests)
-  const plan = yield* planWholeJobs(preparation, apply)
-  const warnings = checkPlan(preparation, apply, plan)
+  let apply = validatedApply(preparation, request, { given, settled }, pathRequests)
+  if (isLarge) yield
+  let plan = yield* planWholeJobs(preparation, apply)
+  if (unsettleRefused(preparation, apply, plan, settled)) {
+    apply = validatedApply(preparation, request, { given, settled }, pathRequests)
+    plan = yield* planWholeJobs(preparation, apply)
+  }
+  if (isLarge) yield
+  const { warnings, laterWarnings } = checkPlan(preparation, apply, plan)
+  if (isLarge) yield
   refuseChangedPlan(preparation, apply, plan)
   const { declared, orders, removed, merges } = apply
   return {
     ...declarationOf(preparation, apply, plan, references),
     from: {
       declared,
+      settled,
       compiled: plan.compiled.compiled,
       orders,
       removed,
       merges,
       keepEdits: request.options.keepEdits,
       warnings,
+      laterWarnings,
     },
   }
 }
 
+interface Submitted {
+  readonly given: readonly ManifestDocument[]
+  readonly settled: ReadonlySet<ManifestDocument>
+}
+
 /** What an apply declares, whatever its plan is. */
-interface Apply {
+interface Apply extends Submitted {
   readonly request: JobRequest
   readonly kind: JobKind
   readonly pathRequests: readonly PathRequest[]
@@ -168,22 +204,28 @@ interface ApplyPlan extends PlannedJob {
   readonly documents: readonly ManifestDocument[]
   /** The unchanged paths that the job delivers again. */
   readonly repeated: readonly string[]
+  /** The number of documents that differ from their declarations. */
+  readonly changes: number
 }
 
 function validatedApply(
   preparation: Preparation,
   request: JobRequest,
-  given: readonly ManifestDocument[],
+  { given, settled }: Submitted,
   pathRequests: readonly PathRequest[],
 ): Apply {
   const { view, registry } = preparation
   const { ifSpec } = request.options
   if (ifSpec !== undefined) refuseChangedSpec(view, request.caller.principal, given, ifSpec)
-  refuseFailedChecks(preparation.evaluate, given)
-  refuseBadOrder(view, given)
+  const open = given.filter(one => !settled.has(one))
+  refuseTooManyChanges(countNew(view, open))
+  refuseFailedChecks(preparation.evaluate, open)
+  refuseBadOrder(view, open)
   const pruned = prunedSets(view, request, given)
   const removed = pruned.map(({ path }) => path)
-  const { merges, layers, declared } = documentsToDeclare(preparation, request, given, pathRequests, removed)
+  if (request.options.keepEdits === true) refuseEditedPrune(preparation, removed)
+  const implied = prunedManifests(view, request, given, removed)
+  const { merges, layers, declared } = documentsToDeclare(preparation, request, open, pathRequests, implied)
   // Resealing does not change a value's validity.
   if (request.action !== SEAL_ACTION) refuseInvalidFlags(preparation, declared, pathRequests)
   const ownEntries = ownEntriesOf(preparation, declared, merges)
@@ -200,6 +242,8 @@ function validatedApply(
   const planned = plannedDocuments(view, plain, declared)
   const kind = orders.length > 0 && orders.length === given.length ? 'deploy' : 'apply'
   return {
+    given,
+    settled,
     request,
     kind,
     pathRequests,
@@ -222,17 +266,14 @@ function mergesOf(
   request: JobRequest,
   given: readonly ManifestDocument[],
   pathRequests: readonly PathRequest[],
-  removed: readonly string[],
+  pruned: readonly PathEntries[],
 ): Merged {
   if (!MANIFEST_ACTIONS.has(request.action))
     return { merges: new Map(), layers: { resumed: request.retries?.layers ?? [], undone: new Map() } }
   const { keepEdits = false } = request.options
   const manifests = manifestsAmong(given, pathRequests)
-  if (keepEdits) {
-    refuseUnrecorded(preparation, manifests)
-    refuseEditedPrune(preparation, removed)
-  }
-  const all = [...manifests, ...prunedManifests(preparation.view, request, given, removed)]
+  if (keepEdits) refuseUnrecorded(preparation, manifests)
+  const all = [...manifests, ...pruned]
   const merged = mergeManifests(
     preparation,
     request.caller.principal,
@@ -268,6 +309,21 @@ function* planWholeJobs(preparation: Preparation, apply: Apply): Sliced<ApplyPla
   return rest.length === 0 ? plan : yield* planApply(preparation, apply, [...resumed, ...rest])
 }
 
+/** A settled ConfigSet can still be the correction that a refused plan needs. Returns whether it removed any. */
+function unsettleRefused(
+  { view }: Preparation,
+  { request }: Apply,
+  { compiled }: ApplyPlan,
+  settled: Set<ManifestDocument>,
+): boolean {
+  if (request.options.skipRejected === true) return false
+  const paths = new Set(compiled.refusals.flatMap(({ values }) => groupNamed(view, values.group)?.sets ?? []))
+  return (
+    [...settled].filter(one => one.kind === 'ConfigSet' && paths.has(one.path) && settled.delete(one))
+      .length > 0
+  )
+}
+
 function* planApply(preparation: Preparation, apply: Apply, repeated: readonly string[]): Sliced<ApplyPlan> {
   const { request, pathRequests, declared, adopted, retry, removed, planned, ownEntries, merges } = apply
   const relayered = request.options.urgent === true ? [] : apply.layers.resumed
@@ -283,6 +339,9 @@ function* planApply(preparation: Preparation, apply: Apply, repeated: readonly s
     : whole
   const redeclared = [...pathsToRedeclare(preparation.view, intent, request), ...repeated]
   const versions = newVersions(preparation, declared, redeclared)
+  const changes = countChanges(preparation.view, declared, versions.changedPaths.size)
+  // Central's own jobs, such as an undo or a new seal, have other limits.
+  if (MANIFEST_ACTIONS.has(request.action)) refuseTooManyChanges(changes)
   const documents = retry.length > 0 ? declared : declared.filter(one => !versions.unchanged.has(one))
   const job = yield* planJob(preparation, request, intent, {
     // An undo of a selector or policy must not deliver layers that another job declared.
@@ -298,11 +357,11 @@ function* planApply(preparation: Preparation, apply: Apply, repeated: readonly s
     skipsPolicyIfSame: request.skipsPolicyIfSame === true,
     caller: request.caller,
   })
-  return { ...job, intent, versions, documents, repeated }
+  return { ...job, intent, versions, documents, repeated, changes }
 }
 
 /** Throws if central must refuse the plan. Otherwise returns its warnings. */
-function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): readonly string[] {
+function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): Violations {
   const { view } = preparation
   const { request, declared, pathRequests } = apply
   const { principal } = request.caller
@@ -312,15 +371,20 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): rea
   if (isUndo || plan.intent.edits.length > 0)
     refuseOtherKeys(view, plan.intent.changes, compiled.explanations)
   const paths = new Set([...versions.changedPaths, ...repeated])
-  const violations = validateValues(preparation, request, { declared, compiled, pathRequests, isUndo }, paths)
+  const violations = validateValues(
+    preparation,
+    request,
+    { declared, compiled, pathRequests, immediate: job.immediate },
+    paths,
+  )
   // No policy judges an undo, and an urgent change has no waves.
   const inWaves = job.immediate === undefined ? compiled.groupPlans : []
   refuseUnkeptEdits(preparation, apply.merges, job.scope, request.options.supersede === true)
   refuseTooManyWaves(view, principal, inWaves)
   if (job.immediate === 'urgent')
     refuseDependentUrgency(preparation, refusals, body.replans?.find(one => one.scope)?.job)
-  return [
-    ...violations,
+  const warnings = [
+    ...violations.warnings,
     ...[...apply.layers.undone].map(
       ([group, id]) => `group ${group}: keeping the undo of the layers of job ${id}`,
     ),
@@ -334,6 +398,8 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): rea
     ...unmatchedWaveWarnings(view, principal, inWaves),
     ...untestedOverrideWarnings(view, principal, inWaves),
   ]
+  const laterWarnings = onPresentState(preparation, [violations.laterWarnings, plan.compiled.laterWarnings])
+  return { warnings, laterWarnings }
 }
 
 /** An urgent job also accepts the digest of the same change at its regular pace, which is what reviewers saw. */
@@ -353,7 +419,7 @@ function refuseChangedPlan(preparation: Preparation, apply: Apply, plan: ApplyPl
 function declarationOf(
   preparation: Preparation,
   apply: Apply,
-  { compiled, job, body, intent, versions, documents }: ApplyPlan,
+  { compiled, job, body, intent, versions, documents, changes }: ApplyPlan,
   references: readonly AddedReference[],
 ): Prepared {
   const { request, kind, pathRequests, declared, orders, retry, pruned, removed, plain, planned } = apply
@@ -366,6 +432,11 @@ function declarationOf(
     new Set([...sets.map(({ path }) => path), ...intent.layers]),
   )
   const listsNoChange = [sets, intent.layers, planned, orders].every(({ length }) => length === 0)
+  const isEmpty =
+    listsNoChange &&
+    changes + retry.length + compiled.compiled.groupPlans.length === 0 &&
+    request.undoes === undefined
+  const listing = apply.settled.size > 0 ? recordListing(apply.given) : undefined
   const input = declareInput(request, {
     ...body,
     job: jobOf(request, kind, compiled, {
@@ -376,7 +447,9 @@ function declarationOf(
       ...namedIn(pathRequests),
       ...earlier.field,
       ...submission.field,
-      ...(listsNoChange && unlistedFields(preparation.view, declared)),
+      ...listing?.field,
+      ...(listsNoChange && unlistedFields(preparation.view, declared, apply.settled)),
+      ...(isEmpty && { isEmpty }),
       ...(request.action === SEAL_ACTION && { reseals: true }),
       ...job,
     }),
@@ -398,7 +471,7 @@ function declarationOf(
     .map(one => canonicalForm(one))
   // Without kept edits, a record has the entries of its version.
   const stored = new Set(blobs.map(({ digest }) => digest))
-  for (const blob of [...records.blobs, ...submission.blobs, ...own]) {
+  for (const blob of [...records.blobs, ...submission.blobs, ...(listing?.blobs ?? []), ...own]) {
     if (!stored.has(blob.digest)) blobs.push(blob)
     stored.add(blob.digest)
   }
@@ -411,9 +484,6 @@ function authorizedReferences(
   request: JobRequest,
   given: readonly ManifestDocument[],
 ): readonly AddedReference[] | Prepared {
-  const hidden = firstHiddenSet(preparation.view, request.caller.principal, given)
-  if (hidden !== undefined)
-    return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
   // Authorize before any evaluation, because the error of a Rule or Schema would reveal its content.
   const references = addedReferences(preparation.view, given)
   const { caller, action } = request
@@ -472,9 +542,9 @@ export function documentsToDeclare(
   request: JobRequest,
   given: readonly ManifestDocument[],
   pathRequests: readonly PathRequest[],
-  removed: readonly string[] = [],
+  pruned: readonly PathEntries[] = [],
 ): Merged & { readonly declared: readonly ManifestDocument[] } {
-  const { merges, layers } = mergesOf(preparation, request, given, pathRequests, removed)
+  const { merges, layers } = mergesOf(preparation, request, given, pathRequests, pruned)
   const mutated = preparation.registry.applyHooks.reduce(
     (all, hook) => hook.mutate?.(preparation, request, all, pathRequests) ?? all,
     withKeptEdits(preparation, withKeptLayers(preparation.view, given, layers), merges),

@@ -4,7 +4,7 @@ import { join, posix, relative, sep } from 'node:path'
 import { ENGINES } from '../../../../actors/domain/engine-plan.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { decodeText } from '../../../core/manifest/decode-text.ts'
-import { refuseTooManyBytes } from '../../../core/manifest/manifest-bounds.ts'
+import { refuseLargeSources } from '../../../core/manifest/manifest-bounds.ts'
 import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { withModules } from './offer-modules.ts'
 import { isWithin } from './is-within.ts'
@@ -99,7 +99,7 @@ export async function manifestsIn(
       if (!isWithin(folder, join(root, file))) modules.push(folder)
     try {
       const manifest: ManifestSource = { file: join(root, file), text: decodeText(bytes) }
-      refuseTooManyBytes([manifest])
+      refuseLargeSources([manifest])
       const { source, folders } = rough.includes('Offer')
         ? withModules(manifest, root)
         : { source: manifest, folders: [] }

@@ -39,6 +39,7 @@ import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { type AmendApply, applyOrRequest } from './pipeline-requests.ts'
+import { loadAhead } from './load-ahead.ts'
 import { baseWarnings } from './base-warnings.ts'
 
 type DeclarationWrites = Pick<
@@ -64,6 +65,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     // Skip model checking for a caller without write access. The fold rejects that caller.
     if (!scopes.includes('admin')) return documents
     refuseUndeclaredChecks(leader.view, documents)
+    await loadAhead(leader, documents)
     return refuseRefuted(documents)
   }
   return {
@@ -134,7 +136,7 @@ async function applyDocuments(
     prepared = yield* prepareApplySliced(preparation, submission, documents)
     return amend?.(preparation, prepared) ?? prepared
   })
-  const broken = await existingValueWarnings(context, caller, documents, rules)
+  const broken = await existingValueWarnings(context, caller, prepared?.from, rules)
   const mistakes = [...likelyMistakes(leader.view, documents), ...policyWarnings(leader.view, documents)]
   const sets = documents.filter(document => document.kind === 'ConfigSet')
   return withWarnings(job, [

@@ -44,7 +44,10 @@ export function layerWarnings(
   const [head] = from.compiled.plan.heads
   // Manifests with several documents often declare similar paths on purpose.
   const isNewPath =
-    from.declared.length === 1 && head !== undefined && head.digest !== null && isFirstVersion(view, head)
+    from.declared.length + (from.settled?.size ?? 0) === 1 &&
+    head !== undefined &&
+    head.digest !== null &&
+    isFirstVersion(view, head)
   return [
     ...(from.warnings ?? []),
     ...hiddenChangeWarnings(from.compiled.explanations, seals, reader),

@@ -1,4 +1,4 @@
-// Turns a pipeline's files into the content of a change request, or names what must happen first.
+// Names what must happen before a pipeline's files can become a change request.
 
 import { addressNamed } from '../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
@@ -15,33 +15,8 @@ import { USERS_NAMED_MAX } from '../../../core/leader/commands/in-use.ts'
 import { groupsLayering } from '../../../core/leader/state-queries.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
-import { readDocuments } from '../../../core/manifest/read-documents.ts'
-import { yamlText } from '../../../lib/text/yaml-text.ts'
 import { isRequestable } from './request-content.ts'
-
-/** A document as it was written. It has passed validation. */
-interface RawDocument {
-  readonly kind: string
-  readonly metadata: { readonly name?: string; readonly path?: string }
-}
-
-function rawDocuments(source: ManifestSource): readonly RawDocument[] {
-  return readDocuments({ ...source, wasAccepted: true }, () => {}).map(
-    ({ value }) => value as unknown as RawDocument,
-  )
-}
-
-/** Omits the kinds that no request can hold. They must not be stored, because a Namespace has secret webhook URLs. */
-export function requestableSources(sources: readonly ManifestSource[]): readonly ManifestSource[] {
-  return sources.flatMap(source => {
-    const all = rawDocuments(source)
-    const kept = all.filter(({ kind }) => isRequestable(kind))
-    if (kept.length === 0) return []
-    return kept.length === all.length
-      ? source
-      : { ...source, text: kept.map(one => yamlText(one)).join('---\n') }
-  })
-}
+import { rawDocuments } from './request-sources.ts'
 
 /** Throws if an apply that needs approval also deletes something, or changes a kind that no request can hold. */
 export function refuseDirectChanges(

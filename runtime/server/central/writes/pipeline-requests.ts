@@ -28,17 +28,11 @@ import {
 } from './earlier-requests.ts'
 import { editWarnings } from './edit-warnings.ts'
 import { readerWith } from './parse-ahead.ts'
-import { continuingJobWarnings, refuseDirectChanges, requestableSources } from './pipeline-content.ts'
+import { continuingJobWarnings, refuseDirectChanges } from './pipeline-content.ts'
 import { withBlobs } from './preview.ts'
 import { replacedRequests, withReplacedTitles } from './replaced-requests.ts'
-import {
-  compileDraft,
-  draftRequest,
-  isRequestable,
-  optionsOf,
-  orRefusal,
-  UNRESTRICTED,
-} from './request-content.ts'
+import { compileDraft, draftRequest, optionsOf, orRefusal, UNRESTRICTED } from './request-content.ts'
+import { changingFiles } from './request-sources.ts'
 import { propose, type Proposed } from './request-writes.ts'
 import { prepareReviewed } from './stale-requests.ts'
 import { plainSecrets, withWarnings } from './warnings.ts'
@@ -125,13 +119,13 @@ export function proposalFor(
       'KONOR_ENGINE_NOT_POSSIBLE',
       'these files need a change request, which cannot store --urgent, --supersede or --on-failure. Apply them without that flag. A publisher can add --urgent to konor request publish',
     )
-  const documents = apply.documents.filter(one => one.kind !== 'Plain' || isRequestable(one.of))
-  const sources =
-    documents.length === apply.documents.length ? apply.sources : requestableSources(apply.sources)
+  const { sources, documents } = changingFiles(apply, prepared.from?.settled)
   const read = readerWith(registry, sources, () => documents)
   const { message = '' } = caller
   const labels = digestOf(
-    Object.fromEntries(documents.flatMap(one => (one.kind === 'ConfigSet' ? [[one.path, one.labels]] : []))),
+    Object.fromEntries(
+      apply.documents.flatMap(one => (one.kind === 'ConfigSet' ? [[one.path, one.labels]] : [])),
+    ),
   )
   const earlier = earlierRequests(preparation, apply)
   const replaced = replacedRequests(preparation, earlier, prepared)
@@ -153,7 +147,7 @@ export function proposalFor(
     last &&
     earlier.length === 1 &&
     isEqual(preparation, last, prepared, labels) &&
-    hasSameEntries(preparation, read, last, documents)
+    hasSameEntries(preparation, read, last, apply.documents)
   ) {
     const isStale = (): boolean =>
       isKonorError(

@@ -1,17 +1,15 @@
-import { addressNamed } from '../../../../actors/domain/address.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import type { ApplyOptions, ControlWrites } from '../../../core/contract/writes.ts'
 import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
-import { syncStateOf } from '../../../core/governance/sync-state.ts'
-import { firstHiddenSet, viewDenied, readerOf } from '../../../core/governance/reader.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { viewDenied, readerOf } from '../../../core/governance/reader.ts'
 import type { ManifestDocument, ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { findMap } from '../../../lib/collections/find-map.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import { jobDiffOf, previewOf, withBlobs } from './preview.ts'
+import { refuseUnreadable } from './refusals.ts'
 import { policyWarnings } from './refuse-refuted.ts'
 import { rulesChanged, existingValueWarnings, withPlainSecrets, moduleWarnings } from './warnings.ts'
 import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
@@ -152,21 +150,6 @@ async function readOnlyPreview(
   return made
 }
 
-/** Rejects before any comparison, because even "no change" would confirm a guess about a hidden document. */
-function refuseUnreadable(view: StateView, principal: string, documents: readonly ManifestDocument[]): void {
-  const hidden = firstHiddenSet(view, principal, documents)
-  if (hidden !== undefined) throw viewDenied(hidden.path)
-  const reader = readerOf(view, principal)
-  for (const document of documents) {
-    if (document.kind === 'ConfigSet') continue
-    const { name } = document
-    const kind = document.kind === 'Plain' ? document.of : document.kind.toLowerCase()
-    const synced = kind === 'source' ? Object.keys(syncStateOf(view, name).documents) : []
-    if (!reader.mayList(addressNamed(kind, name)) || reader.mentionsHidden(synced))
-      throw viewDenied(name.startsWith('/') ? name : `${kind}/${name}`)
-  }
-}
-
 async function completePreview(
   context: WritesContext,
   caller: Caller,
@@ -207,7 +190,7 @@ async function withWarnings(
       : []),
     ...(await undoWarnings(view, principal, made)(context.leader)),
     ...(preview.diff.warnings ?? []),
-    ...(await existingValueWarnings(context, caller, documents, rulesChanged(view, documents))),
+    ...(await existingValueWarnings(context, caller, from, rulesChanged(view, documents))),
     ...layerWarnings(from, context.leader, principal),
     ...policyWarnings(view, documents),
     ...moduleWarnings(context.leader, principal, documents),

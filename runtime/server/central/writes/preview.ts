@@ -92,10 +92,15 @@ export type Diffed = Omit<NonNullable<PreparedApply['from']>, 'compiled'> & { re
 export function diffOf(
   preparation: Preparation,
   given: readonly ManifestDocument[],
-  { declared, compiled, removed = [], merges }: Diffed,
+  { declared, settled, compiled, removed = [], merges }: Diffed,
 ): DiffView {
-  const sets = [...declared, ...removed.map(path => documentAt(path, {}, {}))].flatMap(document => {
+  const byPath = new Map(declared.filter(one => one.kind === 'ConfigSet').map(one => [one.path, one]))
+  const listed = settled?.size
+    ? given.map(one => (one.kind === 'ConfigSet' && byPath.get(one.path)) || one)
+    : declared
+  const sets = [...listed, ...removed.map(path => documentAt(path, {}, {}))].flatMap(document => {
     if (document.kind !== 'ConfigSet') return []
+    if (settled?.has(document)) return [{ path: document.path, changes: [] }]
     const before = declaredSet(preparation, document.path)
     const { path, entries } = document
     const kept = keptFields(preparation, merges?.get(path), entries)

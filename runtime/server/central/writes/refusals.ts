@@ -3,11 +3,13 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { checkEntries } from '../../../core/manifest/check-entries.ts'
 import { pointerOf, type Step } from '../../../core/manifest/json-pointer.ts'
 import { referencesOf } from '../../../core/manifest/references.ts'
-import { type Address, documentKind } from '../../../../actors/domain/address.ts'
+import { type Address, addressNamed, documentKind } from '../../../../actors/domain/address.ts'
 import { policyAddress } from '../../../../actors/domain/addresses.ts'
 import { checksNamedBy } from '../../../../policies/kit/check-options.ts'
 import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
-import { viewDenied, readerOf } from '../../../core/governance/reader.ts'
+import { firstHiddenSet, viewDenied, readerOf } from '../../../core/governance/reader.ts'
+import { syncStateOf } from '../../../core/governance/sync-state.ts'
+import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Kind } from '../../../core/kinds/kind.ts'
@@ -70,4 +72,23 @@ export function refuseInUse(view: StateView, address: Address, kinds: readonly K
       details: { users },
     },
   )
+}
+
+/** Rejects before any comparison, because even "no change" would confirm a guess about a hidden document. */
+export function refuseUnreadable(
+  view: StateView,
+  principal: string,
+  documents: readonly ManifestDocument[],
+): void {
+  const hidden = firstHiddenSet(view, principal, documents)
+  if (hidden !== undefined) throw viewDenied(hidden.path)
+  const reader = readerOf(view, principal)
+  for (const document of documents) {
+    if (document.kind === 'ConfigSet') continue
+    const { name } = document
+    const kind = document.kind === 'Plain' ? document.of : document.kind.toLowerCase()
+    const synced = kind === 'source' ? Object.keys(syncStateOf(view, name).documents) : []
+    if (!reader.mayList(addressNamed(kind, name)) || reader.mentionsHidden(synced))
+      throw viewDenied(name.startsWith('/') ? name : `${kind}/${name}`)
+  }
 }

@@ -45,6 +45,7 @@ import { editWarnings } from './edit-warnings.ts'
 import { isSubmitted, submittedReview } from '../../../core/leader/prepare/review/reviewed-state.ts'
 import { refuseChangedReview } from '../../../core/leader/prepare/review/review-digest.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
+import { parseDraft } from './request-sources.ts'
 import { contentDiff } from './request-diff.ts'
 import { markStale, prepareReviewed } from './stale-requests.ts'
 
@@ -59,14 +60,14 @@ export type Proposed = RequestStepBody & Pick<Prepared, 'blobs'>
 export function requestWrites(context: WritesContext): RequestWrites {
   const { clock, random, reads } = context
   return {
-    async createRequest({ title = '', ifSpec, isEmergency, ...content }, caller) {
+    async createRequest({ title = '', ifSpec, isEmergency, ...given }, caller) {
       const create = {
         step: 'create',
         id: newId(clock, random),
         title,
         ...(isEmergency && { isEmergency }),
       } as const
-      const read = await parseAhead(context, content.sources)
+      const { content, read } = await parseDraft(context, given, caller.principal)
       const draft = await propose(context, caller, preparation => {
         if (ifSpec !== undefined)
           refuseChangedSpec(preparation.view, caller.principal, read(content.sources), ifSpec)
@@ -74,8 +75,8 @@ export function requestWrites(context: WritesContext): RequestWrites {
       })
       return withDraftWarnings(context, read, content, caller, draft)
     },
-    async editRequest(id, { title, ...content }, caller) {
-      const read = await parseAhead(context, content.sources)
+    async editRequest(id, { title, ...given }, caller) {
+      const { content, read } = await parseDraft(context, given, caller.principal)
       const edit = { step: 'edit', id, ...(title === undefined ? {} : { title }) } as const
       const draft = await propose(context, caller, preparation => {
         refuseEditOfPipeline(preparation, id, caller)
@@ -189,12 +190,12 @@ async function requestDiff(
 /** The fold authorizes the draft first, because a diff would confirm a guess about a sealed value. */
 async function previewRequest(
   context: WritesContext,
-  content: RequestContent,
+  given: RequestContent,
   { principal, scopes }: Caller,
 ): Promise<DiffView> {
   const { leader, clock, random } = context
   const caller = { principal, scopes }
-  const read = await parseAhead(context, content.sources)
+  const { content, read } = await parseDraft(context, given, principal)
   const create = { step: 'create', id: newId(clock, random), title: '' } as const
   // This call throws the denial.
   if (!scopes.includes('admin')) await leader.dryRun(() => ({ input: inputOf(caller, 'propose', create) }))

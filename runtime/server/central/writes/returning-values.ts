@@ -37,7 +37,7 @@ export interface WrittenSet {
 type Leader = Pick<SealingLeader, 'view' | 'seals' | 'getBlob'>
 
 /** Computes warnings about a state that was captured earlier. */
-export type DeferredWarnings = (leader: Leader) => Promise<readonly string[]>
+export type DeferredWarnings = (leader: SealingLeader) => Promise<readonly string[]>
 
 /** `view` is the state before the write. The values are read later, so they do not delay the fold. */
 export function returningValueWarnings(

@@ -12,6 +12,8 @@ import { entriesDigest } from './reversals.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { outputsOnlyIn } from '../../../core/leader/output-jobs.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
+import { withBlobs } from './preview.ts'
 import { deploymentEditWarnings } from './deployment-edits.ts'
 
 /** Returns the warnings about undos, edits and drifted files for a job. `view` is the state before the job. */
@@ -40,7 +42,21 @@ export function undoWarnings(
     ...inputs,
     ...(await editWarnings(leader, principal, from?.merges)),
     ...(await returning(leader)),
+    ...(await laterWarnings(leader, principal, from)),
   ]
+}
+
+async function laterWarnings(
+  leader: SealingLeader,
+  principal: string,
+  from: PreparedApply['from'],
+): Promise<readonly string[]> {
+  try {
+    return from?.laterWarnings ? await withBlobs(leader, from.laterWarnings, principal) : []
+  } catch (thrown) {
+    // The change may already be recorded, so a failed check must not fail the response.
+    return [`could not validate the merged values: ${(thrown as Error).message}`]
+  }
 }
 
 /** Returns the warnings about a group's undo. A null `to` means the default target. */

@@ -1,5 +1,5 @@
 import type { DiffView, JobView } from '../../../core/contract/views.ts'
-import { declaredSet } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
+import { declaredSet, documentDigest } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
 import type { SealingLeader, Leader } from '../../../core/leader/leader.ts'
 import { jobsChanging, versionOfJob } from '../../../core/leader/job-scope.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
@@ -15,6 +15,7 @@ import { entryOf } from '../../../core/manifest/value-schema.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
+import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { withBlobs } from './preview.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
 import { SchemaCheck } from '../../../core/leader/prepare/checks/schema-check.ts'
@@ -49,17 +50,22 @@ export function undeliveredPathWarnings(
     )
 }
 
+/** A file that is submitted again has the same entries, because its documents are cached. */
+const withoutSecrets = new WeakSet<SetOf['entries']>()
+
 /** Returns one warning per path for unsealed entries that look like secrets. */
 export async function plainSecrets(sets: readonly SetOf[]): Promise<readonly string[]> {
   const warnings: string[] = []
   let scanned = 0
   for (const { path, entries } of sets) {
+    if (withoutSecrets.has(entries)) continue
     const found: string[] = []
     for (const [key, value] of Object.entries(entries)) {
       if (isLikelySecret(key, value)) found.push(key)
       if (++scanned % SCAN_BATCH_SIZE === 0) await yieldToEventLoop()
     }
     if (found.length > 0) warnings.push(warningOf(path, found))
+    else withoutSecrets.add(entries)
   }
   return warnings
 }
@@ -109,8 +115,11 @@ export function rulesChanged(
 ): readonly PlainDocument[] {
   return documents.filter((document): document is PlainDocument => {
     if (document.kind !== 'Plain' || (document.of !== 'schema' && document.of !== 'namespace')) return false
-    const before = declaredDocument(view, document.of, document.name)?.spec
-    return digestOf(rulesIn(document.spec)) !== digestOf(rulesIn(before ?? {}))
+    const { head, spec = {} } = declaredDocument(view, document.of, document.name) ?? {}
+    return (
+      head?.digest !== documentDigest(document) &&
+      digestOf(rulesIn(document.spec)) !== digestOf(rulesIn(spec))
+    )
   })
 }
 
@@ -125,12 +134,12 @@ function rulesIn({ schema = null, inherit = true }: Entries): CborValue {
 export async function existingValueWarnings(
   context: ScanContext,
   caller: Caller,
-  documents: readonly ManifestDocument[],
+  from: PreparedApply['from'],
   rules: readonly PlainDocument[],
 ): Promise<readonly string[]> {
-  if (rules.length === 0) return []
+  if (from === undefined || rules.length === 0) return []
   try {
-    return await scanExistingValues(context, caller, documents, rules)
+    return await scanExistingValues(context, caller, from, rules)
   } catch (thrown) {
     // The change may already be recorded, so a failed scan must not fail the response.
     return [`could not validate the existing values: ${(thrown as Error).message}`]
@@ -145,17 +154,18 @@ interface ScanContext {
 async function scanExistingValues(
   { leader, clock }: ScanContext,
   caller: Caller,
-  documents: readonly ManifestDocument[],
+  { declared: documents, compiled }: NonNullable<PreparedApply['from']>,
   rules: readonly PlainDocument[],
 ): Promise<readonly string[]> {
   const { principal } = caller
   const { view } = leader
   const reader = readerOf(view, principal)
-  const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? [one.path] : [])))
+  // The job has validated these.
+  const changed = new Set(compiled.plan.heads.map(({ path }) => path))
   const paths = view
     .list('configset')
     .map(record => contextOf(record))
-    .filter(({ path, head }) => !head.deleted && !declared.has(path) && reader.may('viewer', path))
+    .filter(({ path, head }) => !head.deleted && !changed.has(path) && reader.may('viewer', path))
     .map(({ path }) => path)
   const found = new Map<string, Set<string>>()
   const untilMs = clock.monotonicMs() + SCAN_MS_MAX
@@ -167,7 +177,7 @@ async function scanExistingValues(
     const broken = await withBlobs(
       leader,
       preparation =>
-        new SchemaCheck(preparation, caller, documents, declared).existingViolations(
+        new SchemaCheck(preparation, caller, documents, changed).existingViolations(
           path,
           declaredSet(preparation, path).entries,
         ),

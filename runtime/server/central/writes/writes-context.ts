@@ -94,7 +94,8 @@ export async function submitJob(
   }
   const { body } = await leader.submit(
     preparation => denied ?? prepareIfRepeated(preparation, submission) ?? prepareWithWarnings(preparation),
-    ['rollout.rollback', ROLLBACK_ACTION, UNDO_ACTION].includes(submission.action),
+    submission.options.urgent === true ||
+      ['rollout.rollback', ROLLBACK_ACTION, UNDO_ACTION].includes(submission.action),
   )
   const { job } = body as { readonly job: string }
   const view = reads.job(job)

@@ -21,7 +21,7 @@ import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
 import { readerOf } from '../../../governance/reader.ts'
 import { contextAt, liveContextAt } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
-import type { Sliced } from '../../../kernel/slices.ts'
+import { runAtOnce, type Sliced } from '../../../kernel/slices.ts'
 import { changedKeys } from '../../../manifest/edit-entries.ts'
 import { type Compiled, type GroupExplanation, GROUPS_PER_SLICE } from '../../../planner/planning.ts'
 import type { Layer } from '../../../planner/resolve-bundle.ts'
@@ -40,7 +40,15 @@ import type { Preparation } from '../../preparation.ts'
 import { groupNamed } from '../../state-queries.ts'
 import { overwrittenValues } from '../versions/busy-keys.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
-import type { GateCondition, GatedJob, GroupCheck, GroupValues, LayerValues } from './gate-condition.ts'
+import {
+  type GateCondition,
+  type GatedJob,
+  type GroupCheck,
+  type GroupValues,
+  type LayerValues,
+  NOT_CHECKED,
+} from './gate-condition.ts'
+import type { LaterWarnings } from './later-warnings.ts'
 import { schemaCondition } from './schema-condition.ts'
 import { wholeJobsCondition } from './whole-jobs.ts'
 import { undoAdvice } from '../../output-jobs.ts'
@@ -59,13 +67,36 @@ export interface GateRefusal {
   readonly cause: string
 }
 
-/** Returns the groups that fail a condition. An undo is checked only to warn its caller. */
+/** Returns the groups that fail a condition. An undo passes. */
 export function* checkGate(
+  preparation: Preparation,
+  job: GatedJob,
+  compiled: Compiled,
+): Sliced<readonly GateRefusal[]> {
+  return isUndo(job) ? [] : yield* refusalsOf(preparation, job, compiled)
+}
+
+/** Returns the warnings for the caller of an undo that would fail a condition. */
+export function undoGateWarnings(job: GatedJob | undefined, compiled: Compiled): LaterWarnings | undefined {
+  if (job?.caller === undefined || !isUndo(job)) return undefined
+  const { principal } = job.caller
+  return preparation => {
+    const refusals = runAtOnce(refusalsOf(preparation, job, compiled)).filter(
+      ({ cause }) => cause !== NOT_CHECKED,
+    )
+    return refusals
+      .slice(0, WARNINGS_MAX)
+      .filter(({ values }) => readerOf(preparation.view, principal).mayList(groupAddress(values.group)))
+      .map(({ values, cause }) => `this undo proceeds in group ${values.group}, although ${cause}`)
+  }
+}
+
+function* refusalsOf(
   preparation: Preparation,
   job: GatedJob,
   { explanations }: Compiled,
 ): Sliced<readonly GateRefusal[]> {
-  const check = isUndo(job) && job.caller === undefined ? undefined : checkOf(preparation, job)
+  const check = checkOf(preparation, job)
   if (check === undefined) return []
   const refusals: GateRefusal[] = []
   for (const [index, explanation] of explanations.entries()) {
@@ -79,7 +110,7 @@ export function* checkGate(
 
 /** Returns `JobPlan.gated`. */
 export function gatedField(refusals: readonly GateRefusal[]): { readonly gated?: readonly string[] } {
-  const gated = refusals.filter(({ job }) => !isUndo(job)).map(({ values }) => values.group)
+  const gated = refusals.map(({ values }) => values.group)
   return gated.length === 0 ? {} : { gated }
 }
 
@@ -108,7 +139,6 @@ export function gateWarnings(
     const { cause, job, values } = refusal
     const isListed = readerOf(preparation.view, principal).mayList(groupAddress(values.group))
     const group = isListed ? `group ${values.group}` : 'a group that you cannot view'
-    if (isUndo(job)) return isListed ? `this undo proceeds in ${group}, although ${cause}` : []
     const resolver = resolverOf(preparation, refusal)
     if (resolver === undefined) return `this change will fail in ${group}, because ${cause}`
     const isAhead =

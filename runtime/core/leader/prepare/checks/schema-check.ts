@@ -107,15 +107,18 @@ export class SchemaCheck {
   /**
    * Throws `KONOR_ENGINE_INVALID` for a violation that the job causes, and returns warnings about the others.
    * @param refuses `sets` for a job that the merged values must not block, and `nothing` for an undo.
+   * @param onlyBlocking Skips the merged values that can only cause a warning.
    */
-  validate(refuses: 'all' | 'sets' | 'nothing'): readonly string[] {
+  validate(refuses: 'all' | 'sets' | 'nothing', { onlyBlocking = false } = {}): readonly string[] {
     if (!hasSchemas(this.#preparation.view, this.#documents)) return []
     const warnings = [...this.#sets.keys()].flatMap(path => this.#validateSet(path, refuses !== 'nothing'))
+    if (onlyBlocking && refuses !== 'all') return warnings
     const groups = [...this.#relayered.values(), ...[...this.#sets.keys()].flatMap(this.#groupsOf)]
     const blocking = new Set(groups.filter(group => this.#mayBlock(group)))
+    const others = onlyBlocking ? [] : groups.filter(group => !blocking.has(group))
     // The groups that can block the job come first, so that no other group represents them or uses up the limits.
     const variants = this.#distinct(
-      distinctVariants([...blocking, ...groups.filter(group => !blocking.has(group))]).filter(
+      distinctVariants([...blocking, ...others]).filter(
         variant => this.#isAffected(variant) && (blocking.has(variant.group) || this.#isVisible(variant)),
       ),
     )

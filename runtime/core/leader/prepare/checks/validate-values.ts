@@ -1,5 +1,6 @@
 import { type CborValue, isCborMap } from '../../../../../actors/domain/canonical/cbor-value.ts'
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
+import type { JobInput } from '../../../../../actors/job/context.ts'
 import { pathsFor } from '../../../../../actors/domain/layering.ts'
 import { mayBeBlockedByLayers } from '../../../governance/access.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
@@ -20,13 +21,20 @@ import type { PathRequest } from '../versions/edited-set.ts'
 import { valueIn } from '../../committed-values.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import type { JobRequest, Preparation } from '../../preparation.ts'
+import type { LaterWarnings } from './later-warnings.ts'
 import { hasSchemas, SchemaCheck } from './schema-check.ts'
 
 interface PlannedJob {
   readonly declared: readonly ManifestDocument[]
   readonly compiled: Compiled
   readonly pathRequests: readonly PathRequest[]
-  readonly isUndo: boolean
+  readonly immediate: JobInput['immediate']
+}
+
+export interface Violations {
+  readonly warnings: readonly string[]
+  /** The warnings that a mitigation does not wait for. */
+  readonly laterWarnings?: LaterWarnings | undefined
 }
 
 /** The actions whose values no user has just written. */
@@ -52,15 +60,20 @@ export function validateValues(
   { action, caller }: JobRequest,
   job: PlannedJob,
   changedPaths: ReadonlySet<string>,
-): readonly string[] {
+): Violations {
   // Resealing does not change a value's validity.
-  if (action === SEAL_ACTION || action === WITHDRAW_ACTION) return []
+  if (action === SEAL_ACTION || action === WITHDRAW_ACTION) return { warnings: [] }
   const isAuthored = !UNAUTHORED.has(action)
   for (const document of isAuthored ? job.declared : [])
     if (document.kind === 'ConfigSet' && changedPaths.has(document.path))
       refuseFlagsAsText(preparation, job, document.path, document.entries)
-  const refuses = job.isUndo ? 'nothing' : isAuthored ? 'all' : 'sets'
-  return new SchemaCheck(preparation, caller, job.declared, changedPaths).validate(refuses)
+  if (!hasSchemas(preparation.view, job.declared)) return { warnings: [] }
+  const checkOn = (one: Preparation): SchemaCheck => new SchemaCheck(one, caller, job.declared, changedPaths)
+  const isUndo = job.immediate === 'undo'
+  const refuses = isUndo ? 'nothing' : isAuthored ? 'all' : 'sets'
+  if (job.immediate === undefined) return { warnings: checkOn(preparation).validate(refuses) }
+  if (!isUndo) checkOn(preparation).validate(refuses, { onlyBlocking: true })
+  return { warnings: [], laterWarnings: later => checkOn(later).validate(refuses) }
 }
 
 /**

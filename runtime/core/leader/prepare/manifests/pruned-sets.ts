@@ -28,7 +28,6 @@ export function prunedSets(
   documents: readonly ManifestDocument[],
 ): readonly SetChange[] {
   if (prune === undefined) return []
-  const reader = readerOf(view, caller.principal)
   const isBelow = (path: string): boolean => isInScope(prune, path)
   const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])))
   if (![...declared].some(isBelow))
@@ -36,11 +35,13 @@ export function prunedSets(
       'KONOR_ENGINE_INVALID',
       `the manifests declare no ConfigSet below ${prune.prefix}. Check the directory and the prefix. To delete the last ConfigSet, use \`konor delete configset PATH\``,
     )
-  const present = view
+  const below = view
     .list('configset')
     .map(record => contextOf(record))
-    .filter(({ path, head }) => !head.deleted && isBelow(path) && reader.may('viewer', path))
-    .filter(({ path }) => !isOfDeployment(view, path))
+    .filter(({ path, head }) => !head.deleted && isBelow(path))
+  if (below.every(({ path }) => declared.has(path))) return []
+  const reader = readerOf(view, caller.principal)
+  const present = below.filter(({ path }) => reader.may('viewer', path) && !isOfDeployment(view, path))
   const gone = present.filter(({ path }) => !declared.has(path))
   const paths = gone.map(({ path }) => path)
   refuseTooMany(prune, paths, present.length)
@@ -49,7 +50,7 @@ export function prunedSets(
 }
 
 export function isInScope({ prefix }: PruneOptions, path: string): boolean {
-  return `${path}/`.startsWith(prefix.replace(/\/?$/, '/'))
+  return `${path}/`.startsWith(prefix.endsWith('/') ? prefix : `${prefix}/`)
 }
 
 /**

@@ -53,10 +53,26 @@ export function recordSubmission(
   return { field: { submitted: digest }, blobs: [{ digest, bytes }] }
 }
 
+type Listing = { readonly paths: readonly string[]; readonly groups: readonly string[] }
+
+/** Names every ConfigSet and group of the manifests. The journal stores one such blob until the files change. */
+export function recordListing(documents: readonly ManifestDocument[]): {
+  readonly field: Pick<JobInput, 'listed'>
+  readonly blobs: readonly Blob[]
+} {
+  const listing: Listing = {
+    paths: documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])),
+    groups: documents.flatMap(one => (one.kind === 'Group' ? one.name : [])),
+  }
+  const { digest, bytes } = canonicalForm(listing)
+  return { field: { listed: digest }, blobs: [{ digest, bytes }] }
+}
+
 /** Returns every ConfigSet and group that a job declared or edited. A version is 0 if it is no longer known. */
 export function submissionOf({ view, blob }: ValueReading, job: JobContext): SubmissionRecord {
-  const paths = [...job.touched, ...(job.edits ?? []).map(({ path }) => path)]
-  // An edit that repeats the head has no version of its own.
+  const listing = job.listed && (mapInBlob(blob(job.listed)) as Listing)
+  const paths = [...(listing?.paths ?? []), ...job.touched, ...(job.edits ?? []).map(({ path }) => path)]
+  // A settled manifest, or an edit that repeats the head, has no version of its own.
   const headAtAcceptance = (path: string): number | undefined =>
     versionsAt(view, path).find(
       one =>
@@ -70,6 +86,9 @@ export function submissionOf({ view, blob }: ValueReading, job: JobContext): Sub
   const recorded = job.submitted && (mapInBlob(blob(job.submitted)) as SubmissionRecord)
   return {
     sets: { ...Object.fromEntries(own), ...recorded?.sets },
-    groups: { ...Object.fromEntries(job.relayered.map(name => [name, null])), ...recorded?.groups },
+    groups: {
+      ...Object.fromEntries([...(listing?.groups ?? []), ...job.relayered].map(name => [name, null])),
+      ...recorded?.groups,
+    },
   }
 }

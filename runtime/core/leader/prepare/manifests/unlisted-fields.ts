@@ -15,13 +15,14 @@ const VISIBLE_WITH_MAX = 100
 export function unlistedFields(
   view: StateView,
   declared: readonly ManifestDocument[],
+  settled: Iterable<ManifestDocument>,
 ): Pick<JobInput, 'visibleWith' | 'updatedGroups'> {
   const updatedGroups = declaredGroups(declared)
     .filter(group => changesWhatRuns(groupNamed(view, group.name), group))
     .map(({ name }) => name)
   // Roles belong to Namespaces, so one resource represents the others of its kind there.
   const byOwner = new Map<string, Address>()
-  for (const document of declared) {
+  for (const document of [...declared, ...settled]) {
     const address = addressOfDocument(document)
     const named = document.kind === 'ConfigSet' ? undefined : document.namespace
     const owner = named ?? namespacesOf(view, `/${pathAfterKind(address)}`)[0]?.path

@@ -27,7 +27,8 @@ import type { Preparation } from '../../preparation.ts'
 import { bundleFor, type Layered } from '../../../../../actors/domain/layering.ts'
 import type { Caller } from '../../../contract/caller.ts'
 import { NOT_CHECKED } from '../checks/gate-condition.ts'
-import { checkGate, gatedField, type GateRefusal } from '../checks/gate.ts'
+import { checkGate, gatedField, type GateRefusal, undoGateWarnings } from '../checks/gate.ts'
+import type { LaterWarnings } from '../checks/later-warnings.ts'
 import { joinedOrder, ordered, upstreamAfter } from '../delivery/group-order.ts'
 import { type Delivery, PartialPins } from '../delivery/partial-pins.ts'
 import { pauseFields } from '../delivery/paused-values.ts'
@@ -44,6 +45,7 @@ export interface CompiledJob {
   readonly blobs: readonly Blob[]
   readonly joins: NonNullable<DeclareBody['joins']>
   readonly refusals: readonly GateRefusal[]
+  readonly laterWarnings: LaterWarnings | undefined
 }
 
 /** The input of a compilation: undeclared documents, paths whose head has already changed, or a retry. */
@@ -125,6 +127,7 @@ export function* compileJobSliced(preparation: Preparation, request: CompileRequ
   return {
     compiled,
     refusals: refusals.filter(({ cause }) => cause !== NOT_CHECKED),
+    laterWarnings: undoGateWarnings(job, compiled),
     joins: [...(pins?.joins.values() ?? [])].map(one => ({
       job: one.job.id,
       order: joinedOrder(preparation, declared, one.group, one.job),

@@ -47,7 +47,11 @@ function isSetAsReviewed(
   if (head.deleted) return version === 0
   if (head.version === version) return true
   if (labels !== undefined && digestOf(labels) !== digestOf(head.labels)) return false
-  const [agree, absent, changedAt] = [agreeAt(preparation, path), new Set(added), mapInBlob(head.versions)]
+  const [agree, absent, changedAt] = [
+    agreeAt(preparation, path),
+    new Set(added),
+    mapInBlob(head.readVersions()),
+  ]
   const retained = versionsAt(preparation.view, path).find(one => one.version === version)
   const old = retained && entriesOfVersion(preparation, retained)
   const hasOldValue = (key: string): boolean => {

@@ -48,8 +48,8 @@ export interface DeclaredSet {
   readonly digest: Digest | null
   readonly labels: Labels
   readonly entries: Entries
-  /** The canonical map from each key to the version at which it last changed. */
-  readonly versions: Uint8Array
+  /** Returns the canonical map from each key to the version at which it last changed. Few callers need that blob. */
+  readonly readVersions: () => Uint8Array
   readonly versionsDigest: Digest | null
 }
 
@@ -67,7 +67,7 @@ const UNDECLARED: DeclaredSet = {
   digest: null,
   labels: {},
   entries: {},
-  versions: encodeCanonical({}),
+  readVersions: () => encodeCanonical({}),
   versionsDigest: null,
 }
 
@@ -82,7 +82,7 @@ export function declaredSet({ view, blob }: Preparation, path: string): Declared
     digest: head.digest,
     labels,
     entries: mapInBlob(blob(head.digest)),
-    versions: blob(head.versions),
+    readVersions: () => blob(head.versions),
     versionsDigest: head.versions,
   }
 }
@@ -141,7 +141,7 @@ function changeFrom(
 }
 
 /** Label order is irrelevant. */
-function sameLabels(one: Labels, other: Labels): boolean {
+export function sameLabels(one: Labels, other: Labels): boolean {
   const names = Object.keys(one)
   return names.length === Object.keys(other).length && names.every(name => one[name] === other[name])
 }
@@ -162,12 +162,12 @@ function versionsAfter(head: DeclaredSet, entries: Entries, isSame: IsSame): Uin
     )
       changed[key] = head.version + 1
   }
-  return editedBytes(head.versions, changed, removed)
+  return editedBytes(head.readVersions(), changed, removed)
 }
 
 /** Returns the version at which a key last changed, or 0 if the ConfigSet lacks the key. */
-export function versionOfKey({ versions }: DeclaredSet, key: string): number {
-  const version = valueInMap(versions, key)
+export function versionOfKey({ readVersions }: DeclaredSet, key: string): number {
+  const version = valueInMap(readVersions(), key)
   return version === undefined ? 0 : Number(decodeCanonical(version))
 }
 
@@ -199,8 +199,12 @@ export function documentContent({ labels, spec, files, ...rest }: PlainDocument)
   return { ...ownerField(rest), labels, spec, ...(files && { files }) }
 }
 
+const documentDigests = new WeakMap<PlainDocument, Digest>()
+
 export function documentDigest(document: PlainDocument): Digest {
-  return digestOf(documentContent(document))
+  const digest = documentDigests.get(document) ?? digestOf(documentContent(document))
+  documentDigests.set(document, digest)
+  return digest
 }
 
 /**

@@ -1,0 +1,30 @@
+import type { SealingLeader } from '../../../core/leader/leader.ts'
+import { mergeManifests } from '../../../core/leader/prepare/manifests/merge-edits.ts'
+import { settledAmong } from '../../../core/leader/prepare/manifests/settled-documents.ts'
+import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { withBlobs } from './preview.ts'
+import { yieldToEventLoop } from './refuse-refuted.ts'
+
+/** Documents examined before yielding to the event loop. */
+const BATCH_SIZE = 50
+
+/**
+ * Fills the caches that the preparation of these documents uses. Preparation blocks all other writes, and starts again
+ * for each missing blob. Without this, a kill switch would wait for seconds behind the first merge after a restart.
+ */
+export async function loadAhead(
+  leader: SealingLeader,
+  documents: readonly ManifestDocument[],
+): Promise<void> {
+  if (documents.length <= BATCH_SIZE) return
+  for (let start = 0; start < documents.length; start += BATCH_SIZE) {
+    const batch = documents.slice(start, start + BATCH_SIZE)
+    const settled = settledAmong(leader, batch)
+    for (const set of batch.filter(one => one.kind === 'ConfigSet').filter(one => !settled.has(one)))
+      // The preparation reports any error.
+      await withBlobs(leader, one => mergeManifests(one, 'system', [set], { keepEdits: true }, [])).catch(
+        () => {},
+      )
+    await yieldToEventLoop()
+  }
+}
