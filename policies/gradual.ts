@@ -44,6 +44,8 @@ const LATER_DEFAULTS = {
   watchRequests: false,
   onRefusals: 'warn' as const,
   onBrokenRoute: 'warn' as const,
+  onSlow: 'warn' as const,
+  onStoppedWork: 'warn' as const,
   skipEmptyWaves: false,
 }
 const observes = { actions: 'observe' } as const
@@ -103,6 +105,16 @@ export const gradual: PolicyDefinition = {
         enum: ['warn', 'rollback'],
         description:
           'what happens if a route that worked before the change has kept failing since. It needs `watchRequests`',
+      },
+      onSlow: {
+        enum: ['warn', 'rollback'],
+        description:
+          'what happens if clearly more answers are slow for three minutes. It needs `watchRequests`',
+      },
+      onStoppedWork: {
+        enum: ['warn', 'rollback'],
+        description:
+          'what happens if work that a program names has stopped only with the change. It needs `watchRequests`',
       },
       skipEmptyWaves: { type: 'boolean', description: 'whether a wave that adds no node is skipped' },
       ...checkOptions,

@@ -6,7 +6,7 @@ export const guarded: PolicyDefinition = {
   ...gradual,
   name: 'guarded',
   statechartOf: gradual.name,
-  agreedAs: { version: 1, defaults: {}, without: ['onRefusals', 'onBrokenRoute'] },
+  agreedAs: { version: 1, defaults: {}, without: ['onRefusals', 'onBrokenRoute', 'onSlow', 'onStoppedWork'] },
   summary: 'rolls out in waves, and rolls back a change that makes requests fail',
   defaults: { ...gradual.defaults, watchRequests: true, onTimeout: 'rollback', skipEmptyWaves: true },
 }

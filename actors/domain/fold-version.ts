@@ -218,7 +218,7 @@ export const SINCE = {
 
   // Version 33. A group can accept risks. A report can state that only one-off programs read the group.
   // A deployment can repeat a task after an outage of its Git host.
-  // An empty job displaces no real change.
+  // An empty job displaces no real change. A request check can have medians, and two more warnings.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

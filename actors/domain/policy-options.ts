@@ -26,6 +26,8 @@ export type PolicyOptions = {
   readonly floor?: number | 'third'
   readonly onRefusals?: 'warn' | 'rollback'
   readonly onBrokenRoute?: 'warn' | 'rollback'
+  readonly onSlow?: 'warn' | 'rollback'
+  readonly onStoppedWork?: 'warn' | 'rollback'
   readonly watchRequests?: boolean
   readonly checks?: readonly CborValue[]
   readonly checkEvery?: Duration

@@ -104,6 +104,8 @@ export interface ProcessReport {
   readonly countsStopped?: true
   /** An instance has counted successes, and never a route. */
   readonly withoutRoutes?: true
+  /** An instance has counted successes, and never their durations. */
+  readonly withoutDurations?: true
   /**
    * How the process name has ended since the agent started. `clean`: an instance has closed its connection. `abrupt`:
    * none has, and the process has ended on committed values.

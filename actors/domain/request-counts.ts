@@ -1,5 +1,6 @@
 // The request counts that agents keep, and by which central judges a wave.
 
+import type { Durations } from './durations.ts'
 import type { Revision } from './revision.ts'
 
 /** The length of one slot of a process's history. */
@@ -10,6 +11,12 @@ export const REQUEST_SLOTS_MAX = 36
 export const REQUEST_PROCESSES_MAX = 32
 /** Maximum number of requests in one slot. Sums over a whole fleet stay exact. */
 export const REQUESTS_PER_SLOT_MAX = 2 ** 32 - 1
+
+/** The length of one slot of named work, and the number of slots. They cover a quarter of an hour. */
+export const WORK_SLOT_MS = 10_000
+export const WORK_SLOTS_MAX = 90
+/** Maximum number of names whose work a node counts for one process name. */
+export const WORK_NAMES_MAX = 32
 
 export interface RequestCount {
   readonly total: number
@@ -73,6 +80,8 @@ export interface RevisionCount extends RequestCount {
   readonly revision: Revision
   /** Work that a program counts under its own name appears only here, and not in `total`. */
   readonly routes?: readonly RouteCount[]
+  /** The durations of the successes in `total`, as far as they are known. */
+  readonly durations?: Durations
 }
 
 /** The answer to the socket's `count` event: an instance's requests since its last answer. */
@@ -102,6 +111,15 @@ export interface ProcessRequests {
   readonly isBursty?: true
   /** An instance counts from an access log. Only a node with the candidate reports that. */
   readonly fromLog?: true
+  /** The same slots as above. Omitted if the process sends no durations, and by agents up to release 0.7.0. */
+  readonly durations?: Readonly<Record<'recent' | 'baseline', readonly Durations[]>>
+}
+
+/** The work that a running process has counted under its own names. A standby has none. */
+export interface ProcessWork {
+  readonly process: string
+  /** Each has its newest slot first, which is incomplete. Trailing zeros are missing. */
+  readonly names: readonly { readonly name: string; readonly counts: readonly number[] }[]
 }
 
 /** A node's answer about one candidate. It contains no times of day, so clocks need not agree. */
@@ -109,6 +127,8 @@ export interface NodeRequests {
   /** For how long the node has counted on the candidate. Null if it runs another revision. */
   readonly candidateMs: number | null
   readonly processes: readonly ProcessRequests[]
+  /** Agents up to release 0.7.0 omit it. */
+  readonly work?: readonly ProcessWork[]
   /** The asked routes, and those that the node suspects. Older agents have none. */
   readonly routes?: readonly RouteReport[]
   /** The routes with the most answers, if central asked for them. */
@@ -119,6 +139,8 @@ export interface NodeRequests {
 export interface RequestComparison {
   readonly changed: RequestCount
   readonly unchanged: RequestCount
+  /** The median duration of the successes on each side that has any. Since fold version 33. */
+  readonly medianMs?: { readonly changed?: number; readonly unchanged?: number }
 }
 
 export const NO_REQUESTS: RequestCount = { total: 0, failed: 0 }

@@ -27,6 +27,7 @@ export interface CountingGaps {
   /** They have lost their access log or their metrics. */
   readonly withoutSource: readonly string[]
   readonly withoutRoutes: readonly string[]
+  readonly withoutDurations: readonly string[]
   /** Their counts ended together with a change or a restart. */
   readonly stopped: readonly string[]
 }

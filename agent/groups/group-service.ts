@@ -99,7 +99,13 @@ export type GroupEvent =
   | { readonly event: 'stale'; readonly group: string; readonly sinceMs: number }
   | { readonly event: 'restart'; readonly group: string }
   | { readonly event: 'fresh'; readonly group: string }
-  | { readonly event: 'count'; readonly group: string; readonly stop?: true; readonly routes?: true }
+  | {
+      readonly event: 'count'
+      readonly group: string
+      readonly stop?: true
+      readonly routes?: true
+      readonly durations?: true
+    }
 
 /**
  * The interface between the socket server and a node's groups. It separates local processes from reconciliation with

@@ -173,7 +173,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     programs: EMPTY_PROCESS_TABLE,
     crashes: new Map(),
     hung: [],
-    countingGaps: { withoutSource: [], withoutRoutes: [], stopped: [] },
+    countingGaps: { withoutSource: [], withoutRoutes: [], withoutDurations: [], stopped: [] },
     ends: new Map(),
     readBy: record.readBy,
     requests: record.requests,

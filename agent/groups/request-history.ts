@@ -1,9 +1,12 @@
+import { type Durations, sumOfDurations } from '../../actors/domain/durations.ts'
 import {
+  type ProcessRequests,
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
   type RequestCount,
   requestCountOf,
   REQUESTS_PER_SLOT_MAX,
+  type RevisionCount,
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
 
@@ -20,6 +23,7 @@ interface Bucket {
   total: number
   failed: number
   refused: number
+  durations?: Durations
 }
 
 /**
@@ -61,8 +65,9 @@ export class RequestHistory {
     this.#candidate = undefined
   }
 
-  /** Spreads a count evenly over the seconds from `since` to the last complete one. */
-  add({ total, failed, refused = 0 }: RequestCount, since: number, isCandidate: boolean): void {
+  /** Spreads a count evenly over the seconds from `since` to the last complete one, which gets all its durations. */
+  add(count: Omit<RevisionCount, 'revision'>, since: number, isCandidate: boolean): void {
+    const { total, failed, refused = 0, durations } = count
     const seconds = Math.max(1, this.#second - since)
     if (this.#candidate === undefined) {
       if (since - this.#servedSecond >= PAUSE_SECONDS) this.#resumedSecond = since
@@ -76,13 +81,27 @@ export class RequestHistory {
       bucket.total += share(total - failed - refused) + share(failed) + share(refused)
       bucket.refused += share(refused)
       bucket.failed += share(failed)
+      if (durations && index === seconds - 1) bucket.durations = sumOfDurations([bucket.durations, durations])
     }
   }
 
   /** Returns the slots that end before the second `end`, newest first. */
   recent(end: number): readonly RequestCount[] {
-    const buckets = this.#candidate ?? this.#committed
-    return slotsOf(buckets.filter(({ second }) => second < end && second >= end - BUCKETS_MAX))
+    return slotsOf(this.#before(end)).map(countIn)
+  }
+
+  /** Returns the durations in the slots of `recent` and `baseline`, or undefined if there are none. */
+  durations(end: number, withBaseline: boolean): ProcessRequests['durations'] {
+    const [recent, baseline] = [this.#before(end), withBaseline ? this.#committed : []]
+    if (![...recent, ...baseline].some(one => one.durations)) return undefined
+    const durationsIn = (slot: readonly Bucket[]): Durations => sumOfDurations(slot.map(one => one.durations))
+    return { recent: slotsOf(recent).map(durationsIn), baseline: slotsOf(baseline).map(durationsIn) }
+  }
+
+  #before(end: number): readonly Bucket[] {
+    return (this.#candidate ?? this.#committed).filter(
+      ({ second }) => second < end && second >= end - BUCKETS_MAX,
+    )
   }
 
   /** Whether the traffic before the candidate was not steady. */
@@ -91,17 +110,21 @@ export class RequestHistory {
   }
 
   baseline(): readonly RequestCount[] {
-    return slotsOf(this.#committed)
+    return slotsOf(this.#committed).map(countIn)
   }
 }
 
-function slotsOf(buckets: readonly Bucket[]): readonly RequestCount[] {
+function slotsOf(buckets: readonly Bucket[]): readonly (readonly Bucket[])[] {
   const newestFirst = buckets.toReversed()
   const length = Math.min(REQUEST_SLOTS_MAX, Math.ceil(buckets.length / SLOT_SECONDS))
-  return Array.from({ length }, (_, slot) => {
-    const sum = sumOfRequests(newestFirst.slice(slot * SLOT_SECONDS, (slot + 1) * SLOT_SECONDS))
-    const total = Math.min(sum.total, REQUESTS_PER_SLOT_MAX)
-    const failed = Math.min(sum.failed, total)
-    return requestCountOf(total, failed, Math.min(sum.refused ?? 0, total - failed))
-  })
+  return Array.from({ length }, (_, slot) =>
+    newestFirst.slice(slot * SLOT_SECONDS, (slot + 1) * SLOT_SECONDS),
+  )
+}
+
+function countIn(slot: readonly Bucket[]): RequestCount {
+  const sum = sumOfRequests(slot)
+  const total = Math.min(sum.total, REQUESTS_PER_SLOT_MAX)
+  const failed = Math.min(sum.failed, total)
+  return requestCountOf(total, failed, Math.min(sum.refused ?? 0, total - failed))
 }

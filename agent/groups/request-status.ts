@@ -18,12 +18,13 @@ export function withRequestStatus(
     if (isPolled.get(one.process) === false) return { ...one, requests: 'unsupported' }
     const known = state.requests.find(({ process }) => process === one.process)
     if (known === undefined) return { ...one, requests: 'uncounted' }
-    const { withoutSource, withoutRoutes, stopped } = state.countingGaps
+    const { withoutSource, withoutRoutes, withoutDurations, stopped } = state.countingGaps
     const counting: ProcessReport = {
       ...one,
       requests: known.isIdle ? 'idle' : 'counted',
       ...(known.idleSinceMs !== undefined && { idleSinceMs: known.idleSinceMs }),
       ...(withoutRoutes.includes(one.process) && { withoutRoutes: true }),
+      ...(withoutDurations.includes(one.process) && { withoutDurations: true }),
       ...(stopped.includes(one.process) && { countsStopped: true }),
     }
     const flag = known.flag ?? (hasFlag ? undefined : known.urgentFlag)

@@ -137,7 +137,7 @@ test('one poll is open at a time, older clients get none, and only central ends 
   runtime.dispatch({ type: 'PEER_COMMITTED', proof: proofOf(generation(2)) })
   clock.advanceBy(5_000)
   t.true(runtime.state.isFromPeer)
-  t.deepEqual(shop.events, [{ event: 'count', group: 'web', routes: true }])
+  t.deepEqual(shop.events, [{ event: 'count', group: 'web', routes: true, durations: true }])
   want({ watchRequests: false })
   t.deepEqual([shop.events.slice(1), older.events], [[{ event: 'count', group: 'web', stop: true }], []])
 })

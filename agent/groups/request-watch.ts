@@ -17,6 +17,7 @@ import { RegressionWatch } from './regression-watch.ts'
 import { restartingProcesses } from './restart-turns.ts'
 import { StoppedCounts } from './stopped-counts.ts'
 import { RouteWatch } from './route-watch.ts'
+import { WorkHistory } from './work-history.ts'
 
 const POLL_MS = 1_000
 /** An instance is silent after this many polls without counts. */
@@ -38,6 +39,8 @@ interface WatchedGroup {
 /** Silence is measured in polls, so that a stall of the agent does not count against a process. */
 interface PolledInstance {
   readonly process: string
+  /** It counts for another program, whose routes are no named work. */
+  readonly isWrapper: boolean
   readonly firstSecond: number
   /** The first second that its next counts cover. */
   nextSecond: number
@@ -55,6 +58,7 @@ interface PolledInstance {
   hasLostSource?: boolean
   hasSuccesses?: boolean
   hasRoutes?: boolean
+  hasDurations?: boolean
 }
 
 interface ServedProcess {
@@ -69,6 +73,7 @@ export class RequestWatch {
   readonly #host: WatchedGroup
   readonly #clock: Clock
   readonly #regressions: RegressionWatch
+  readonly #work = new WorkHistory()
   readonly #instances = new Map<string, PolledInstance>()
   /** When each unanswered poll was sent. */
   readonly #askedMs = new Map<string, number>()
@@ -163,18 +168,26 @@ export class RequestWatch {
         return []
       history.advanceTo(second)
       const isComplete = instances.every(({ nextSecond }) => nextSecond === second)
-      const recent = history.recent(isComplete ? second : second - 1)
-      if (sinceMs === undefined) return { process, recent, baseline: [] }
+      const end = isComplete ? second : second - 1
+      const durations = history.durations(end, sinceMs !== undefined)
+      const counted = { process, recent: history.recent(end), ...(durations && { durations }) }
+      if (sinceMs === undefined) return { ...counted, baseline: [] }
       return {
-        process,
-        recent,
+        ...counted,
         baseline: history.baseline(),
         ...(history.isBursty && { isBursty: true as const }),
         ...(instances.some(one => one.fromLog) && { fromLog: true as const }),
       }
     })
     const candidateMs = sinceMs === undefined ? null : Math.floor(nowMs - Math.max(sinceMs, this.#returnedMs))
-    return { candidateMs, processes }
+    const running = [...this.#instances.values()].flatMap(one =>
+      one.isWrapper || isExempt ? [] : one.process,
+    )
+    const work = [...new Set(running)]
+      .filter(process => !this.#restarting.includes(process))
+      .slice(0, REQUEST_PROCESSES_MAX)
+      .map(process => this.#work.reportOf(process, nowMs))
+    return { candidateMs, processes, work }
   }
 
   stop(): void {
@@ -194,7 +207,7 @@ export class RequestWatch {
     this.#status = 'off'
     this.#candidate = undefined
     this.#host.notify({ event: 'count', group: this.#host.group, stop: true }, [...this.#instances.keys()])
-    for (const map of [this.#instances, this.#askedMs, this.#served, this.routes]) map.clear()
+    for (const map of [this.#instances, this.#askedMs, this.#served, this.routes, this.#work]) map.clear()
     this.#reportHangs()
     this.#reportGaps()
   }
@@ -208,6 +221,7 @@ export class RequestWatch {
       const isCommitted = sameGeneration(generation, committed)
       if (!isCommitted && generation.activation === active?.activation) return
       for (const { history } of this.#served.values()) history.endCandidate(this.#second, isCommitted)
+      this.#work.endCandidate(this.#clock.monotonicMs(), isCommitted)
       if (!isCommitted)
         for (const watch of [this.#regressions, this.routes]) watch.rollBack(generation.revision)
       if (!isCommitted) this.#rolledBack = [...this.#rolledBack, generation.revision].slice(-ROLLED_BACK_MAX)
@@ -217,6 +231,7 @@ export class RequestWatch {
     if (active === null || !sameGeneration(active, candidateOf(state))) return
     this.#candidate = { generation: active, sinceMs: this.#clock.monotonicMs() }
     for (const { history } of this.#served.values()) history.startCandidate(secondOf(this.#candidate.sinceMs))
+    this.#work.startCandidate(this.#candidate.sinceMs)
     for (const instance of this.#instances.values()) {
       instance.isExcused = instance.pollsWithoutCounts >= SILENT_AFTER_POLLS
       instance.unansweredPolls = 0
@@ -237,6 +252,7 @@ export class RequestWatch {
     if (registration.requests !== true) return
     this.#instances.set(instanceKey(registration), {
       process: registration.process,
+      isWrapper: registration.wrapper === true,
       firstSecond: this.#second,
       nextSecond: this.#second,
       aliveMs: -Infinity,
@@ -257,7 +273,7 @@ export class RequestWatch {
 
   #ask(keys: readonly string[]): void {
     for (const key of keys) this.#askedMs.set(key, this.#clock.monotonicMs())
-    this.#host.notify({ event: 'count', group: this.#host.group, routes: true }, keys)
+    this.#host.notify({ event: 'count', group: this.#host.group, routes: true, durations: true }, keys)
   }
 
   /** Polls at the start of each second, so that an answer covers one bucket of the history. */
@@ -305,14 +321,17 @@ export class RequestWatch {
     const namesOf = (lacks: (one: PolledInstance) => boolean | undefined): readonly string[] => [
       ...new Set([...this.#instances.values()].filter(lacks).map(({ process }) => process)),
     ]
+    const without = (detail: 'hasRoutes' | 'hasDurations'): readonly string[] =>
+      namesOf(one => one.hasSuccesses && !one[detail]).filter(
+        name => !this.#instancesOf(name).some(one => one[detail]),
+      )
     const gaps = {
       stopped: namesOf(one => this.#served.get(one.process)?.counts.haveStopped(this.#clock.monotonicMs())),
       withoutSource: namesOf(one => one.hasLostSource).filter(name =>
         this.#instancesOf(name).every(one => one.hasLostSource),
       ),
-      withoutRoutes: namesOf(one => one.hasSuccesses && !one.hasRoutes).filter(
-        name => !this.#instancesOf(name).some(one => one.hasRoutes),
-      ),
+      withoutRoutes: without('hasRoutes'),
+      withoutDurations: without('hasDurations'),
     }
     if (!isDeepStrictEqual(gaps, this.#host.state.countingGaps))
       this.#host.dispatch({ type: 'COUNTING_CHANGED', gaps })
@@ -352,6 +371,9 @@ export class RequestWatch {
   #count(instance: PolledInstance, count: CountedRequests['counts'][number]): void {
     if (count.revision === 0 || this.#rolledBack.includes(count.revision)) return
     if (count.routes !== undefined) this.routes.add(instance.process, count.revision, count.routes)
+    if (count.routes !== undefined && !instance.isWrapper)
+      this.#work.add(instance.process, count.routes, this.#clock.monotonicMs())
+    instance.hasDurations ||= count.durations !== undefined
     instance.hasRoutes ||= count.routes !== undefined
     instance.hasSuccesses ||= successesOf(count) > 0
     if (count.total === 0) return

@@ -135,11 +135,12 @@ export class GroupFeed {
     return this.#marked?.activation === activation ? this.#marked.mark : undefined
   }
 
-  #recordMark({ activation, kind, ignoreRequests, onRefusals }: Fields): void {
+  #recordMark({ activation, kind, ignoreRequests, onRefusals, onSlow }: Fields): void {
     const mark: RevisionMark = {
       ...((kind === 'trial' || kind === 'immediate') && { kind }),
       ...(ignoreRequests === true && { ignoreRequests }),
       ...(onRefusals === 'rollback' && { onRefusals }),
+      ...(onSlow === 'rollback' && { onSlow }),
     }
     this.#marked = { activation: Number(activation), mark }
   }

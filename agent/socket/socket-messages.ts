@@ -19,6 +19,7 @@ import {
 import { ROUTE_LENGTH_MAX, ROUTES_MAX } from '../../actors/domain/route-counts.ts'
 import type { ProgramStatus } from '../groups/group-service.ts'
 import { COUNTED_REVISIONS_MAX, REASON_LENGTH_MAX } from './socket-limits.ts'
+import { DURATION_BUCKETS, type Durations } from '../../actors/domain/durations.ts'
 
 /** The socket protocol version that this agent supports. */
 export const SOCKET_PROTOCOL = 1
@@ -219,8 +220,21 @@ function countsOf(value: CborValue): CountedRequests['counts'] {
   return value.map((item: CborValue) => {
     const fields = fieldsOf(item, 'an item of "counts"')
     const routes = fields['routes'] === undefined ? undefined : routesOf(fields['routes'])
-    return { revision: readCount(fields, 'revision'), ...countOf(fields), ...(routes && { routes }) }
+    const durations = fields['durations'] === undefined ? undefined : durationsOf(fields['durations'] ?? [])
+    return {
+      revision: readCount(fields, 'revision'),
+      ...countOf(fields),
+      ...(routes && { routes }),
+      ...(durations && { durations }),
+    }
   })
+}
+
+function durationsOf(value: CborValue): Durations {
+  const isCount = (one: CborValue): one is number =>
+    typeof one === 'number' && Number.isInteger(one) && one >= 0 && one <= REQUESTS_PER_SLOT_MAX
+  if (Array.isArray(value) && value.length <= DURATION_BUCKETS && value.every(isCount)) return value
+  throw malformed(`"durations" must be an array of at most ${DURATION_BUCKETS} counts that fit in 32 bits`)
 }
 
 function routesOf(value: CborValue): readonly RouteCount[] {

@@ -30,21 +30,23 @@ export interface UnjudgedProcess {
   readonly hasCounts: boolean
 }
 
+/** Each describes a symptom that did not stop the change. `warning` is about refusals. */
+export const REQUEST_WARNINGS = ['warning', 'slowWarning', 'workWarning'] as const
+export type RequestWarnings = { readonly [name in (typeof REQUEST_WARNINGS)[number]]?: string }
+
 /** The result of one request check. Its optional fields exist since fold version 27. */
-export interface RequestResult {
+export interface RequestResult extends RequestWarnings {
   readonly latest: RequestComparison
   readonly finding: string
   /** The wave had too few requests, so only its uptime is evidence. */
   readonly isUnjudged: boolean
   readonly unjudged?: readonly UnjudgedProcess[]
   readonly status?: RequestStatus | undefined
-  /** Describes refusals that did not stop the change. */
-  readonly warning?: string
   readonly memory?: RequestMemory
 }
 
 /** A changed verdict on a rollout that waits. */
-export interface WatchResult extends Pick<RequestResult, 'finding' | 'warning' | 'memory'> {
+export interface WatchResult extends Pick<RequestResult, 'finding' | 'memory'>, RequestWarnings {
   readonly isSuspect: boolean
 }
 
@@ -54,7 +56,7 @@ export interface RequestSample extends RequestComparison {
   readonly wave: number
 }
 
-export interface RequestRecord extends Pick<RequestResult, 'status' | 'warning' | 'memory'> {
+export interface RequestRecord extends Pick<RequestResult, 'status' | 'memory'>, RequestWarnings {
   /** Oldest first. */
   readonly samples: readonly RequestSample[]
   /** The worst finding of the last check. */
@@ -74,7 +76,7 @@ export function withRequestResult(
   const { samples = [], unjudgedWaves = [] } = record ?? {}
   const earlier = record?.unjudged?.filter(one => one.wave !== wave) ?? []
   return {
-    ...(record?.warning !== undefined && { warning: record.warning }),
+    ...warningsIn(record ?? {}),
     ...rest,
     // A verdict that the loss gate deferred is older than a suspicion.
     ...(record?.status === 'suspect' && { status: record.status }),
@@ -90,6 +92,14 @@ export function withRequestResult(
       -SAMPLES_MAX,
     ),
   }
+}
+
+export function warningsIn(all: {
+  readonly [name in keyof RequestWarnings]?: string | undefined
+}): RequestWarnings {
+  return Object.fromEntries(
+    REQUEST_WARNINGS.flatMap(name => (all[name] === undefined ? [] : [[name, all[name]]])),
+  )
 }
 
 export function withWatchResult(record: RequestRecord, { isSuspect, ...result }: WatchResult): RequestRecord {

@@ -2640,6 +2640,10 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
   readonly unknown?: string
   /** describes refusals that did not stop the change. Omitted if the caller may not read reasons */
   readonly refusals?: string
+  /** describes slow answers that did not stop the change. Omitted like `refusals` */
+  readonly slowness?: string
+  /** describes stopped work that did not stop the change. Omitted like `refusals` */
+  readonly stoppedWork?: string
   /** samples of the counted requests, oldest first. Omitted if the caller may not read reasons */
   readonly requests?: ReadonlyArray<{
     /** ISO 8601, UTC */
@@ -2657,6 +2661,11 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
       readonly total: number
       readonly failed: number
       readonly refused?: number
+    }
+    /** the median duration of the successes on each side, if its processes report durations */
+    readonly medianMs?: {
+      readonly changed?: number
+      readonly unchanged?: number
     }
   }>
   /** true if central is still reading the journal. Repeat the request for the rest */
@@ -2737,6 +2746,10 @@ export interface GetGroupsNameRevisionsRevisionCourseAnswer {
   readonly unknown?: string
   /** describes refusals that did not stop the change. Omitted if the caller may not read reasons */
   readonly refusals?: string
+  /** describes slow answers that did not stop the change. Omitted like `refusals` */
+  readonly slowness?: string
+  /** describes stopped work that did not stop the change. Omitted like `refusals` */
+  readonly stoppedWork?: string
   /** samples of the counted requests, oldest first. Omitted if the caller may not read reasons */
   readonly requests?: ReadonlyArray<{
     /** ISO 8601, UTC */
@@ -2754,6 +2767,11 @@ export interface GetGroupsNameRevisionsRevisionCourseAnswer {
       readonly total: number
       readonly failed: number
       readonly refused?: number
+    }
+    /** the median duration of the successes on each side, if its processes report durations */
+    readonly medianMs?: {
+      readonly changed?: number
+      readonly unchanged?: number
     }
   }>
   /** true if central is still reading the journal. Repeat the request for the rest */

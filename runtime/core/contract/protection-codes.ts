@@ -14,6 +14,7 @@ export const GROUP_CODES = {
   'short-bake': {
     fail: 'No node with a process bakes for a second, or for two after a shorter canary, so a change can commit before it crashes.',
     warn: 'The bake is shorter than 30 seconds.',
+    note: 'It is shorter than the three minutes in which slow answers and stopped work show.',
   },
   'requests-ignored': {
     fail: 'The policy lacks `watchRequests`, or its waves leave all nodes that count requests to the unbaked rest.',
@@ -44,6 +45,7 @@ export const GROUP_CODES = {
   'refusals-ignored': { warn: '`onRefusals` is not `rollback`.' },
   'routes-ignored': { warn: '`onBrokenRoute` is not `rollback`.' },
   'no-routes': { warn: 'A service counts requests but no routes, as an SDK before 0.7.0 does.' },
+  'no-durations': { note: 'A service counts requests without their durations, so `onSlow` cannot judge it.' },
   'unclean-exit': {
     warn: 'A service has only ever ended without closing its connection, on at least half of its nodes. Its deploys count as crashes.',
     note: 'That happened on fewer nodes.',

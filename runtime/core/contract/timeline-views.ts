@@ -76,12 +76,20 @@ const check = object(
 export interface TimelineCheck extends Infer<typeof check> {}
 
 const requestCount = object({ total: integer, failed: integer }, { refused: integer })
-const requestSample = object({
-  ...recorded,
-  wave: integer,
-  changed: { ...requestCount, description: 'the requests of the nodes that the wave added' },
-  unchanged: { ...requestCount, description: 'the requests of the nodes without the change' },
-})
+const requestSample = object(
+  {
+    ...recorded,
+    wave: integer,
+    changed: { ...requestCount, description: 'the requests of the nodes that the wave added' },
+    unchanged: { ...requestCount, description: 'the requests of the nodes without the change' },
+  },
+  {
+    medianMs: {
+      ...object({}, { changed: integer, unchanged: integer }),
+      description: 'the median duration of the successes on each side, if its processes report durations',
+    },
+  },
+)
 /** The requests of five seconds that end at `at`. In a long rollout, a sample covers more time. */
 export interface TimelineRequests extends Infer<typeof requestSample> {}
 
@@ -114,6 +122,8 @@ export const rolloutTimelineSchema = object(
     refusals: text(
       'describes refusals that did not stop the change. Omitted if the caller may not read reasons',
     ),
+    slowness: text('describes slow answers that did not stop the change. Omitted like `refusals`'),
+    stoppedWork: text('describes stopped work that did not stop the change. Omitted like `refusals`'),
     requests: {
       ...array(requestSample),
       description:

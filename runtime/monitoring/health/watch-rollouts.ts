@@ -26,10 +26,16 @@ import {
   suspectOf,
 } from '../../core/leader/suspected-change.ts'
 import { deliversOutputs } from '../../core/leader/output-jobs.ts'
+import { REQUEST_WARNINGS } from '../../../policies/vocabulary/request-record.ts'
 
 /** Maximum length of a reason in an alert. Reasons contain text from processes and are sent to webhooks. */
 const ALERT_REASON_LENGTH_MAX = 500
-const REFUSALS_ALERT_MS = 3_600_000
+const WARNING_ALERT_MS = 3_600_000
+const WARNING_ALERTS = {
+  warning: { kind: 'refused-requests', does: 'refuses requests' },
+  slowWarning: { kind: 'slow-requests', does: 'may slow down requests' },
+  workWarning: { kind: 'stopped-work', does: 'may stop work' },
+} as const
 
 /**
  * Derives rollout alerts from the state: a group's last change was rolled back or needs manual action, or the group is
@@ -46,7 +52,7 @@ export function watchRollouts(
     ...failedRollout(view, record, open, failures.get(contextOf(record).name)),
     ...waitingRollout(view, record),
     ...brokenRouteAlerts(view, contextOf(record), open),
-    ...refusedRequests(view, record, wallMs),
+    ...requestWarnings(view, record, wallMs),
     ...degradedGroup(view, record, failures.get(contextOf(record).name), wallMs),
   ])
   return [...ofGroups, ...pausedWaits(view)]
@@ -107,29 +113,32 @@ function failedRollout(
   ]
 }
 
-/** Central does not know when the refusals end, so the alert lasts for a fixed time after the commit. */
-function refusedRequests(view: StateView, record: ActorRecord<'group'>, wallMs: number): Anomaly[] {
+/** Central does not know when a symptom ends, so its alert lasts for a fixed time after the commit. */
+function requestWarnings(view: StateView, record: ActorRecord<'group'>, wallMs: number): Anomaly[] {
   const group = contextOf(record)
   const recent = group.revisions.filter(
     ({ outcome, atMs }) =>
-      outcome === 'pending' || (outcome === 'committed' && wallMs - atMs < REFUSALS_ALERT_MS),
+      outcome === 'pending' || (outcome === 'committed' && wallMs - atMs < WARNING_ALERT_MS),
   )
   return recent.flatMap(change => {
     const [{ name }, { revision, job, carries }] = [group, change]
-    const warning = contextAt(view, policyRunAddress(name, revision))?.requests?.warning
-    if (
-      warning === undefined ||
-      isReverted(view, group, { job, revision, ...(carries && { otherJobs: carries }) })
-    )
-      return []
-    const others = carries ? `. Its rollout also has these jobs: ${keysText(carries)}` : ''
-    return {
-      kind: 'refused-requests',
-      subject: rolloutAddress(name, revision),
-      severity: 'warning',
-      summary: `revision ${revision} of ${name} refuses requests: ${bounded(warning)}. If that is not intended, run ${stopCommand(view, name, change)}${others}`,
-      evidence: { group: name, revision, job, reasons: [bounded(warning)] },
-    } as const
+    const requests = contextAt(view, policyRunAddress(name, revision))?.requests
+    return REQUEST_WARNINGS.flatMap(field => {
+      const [warning, { kind, does }] = [requests?.[field], WARNING_ALERTS[field]]
+      if (
+        warning === undefined ||
+        isReverted(view, group, { job, revision, ...(carries && { otherJobs: carries }) })
+      )
+        return []
+      const others = carries ? `. Its rollout also has these jobs: ${keysText(carries)}` : ''
+      return {
+        kind,
+        subject: rolloutAddress(name, revision),
+        severity: 'warning',
+        summary: `revision ${revision} of ${name} ${does}: ${bounded(warning)}. If that is not intended, run ${stopCommand(view, name, change)}${others}`,
+        evidence: { group: name, revision, job, reasons: [bounded(warning)] },
+      } as const
+    })
   })
 }
 

@@ -28,7 +28,7 @@ import {
   LINK_TEXT_LENGTH_MAX,
   LINK_VALUE_KEYS_MAX,
 } from './message-bounds.ts'
-import { decodeRequestsAnswer, decodeRequestsQuery } from './request-messages.ts'
+import { decodeRequestsAnswer, decodeRequestsQuery, packRequestsAnswer } from './request-messages.ts'
 import {
   decodeApps,
   decodeClaim,
@@ -223,6 +223,7 @@ const centralDecoders: Decoders<CentralMessage> = {
 
 /** Encodes an agent's message, and truncates human-readable reasons to their limit. */
 export function encodeAgentMessage(message: AgentMessage): Uint8Array {
+  if (message.t === 'requests') return encode(packRequestsAnswer(message))
   if (message.t !== 'report') return encode(message)
   const groups = message.groups.map(group => ({
     ...group,

@@ -55,6 +55,7 @@ import {
   type AppControlMessage,
 } from './protocol.ts'
 import { FORMER_KEYS_MAX, type FormerKeysAnswer, type FormerKeysQuery } from './former-keys.ts'
+import { unpackCounts } from './packed-counts.ts'
 
 type CborMap = { readonly [key: string]: CborValue }
 
@@ -119,6 +120,14 @@ export class MessageFields {
     if (!(value instanceof Uint8Array) || value.length > sizeBytesMax)
       throw this.#wrong(name, `at most ${sizeBytesMax} bytes`)
     return value
+  }
+
+  packedCounts(name: string, listsMax: number, lengthMax: number): readonly (readonly number[])[] {
+    const value = this.#get(name)
+    const lists = value instanceof Uint8Array ? unpackCounts(value, listsMax, lengthMax) : undefined
+    if (lists === undefined)
+      throw this.#wrong(name, `at most ${listsMax} packed lists of ${lengthMax} counts`)
+    return lists
   }
 
   oneOf<const T extends string>(name: string, allowed: readonly T[]): T {
@@ -244,7 +253,7 @@ function decodeAfterCommit(fields: MessageFields): AfterCommit {
     ...(fields.has('supersededBaselines') && {
       supersededBaselines: fields.maps('supersededBaselines', REQUEST_PROCESSES_MAX, decodeFlagBaseline),
     }),
-    ...fields.flags('soaking', 'refusals'),
+    ...fields.flags('soaking', 'refusals', 'slowness'),
   }
 }
 
@@ -346,6 +355,7 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'hung',
       'countsStopped',
       'withoutRoutes',
+      'withoutDurations',
       'wrapper',
     ),
     ...(fields.has('idleSinceMs') && { idleSinceMs: fields.integer('idleSinceMs') }),

@@ -1,6 +1,9 @@
 // The messages in which central asks a node for its request counts during a bake.
 
+import { DURATION_BUCKETS } from '../../../actors/domain/durations.ts'
 import {
+  type ProcessRequests,
+  type ProcessWork,
   REQUEST_PROCESSES_MAX,
   REQUEST_SLOTS_MAX,
   type RequestCount,
@@ -8,11 +11,17 @@ import {
   type RouteKey,
   type RouteReport,
   type RouteSuccess,
+  WORK_NAMES_MAX,
+  WORK_SLOTS_MAX,
 } from '../../../actors/domain/request-counts.ts'
 import { ASKED_ROUTES_MAX, ROUTE_REVISIONS_MAX, ROUTES_MAX } from '../../../actors/domain/route-counts.ts'
 import { LINK_TEXT_LENGTH_MAX } from './message-bounds.ts'
 import { decodeCount, type MessageFields } from './message-fields.ts'
+import { packCounts } from './packed-counts.ts'
 import type { RequestsAnswer, RequestsQuery } from './protocol.ts'
+
+/** Durations and named work share a link message with the counts and the routes. */
+const PACKED_BYTES_MAX = 64 * 1_024
 
 export function decodeRequestsQuery(fields: MessageFields): RequestsQuery {
   return {
@@ -31,6 +40,34 @@ export function decodeRequestsQuery(fields: MessageFields): RequestsQuery {
   }
 }
 
+/** Omits the durations and the work of the processes that do not fit. Those are then not judged. */
+export function packRequestsAnswer({ processes, work, ...answer }: RequestsAnswer): object {
+  let room = PACKED_BYTES_MAX
+  const fits = (sizeBytes: number): boolean => sizeBytes <= room && (room -= sizeBytes) >= 0
+  const packedWork = work?.map(({ process, names }) => {
+    const packed = {
+      process,
+      names: names.map(({ name }) => name),
+      counts: packCounts(names.map(one => one.counts)),
+    }
+    const isFitting = fits(Buffer.byteLength(packed.names.join('..')) + packed.counts.length)
+    return names.length > 0 && isFitting ? packed : { process }
+  })
+  return {
+    ...answer,
+    processes: processes.map(({ durations, ...process }) => {
+      const packed = durations && {
+        recent: packCounts(durations.recent),
+        baseline: packCounts(durations.baseline),
+      }
+      return packed && fits(packed.recent.length + packed.baseline.length)
+        ? { ...process, durations: packed }
+        : process
+    }),
+    ...(packedWork && { work: packedWork }),
+  }
+}
+
 export function decodeRequestsAnswer(fields: MessageFields): RequestsAnswer {
   return {
     t: 'requests',
@@ -41,10 +78,27 @@ export function decodeRequestsAnswer(fields: MessageFields): RequestsAnswer {
       recent: one.maps('recent', REQUEST_SLOTS_MAX, decodeSlot),
       baseline: one.maps('baseline', REQUEST_SLOTS_MAX, decodeSlot),
       ...one.flags('isBursty', 'fromLog'),
+      ...(one.has('durations') && { durations: one.map('durations', decodeDurations) }),
     })),
+    ...(fields.has('work') && { work: fields.maps('work', REQUEST_PROCESSES_MAX, decodeWork) }),
     ...(fields.has('routes') && { routes: fields.maps('routes', 2 * ASKED_ROUTES_MAX, decodeRoute) }),
     ...(fields.has('history') && { history: fields.maps('history', ROUTES_MAX, decodeRoute) }),
   }
+}
+
+function decodeDurations(fields: MessageFields): NonNullable<ProcessRequests['durations']> {
+  return {
+    recent: fields.packedCounts('recent', REQUEST_SLOTS_MAX, DURATION_BUCKETS),
+    baseline: fields.packedCounts('baseline', REQUEST_SLOTS_MAX, DURATION_BUCKETS),
+  }
+}
+
+function decodeWork(fields: MessageFields): ProcessWork {
+  const process = fields.text('process', LINK_TEXT_LENGTH_MAX)
+  if (!fields.has('names')) return { process, names: [] }
+  const counts = fields.packedCounts('counts', WORK_NAMES_MAX, WORK_SLOTS_MAX)
+  const names = fields.textList('names', WORK_NAMES_MAX, 'name', LINK_TEXT_LENGTH_MAX)
+  return { process, names: names.map((name, index) => ({ name, counts: counts[index] ?? [] })) }
 }
 
 function decodeKey(fields: MessageFields): RouteKey {

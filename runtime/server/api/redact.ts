@@ -187,7 +187,13 @@ export function redactTimeline(reader: Reader, timeline: RolloutTimelineView): R
     ...way,
     steps: way.steps.map(one => redactFields(one, 'reason')),
   })
-  const { requests: _requests, refusals: _refusals, ...visible } = timeline
+  const {
+    requests: _requests,
+    refusals: _refusals,
+    slowness: _slowness,
+    stoppedWork: _stoppedWork,
+    ...visible
+  } = timeline
   return {
     ...visible,
     waves: timeline.waves.map(wave => ({ ...wave, ways: wave.ways.map(redactSteps) })),

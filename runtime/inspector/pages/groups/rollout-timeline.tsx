@@ -50,6 +50,8 @@ export function RolloutTimeline({ group, revision, aside }: RolloutTimelineProps
                 {found.refusals !== undefined && (
                   <p class="note warn">Refusals halved the share of successes: {found.refusals}.</p>
                 )}
+                {found.slowness !== undefined && <p class="note warn">Warning: {found.slowness}.</p>}
+                {found.stoppedWork !== undefined && <p class="note warn">Warning: {found.stoppedWork}.</p>}
                 <TimelinePicture timeline={found} />
                 <p class="standings legend">
                   {LEGEND.map(([is, whose]) => (

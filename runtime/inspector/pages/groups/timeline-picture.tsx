@@ -15,7 +15,7 @@ import { clockTime, plural } from '../../parts/format-text.ts'
 import { NodeButton } from '../nodes/node-details-panel.tsx'
 import { Counts, STATUS_STYLES, StatusMark, useWidth } from '../nodes/node-statuses.tsx'
 import { checkLine, decisionLine, durationText, type Line } from './timeline-events.tsx'
-import { FailureRates } from './failure-rates.tsx'
+import { RequestPlots } from './request-plots.tsx'
 import { timeAxis } from './time-axis.ts'
 
 /** Estimated width of one character, for deciding which labels fit. */
@@ -92,7 +92,7 @@ export function TimelinePicture({ timeline }: { readonly timeline: RolloutTimeli
       {people.length > 0 && <Marks title="Decisions" lines={people} scale={scale} />}
       {phases.length > 0 && <Phases scale={scale} />}
       {checks.length > 0 && <Marks title="Checks" lines={checks.map(checkLine)} scale={scale} />}
-      <FailureRates timeline={timeline} x={scale.x} />
+      <RequestPlots timeline={timeline} x={scale.x} />
       {waves.map((wave, index) => (
         <Wave
           key={index}

@@ -22,13 +22,14 @@ import type { RequestMemory, RequestResult } from '../../../../policies/vocabula
 import { type CheckResult, type Finding, worstOf } from '../evaluate-checks.ts'
 import { judgeProcess, type ProcessFinding, type ProcessVerdict } from './judge-process.ts'
 import type { RouteVerdict } from './judge-routes.ts'
+import { judgeSymptoms, type SymptomOptions } from './judge-symptoms.ts'
 import { evidenceOf, HALF_MINUTE, MINUTE, type ProcessEvidence } from './process-evidence.ts'
 import { brokenRouteText, routeHistoryText } from './route-text.ts'
 
 /** `unsupported` is an older agent. `silent` is a node that did not answer. */
 export type NodeAnswer = NodeRequests | 'unsupported' | 'silent'
 
-export interface RequestEvidence {
+export interface RequestEvidence extends SymptomOptions {
   readonly bakeMs: number
   /** The nodes that the wave added. */
   readonly wave: readonly NodeAnswer[]
@@ -61,8 +62,17 @@ export function judgeRequests(evidence: RequestEvidence): RequestVerdict {
   const { bakeMs, wave, isWaiting = false } = evidence
   const [own, earlier] = [judgePool(evidence, 'wave'), judgePool(evidence, 'earlier')]
   const changed = withCandidate(wave)
+  const symptoms = judgeSymptoms(
+    {
+      wave: changed,
+      earlier: withCandidate(evidence.earlier ?? []),
+      unchanged: withoutCandidate(evidence.controls),
+    },
+    evidence,
+  )
   const findings: readonly ProcessFinding[] = [
     ...own,
+    ...symptoms.findings,
     ...earlier
       .filter(one => one.verdict !== 'passed' || (isWaiting && own.length === 0))
       .map(one => ({ ...one, text: `in an earlier wave, ${one.text}` })),
@@ -82,7 +92,7 @@ export function judgeRequests(evidence: RequestEvidence): RequestVerdict {
   return {
     ...result,
     verdict,
-    latest: { changed: newest('recent'), unchanged: newest('controls') },
+    latest: { changed: newest('recent'), unchanged: newest('controls'), ...symptoms.latest },
     isUnjudged: hasPassed && unjudged.length === own.length,
     unjudged: unjudged.map(process => ({ process, hasCounts: true })),
     memory: { wave: memoryAfter(evidence, 'wave', own), earlier: memoryAfter(evidence, 'earlier', earlier) },
@@ -90,6 +100,7 @@ export function judgeRequests(evidence: RequestEvidence): RequestVerdict {
     ...(verdict === 'unknown' &&
       findings.some(({ status }) => status === 'unclear') && { status: 'unclear' }),
     ...(warning !== undefined && { warning }),
+    ...symptoms.warnings,
   }
 }
 
@@ -99,7 +110,7 @@ function judgePool(
 ): readonly (ProcessVerdict & { readonly process: ProcessEvidence })[] {
   const { bakeMs, controls, progressTimeoutMs = Infinity, onRefusals, isWaiting, memory } = evidence
   const changed = withCandidate(evidence[pool] ?? [])
-  const unchanged = answersIn(controls).filter(({ candidateMs }) => candidateMs === null)
+  const unchanged = withoutCandidate(controls)
   const others = [...unchanged, ...withCandidate(pool === 'wave' ? (evidence.earlier ?? []) : [])]
   const rules = {
     shortest: bakeMs > MINUTE * REQUEST_SLOT_MS ? MINUTE : HALF_MINUTE,
@@ -134,7 +145,7 @@ function logNote(name: string, { verdict }: Finding, changed: readonly NodeReque
 
 /** After a restart of central, the wave may reconnect before the nodes that would show a shared outage. */
 function mayStop(controls: readonly NodeAnswer[]): boolean {
-  return !controls.includes('silent') || answersIn(controls).some(({ candidateMs }) => candidateMs === null)
+  return !controls.includes('silent') || withoutCandidate(controls).length > 0
 }
 
 function routeFinding(route: RouteVerdict, hasControls: boolean): Finding {
@@ -154,6 +165,10 @@ function memoryAfter(
 
 function withCandidate(answers: readonly NodeAnswer[]): readonly NodeRequests[] {
   return answersIn(answers).filter(({ candidateMs }) => candidateMs !== null)
+}
+
+function withoutCandidate(answers: readonly NodeAnswer[]): readonly NodeRequests[] {
+  return answersIn(answers).filter(({ candidateMs }) => candidateMs === null)
 }
 
 /** An agent restart loses the counts, also in an extended bake. That must not clear a suspicion. */

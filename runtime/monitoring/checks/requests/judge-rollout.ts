@@ -48,6 +48,8 @@ async function judgeSample(
     bakeMs: msOf(options.bake) ?? 0,
     progressTimeoutMs: msOf(options.progressTimeout),
     onRefusals: options.onRefusals,
+    onSlow: options.onSlow,
+    onStoppedWork: options.onStoppedWork,
     memory: requests?.samples.at(-1)?.wave === index ? requests.memory : undefined,
   })
   const uncounted = nodes.processes

@@ -5,7 +5,11 @@ import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
 import { REQUEST_SLOT_MS } from '../../../../actors/domain/request-counts.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
 import { REQUESTS_UNCLEAR } from '../../../../policies/vocabulary/intents.ts'
-import type { RequestMemory } from '../../../../policies/vocabulary/request-record.ts'
+import {
+  REQUEST_WARNINGS,
+  type RequestMemory,
+  warningsIn,
+} from '../../../../policies/vocabulary/request-record.ts'
 import { contextAt, liveContexts } from '../../../core/kernel/actor-record.ts'
 import type { RequestVerdictBody } from '../../../core/leader/commands/request-verdict.ts'
 import { systemInput } from '../../../core/leader/input-of.ts'
@@ -45,8 +49,8 @@ async function judge({ leader, requests }: WatchOptions, run: PolicyContext): Pr
   const {
     verdict,
     findings: [finding],
-    warning,
     memory,
+    ...rest
   } = await judgeRollout({ view: leader.view, requests }, run, true)
   // Without any counts, the last verdict stays.
   if (finding === undefined) return
@@ -54,10 +58,10 @@ async function judge({ leader, requests }: WatchOptions, run: PolicyContext): Pr
   const hasFailed =
     verdict === 'failed' && !isHeld(contextAt(leader.view, policyRunAddress(group, revision)) ?? run)
   const isSuspect = verdict !== 'passed'
-  const isNewWarning = warning !== undefined && known?.warning === undefined
+  const isNewWarning = REQUEST_WARNINGS.some(name => rest[name] !== undefined && known?.[name] === undefined)
   const isNewEjection = hasEjection(memory) && !hasEjection(known?.memory)
   if (!hasFailed && !isNewWarning && !isNewEjection && isSuspect === (known?.status === 'suspect')) return
-  const result = { isSuspect, finding, memory, ...(warning !== undefined && { warning }) }
+  const result = { isSuspect, finding, memory, ...warningsIn(rest) }
   const body: RequestVerdictBody = { group, revision, requestsSeq, hasFailed, result }
   await leader.submit(() => ({ input: systemInput('request-verdict', body) }))
 }

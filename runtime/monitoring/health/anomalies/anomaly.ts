@@ -19,6 +19,8 @@ export const CLEAR_REASONS = {
   'rising-round-trip': 'measurements are back to normal',
   'silent-group': 'measurements are back to normal',
   'skewed-versions': 'measurements are back to normal',
+  'slow-requests': 'the change was undone, or committed over an hour ago',
+  'stopped-work': 'the change was undone, or committed over an hour ago',
   'unhealthy-nodes': 'the nodes that do not work are within the failure budget',
   'waiting-rollout': 'the rollout has resumed or ended',
 }

@@ -119,6 +119,16 @@ const KINDS: Readonly<Record<string, KindText>> = {
     advice:
       'To stop such changes automatically, use guarded-strict or set onRefusals: rollback in the policy.',
   },
+  'slow-requests': {
+    title: 'requests got slower with a change',
+    advice:
+      'With onSlow: rollback in the policy, such a change stops while other nodes are left to compare with.',
+  },
+  'stopped-work': {
+    title: 'work stopped with a change',
+    advice:
+      'With onStoppedWork: rollback in the policy, such a change stops while other nodes are left to compare with.',
+  },
   'rising-round-trip': {
     title: 'node latency is high',
     advice: "Check the node's network and load. Run konor node health NAME to see its measurements.",

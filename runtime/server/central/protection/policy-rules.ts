@@ -11,6 +11,7 @@ import { declaredPolicy, groupNamed } from '../../../core/leader/state-queries.t
 import { countedNodesOf } from '../../../core/leader/waves/wave-outlook.ts'
 import { hasEmptyStart, stagesBaking, stagesOf } from './forecast-rollout.ts'
 import { type GroupFacts, type GroupRule, nodesText, type Verdict } from './group-facts.ts'
+import { SYMPTOM_LASTS_MS } from '../../../monitoring/checks/requests/symptom.ts'
 
 const BAKE_MS_MIN = 1_000
 /** Only central's timer bakes the nodes of an earlier canary, and an agent reports a crash up to a second late. */
@@ -44,7 +45,12 @@ export const POLICY_RULES = {
         facts,
         `the waves of ${facts.policy.name} bake no node with a process, so a crash stops nothing`,
       )
-    if (bakeMsOf(longest) >= SHORT_BAKE_MS) return undefined
+    if (bakeMsOf(longest) >= SHORT_BAKE_MS) {
+      const judge = requestJudgeOf(facts)
+      if (judge === undefined || bakeMsOf(judge) >= SYMPTOM_LASTS_MS) return undefined
+      const text = `a bake of ${judge.options.bake} can end before slow answers or stopped work show, which takes three minutes`
+      return { ...warning(facts, judge, text, 'bake: 5m'), level: 'note' }
+    }
     const text = `a bake of ${longest.options.bake} can end before a process crashes or its requests fail`
     const [first] = stagesOf(facts)
     const catchesCrash = baking.some(

@@ -92,6 +92,22 @@ export const PROCESS_RULES = {
       }
     }),
 
+  'no-durations': facts =>
+    watchedServices(facts).flatMap(({ process, reports }) => {
+      const without = reports.filter(one => one.withoutDurations)
+      if (without.length === 0) return []
+      const name = visibleText(process)
+      const remedy = without.some(one => one.wrapper)
+        ? 'Use --scrape with a histogram or a summary of its durations'
+        : 'Upgrade its SDK. If it calls countRequest, pass the duration'
+      return {
+        level: 'note',
+        text: `${name} reports no durations, so a change that makes it slow commits`,
+        fix: `# ${remedy}`,
+        process,
+      }
+    }),
+
   'unclean-exit': facts =>
     servicesOf(facts).flatMap(({ process, reports }) => {
       // `konor run` handles the signal for its program.

@@ -92,6 +92,7 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       idleSinceMs: _idleSinceMs,
       countsStopped: _countsStopped,
       withoutRoutes: _withoutRoutes,
+      withoutDurations: _withoutDurations,
       ends: _ends,
       wrapper: _wrapper,
       canary: _canary,

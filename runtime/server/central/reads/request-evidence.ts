@@ -1,6 +1,6 @@
 // What views report about the request checks of a policy run.
 
-import type { RequestRecord } from '../../../../policies/vocabulary/request-record.ts'
+import { REQUEST_WARNINGS, type RequestRecord } from '../../../../policies/vocabulary/request-record.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
@@ -9,6 +9,12 @@ import type { RolloutView } from '../../../core/contract/views.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
+
+const WARNING_NOTES = {
+  warning: 'refusals, such as status 401 or a redirect, at least halved the share of successful requests',
+  slowWarning: 'clearly more answers were slow for three minutes',
+  workWarning: 'work that a program names had stopped for three minutes',
+}
 
 /** Returns the last finding of the current wave. A paused policy has none, unless its requests are suspect. */
 export function requestFindingField({
@@ -23,7 +29,7 @@ export function requestFindingField({
   return isKnown ? { requestFinding: requests.finding } : {}
 }
 
-/** Names the processes that passed a wave without a verdict on their requests, and refusals that stopped nothing. */
+/** Names the processes that passed a wave without a verdict on their requests, and symptoms that stopped nothing. */
 export function requestNotes(view: StateView, { outcomes }: JobContext): readonly string[] {
   const runs = outcomes.flatMap(({ group, revision, outcome }) => {
     const { requests, wave = 1 } = contextAt(view, policyRunAddress(group, revision ?? 0)) ?? {}
@@ -42,10 +48,11 @@ export function requestNotes(view: StateView, { outcomes }: JobContext): readonl
   const note = (parts: readonly string[], text: (list: string) => string) =>
     parts.length === 0 ? [] : [text(keysText(parts))]
   return [
-    ...note(
-      runs.flatMap(({ group, requests }) => (requests.warning === undefined ? [] : group)),
-      list =>
-        `refusals, such as status 401 or a redirect, at least halved the share of successful requests in ${list}`,
+    ...REQUEST_WARNINGS.flatMap(name =>
+      note(
+        runs.flatMap(({ group, requests }) => (requests[name] === undefined ? [] : group)),
+        list => `${WARNING_NOTES[name]} in ${list}`,
+      ),
     ),
     ...note(unjudged(false), list => `uptime decided ${list}, because no requests were counted`),
     ...note(

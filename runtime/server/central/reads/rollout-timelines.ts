@@ -196,7 +196,7 @@ function timelineView(trace: TimelineTrace, { node, atSeq = Infinity }: Timeline
     marks.filter(({ seq }) => seq <= atSeq)
   const waves = until(trace.waves)
   const requests = until(trace.requests)
-  const [refusals] = until(trace.refusals ? [trace.refusals] : [])
+  const warnings = [...trace.warnings].filter(([, { seq }]) => seq <= atSeq)
   const ended = trace.ended !== undefined && trace.ended.seq <= atSeq ? trace.ended : undefined
   const planned = ended === undefined ? (waves.at(-1)?.later ?? []) : []
   const steps = until(waves.map(({ nodes }) => nodes.get(node ?? '')).find(Boolean) ?? [])
@@ -212,7 +212,7 @@ function timelineView(trace: TimelineTrace, { node, atSeq = Infinity }: Timeline
     phases: until(trace.phases),
     checks: until(trace.checks),
     ...(requests.length > 0 && { requests }),
-    ...(refusals && { refusals: refusals.text }),
+    ...Object.fromEntries(warnings.map(([field, { text }]) => [field, text])),
     decisions: until(trace.decisions),
     ...(leftOut === 0 ? {} : { leftOut }),
     ...(node === undefined || steps.length === 0 ? {} : { way: nodeStepsView([node, steps]) }),

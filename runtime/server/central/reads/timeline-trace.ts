@@ -79,8 +79,8 @@ export class TimelineTrace {
   readonly checks: TimelineCheck[] = []
   readonly decisions: TimelineDecision[] = []
   requests: readonly TimelineRequests[] = []
-  /** The first warning about refusals. */
-  refusals: { readonly seq: number; readonly text: string } | undefined
+  /** The first warning of each kind, by its field in the view. */
+  readonly warnings = new Map<string, { readonly seq: number; readonly text: string }>()
   leftOut = 0
   /** The last processed record, and the record in which the rollout ended. */
   last: RecordTime | undefined
@@ -119,7 +119,7 @@ export class TimelineTrace {
     for (const sub of subs) this.#recordNode(now, view, sub)
     if (this.ended === undefined) {
       this.#recordChecks(record, view)
-      this.#recordRefusals(record.seq, view)
+      this.#recordWarnings(record.seq, view)
       this.#recordDecisions(step, view, actor, this.waves.slice(wavesBefore))
       this.#recordPhase(record, view, rollout)
       if (isDone(actor) || isInState(actor, 'tracked'))
@@ -233,9 +233,15 @@ export class TimelineTrace {
     }
   }
 
-  #recordRefusals(seq: number, view: StateView): void {
-    const text = contextAt(view, policyRunAddress(this.group, this.revision))?.requests?.warning
-    if (text !== undefined) this.refusals ??= { seq, text }
+  #recordWarnings(seq: number, view: StateView): void {
+    const { warning, slowWarning, workWarning } =
+      contextAt(view, policyRunAddress(this.group, this.revision))?.requests ?? {}
+    for (const [field, text] of Object.entries({
+      refusals: warning,
+      slowness: slowWarning,
+      stoppedWork: workWarning,
+    }))
+      if (text !== undefined && !this.warnings.has(field)) this.warnings.set(field, { seq, text })
   }
 
   #recordRequests(seq: number, run: ActorRecord<'policy-run'>): void {

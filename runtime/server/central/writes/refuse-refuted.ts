@@ -42,7 +42,9 @@ function unwatchedOptions(policy: {
 }): readonly string[] {
   const given = policy.with ?? {}
   const { watchRequests } = { ...builtInPolicies.get(policy.uses)?.defaults, ...given }
-  const unused = ['onRefusals', 'onBrokenRoute'].filter(name => name in given && watchRequests !== true)
+  const unused = ['onRefusals', 'onBrokenRoute', 'onSlow', 'onStoppedWork'].filter(
+    name => name in given && watchRequests !== true,
+  )
   const next = given['then']
   return [
     ...unused.map(

@@ -39,6 +39,8 @@ const MACHINE_OPTIONS: ReadonlySet<string> = new Set<PolicyOptionName>([
   'watchRequests',
   'onRefusals',
   'onBrokenRoute',
+  'onSlow',
+  'onStoppedWork',
   'quorum',
   'floor',
   'every',
@@ -47,6 +49,7 @@ const MACHINE_OPTIONS: ReadonlySet<string> = new Set<PolicyOptionName>([
 ])
 const NAMED_SHARES: Readonly<Record<string, string>> = { majority: '50.01%', third: '33.33%' }
 
+const onlyWarns: IsWeaker = (before, after) => before === 'rollback' && after === 'warn'
 const isShorter: IsWeaker = (before, after) => msOf(after) < msOf(before)
 const isLarger: IsWeaker = (before, after, at) => after !== undefined && exceeds(after, before, at)
 const isSmaller: IsWeaker = (before, after, at) => after !== undefined && exceeds(before, after, at)
@@ -65,12 +68,10 @@ const OPTIONS: readonly (readonly [option: PolicyOptionName, loss: string, isWea
       ),
   ],
   ['watchRequests', 'no check of failed requests', (before, after) => before === true && after !== true],
-  ['onRefusals', 'no rollback on refusals', (before, after) => before === 'rollback' && after === 'warn'],
-  [
-    'onBrokenRoute',
-    'no rollback on a broken route',
-    (before, after) => before === 'rollback' && after === 'warn',
-  ],
+  ['onRefusals', 'no rollback on refusals', onlyWarns],
+  ['onBrokenRoute', 'no rollback on a broken route', onlyWarns],
+  ['onSlow', 'no rollback on slow answers', onlyWarns],
+  ['onStoppedWork', 'no rollback on stopped work', onlyWarns],
   ['maxRestarts', 'a larger maxRestarts', isLarger],
   [
     'checks',

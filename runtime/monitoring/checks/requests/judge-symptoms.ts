@@ -1,0 +1,62 @@
+// Applies `onSlow` and `onStoppedWork`. Under `warn`, a symptom is no finding, so it never lengthens a bake.
+
+import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
+import type { NodeRequests, RequestComparison } from '../../../../actors/domain/request-counts.ts'
+import { type RequestWarnings, warningsIn } from '../../../../policies/vocabulary/request-record.ts'
+import type { Finding } from '../evaluate-checks.ts'
+import { latestMedians, slownessOf } from './slow-answers.ts'
+import { stoppedWorkOf } from './stopped-work.ts'
+import type { Symptom } from './symptom.ts'
+
+export interface SymptomOptions {
+  readonly onSlow?: PolicyOptions['onSlow']
+  readonly onStoppedWork?: PolicyOptions['onStoppedWork']
+}
+
+type Pools = Readonly<Record<'wave' | 'earlier' | 'unchanged', readonly NodeRequests[]>>
+
+interface SymptomVerdict {
+  readonly findings: readonly Finding[]
+  readonly warnings: RequestWarnings
+  readonly latest: Pick<RequestComparison, 'medianMs'>
+}
+
+export function judgeSymptoms({ wave, earlier, unchanged }: Pools, options: SymptomOptions): SymptomVerdict {
+  const slowIn = (changed: readonly NodeRequests[]) =>
+    [
+      ...new Set(
+        changed.flatMap(({ processes }) => processes.flatMap(one => (one.durations ? one.process : []))),
+      ),
+    ]
+      .sort()
+      .flatMap(name => {
+        const symptom = slownessOf(name, changed, unchanged)
+        return symptom ? { ...symptom, name } : []
+      })
+  const asEarlier = (one: Symptom): Symptom => ({ ...one, text: `in an earlier wave, ${one.text}` })
+  const ofWave = slowIn(wave)
+  const slow = outcomeOf([...ofWave, ...slowIn(earlier).map(asEarlier)], options.onSlow)
+  const stopped = outcomeOf(
+    [
+      ...stoppedWorkOf({ changed: wave, unchanged, peers: earlier }),
+      ...stoppedWorkOf({ changed: earlier, unchanged, peers: wave }).map(asEarlier),
+    ],
+    options.onStoppedWork,
+  )
+  return {
+    findings: [...slow.findings, ...stopped.findings],
+    warnings: warningsIn({ slowWarning: slow.warning, workWarning: stopped.warning }),
+    // A busier process would hide the slow one.
+    latest: latestMedians(wave, unchanged, ofWave[0]?.name),
+  }
+}
+
+function outcomeOf(symptoms: readonly Symptom[], option: SymptomOptions['onSlow']) {
+  const stops = (one: Symptom): boolean => option === 'rollback' && one.mayStop
+  return {
+    findings: symptoms
+      .filter(stops)
+      .map(({ text, isProven }): Finding => ({ verdict: isProven ? 'failed' : 'inconclusive', text })),
+    warning: symptoms.find(one => one.isProven && !stops(one))?.text,
+  }
+}

@@ -1,0 +1,79 @@
+/*
+ * Finds named work that has stopped with the change. Every sampled node must have done it in both halves of the three
+ * minutes before. That excludes a standby, and a scheduler whose leader moves. An empty queue stops everywhere.
+ */
+import { type NodeRequests, WORK_SLOT_MS } from '../../../../actors/domain/request-counts.ts'
+import { visibleText } from '../../../lib/text/printable-text.ts'
+import { type Symptom, SYMPTOM_LASTS_MS } from './symptom.ts'
+
+/** In slots. */
+const LASTING = SYMPTOM_LASTS_MS / WORK_SLOT_MS
+const MINUTE = 60_000 / WORK_SLOT_MS
+/** The work that the wave must have done before, and that its share of the work would have been since. */
+const OWN_MIN = 10
+/** The work that the other nodes must have done since it stopped. */
+const OTHERS_MIN = 30
+/** A bake continues once the wave's share would have been this much. */
+const SUSPECT_MIN = 3
+
+type Counts = readonly number[]
+
+export interface WorkEvidence {
+  readonly changed: readonly NodeRequests[]
+  readonly unchanged: readonly NodeRequests[]
+  /** The other nodes with the change. */
+  readonly peers: readonly NodeRequests[]
+}
+
+export function stoppedWorkOf(evidence: WorkEvidence): readonly Symptom[] {
+  // Every node must have the name, so one node lists them all.
+  const candidates = new Map(
+    evidence.changed.flatMap(({ work = [] }) => work.map(one => [one.process, one.names])),
+  )
+  return [...candidates].flatMap(([process, names]) =>
+    names.flatMap(({ name }) => judgeWork(evidence, process, name) ?? []),
+  )
+}
+
+function judgeWork(
+  { changed, unchanged, peers }: WorkEvidence,
+  process: string,
+  name: string,
+): Symptom | undefined {
+  const rowsOf = (nodes: readonly NodeRequests[]) =>
+    nodes.flatMap(({ candidateMs, work }) => {
+      const names = work?.find(one => one.process === process)?.names
+      const counts = names && (names.find(one => one.name === name)?.counts ?? [])
+      return counts ? { counts, age: Math.floor((candidateMs ?? 0) / WORK_SLOT_MS) } : []
+    })
+  const own = rowsOf(changed).map(row => ({ ...row, idle: row.counts.findIndex(count => count > 0) }))
+  // Work that was under way may end in the first minute.
+  if (!own.every(({ counts, age, idle }) => idle >= age - MINUTE && didBefore(counts, age))) return undefined
+  const age = Math.min(...own.map(one => one.age))
+  const idle = Math.min(age, ...own.map(one => one.idle))
+  const before = own.reduce((sum, one) => sum + total([one.counts], one.age + 1, LASTING), 0)
+  const [controls = [], further = []] = [unchanged, peers].map(nodes => rowsOf(nodes).map(one => one.counts))
+  if (before < OWN_MIN || ![...controls, ...further].every(counts => didBefore(counts, age))) return undefined
+  const others = controls.length > 0 ? controls : further
+  const isLasting = idle >= LASTING
+  const stopped = `${visibleText(process)} has stopped its work ${visibleText(name)} with the change: it counted ${before} in the three minutes before, and none for ${idle * (WORK_SLOT_MS / 1_000)} s`
+  if (others.length === 0) return { text: stopped, isProven: isLasting, mayStop: false }
+  // A batch that ends during a restart is older than this window.
+  const window = Math.min(idle, Math.max(MINUTE, idle - MINUTE))
+  const since = total(others, 0, window)
+  const share = (since * before) / total(others, age + 1, LASTING)
+  if (share < SUSPECT_MIN || total(others, 0, MINUTE + 1) === 0) return undefined
+  const isProven = isLasting && since >= OTHERS_MIN && share >= OWN_MIN
+  const text = `${stopped}, against ${total(others, 0, idle)} on the other nodes`
+  // More time proves nothing about work that has become rare everywhere.
+  return isProven || idle < 2 * LASTING ? { text, isProven, mayStop: controls.length > 0 } : undefined
+}
+
+/** `age` is the slot in which the change arrived. */
+function didBefore(counts: Counts, age: number): boolean {
+  return [0, LASTING / 2].every(start => total([counts], age + 1 + start, LASTING / 2) > 0)
+}
+
+function total(all: readonly Counts[], start: number, length: number): number {
+  return all.flatMap(counts => counts.slice(start, start + length)).reduce((sum, count) => sum + count, 0)
+}
