@@ -132,6 +132,8 @@ class Inputs {
       effect: key => one(view => view.effect(key)),
       effectCount: () => one(view => view.effectCount()),
       ended: kind => list(view => view.ended(kind)),
+      // No two copies are equal, so such a view is never reused.
+      copy: () => one(view => view.copy()),
     }
   }
 }
