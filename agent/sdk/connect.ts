@@ -156,7 +156,7 @@ export async function connect<Config = unknown>(options: ConnectOptions): Promis
     })
   const client: SocketClient = await connectClient(options, {
     secrets,
-    requests: counter => (countRequests ? countHttpRequests(counter, ignoredPaths) : undefined),
+    requests: counter => (countRequests ? countHttpRequests(counter, ignoredPaths, nodeClock) : undefined),
     mayBePassive: options.prepare === undefined,
     onClose: () => unwatchExit(client),
   })
@@ -318,7 +318,7 @@ function clientOf(
     },
     refuse: reason => core.refuse(reason),
     report: (metric, value) => measured.report(metric, value),
-    countRequest: (ok, options) => feed.countRequest(ok, options?.route),
+    countRequest: (ok, options) => feed.countRequest(ok, options?.route, options?.durationMs),
     reportHealth: (healthy, reason) => feed.health(unhealthyReason(healthy, reason)),
     staggerDelayMs: spreadMs => feed.staggerDelayMs(spreadMs),
     get deadlineMs() {

@@ -228,17 +228,19 @@ export class GroupFeed {
     })
   }
 
-  countRequest(ok: boolean, route?: unknown): void {
+  countRequest(ok: boolean, route?: unknown, durationMs = NaN): void {
     const count = { total: 1, failed: ok ? 0 : 1 }
-    if (typeof route === 'string' && route !== '') this.#counter?.addRoute(givenRoute(route), count)
-    else this.#counter?.add(count, undefined, 'manual')
+    if (typeof route === 'string' && route !== '') return this.#counter?.addRoute(givenRoute(route), count)
+    this.#counter?.add(count, undefined, 'manual')
+    if (ok) this.#counter?.addDuration(durationMs, 1, undefined, 'manual')
   }
 
-  #answerCount(connection: AgentConnection, wantsRoutes: boolean): void {
+  #answerCount(connection: AgentConnection, asked: Fields): void {
     const { core, group, requests } = this.#options
     if (requests === undefined || this.#ended) return
     this.#counter ??= new RequestCounter(() => core.snapshot.revision, requests)
-    this.#counter.countsRoutes ||= wantsRoutes
+    this.#counter.countsRoutes ||= asked['routes'] === true
+    this.#counter.countsDurations ||= asked['durations'] === true
     void this.#counter.answer(answer =>
       connection.send('requests', { group, ...answer, counts: answer.counts as unknown as CborValue }),
     )
@@ -375,9 +377,7 @@ export class GroupFeed {
     if (event === 'ping') return void connection.request('ping').catch(() => connection.destroy())
     if (fields['group'] !== group) return
     if (event === 'count')
-      return fields['stop'] === true
-        ? this.#stopCounting()
-        : this.#answerCount(connection, fields['routes'] === true)
+      return fields['stop'] === true ? this.#stopCounting() : this.#answerCount(connection, fields)
     if (event === 'stale' || event === 'fresh') {
       core.setStale(event === 'stale', staleSinceOf(fields))
       return this.#gate?.setStaleSince(core.snapshot.staleSinceMs)

@@ -5,6 +5,7 @@ import type { AddressInfo } from 'node:net'
 import test, { type ExecutionContext } from 'ava'
 import express from 'express'
 import Fastify from 'fastify'
+import { bucketOf, countFrom, type Durations } from '../../actors/domain/durations.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { serveCounting } from '../socket/serve-groups.test.kit.ts'
 import { connect, type ConnectOptions } from './connect.ts'
@@ -26,6 +27,11 @@ async function startShop(t: ExecutionContext, options: Partial<ConnectOptions> =
       .catch(String)
   await agent.ask()
   return { ...agent, konor, get, held }
+}
+
+async function timed(ask: Awaited<ReturnType<typeof serveCounting>>['ask']): Promise<Durations> {
+  const counts = await ask()
+  return (counts !== 'unreachable' && counts[0]?.durations) || []
 }
 
 test.serial('the SDK counts the requests of a Fastify server, except probes', async t => {
@@ -103,6 +109,23 @@ test.serial('a gRPC call counts once by its status, also if the program calls co
   await call('/header/0', 'application/grpc-web')
   await call('/endless')
   t.deepEqual(await ask(), [{ revision: 1, total: 1, failed: 0, refused: 1 }])
+
+  await ask({ durations: true })
+  for (const code of [0, 0, 5, 13]) await call(`/trailer/${code}`)
+  await call('/header/0', 'text/plain')
+  t.is(countFrom(await timed(ask)), 3, 'two calls and one HTTP/2 request succeeded')
+  await call('/trailer/0')
+  konor.countRequest(true, { durationMs: 5 })
+  t.is(countFrom(await timed(ask)), 1, 'the program timed the same call')
+})
+
+test.serial('countRequest ignores a duration that is no finite number', async t => {
+  const { ask, konor } = await startShop(t)
+  await ask({ durations: true })
+  for (const durationMs of [NaN, Infinity, '5', 5n, null, Symbol('5'), 5])
+    konor.countRequest(true, { durationMs: durationMs as number })
+  const durations = await timed(ask)
+  t.deepEqual([countFrom(durations), durations[bucketOf(5)]], [1, 1])
 })
 
 test.serial('countRequest works without automatic counting, and in a test client', async t => {

@@ -1,7 +1,8 @@
 import { channel } from 'node:diagnostics_channel'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2'
-import type { RouteName } from '../../actors/domain/request-counts.ts'
+import { type RouteName, successesOf } from '../../actors/domain/request-counts.ts'
+import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { PROBE_USER_AGENT } from './ignored-requests.ts'
 import type { RequestCounter, RequestSource } from './request-counter.ts'
 import { countOf, grpcOutcome, httpOutcome, type RequestOutcome } from './request-outcome.ts'
@@ -11,7 +12,11 @@ import { grpcRoute, matchedRoute, mountedRoute, pathRoute } from './route-names.
 const CANCEL = 8
 
 /** Counts the requests of every HTTP server in this thread. Node.js 20 publishes no HTTP/2 streams. */
-export function countHttpRequests(counter: RequestCounter, ignoredPaths: RegExp): RequestSource {
+export function countHttpRequests(
+  counter: RequestCounter,
+  ignoredPaths: RegExp,
+  clock: Clock,
+): RequestSource {
   const isIgnored = (path: string | undefined, headers: IncomingHttpHeaders): boolean =>
     ignoredPaths.test(path ?? '') ||
     PROBE_USER_AGENT.test(headers['user-agent'] ?? '') ||
@@ -28,10 +33,12 @@ export function countHttpRequests(counter: RequestCounter, ignoredPaths: RegExp)
     if (isIgnored(request.url, request.headers)) return
     // A router may rewrite the URL.
     const [revision, { method, url = '' }] = [counter.revision(), request]
+    const startMs = clock.monotonicMs()
     // Unlike `finish`, `close` also follows a reset and an abandoned request.
     response.on('close', () => {
       const count = countOf(isBroken(response) ? 'failed' : httpOutcome(response.statusCode))
       counter.add(count, revision)
+      counter.addDuration(clock.monotonicMs() - startMs, successesOf(count), revision)
       counter.addRoute(routeOf(request, method, url), count, revision)
     })
   }
@@ -44,11 +51,13 @@ export function countHttpRequests(counter: RequestCounter, ignoredPaths: RegExp)
     const { stream, headers } = message as { stream: ServerHttp2Stream; headers: IncomingHttpHeaders }
     // A pushed stream has an even ID, and is no request.
     if ((stream.id ?? 0) % 2 === 0 || isIgnored(headers[':path'], headers)) return
-    const revision = counter.revision()
+    const [revision, startMs] = [counter.revision(), clock.monotonicMs()]
     stream.on('close', () => {
       const [isGrpc, path = ''] = [headers['content-type']?.startsWith('application/grpc'), headers[':path']]
       const count = countOf(isGrpc ? callOutcome(stream) : streamOutcome(stream))
-      counter.add(count, revision, isGrpc ? 'grpc' : 'http')
+      const origin = isGrpc ? 'grpc' : 'http'
+      counter.add(count, revision, origin)
+      counter.addDuration(clock.monotonicMs() - startMs, successesOf(count), revision, origin)
       counter.addRoute(isGrpc ? grpcRoute(path) : routeOf(stream, headers[':method'], path), count, revision)
     })
   }

@@ -96,6 +96,8 @@ export interface CountOptions {
    * so it must contain no ID. It is cut after 200 characters.
    */
   readonly route?: string
+  /** How long the work took, for `onSlow`. Ignored for a failure, with `route`, and if it is negative or not finite. */
+  readonly durationMs?: number
 }
 
 /** The client that `connect` and `createTestClient` return. */

@@ -1,4 +1,11 @@
 import {
+  addToBucket,
+  bucketOf,
+  countFrom,
+  type Durations,
+  sumOfDurations,
+} from '../../actors/domain/durations.ts'
+import {
   type CountedRequests,
   NO_REQUESTS,
   type RequestCount,
@@ -21,7 +28,10 @@ interface CountedRoute {
   count: RequestCount
 }
 
-type Counts = Record<Origin, RequestCount> & { readonly routes: Map<string, CountedRoute> }
+type Counts = Record<Origin, RequestCount> & {
+  readonly routes: Map<string, CountedRoute>
+  readonly durations: Record<Origin, number[]>
+}
 
 /** A crawler's paths must leave room for templates, and its refusals for the paths of real routes. */
 const ROOM = { template: ROUTES_MAX, path: 192, refusedPath: 64 }
@@ -42,6 +52,8 @@ export class RequestCounter {
   readonly revision: () => number
   /** Set once the agent has asked for routes. An older one never does. */
   countsRoutes = false
+  /** The same for durations. */
+  countsDurations = false
   readonly #counts = new Map<number, Counts>()
   readonly #source: RequestSource | undefined
   #isStopped = false
@@ -54,6 +66,17 @@ export class RequestCounter {
   add(count: RequestCount, revision = this.revision(), origin: Origin = 'http'): void {
     const counts = this.#countsOf(revision)
     counts[origin] = sumOfRequests([counts[origin], count])
+  }
+
+  /** Times successes that `add` has counted. Ignores an invalid duration. */
+  addDuration(
+    durationMs: number,
+    successes: number,
+    revision = this.revision(),
+    origin: Origin = 'http',
+  ): void {
+    if (this.countsDurations && successes > 0 && Number.isFinite(durationMs) && durationMs >= 0)
+      addToBucket(this.#countsOf(revision).durations[origin], bucketOf(durationMs), successes)
   }
 
   /** Counts requests under their route. That does not add them to the process's total. */
@@ -73,7 +96,8 @@ export class RequestCounter {
   #countsOf(revision: number): Counts {
     let counts = this.#counts.get(revision)
     if (counts === undefined) {
-      counts = { http: NO_REQUESTS, grpc: NO_REQUESTS, manual: NO_REQUESTS, routes: new Map() }
+      const durations = { http: [], grpc: [], manual: [] }
+      counts = { http: NO_REQUESTS, grpc: NO_REQUESTS, manual: NO_REQUESTS, routes: new Map(), durations }
       this.#counts.set(revision, counts)
       if (this.#counts.size > COUNTED_REVISIONS_MAX) this.#counts.delete(Math.min(...this.#counts.keys()))
     }
@@ -84,9 +108,10 @@ export class RequestCounter {
   async answer(send: (answer: CountedRequests) => void): Promise<void> {
     const gap = this.#source?.collect && (await this.#source.collect())
     if (this.#isStopped) return
-    const counts = [...this.#counts].map(([revision, { routes, ...origins }]) => ({
+    const counts = [...this.#counts].map(([revision, { routes, durations, ...origins }]) => ({
       revision,
       ...merge(origins),
+      ...mergeDurations(durations),
       ...(routes.size > 0 && {
         routes: [...routes.values()].map(({ name, count }) => ({ ...name, ...count })),
       }),
@@ -111,4 +136,10 @@ function merge({ http, grpc, manual }: Record<Origin, RequestCount>): RequestCou
   const total = merged(one => one.total)
   const failed = merged(one => one.failed)
   return requestCountOf(total, failed, merged(one => one.failed + (one.refused ?? 0)) - failed)
+}
+
+/** Like `merge`, this must not double a call that the program also timed. */
+function mergeDurations({ http, grpc, manual }: Record<Origin, Durations>): { durations?: Durations } {
+  const sum = sumOfDurations([http, countFrom(manual) > countFrom(grpc) ? manual : grpc])
+  return sum.length === 0 ? {} : { durations: sum.map(count => Math.min(count, REQUESTS_PER_SLOT_MAX)) }
 }

@@ -62,7 +62,7 @@ export async function serveCounting(t: Pick<ExecutionContext, 'teardown'>) {
     return register(registration, held, notify)
   }
   served.groups.activate('g', { a: 1 })
-  const ask = (fields?: { readonly routes: true }) =>
+  const ask = (fields?: { readonly routes?: true; readonly durations?: true }) =>
     new Promise<CountedRequests['counts'] | 'unreachable'>(resolve => {
       service.counted = (_, { counts, unreachable }) => resolve(unreachable ? 'unreachable' : counts)
       push({ event: 'count', group: 'g', ...fields })

@@ -43,7 +43,7 @@ async function measure(teardown: (step: () => unknown) => void): Promise<Figure>
   const [plain, counting]: [number[], number[]] = [[], []]
   for (let round = 0; round < WARM_UP_ROUNDS + ROUNDS; round++) {
     plain.push(await cpuPerRequestUs())
-    await agent.ask()
+    await agent.ask({ routes: true, durations: true })
     counting.push(await cpuPerRequestUs())
     const counts = await agent.ask()
     if (counts === 'unreachable' || counts[0]?.total !== REQUESTS)
