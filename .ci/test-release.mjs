@@ -3,10 +3,9 @@
 // Arguments after the commit select runs, as in `.ci/test-full.mjs`.
 //
 //   source .ci/tools.sh && npm run build && node .ci/test-release.mjs COMMIT [--resume] [--failed] [PREFIX…]
-import { execFileSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
+import { buildRelease } from './build-release.mjs'
 import { avaCommand, PROGRAMS_AT_ONCE, runQueue } from './run-queue.mjs'
 import { openRunRecord } from './run-record.mjs'
 import { testFiles } from './test-files.mjs'
@@ -33,19 +32,6 @@ const OF_RELEASE = [
 ]
 
 const isOfRelease = path => OF_RELEASE.some(pattern => pattern.test(path))
-const run = (cwd, program, ...args) => execFileSync(program, args, { cwd, stdio: 'inherit' })
-
-/** Builds the release once. */
-function buildRelease(commit, folder) {
-  if (existsSync(folder)) return
-  const partial = `${folder}.partial`
-  rmSync(partial, { recursive: true, force: true })
-  mkdirSync(partial)
-  run('.', 'git', 'clone', '--quiet', '--no-checkout', '.', partial)
-  run(partial, 'git', 'checkout', '--quiet', commit)
-  run(partial, 'npm', 'ci', '--no-audit', '--no-fund')
-  renameSync(partial, folder)
-}
 
 /** A JavaScript module that has moved stays, so that a test which imports it for its set-up still runs. */
 function replaceProduct(folder) {
@@ -66,24 +52,14 @@ if (release === undefined) {
   console.error('Usage: npm run test:release -- COMMIT [--resume] [--failed] [PREFIX…]')
   process.exit(2)
 }
-const commit = execFileSync('git', ['rev-parse', '--verify', `${release}^{commit}`], {
-  encoding: 'utf8',
-}).trim()
-const folder = join(tmpdir(), `konor-release-${commit}`)
 const record = openRunRecord(resolve('test-release.log'), selection)
-buildRelease(commit, folder)
+const folder = buildRelease(release, 'mixed')
 
-const unchanged = `${folder}-unchanged`
-const downgradeFlags = [
-  '--timeout=20m',
-  '--match=a downgrade*',
-  '--',
-  join(unchanged, 'build/runtime/cli/main.js'),
-]
-const downgrades = record.select([
-  { name: 'downgrade', command: avaCommand('runtime/cli/second-central.long.test.js', downgradeFlags) },
-])
-if (downgrades.length > 0) buildRelease(commit, unchanged)
+const downgrades = record.select([{ name: 'downgrade' }]).map(run => {
+  const main = join(buildRelease(release), 'build/runtime/cli/main.js')
+  const flags = ['--timeout=20m', '--match=a downgrade*', '--', main]
+  return { ...run, command: avaCommand('runtime/cli/second-central.long.test.js', flags) }
+})
 await runQueue(downgrades, 1, record.add)
 
 replaceProduct(folder)
