@@ -25,6 +25,7 @@ import { kubeSyncBench } from './benches/kube-sync.ts'
 import { languagesBench } from './benches/languages.ts'
 import { logBench } from './benches/log.ts'
 import { logBytesBench } from './benches/log-bytes.ts'
+import { manyServicesBench } from './benches/many-services.ts'
 import { mapBench } from './benches/map.ts'
 import { outagesBench } from './benches/outages.ts'
 import { podDeployBench } from './benches/pod-deploy.ts'
@@ -68,6 +69,7 @@ export const allBenches: readonly Bench[] = [
   guardedCostBench,
   manyGroupsBench,
   manyBakesBench,
+  manyServicesBench,
   sharedLinksBench,
   failoverTimeBench,
   failoverBench,

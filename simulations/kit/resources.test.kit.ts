@@ -10,6 +10,11 @@ export async function residentBytes(pid: number): Promise<number | undefined> {
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1_024
 }
 
+/** Returns the highest resident memory of a process so far, in bytes. NaN without `/proc`. */
+export async function peakResidentBytes(pid: number): Promise<number> {
+  return Number(/^VmHWM:\s+(\d+) kB$/m.exec(await procFile(pid, 'status'))?.[1]) * 1_024
+}
+
 /** Returns the resident bytes that belong to no file, which other processes cannot share. NaN without `/proc`. */
 export async function privateBytes(pid: number): Promise<number> {
   return Number(/^RssAnon:\s+(\d+) kB$/m.exec(await procFile(pid, 'status'))?.[1]) * 1_024
@@ -28,12 +33,34 @@ export async function wakeUps(pid: number): Promise<number> {
 /** Returns the total CPU time of these processes across all threads. NaN if one is missing from `/proc`. */
 export async function processorMs(...pids: readonly number[]): Promise<number> {
   let ticks = 0
-  for (const pid of pids) {
-    // Read fields 14 and 15 of proc(5). Skip the program name first, because it may contain any character.
-    const fields = (await procFile(pid, 'stat')).split(') ').at(-1)?.split(' ') ?? []
-    ticks += Number(fields[11]) + Number(fields[12])
-  }
+  for (const pid of pids) ticks += (await readStat(pid)).ownTicks
   return ticks * TICK_MS
+}
+
+/** Like `processorMs`, but includes all descendants of the process, whether they still run or have ended. */
+export async function processTreeMs(pid: number): Promise<number> {
+  const names = await readdir('/proc').catch(() => [])
+  const all = await Promise.all(names.map(Number).filter(Number.isInteger).map(readStat))
+  const ticksOf = (one: Stat): number =>
+    all
+      .filter(({ parent }) => parent === one.pid)
+      .reduce((sum, child) => sum + ticksOf(child), one.ownTicks + one.endedChildrenTicks)
+  const root = all.find(one => one.pid === pid)
+  return root === undefined ? Number.NaN : ticksOf(root) * TICK_MS
+}
+
+interface Stat {
+  readonly pid: number
+  readonly parent: number
+  readonly ownTicks: number
+  readonly endedChildrenTicks: number
+}
+
+async function readStat(pid: number): Promise<Stat> {
+  // Skip the program name first, because it may contain any character. Field 3 of proc(5) follows it.
+  const fields = (await procFile(pid, 'stat')).split(') ').at(-1)?.split(' ') ?? []
+  const field = (number: number): number => Number(fields[number - 3])
+  return { pid, parent: field(4), ownTicks: field(14) + field(15), endedChildrenTicks: field(16) + field(17) }
 }
 
 /** Returns the CPU time of a process's live threads, or NaN. Unlike `processorMs`, it resolves less than a tick. */

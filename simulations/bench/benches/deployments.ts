@@ -13,7 +13,7 @@ import type { Figure } from '../figure.ts'
 import { type CentralProgram, startCentralProgram } from '../programs/central.ts'
 import { expectStatus } from '../programs/http-client.ts'
 import { makeDeployments, NETWORK } from '../programs/many-deployments.ts'
-import { openSignedInPage } from './inspector.ts'
+import { openSignedInPage } from '../programs/signed-in-page.ts'
 
 const DEPLOYMENTS = 10_000
 const ROUNDS = 9

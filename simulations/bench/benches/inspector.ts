@@ -1,4 +1,4 @@
-import { type Browser, chromium, type Page } from 'playwright-core'
+import { chromium, type Page } from 'playwright-core'
 import { startCheckpointer } from '../../../runtime/server/central/operations/journal-maintenance.ts'
 import { TestCore, declare } from '../../../runtime/core/leader/core.test.kit.ts'
 import { SqliteJournal } from '../../../runtime/journal/sqlite-journal.ts'
@@ -9,6 +9,7 @@ import { quantile } from '../../kit/statistics.test.kit.ts'
 import type { Bench, BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { startCentralProgram } from '../programs/central.ts'
+import { openSignedInPage } from '../programs/signed-in-page.ts'
 
 const NODES = 10_000
 const GROUPS = 10
@@ -114,15 +115,6 @@ async function fillJournal(context: BenchContext, dataDir: string): Promise<numb
 
 function nodesOf(group: number): readonly string[] {
   return Array.from({ length: NODES / GROUPS }, (_, index) => `n${group}-${index}`)
-}
-
-export async function openSignedInPage(browser: Browser, url: string, apiKey: string): Promise<Page> {
-  const page = await browser.newPage()
-  await page.goto(url)
-  await page.getByLabel('API key').fill(apiKey)
-  await page.getByRole('button', { name: 'Sign in' }).click()
-  await page.getByRole('heading', { name: 'Overview' }).waitFor()
-  return page
 }
 
 /** Measures the time from a click to the first frame of the new page, as reported by the browser. */

@@ -4,7 +4,7 @@ import { startFleet } from '../../browser/fleet.ts'
 import { quantile } from '../../kit/statistics.test.kit.ts'
 import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import type { Bench } from '../bench.ts'
-import { openSignedInPage } from './inspector.ts'
+import { openSignedInPage } from '../programs/signed-in-page.ts'
 
 const NODES = 10_000
 const ROUNDS = 7

@@ -57,14 +57,7 @@ export const cliBench: Bench = {
   name: 'cli',
   about: 'time of konor get groups, from its start to its exit',
   async run(context) {
-    const { http, url, apiKey } = await startCentralProgram(context)
-    await applyManifests(http, groupManifests(GROUP, '/bench/start', { uses: 'eventual', with: {} }))
-    const commandMs: number[] = []
-    const bareMs: number[] = []
-    for (let start = 0; start < STARTS; start++) {
-      commandMs.push(await runNode([KONOR_MAIN, 'get', 'groups'], { KONOR_URL: url, KONOR_API_KEY: apiKey }))
-      bareMs.push(await runNode(EMPTY_PROGRAM))
-    }
+    const { commandMs, bareMs } = await timeCli(context)
     const beside = { name: 'node with an empty program', ...spreadOf(bareMs) }
     return [
       {
@@ -76,6 +69,19 @@ export const cliBench: Bench = {
       },
     ]
   },
+}
+
+/** Alternates between `konor get groups` on a cluster with one group, and an empty Node.js process. */
+export async function timeCli(context: BenchContext): Promise<{ commandMs: number[]; bareMs: number[] }> {
+  const { http, url, apiKey } = await startCentralProgram(context)
+  await applyManifests(http, groupManifests(GROUP, '/bench/start', { uses: 'eventual', with: {} }))
+  const commandMs: number[] = []
+  const bareMs: number[] = []
+  for (let start = 0; start < STARTS; start++) {
+    commandMs.push(await runNode([KONOR_MAIN, 'get', 'groups'], { KONOR_URL: url, KONOR_API_KEY: apiKey }))
+    bareMs.push(await runNode(EMPTY_PROGRAM))
+  }
+  return { commandMs, bareMs }
 }
 
 async function startOnce(context: BenchContext, dataDir: string): Promise<number> {

@@ -18,6 +18,8 @@ export interface CentralScriptOptions {
   readonly place?: CentralScript['place']
   /** See `assumeGossip`. */
   readonly assumesGossip?: boolean
+  /** Another built checkout, whose script of the same name runs instead. */
+  readonly checkout?: string
   /** Makes the central one of several. */
   readonly shared?: readonly [natsUrl: string, clusterKeyFile: string]
 }
@@ -34,7 +36,10 @@ export async function startCentralScript(
     `127.0.0.1:${await freePort()}`,
   ]
   const [directory, address] = place
-  const file = fileURLToPath(new URL(script, import.meta.url))
+  const file =
+    options.checkout === undefined
+      ? fileURLToPath(new URL(script, import.meta.url))
+      : join(options.checkout, 'build/simulations/bench/programs', script)
   const mode = options.assumesGossip === true ? 'assume-gossip' : 'links-only'
   const args = ['--expose-gc', file, ...place, mode, ...(options.shared ?? [])]
   const program = new ChildProgram(context, process.execPath, args, { logsToFile: true })

@@ -34,6 +34,8 @@ export interface CrowdNode {
   /** Whether it reports a named process, and counts that process's requests. */
   readonly servesRequests: boolean
   readonly groups: Map<string, { readonly report: GroupReport; readonly sinceMs: number }>
+  /** Called whenever the node applies another revision. */
+  readonly onApplied?: (group: string) => void
   seq: number
 }
 
@@ -126,6 +128,7 @@ export class CrowdAgent implements LinkHandler {
       }),
     }
     groups.set(group, { report, sinceMs: nodeClock.monotonicMs() })
+    this.#node.onApplied?.(group)
     if (groups.size === 1) return this.#report([group])
     // The desired states that arrive together share one report.
     if (this.#unreported.size === 0) setImmediate(() => this.#report([...this.#unreported]))

@@ -7,19 +7,24 @@ import { nodeRandom } from '../../../runtime/lib/ports/node/node-random.ts'
 import { nodeClock } from '../../../runtime/lib/ports/node/node-clock.ts'
 import { CrowdAgent, type CrowdNode } from './crowd-agent.ts'
 
-// crowd PREFIX COUNT TOKEN[,TOKEN…] [serve-requests [one-group-each]]
+// crowd PREFIX COUNT TOKEN[,TOKEN…] [serve-requests [one-group-each [print-arrivals]]]
 //
 // Simulates COUNT agents in one process, each with its own key and link. They reconnect with an agent's backoff.
 // Prints `up` whenever all have reported on their current link, and `lost` for each link that closes after that report.
+// With `print-arrivals`, it prints `applied GROUP NANOSECONDS` for each revision, by the machine's monotonic clock.
 
 /** Maximum number of concurrent joins. */
 const JOINING_MAX = 16
 
-const [, , prefix = '', count = '0', text = '', mode, spread] = process.argv
+const [, , prefix = '', count = '0', text = '', mode, spread, output] = process.argv
 const tokens = text.split(',').map(one => decodeToken(one))
 const [token = decodeToken(text)] = tokens
 let next = 0
 let linked = 0
+
+function printArrival(group: string): void {
+  process.stdout.write(`applied ${group} ${process.hrtime.bigint()}\n`)
+}
 
 /** Keeps one agent connected. */
 function stayLinked(name: string, onLinked: () => void): void {
@@ -30,6 +35,7 @@ function stayLinked(name: string, onLinked: () => void): void {
     cluster: token.cluster,
     servesRequests: mode === 'serve-requests',
     groups: new Map(),
+    ...(output === 'print-arrivals' && { onApplied: printArrival }),
     seq: 0,
   }
   let isLinked = false
