@@ -2,6 +2,7 @@
 
 import { setTimeout as pause } from 'node:timers/promises'
 import { peakResidentBytes, processTreeMs } from '../../kit/resources.test.kit.ts'
+import { mean } from '../../kit/statistics.test.kit.ts'
 import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
@@ -53,7 +54,8 @@ export async function measureMemory(company: Company): Promise<Figure[]> {
   return [
     repeatedFigure('heap after all nodes have joined', 'MB', [atRest.heapUsed / 1e6]),
     repeatedFigure('resident memory then', 'MB', [atRest.rss / 1e6]),
-    repeatedFigure('heap that one shared change keeps', 'MB', keptMb),
+    repeatedFigure('heap that one shared change keeps: median', 'MB', keptMb),
+    { name: 'heap that one shared change keeps: mean', unit: 'MB', ours: { value: mean(keptMb) } },
   ]
 }
 
