@@ -4,6 +4,7 @@ import { findProgram } from '../../simulations/kit/system-program.test.kit.ts'
 import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
 import { build } from './client-program.test.kit.ts'
 import { followsKonorDev } from './dev-scenario.test.kit.ts'
+import { timesSuccesses } from './duration-scenario.test.kit.ts'
 import { LANGUAGES } from './languages.test.kit.ts'
 import { runMixedGroup } from './mixed-group.test.kit.ts'
 import { namesRestartKeys } from './restart-scenario.test.kit.ts'
@@ -39,6 +40,7 @@ for (const language of LANGUAGES) {
     declare(`${language.name}: ${title}`, play)
   declare(`${language.name}: follows the manifests of konor dev`, followsKonorDev)
   declare(`${language.name}: names the keys that need a restart`, namesRestartKeys)
+  declare(`${language.name}: times its successes only while the agent asks for that`, timesSuccesses)
 }
 
 if (process.env['KONOR_TEST'] === 'full')

@@ -46,14 +46,19 @@ function resolveSecret(reference: string): string {
 }
 
 async function handleCommand(line: string): Promise<void> {
-  const [command, argument = '', more] = line.split(' ')
-  if (command !== 'close') return console.log(await respondTo(command, argument, more))
+  const [command, argument = '', ...more] = line.split(' ')
+  if (command !== 'close') return console.log(await respondTo(command, argument, ...more))
   await konor.close()
   input.close()
   console.log('closed')
 }
 
-async function respondTo(command: string | undefined, argument: string, more?: string): Promise<string> {
+async function respondTo(
+  command: string | undefined,
+  argument: string,
+  more?: string,
+  last?: string,
+): Promise<string> {
   const { revision, activation, stale, values } = konor.snapshot
   if (command === 'get') return argument in values ? JSON.stringify(values[argument]) : 'missing'
   if (command === 'state') return `${revision} ${activation} ${stale ? 'stale' : 'fresh'}`
@@ -63,9 +68,13 @@ async function respondTo(command: string | undefined, argument: string, more?: s
     konor.reportHealth(argument === 'ok', argument)
     return 'done'
   }
-  if (command === 'respond') return respond(Number(argument), more)
+  if (command === 'respond') return respond(Number(argument), more, Number(last ?? 0))
   if (command === 'request') {
     konor.countRequest(argument === 'ok', more === undefined ? {} : { route: more })
+    return 'done'
+  }
+  if (command === 'took') {
+    konor.countRequest(more === 'ok', { durationMs: Number(argument), ...(last && { route: last }) })
     return 'done'
   }
   if (command === 'add') {
@@ -103,9 +112,12 @@ async function connectAndClose(count: number): Promise<string> {
   return 'done'
 }
 
-async function respond(status: number, path = '/'): Promise<string> {
+async function respond(status: number, path = '/', delayMs = 0): Promise<string> {
   const { createServer, get } = await import('node:http')
-  const server = createServer((_, response) => response.writeHead(status).end())
+  const server = createServer((_, response) => {
+    response.writeHead(status).flushHeaders()
+    setTimeout(() => response.end(), delayMs)
+  })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
   await once(

@@ -30,6 +30,7 @@ type transport interface {
 	reportHealth(reason string)
 	isCounting() bool
 	countRequest(revision int64, origin requestOrigin, result requestResult)
+	timeSuccess(revision int64, origin requestOrigin, duration time.Duration)
 	isCountingRoutes() bool
 	countRoute(revision int64, name routeName, result requestResult)
 	// flush waits briefly until the agent has received every acknowledgement.

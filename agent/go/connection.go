@@ -37,16 +37,17 @@ type state struct {
 // frame has the fields of all responses and events.
 type frame struct {
 	state
-	ID     int64             `cbor:"id"`
-	OK     bool              `cbor:"ok"`
-	Error  AgentError        `cbor:"error"`
-	Event  string            `cbor:"event"`
-	Group  string            `cbor:"group"`
-	Groups map[string]*state `cbor:"groups"`
-	Bytes  []byte            `cbor:"bytes"`
-	Last   bool              `cbor:"last"`
-	Stop   bool              `cbor:"stop"`
-	Routes bool              `cbor:"routes"`
+	ID        int64             `cbor:"id"`
+	OK        bool              `cbor:"ok"`
+	Error     AgentError        `cbor:"error"`
+	Event     string            `cbor:"event"`
+	Group     string            `cbor:"group"`
+	Groups    map[string]*state `cbor:"groups"`
+	Bytes     []byte            `cbor:"bytes"`
+	Last      bool              `cbor:"last"`
+	Stop      bool              `cbor:"stop"`
+	Routes    bool              `cbor:"routes"`
+	Durations bool              `cbor:"durations"`
 }
 
 type request map[string]any

@@ -185,6 +185,9 @@ func (f *feed) step(ctx context.Context, conn *connection, tick <-chan time.Time
 			if event.Routes {
 				f.countingRoutes.Store(true)
 			}
+			if event.Durations {
+				f.countingDurations.Store(true)
+			}
 			if counts := f.takeCounts(!event.Stop); !event.Stop {
 				f.tell(request{"op": "requests", "counts": counts})
 			}

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // The successes of probes and scrapes would hide the failures of real requests.
@@ -27,7 +28,7 @@ var (
 
 // Middleware counts the requests of a handler, for a policy that watches requests. A request fails if its status
 // is 500 or more, if the handler panics, or if the client leaves before the response starts. Another status of 300
-// or more is a refusal, except 304. A gRPC call counts by its gRPC status.
+// or more is a refusal, except 304. A gRPC call counts by its gRPC status. Each success is timed.
 //
 // Each request also counts under its route: the pattern of an [http.ServeMux], the gRPC method, or else its path.
 //
@@ -44,6 +45,7 @@ func (c *Client) Middleware(next http.Handler, ignorePaths ...string) http.Handl
 		}
 		counted := &countingWriter{
 			ResponseWriter: w, ctx: r.Context(), transport: c.transport, revision: c.Snapshot().revision,
+			began: time.Now(),
 		}
 		if strings.HasPrefix(r.Header.Get("Content-Type"), "application/grpc") {
 			counted.origin = originGRPC
@@ -102,6 +104,7 @@ type countingWriter struct {
 	ctx        context.Context
 	transport  transport
 	revision   int64
+	began      time.Time
 	origin     requestOrigin
 	status     atomic.Int64
 	hasStarted atomic.Bool
@@ -115,6 +118,9 @@ func (w *countingWriter) finish(result requestResult) {
 	w.once.Do(func() {
 		w.result = result
 		w.transport.countRequest(w.revision, w.origin, result)
+		if result == requestSucceeded {
+			w.transport.timeSuccess(w.revision, w.origin, time.Since(w.began))
+		}
 		if w.route != (routeName{}) {
 			w.transport.countRoute(w.revision, w.route, result)
 		}

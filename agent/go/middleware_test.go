@@ -103,6 +103,37 @@ func (c *countingTransport) countRequest(revision int64, origin requestOrigin, r
 	c.counts.countRequest(revision, origin, result)
 }
 
+func (c *countingTransport) timeSuccess(revision int64, origin requestOrigin, duration time.Duration) {
+	c.counts.timeSuccess(revision, origin, duration)
+}
+
+func TestMiddlewareTimesASuccessfulGRPCCallOnce(t *testing.T) {
+	konor, counting := NewTestClient(nil), &countingTransport{}
+	defer konor.Close()
+	konor.transport = counting
+	counting.counts.takeCounts(true)
+	counting.counts.countingDurations.Store(true)
+	for _, timesItself := range []bool{false, true} {
+		for _, code := range []string{"0", "0", "16", "13"} {
+			r := httptest.NewRequest("POST", "/shop.Cart/Add", nil)
+			r.Header.Set("Content-Type", "application/grpc")
+			konor.Middleware(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Grpc-Status", code)
+				if timesItself {
+					konor.CountTimedRequest(code == "0", time.Hour)
+				}
+			})).ServeHTTP(httptest.NewRecorder(), r)
+		}
+		var timed uint32
+		for _, count := range counting.counts.takeCounts(true)[0].Durations {
+			timed += count
+		}
+		if timed != 2 {
+			t.Errorf("CountTimedRequest %v: timed %d calls", timesItself, timed)
+		}
+	}
+}
+
 func TestMiddlewareCountsAGRPCCallOnceByItsStatus(t *testing.T) {
 	konor, counting := NewTestClient(nil), &countingTransport{}
 	defer konor.Close()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 )
 
 // TestClient is a client without an agent, for unit tests. Pass its Client to the code under test.
@@ -182,6 +183,8 @@ func (r *recorder) countRequest(_ int64, _ requestOrigin, result requestResult) 
 	defer r.mu.Unlock()
 	r.requests = append(r.requests, result != requestFailed)
 }
+
+func (*recorder) timeSuccess(int64, requestOrigin, time.Duration) {}
 
 func (*recorder) isCountingRoutes() bool { return true }
 

@@ -7,6 +7,7 @@ import os
 import signal
 import sys
 import time
+from collections.abc import Iterator
 from dataclasses import make_dataclass
 from queue import SimpleQueue
 from typing import Any
@@ -55,7 +56,9 @@ def take(konor: konorkestra.Konor | konorkestra.sync.Konor, process: str, change
     return order == "hang"
 
 
-def answer(konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argument: str = "", more: str = "") -> str:
+def answer(
+    konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argument: str = "", more: str = "", last: str = ""
+) -> str:
     snapshot = konor.snapshot
     if command == "get":
         return json.dumps(snapshot[argument], ensure_ascii=False) if argument in snapshot else "missing"
@@ -69,9 +72,13 @@ def answer(konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argu
     if command == "request":
         konor.count_request(argument == "ok", route=more or None)
         return "done"
+    if command == "took":
+        konor.count_request(more == "ok", route=last or None, duration=float(argument) / 1000)
+        return "done"
     if command == "respond":
-        app = konorkestra.wsgi.Middleware(lambda _, start: start(f"{argument} Status", []) or [], konor)
-        app({"REQUEST_METHOD": "GET", "PATH_INFO": more.partition("?")[0] or "/"}, lambda *_: None)
+        body = slow_body(float(last) / 1000) if last else []
+        app = konorkestra.wsgi.Middleware(lambda _, start: start(f"{argument} Status", []) or body, konor)
+        list(app({"REQUEST_METHOD": "GET", "PATH_INFO": more.partition("?")[0] or "/"}, lambda *_: None))
         return "done"
     if command == "add":
         if argument == "binding":
@@ -84,6 +91,11 @@ def answer(konor: konorkestra.Konor | konorkestra.sync.Konor, command: str, argu
     if command == "time":
         return time_of_get(konor, int(argument))
     return f"no such command: {command}"
+
+
+def slow_body(seconds: float) -> Iterator[bytes]:
+    yield b"first"
+    time.sleep(seconds)
 
 
 def time_of_get(konor: konorkestra.Konor | konorkestra.sync.Konor, count: int) -> str:

@@ -1,12 +1,15 @@
 """The middleware without a server. `middleware.long.test.ts` runs it under gunicorn and uvicorn."""
 
+import math
 import unittest
 from collections.abc import Iterator
 from contextlib import suppress
+from datetime import timedelta
 from typing import Any
 from unittest import mock
 
 from konorkestra import asgi, testing, wsgi
+from konorkestra._requests import seconds_of
 
 OUTCOMES: dict[str, list[bool]] = {"/": [True], "/500": [False], "/raise": [False], "/health/db": []}
 
@@ -40,6 +43,27 @@ class Counting(unittest.IsolatedAsyncioTestCase):
             with suppress(LookupError):
                 await asgi.Middleware(app, konor)({"type": "http", "path": path}, receive, mock.AsyncMock())
             self.assertEqual(konor.requests, outcomes, path)
+
+    async def test_asgi_times_a_response_until_its_last_chunk(self) -> None:
+        now = [0.0]
+
+        async def app(_scope: Any, _receive: Any, send: Any) -> None:
+            await send({"type": "http.response.start", "status": 200})
+            for more_body in (True, False):
+                now[0] += 1
+                await send({"type": "http.response.body", "more_body": more_body})
+            # A background task is no part of the response.
+            now[0] += 60
+
+        konor = testing.async_client()
+        with mock.patch("time.perf_counter", lambda: now[0]), mock.patch.object(konor, "_count_request") as count:
+            await asgi.Middleware(app, konor)({"type": "http", "path": "/"}, mock.AsyncMock(), mock.AsyncMock())
+        count.assert_called_once_with(1, True, False, 2.0)
+
+    def test_a_duration_is_seconds_or_a_timedelta(self) -> None:
+        self.assertEqual([seconds_of(one) for one in (0, 0.25, timedelta(milliseconds=250))], [0, 0.25, 0.25])
+        for invalid in (None, True, "1", -1, math.nan, math.inf, timedelta(seconds=-1)):
+            self.assertIsNone(seconds_of(invalid), invalid)
 
     def test_named_work_is_not_in_the_total(self) -> None:
         konor = testing.client()

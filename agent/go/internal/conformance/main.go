@@ -139,10 +139,26 @@ func respond(konor *konorkestra.Client, command, argument string) any {
 			konor.CountRequest(word == "ok")
 		}
 		return "done"
+	case "took":
+		words := strings.Fields(argument)
+		duration, err := time.ParseDuration(words[0] + "ms")
+		check(err)
+		if len(words) > 2 {
+			konor.CountRoute(words[2], words[1] == "ok")
+		} else {
+			konor.CountTimedRequest(words[1] == "ok", duration)
+		}
+		return "done"
 	case "respond":
-		code, url, _ := strings.Cut(argument, " ")
+		code, rest, _ := strings.Cut(argument, " ")
+		url, delayMs, _ := strings.Cut(rest, " ")
+		delay, _ := time.ParseDuration(delayMs + "ms")
 		status, _ := strconv.Atoi(code)
-		handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) })
+		handler := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(status)
+			w.(http.Flusher).Flush()
+			time.Sleep(delay)
+		})
 		konor.Middleware(handler).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", cmp.Or(url, "/"), nil))
 		return "done"
 	case "add":

@@ -10,6 +10,7 @@ from _thread import LockType
 from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import datetime, timedelta
+from datetime import timedelta
 from typing import Any, TypeVar, overload
 
 from ._core import Core, Host, Job, Outcome
@@ -18,7 +19,7 @@ from ._feed import BYE_S, Address, Feed
 from ._health import unhealthy_reason
 from ._fork_safety import is_master_without_threads
 from ._lives import new_mark, watch_life, why_threads_sleep
-from ._requests import RequestCounts
+from ._requests import RequestCounts, seconds_of
 from ._route_names import RouteName, given_route
 from ._secrets import RESOLVE_S, UNRESOLVED, Secrets
 from ._snapshot import Change, Nothing, Snapshot, aged, now
@@ -211,17 +212,20 @@ class Client:
         if self._feed is not None and not self._closed:
             self._feed.report_health(unhealthy_reason(healthy, reason))
 
-    def count_request(self, ok: bool, *, route: str | None = None) -> None:
+    def count_request(self, ok: bool, *, route: str | None = None, duration: float | timedelta | None = None) -> None:
         """
         Counts one request, for a policy that watches requests. Never raises, and never waits for the agent. Work with a
         `route`, such as "mail", counts only under that name. Central sees the name, so it must contain no ID.
+
+        `duration` is how long a success took, for the policy option `onSlow`. A number means seconds. It is ignored with
+        a `route`, and if it is negative or not finite.
         """
         if (revision := self._counted_revision()) is None:
             return
         if isinstance(route, str) and route:
             self._count_route(revision, given_route(route), ok)
         else:
-            self._count_request(revision, ok)
+            self._count_request(revision, ok, seconds=seconds_of(duration))
 
     def _counted_revision(self) -> int | None:
         """The revision of a request that starts now, or None while requests are not counted."""
@@ -229,8 +233,8 @@ class Client:
             self._join()
         return self._snapshot.revision if self._requests.is_counting else None
 
-    def _count_request(self, revision: int, ok: bool, is_refused: bool = False) -> None:
-        self._requests.add(revision, ok, is_refused)
+    def _count_request(self, revision: int, ok: bool, is_refused: bool = False, seconds: float | None = None) -> None:
+        self._requests.add(revision, ok, is_refused, None, seconds)
 
     def _count_route(self, revision: int, name: RouteName, ok: bool, is_refused: bool = False) -> None:
         self._requests.add(revision, ok, is_refused, name)
@@ -349,7 +353,8 @@ class Client:
         self._pid = os.getpid()
         self._here = b"\0"
         # The parent sends its own counts. The child counts from its first request, before it has connected.
-        self._requests = RequestCounts(self._requests.is_counting, self._requests.is_counting_routes)
+        asked = self._requests
+        self._requests = RequestCounts(asked.is_counting, asked.is_counting_routes, asked.is_timing)
         self._feed.forget()
         self._snapshot = aged(self._snapshot, self._snapshot.stale_since or now())
         self._told_asleep = False

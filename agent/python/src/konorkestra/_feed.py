@@ -304,7 +304,11 @@ class Feed:
         elif name == "count" and event.get("stop") is True:
             self._requests.take(keep_counting=False)
         elif name == "count":
-            counts = self._requests.take(keep_counting=True, start_routes=event.get("routes") is True)
+            counts = self._requests.take(
+                keep_counting=True,
+                start_routes=event.get("routes") is True,
+                start_timing=event.get("durations") is True,
+            )
             connection.send("requests", group=self._address.group, counts=counts)
         elif name == "change":
             snapshot = self._resolved(self._snapshot_of(connection, event), "applied")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable, Iterable
 
 from ._client import Client, log
@@ -27,6 +28,7 @@ class CountedRequest:
         self._path = path
         self._konor = konor
         self._revision = revision
+        self._started_at = time.perf_counter()
         self.is_counted = False
 
     def finish(self, *, has_raised: bool = False) -> None:
@@ -35,7 +37,7 @@ class CountedRequest:
         self.is_counted = True
         ok = self.status < 500 and not has_raised
         is_refused = ok and self.status >= 300 and self.status != 304
-        self._konor._count_request(self._revision, ok, is_refused)
+        self._konor._count_request(self._revision, ok, is_refused, time.perf_counter() - self._started_at)
         if self._konor._requests.is_counting_routes:
             name = request_route(self._method, self._path, self._template())
             self._konor._count_route(self._revision, name, ok, is_refused)

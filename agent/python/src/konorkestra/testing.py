@@ -80,7 +80,7 @@ class TestKonor(sync.Konor):
     def report_health(self, healthy: bool, reason: str = "") -> None:
         self.unhealthy = unhealthy_reason(healthy, reason)
 
-    def _count_request(self, revision: int, ok: bool, is_refused: bool = False) -> None:
+    def _count_request(self, revision: int, ok: bool, is_refused: bool = False, seconds: float | None = None) -> None:
         self.requests.append(ok)
 
     def _count_route(self, revision: int, name: RouteName, ok: bool, is_refused: bool = False) -> None:
@@ -149,7 +149,7 @@ class AsyncTestKonor(_aio.Konor):
     def report_health(self, healthy: bool, reason: str = "") -> None:
         self.unhealthy = unhealthy_reason(healthy, reason)
 
-    def _count_request(self, revision: int, ok: bool, is_refused: bool = False) -> None:
+    def _count_request(self, revision: int, ok: bool, is_refused: bool = False, seconds: float | None = None) -> None:
         self.requests.append(ok)
 
     def _count_route(self, revision: int, name: RouteName, ok: bool, is_refused: bool = False) -> None:

@@ -286,6 +286,7 @@ final class GroupFeed {
       case "restart" -> core.listeners().restarts.takeTurn();
       case "count" -> {
         if (Boolean.TRUE.equals(push.get("routes"))) requests.startRoutes();
+        if (Boolean.TRUE.equals(push.get("durations"))) requests.startTiming();
         if (Boolean.TRUE.equals(push.get("stop"))) requests.take(false);
         else conversation.send("requests", Map.of("group", options.group(), "counts", requests.take(true)));
       }

@@ -159,6 +159,18 @@ public interface Konor extends AutoCloseable {
   default void countRequest(boolean ok, long revision) {}
 
   /**
+   * Counts a request, and reports how long it took, for the policy option {@code onSlow}.
+   *
+   * @param ok whether the request succeeded
+   * @param revision the {@link Snapshot#revision} at the start of the request
+   * @param duration the time until the end of the response. It is ignored if it is null or negative, or unless the request
+   *     succeeded.
+   */
+  default void countRequest(boolean ok, long revision, Duration duration) {
+    countRequest(ok, revision);
+  }
+
+  /**
    * Counts work such as an outgoing call as a route of its own, and not in the process's total.
    *
    * @param ok whether the work succeeded
@@ -180,6 +192,17 @@ public interface Konor extends AutoCloseable {
   }
 
   /**
+   * Like {@link #countResponse(int, long)}, with a duration.
+   *
+   * @param status the HTTP status
+   * @param revision the {@link Snapshot#revision} at the start of the request
+   * @param duration as in {@link #countRequest(boolean, long, Duration)}
+   */
+  default void countResponse(int status, long revision, Duration duration) {
+    countResponse(status, revision);
+  }
+
+  /**
    * Counts an HTTP request by its status, and also under its route.
    *
    * @param status the HTTP status, or 500 for a request without a complete response
@@ -191,6 +214,20 @@ public interface Konor extends AutoCloseable {
    */
   default void countResponse(int status, long revision, String method, String path, String template) {
     countResponse(status, revision);
+  }
+
+  /**
+   * Like {@link #countResponse(int, long, String, String, String)}, with a duration.
+   *
+   * @param status the HTTP status
+   * @param revision the {@link Snapshot#revision} at the start of the request
+   * @param method the HTTP method
+   * @param path the request's path
+   * @param template the router's template, or null
+   * @param duration as in {@link #countRequest(boolean, long, Duration)}
+   */
+  default void countResponse(int status, long revision, String method, String path, String template, Duration duration) {
+    countResponse(status, revision, method, path, template);
   }
 
   /**
@@ -214,6 +251,18 @@ public interface Konor extends AutoCloseable {
    */
   default void countGrpcCall(int code, long revision, String method) {
     countGrpcCall(code, revision);
+  }
+
+  /**
+   * Like {@link #countGrpcCall(int, long, String)}, with a duration.
+   *
+   * @param code the number of the status code
+   * @param revision the {@link Snapshot#revision} at the start of the call
+   * @param method the full name
+   * @param duration as in {@link #countRequest(boolean, long, Duration)}
+   */
+  default void countGrpcCall(int code, long revision, String method, Duration duration) {
+    countGrpcCall(code, revision, method);
   }
 
   /** Notifies the agent of a graceful shutdown, and releases the threads and the socket. Values stay readable. */

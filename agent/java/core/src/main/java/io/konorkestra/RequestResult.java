@@ -1,8 +1,15 @@
 package io.konorkestra;
 
+import java.time.Duration;
+
 /** How a request ended, from best to worst. */
 enum RequestResult {
   SUCCEEDED, REFUSED, FAILED;
+
+  /** Only a success is timed, and only by a valid duration. */
+  boolean isTimedBy(Duration duration) {
+    return this == SUCCEEDED && duration != null && !duration.isNegative();
+  }
 
   static RequestResult of(boolean ok) {
     return ok ? SUCCEEDED : FAILED;

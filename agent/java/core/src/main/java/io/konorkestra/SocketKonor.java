@@ -114,18 +114,9 @@ final class SocketKonor extends CoreKonor {
   }
 
   @Override
-  public void countRequest(boolean ok, long revision) {
-    feed.requests.add(revision, RequestCounts.Origin.MANUAL, RequestResult.of(ok));
-  }
-
-  @Override
-  public void countResponse(int status, long revision) {
-    feed.requests.add(revision, RequestCounts.Origin.HTTP, RequestResult.ofHttp(status));
-  }
-
-  @Override
-  public void countGrpcCall(int code, long revision) {
-    feed.requests.add(revision, RequestCounts.Origin.GRPC, RequestResult.ofGrpc(code));
+  void count(long revision, RequestCounts.Origin origin, RequestResult result, Duration duration) {
+    feed.requests.add(revision, origin, result);
+    if (result.isTimedBy(duration)) feed.requests.addDuration(revision, origin, duration);
   }
 
   @Override

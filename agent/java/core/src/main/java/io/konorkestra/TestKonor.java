@@ -44,6 +44,7 @@ public final class TestKonor extends CoreKonor {
   private volatile String unhealthy;
   private final List<Measurement> reported = new CopyOnWriteArrayList<>();
   private final List<RequestResult> requests = Collections.synchronizedList(new ArrayList<>());
+  private final List<Duration> durations = Collections.synchronizedList(new ArrayList<>());
   /** Every access synchronizes on this map. */
   private final Map<String, List<Boolean>> routes = new HashMap<>();
   private final ClientCore core =
@@ -147,6 +148,15 @@ public final class TestKonor extends CoreKonor {
   }
 
   /**
+   * The durations of the timed successes among {@link #requests}.
+   *
+   * @return a copy, oldest first
+   */
+  public List<Duration> durations() {
+    return List.copyOf(durations);
+  }
+
+  /**
    * The outcomes by route, in the form of {@link #requests}.
    *
    * @return a copy. Its keys are names from {@link #countRequest(boolean, String)}, or such as {@code GET /carts/{id}}.
@@ -167,18 +177,9 @@ public final class TestKonor extends CoreKonor {
   }
 
   @Override
-  public void countRequest(boolean ok, long revision) {
-    requests.add(RequestResult.of(ok));
-  }
-
-  @Override
-  public void countResponse(int status, long revision) {
-    requests.add(RequestResult.ofHttp(status));
-  }
-
-  @Override
-  public void countGrpcCall(int code, long revision) {
-    requests.add(RequestResult.ofGrpc(code));
+  void count(long revision, RequestCounts.Origin origin, RequestResult result, Duration duration) {
+    if (result.isTimedBy(duration)) durations.add(duration);
+    requests.add(result);
   }
 
   @Override

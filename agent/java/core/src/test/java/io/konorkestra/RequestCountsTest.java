@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.konorkestra.RequestCounts.Origin;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,17 @@ class RequestCountsTest {
     }
     counts.add(1, Origin.HTTP, RequestResult.FAILED);
     assertEquals(List.of(Map.of("revision", 1L, "total", 18L, "failed", 7L, "refused", 10L)), counts.take(true));
+  }
+
+  @Test
+  void aGrpcCallThatTheProgramAlsoTimesIsTimedOnce() {
+    RequestCounts counts = new RequestCounts();
+    counts.take(true);
+    counts.startTiming();
+    counts.addDuration(1, Origin.HTTP, Duration.ZERO);
+    counts.addDuration(1, Origin.GRPC, Duration.ofMillis(2));
+    counts.addDuration(1, Origin.MANUAL, Duration.ofSeconds(Long.MAX_VALUE));
+    assertEquals(List.of(1L, 0L, 0L, 0L, 1L), counts.take(true).get(0).get("durations"));
   }
 
   @Test
@@ -57,6 +69,10 @@ class RequestCountsTest {
     konor.countResponse(500, 1, "GET", "/", null);
     konor.countGrpcCall(0, 1, "shop.Cart/Add");
     konor.countRequest(false, "mail");
-    assertEquals(List.of(false, true), counted);
+    konor.countRequest(true, 1, Duration.ZERO);
+    konor.countResponse(500, 1, Duration.ZERO);
+    konor.countResponse(200, 1, "GET", "/", null, Duration.ZERO);
+    konor.countGrpcCall(13, 1, "shop.Cart/Add", Duration.ZERO);
+    assertEquals(List.of(false, true, true, false, true, false), counted);
   }
 }

@@ -94,8 +94,18 @@ public final class ConformanceClient {
         else konor.countRequest(command[1].equals("ok"));
         yield "done";
       }
+      case "took" -> {
+        Duration duration = Duration.ofNanos(Math.round(Double.parseDouble(command[1]) * 1e6));
+        if (command.length > 3) konor.countRequest(command[2].equals("ok"), command[3]);
+        else konor.countRequest(command[2].equals("ok"), now.revision(), duration);
+        yield "done";
+      }
       case "respond" -> {
-        konor.countResponse(Integer.parseInt(command[1]), now.revision(), "GET", command.length > 2 ? command[2] : "/", null);
+        long startNanos = System.nanoTime();
+        if (command.length > 3) Thread.sleep(Long.parseLong(command[3]));
+        String url = command.length > 2 ? command[2] : "/";
+        Duration duration = Duration.ofNanos(System.nanoTime() - startNanos);
+        konor.countResponse(Integer.parseInt(command[1]), now.revision(), "GET", url, null, duration);
         yield "done";
       }
       case "add" -> {

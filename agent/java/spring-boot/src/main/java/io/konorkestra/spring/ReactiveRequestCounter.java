@@ -1,6 +1,7 @@
 package io.konorkestra.spring;
 
 import io.konorkestra.Konor;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.springframework.http.HttpStatusCode;
@@ -38,6 +39,7 @@ final class ReactiveRequestCounter implements HttpHandlerDecoratorFactory, WebFi
       // WebFlux exposes no trailers.
       if (GrpcCalls.isGrpc(request.getHeaders().getFirst("Content-Type"))) return next.handle(request, response);
       long revision = konor.snapshot().revision();
+      long startNanos = System.nanoTime();
       // A servlet container recycles its response at the end, so the status is read at the commit.
       AtomicInteger sent = new AtomicInteger(500);
       response.beforeCommit(() -> Mono.fromRunnable(() -> {
@@ -49,7 +51,8 @@ final class ReactiveRequestCounter implements HttpHandlerDecoratorFactory, WebFi
       return Mono.defer(() -> next.handle(request, response))
           .contextWrite(context -> context.put(EXCHANGE, exchange))
           .doFinally(signal -> konor.countResponse(
-              signal == SignalType.ON_ERROR ? 500 : sent.get(), revision, method, path, templateOf(exchange.get())));
+              signal == SignalType.ON_ERROR ? 500 : sent.get(), revision, method, path, templateOf(exchange.get()),
+              Duration.ofNanos(System.nanoTime() - startNanos)));
     };
   }
 

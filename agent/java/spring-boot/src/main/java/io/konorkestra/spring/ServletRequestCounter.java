@@ -9,6 +9,7 @@ import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
@@ -76,6 +77,7 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
 
   private final class Exchange implements AsyncListener {
     private final long revision = konor.snapshot().revision();
+    private final long startNanos = System.nanoTime();
     private final AtomicBoolean isCounted = new AtomicBoolean();
     private final HttpServletResponse response;
     private final boolean isGrpc;
@@ -102,8 +104,9 @@ final class ServletRequestCounter extends OncePerRequestFilter implements Ordere
     void finish(boolean hasResponded) {
       if (isCounted.getAndSet(true)) return;
       int status = hasResponded ? response.getStatus() : 500;
-      if (isGrpc) konor.countGrpcCall(status < 500 ? grpcCode() : GRPC_UNKNOWN, revision, path);
-      else konor.countResponse(status, revision, method, path, template);
+      Duration duration = Duration.ofNanos(System.nanoTime() - startNanos);
+      if (isGrpc) konor.countGrpcCall(status < 500 ? grpcCode() : GRPC_UNKNOWN, revision, path, duration);
+      else konor.countResponse(status, revision, method, path, template, duration);
     }
 
     /** A response without a gRPC status is a refusal: the client has left, or a filter has denied the call. */

@@ -2,6 +2,7 @@ package io.konorkestra.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.konorkestra.TestKonor;
 import jakarta.servlet.http.HttpServletResponse;
@@ -45,6 +46,11 @@ class RequestCountingTest {
     @GetMapping("/async/{code}")
     Mono<ResponseEntity<String>> async(@PathVariable("code") int code) {
       return Mono.fromSupplier(() -> status(code));
+    }
+
+    @GetMapping(path = "/slow", produces = "text/event-stream")
+    Flux<String> slow() {
+      return Flux.just("first").concatWith(Mono.delay(SLOW).thenReturn("last"));
     }
 
     @GetMapping("/grpc/{place}/{code}")
@@ -91,6 +97,7 @@ class RequestCountingTest {
     }
   }
 
+  private static final Duration SLOW = Duration.ofMillis(300);
   private static final Semaphore HANGING = new Semaphore(0);
 
   private final List<Boolean> expected = new ArrayList<>();
@@ -104,6 +111,7 @@ class RequestCountingTest {
       assertCounts(context, false, "/grpc/header/13", "/grpc/trailer/14");
       assertCounts(context, true, "/grpc/trailer/0", "/grpc/header/16");
       assertEquals(4, context.getBean(TestKonor.class).refusedRequests());
+      assertEquals(6, context.getBean(TestKonor.class).durations().size(), "one gRPC call succeeded");
       assertRoute(context, "GET /timeout", false);
       assertRoute(context, "POST /grpc/header/*", false, true);
     }
@@ -164,6 +172,10 @@ class RequestCountingTest {
     assertRoute(context, "GET /stream", true);
     assertRoute(context, "GET /ping/*", true);
     assertRoute(context, "GET /any/*", true);
+    assertCounts(context, true, "/slow");
+    List<Duration> durations = context.getBean(TestKonor.class).durations();
+    assertEquals(5, durations.size(), "only successes are timed");
+    assertTrue(durations.get(4).compareTo(SLOW) >= 0, "a stream is timed until its end");
   }
 
   private static void assertRoute(ConfigurableApplicationContext context, String name, Boolean... outcomes) {
