@@ -1,3 +1,4 @@
+import type { Durations } from '../../actors/domain/durations.ts'
 import {
   NO_REQUESTS,
   type NodeRequests,
@@ -22,13 +23,20 @@ const TEXT_LASTS_MS = 15_000
 const IDLE_MINUTE = Array.from({ length: 60_000 / REQUEST_SLOT_MS }, () => NO_REQUESTS)
 
 export type RequestRules = ScrapeSettings &
-  Pick<RequestEvidence, 'bakeMs' | 'progressTimeoutMs' | 'onRefusals'>
+  Pick<RequestEvidence, 'bakeMs' | 'progressTimeoutMs' | 'onRefusals' | 'onSlow'>
 
 export interface RequestFinding {
   readonly verdict: RequestVerdict['verdict']
   readonly text: string
   readonly isUnjudged?: boolean
-  readonly warning?: string | undefined
+  /** About refusals and slow answers that do not reject the change. */
+  readonly warnings?: readonly string[]
+}
+
+/** Both have their newest slot first. */
+interface Slots {
+  readonly counts: readonly RequestCount[]
+  readonly durations: readonly Durations[]
 }
 
 /** Scrapes one canary pod and the Deployment's other pods, and asks central's judge. */
@@ -89,34 +97,47 @@ export class CanaryRequests {
     this.#hasCounter ||= reading.metrics.length > 0
     // A first scrape has all requests since the pod's start. Only the canary's belong to the trial.
     if (reading.count !== undefined && (!reading.isFirst || history === this.#own))
-      history.add(reading.count, last?.second ?? second - 1, false)
+      history.add({ ...reading.count, durations: reading.durations }, last?.second ?? second - 1, false)
     return undefined
   }
 
   #judge(nowMs: number): RequestFinding {
     const candidateMs = nowMs - (this.#sinceMs ??= nowMs)
     const second = Math.floor(nowMs / 1_000)
-    const others = this.#others.recent(second)
-    const { verdict, findings, isUnjudged, warning, memory } = judgeRequests({
+    const [own, others] = [slotsOf(this.#own, second), slotsOf(this.#others, second)]
+    const usual = {
+      counts: [...IDLE_MINUTE, ...others.counts],
+      durations: [...IDLE_MINUTE.map(() => []), ...others.durations],
+    }
+    const { verdict, findings, isUnjudged, warning, slowWarning, memory } = judgeRequests({
       ...this.#rules,
-      wave: [nodeOf(candidateMs, this.#own.recent(second), [...IDLE_MINUTE, ...others])],
-      controls: [nodeOf(null, others, [])],
+      wave: [nodeOf(candidateMs, own, usual)],
+      controls: [nodeOf(null, others, { counts: [], durations: [] })],
       memory: this.#memory,
     })
     this.#memory = memory
     const text = this.#hasCounter ? aboutPods(findings[0] ?? '') : noCounterText(this.#rules.metric)
     if ((verdict === 'passed' || isUnjudged) && candidateMs < this.#rules.bakeMs)
       return { verdict: 'inconclusive', text: isUnjudged ? 'it has counted too few requests so far' : text }
-    return { verdict, text, isUnjudged, warning: warning && aboutPods(warning) }
+    return {
+      verdict,
+      text,
+      isUnjudged,
+      warnings: [warning, slowWarning].flatMap(one => (one ? aboutPods(one) : [])),
+    }
   }
 }
 
-function nodeOf(
-  candidateMs: number | null,
-  recent: readonly RequestCount[],
-  baseline: readonly RequestCount[],
-): NodeRequests {
-  return { candidateMs, processes: [{ process: 'it', recent, baseline }] }
+function slotsOf(history: RequestHistory, second: number): Slots {
+  return { counts: history.recent(second), durations: history.durations(second, false)?.recent ?? [] }
+}
+
+function nodeOf(candidateMs: number | null, recent: Slots, baseline: Slots): NodeRequests {
+  const durations = { recent: recent.durations, baseline: baseline.durations }
+  return {
+    candidateMs,
+    processes: [{ process: 'it', recent: recent.counts, baseline: baseline.counts, durations }],
+  }
 }
 
 function noCounterText(metric: string | undefined): string {
@@ -125,6 +146,12 @@ function noCounterText(metric: string | undefined): string {
     : `it has no counter ${metric} with a status label, so uptime decides`
 }
 
+/** What the judge calls "before" was measured on the other pods too. */
 function aboutPods(text: string): string {
-  return text.replace(/on nodes without it( and [\d.]+% before)?/, 'on the other pods')
+  return text
+    .replace('it got slower with the change', 'it is slower with the change')
+    .replace(/on nodes without it( and [\d.]+% before)?/, 'on the other pods')
+    .replace(/rose from (\S+ m?s) to (\S+ m?s)(, against .*)?/, 'is $2, against $1 on the other pods')
+    .replace(/(answers took over .*?, against \d+%) before.*/, '$1 on the other pods')
+    .replace('on the other nodes', 'on the other pods')
 }

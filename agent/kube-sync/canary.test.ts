@@ -55,6 +55,46 @@ for (const [name, [own, other, expected, rules]] of Object.entries(TRAFFIC))
     t.regex(`${second} ${requests.finding.verdict} ${requests.finding.text}`, expected)
   })
 
+/** The duration of each route's successes, in milliseconds. Each route has ten a second. */
+type Pace = (second: number) => readonly number[]
+const ROLLBACK = { onSlow: 'rollback' } as const
+const SLOWER = 'it is slower with the change:'
+const MEDIANS = `${SLOWER} the median is 940 ms, against 21 ms on the other pods`
+const PACES: Record<string, [own: Pace, other: Pace, expected: string, Partial<RequestRules>]> = {
+  'slow answers that roll back': [() => [1_000], () => [20], `180 failed ${MEDIANS}`, ROLLBACK],
+  'one slow route of three': [
+    () => [20, 20, 1_000],
+    () => [20, 20, 20],
+    `180 failed ${SLOWER} 33% of 5400 answers took over 110 ms, against 0% on the other pods`,
+    ROLLBACK,
+  ],
+  'a slow warm-up': [second => [second < 60 ? 1_000 : 20], () => [20], '85 passed', ROLLBACK],
+  'pods that are all slow': [() => [1_000], () => [1_000], '40 passed', ROLLBACK],
+  'slow answers in a short trial': [() => [1_000], () => [20], '40 passed', {}],
+  'slow answers in three minutes': [() => [1_000], () => [20], `180 passed ${MEDIANS}`, { bakeMs: 180_000 }],
+}
+
+for (const [name, [own, other, expected, rules]] of Object.entries(PACES))
+  test(`the verdict on ${name}`, async t => {
+    let second = 0
+    const scrape = async ({ hostname }: URL) => {
+      const past = Array.from({ length: second }, (_, one) => (hostname === '127.0.0.2' ? own : other)(one))
+      const lines = own(0).flatMap((_, route) => {
+        const series = (part: string) => `http_server_duration_${part}{code="200",route="/${route}"}`
+        const sumMs = past.reduce((sum, pace) => sum + 10 * (pace[route] ?? 0), 0)
+        return [`${series('count')} ${10 * second}`, `${series('sum')} ${sumMs}`]
+      })
+      return Buffer.from(lines.join('\n'))
+    }
+    const requests = new CanaryRequests({ bakeMs: 40_000, scrape: '80', ...rules }, scrape, 0)
+    for (; second < 300; second++) {
+      await requests.collect(pod('127.0.0.2'), [pod('127.0.0.3')], 1_000 * second)
+      if (['passed', 'failed'].includes(requests.finding.verdict)) break
+    }
+    const { verdict, text, warnings = [] } = requests.finding
+    t.is([second, verdict, ...(verdict === 'failed' ? [text] : warnings)].join(' '), expected)
+  })
+
 test('a canary fails by crashes and unreadiness, unless the cluster or a deploy may be the cause', t => {
   const outcome = (containerAt: (second: number) => object, more: Partial<CanarySighting> = {}) => {
     const health = new CanaryHealth(40_000)

@@ -174,10 +174,11 @@ export class Canary {
         }
       )
 
+    const { onRefusals, onSlow } = mark
     const progressTimeoutMs = ANSWERS_SHARE * (deadlineMs - forMs)
-    const rules = { ...this.#settings, bakeMs: forMs, onRefusals: mark.onRefusals, progressTimeoutMs }
+    const rules = { ...this.#settings, bakeMs: forMs, onRefusals, onSlow, progressTimeoutMs }
     watch.requests ??= new CanaryRequests(rules, scrapeWith(clock), nowMs)
-    const { verdict, text, isUnjudged = false, warning = [] } = watch.requests.finding
+    const { verdict, text, isUnjudged = false, warnings = [] } = watch.requests.finding
     if (verdict === 'failed')
       return {
         why: `${text}. If that is intended, run konor rollout retry ${this.binding.group} --ignore-requests`,
@@ -187,7 +188,7 @@ export class Canary {
     void watch.requests.collect(pod, ready, nowMs)
     if (verdict !== 'passed')
       return blocker ?? { why: text, isFinal: false, isExternal: verdict === 'unknown' }
-    const texts = [`${passed}: ${text}`, warning].flat()
+    const texts = [`${passed}: ${text}`, ...warnings]
     return waiting ?? { [isUnjudged || texts.length > 1 ? 'warnings' : 'notes']: texts }
   }
 

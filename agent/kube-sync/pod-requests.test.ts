@@ -1,4 +1,5 @@
 import test from 'ava'
+import { sumOfDurations } from '../../actors/domain/durations.ts'
 import { sumOfRequests } from '../../actors/domain/request-counts.ts'
 import { RequestCounter } from '../sdk/request-counter.ts'
 import { PodRequests } from './pod-requests.ts'
@@ -29,10 +30,14 @@ async function poll(seconds: number, pods: readonly Pod[]) {
     const answer = traffic(second - startS) ?? (await new Promise<never>(() => {}))
     if (typeof answer === 'string') return answer
     const [good, bad] = answer
-    return Buffer.from(`http_requests_total{code="200"} ${good}\nhttp_requests_total{code="500"} ${bad}`)
+    const timer = `http_request_duration_ms_count{code="200"} ${good}\nhttp_request_duration_ms_sum{code="200"} ${2 * good}`
+    return Buffer.from(
+      `http_requests_total{code="200"} ${good}\nhttp_requests_total{code="500"} ${bad}\n${timer}`,
+    )
   }
   const requests = new PodRequests(scrape, Object({ monotonicMs: () => 1_000 * second }))
   const counter = new RequestCounter(() => 2, requests.open)
+  counter.countsDurations = true
   const answers: Parameters<Parameters<typeof counter.answer>[0]>[0][] = []
   for (; second < seconds; second++) {
     const serving = pods.flatMap(({ startS = 0, isCurrent = true }, index) => {
@@ -45,6 +50,7 @@ async function poll(seconds: number, pods: readonly Pod[]) {
   }
   return {
     count: sumOfRequests(answers.flatMap(({ counts }) => counts)),
+    durations: sumOfDurations(answers.flatMap(({ counts }) => counts.map(one => one.durations))),
     heldUntilS: answers.findLastIndex(({ deferred }) => deferred),
     scraped: scraped.size,
   }
@@ -56,7 +62,11 @@ const bad: Traffic = ageS => [0, 10 * ageS]
 test('the warm-ups of a rolling update count no failure, and hold the bake until they end', async t => {
   const traffic: Traffic = ageS => [10 * Math.max(0, ageS - 15), 10 * Math.min(15, ageS)]
   const pods = [0, 10, 20].map(startS => ({ startS, traffic }))
-  t.like(await poll(52, pods), { count: { total: 750, failed: 0 }, heldUntilS: 40 })
+  t.like(await poll(52, pods), {
+    count: { total: 750, failed: 0 },
+    durations: [0, 0, 0, 0, 750],
+    heldUntilS: 40,
+  })
 })
 
 test('a pod that still fails after its warm-up counts before the bake can end', async t => {

@@ -13,7 +13,7 @@ import { REQUEST_SLOT_MS } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
-import type { RequestReading } from '../run/request-metrics.ts'
+import { addReading, type RequestReading } from '../run/request-metrics.ts'
 import type { CountGap, OpenRequestSource, RequestCounter } from '../sdk/request-counter.ts'
 import type { Binding, CanarySettings } from './copies.ts'
 import { endpointOf, PodReader, SAMPLED_PODS_MAX, type Scrape } from './pod-scrape.ts'
@@ -103,9 +103,7 @@ export class PodRequests {
     const last = hasCounts && reading.count?.total ? reading : watched.held
     if (last?.count === undefined) return
     watched.held = last.count.failed > 0 && this.#clock.monotonicMs() < watched.warmMs ? last : undefined
-    if (watched.held !== undefined) return
-    counter.add(last.count, watched.revision)
-    for (const one of last.routes) counter.addRoute(one, one, watched.revision)
+    if (watched.held === undefined) addReading(counter, last, watched.revision)
   }
 }
 

@@ -1,11 +1,13 @@
 // Finds a program's request counters among its metrics.
 
+import type { Durations } from '../../actors/domain/durations.ts'
 import {
   type RequestCount,
   type RouteCount,
   type RouteName,
   sumOfRequests,
 } from '../../actors/domain/request-counts.ts'
+import type { RequestCounter } from '../sdk/request-counter.ts'
 import { countOf, grpcOutcome, httpOutcome, type RequestOutcome } from '../sdk/request-outcome.ts'
 import { grpcRoute, pathRoute, templateRoute } from '../sdk/route-names.ts'
 import { increasesOf, readSamples, type Sample, type Samples } from './metric-samples.ts'
@@ -17,6 +19,7 @@ import {
   istioRequests,
   traefikRequests,
 } from './proxy-metrics.ts'
+import { durationsOf, RequestTimer, withTimed } from './request-timers.ts'
 
 interface Family {
   readonly pattern: RegExp
@@ -109,6 +112,18 @@ export interface RequestReading {
   readonly count: RequestCount | undefined
   /** Those of them whose series names a route. A route may appear more than once. */
   readonly routes: readonly RouteCount[]
+  /** The durations of their successes. Each success has the mean of its series. */
+  readonly durations: Durations
+}
+
+export function addReading(
+  counter: RequestCounter,
+  reading: RequestReading,
+  revision: number | undefined,
+): void {
+  if (reading.count?.total) counter.add(reading.count, revision)
+  for (const one of reading.routes) counter.addRoute(one, one, revision)
+  for (const [bucket, count] of reading.durations.entries()) counter.addToBucket(bucket, count, revision)
 }
 
 /** Reads the successive scrapes of one program. */
@@ -117,6 +132,8 @@ export class RequestMetrics {
   /** One family of each list counts. */
   readonly #choices: readonly (readonly Family[])[]
   #samples: Samples = new Map()
+  /** By the name of a counter in use. */
+  #timers: ReadonlyMap<string, RequestTimer> = new Map()
 
   /** `metric` is a valid metric name that replaces the known counters. It may omit `_total` or `_count`. */
   constructor(ignoredPaths: RegExp, metric?: string) {
@@ -132,16 +149,26 @@ export class RequestMetrics {
     const before = new Map([...this.#samples].filter(([, one]) => counters.some(({ has }) => has(one))))
     const increases = increasesOf(before, samples)
     this.#samples = samples
-    const requests = counters.flatMap(({ has, requestsOf }) => requestsOf(increases?.filter(has) ?? []))
-    const counts = requests.flatMap(one => {
-      const outcome = outcomeOf(one)
-      const isCounted = outcome !== undefined && one.value > 0 && !this.#isProbe(one)
-      return isCounted ? { ...routeNameOf(one), ...countOf(outcome, one.value) } : []
-    })
+    this.#timers = new Map(
+      counters.map(({ name }) => [name, this.#timers.get(name) ?? new RequestTimer(name)]),
+    )
+    const requests = counters
+      .flatMap(({ name, has, requestsOf }) => {
+        const timer = (this.#timers.get(name)?.read(text) ?? []).filter(
+          one => (outcomeOf(one) ?? 'succeeded') === 'succeeded' && !this.#isProbe(one),
+        )
+        return requestsOf(withTimed(increases?.filter(has) ?? [], timer))
+      })
+      .flatMap(one => {
+        const outcome = outcomeOf(one)
+        return outcome !== undefined && one.value > 0 && !this.#isProbe(one) ? { ...one, outcome } : []
+      })
+    const counts = requests.map(one => ({ ...routeNameOf(one), ...countOf(one.outcome, one.value) }))
     return {
       metrics: counters.map(({ name }) => name),
       count: increases && sumOfRequests(counts),
       routes: counts.filter(({ route, path }) => route ?? path),
+      durations: durationsOf(requests.filter(({ outcome }) => outcome === 'succeeded')),
     }
   }
 

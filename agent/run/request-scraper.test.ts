@@ -44,7 +44,7 @@ async function startProgram(t: ExecutionContext) {
         ),
     )
   }
-  return { program, server, clock, notes, ask }
+  return { program, server, clock, notes, counter, ask }
 }
 
 test('--scrape counts increases, and skips the interval of a reset or a change', async t => {
@@ -55,6 +55,16 @@ test('--scrape counts increases, and skips the interval of a reset or a change',
   program.revision = 2
   t.deepEqual(await ask(counters(3, 0)), [])
   t.deepEqual(await ask(counters(3, 4)), [{ revision: 2, total: 4, failed: 4 }])
+})
+
+test('--scrape sends durations once the agent has asked for them', async t => {
+  const { ask, counter } = await startProgram(t)
+  const timed = (count: number): string =>
+    `${counters(count, 0)}http_request_duration_ms_count ${count}\nhttp_request_duration_ms_sum ${2 * count}`
+  await ask(timed(1))
+  t.deepEqual(await ask(timed(2)), [{ revision: 1, total: 1, failed: 0 }])
+  counter.countsDurations = true
+  t.deepEqual(await ask(timed(5)), [{ revision: 1, total: 3, failed: 0, durations: [0, 0, 0, 0, 3] }])
 })
 
 test('--scrape answers every poll, and scrapes at every fifth, and twice after a change', async t => {

@@ -3,7 +3,7 @@ import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { ignoredPathPattern } from '../sdk/ignored-requests.ts'
 import type { CountGap, OpenRequestSource, RequestCounter } from '../sdk/request-counter.ts'
 import { failureText, getLoopback } from './loopback-get.ts'
-import { RequestMetrics, type RequestReading } from './request-metrics.ts'
+import { addReading, RequestMetrics, type RequestReading } from './request-metrics.ts'
 import { loopbackUrlOf, scrapeMetricOf } from './run-command-options.ts'
 
 /** Every fifth poll scrapes, even if it is a little early. Each slot then has one scrape, wherever it begins. */
@@ -82,11 +82,10 @@ class RequestScraper {
       if (stopped.aborted) return { unreachable: true }
       this.#timeouts = result === TIMED_OUT ? this.#timeouts + 1 : 0
       if (typeof result !== 'string') {
-        const { count, routes } = this.#read(result.toString())
+        const reading = this.#read(result.toString())
         // An interval that spans a change or a reset mixes the requests of two runs, so it is skipped.
-        if (count !== undefined && this.#last?.phase === phase && phase === phaseNow()) {
-          if (count.total > 0) counter.add(count, revision)
-          for (const one of routes) counter.addRoute(one, one, revision)
+        if (reading.count !== undefined && this.#last?.phase === phase && phase === phaseNow()) {
+          addReading(counter, reading, revision)
           this.#pause = pause
         }
         this.#last = { phase, revision }

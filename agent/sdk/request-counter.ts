@@ -75,8 +75,14 @@ export class RequestCounter {
     revision = this.revision(),
     origin: Origin = 'http',
   ): void {
-    if (this.countsDurations && successes > 0 && Number.isFinite(durationMs) && durationMs >= 0)
-      addToBucket(this.#countsOf(revision).durations[origin], bucketOf(durationMs), successes)
+    if (Number.isFinite(durationMs) && durationMs >= 0)
+      this.addToBucket(bucketOf(durationMs), successes, revision, origin)
+  }
+
+  /** The same for successes whose bucket is known. */
+  addToBucket(bucket: number, successes: number, revision = this.revision(), origin: Origin = 'http'): void {
+    if (this.countsDurations && successes > 0)
+      addToBucket(this.#countsOf(revision).durations[origin], bucket, successes)
   }
 
   /** Counts requests under their route. That does not add them to the process's total. */

@@ -34,7 +34,7 @@ async function follow(t: ExecutionContext, source: 'file' | 'output', accessLogF
     return [total, failed] as const
   }
   t.deepEqual(await count(), [0, 0])
-  return { file, log, clock, notes, program, write, answer, count }
+  return { file, log, clock, notes, program, write, counter, answer, count }
 }
 
 for (const source of ['file', 'output'] as const) {
@@ -146,4 +146,30 @@ test('a format that matches no line is named as the cause', async t => {
   const { count, notes } = await follow(t, 'file', '{status};')
   await count(GOOD.repeat(100))
   t.regex(notes.join(), /matched none of 100 lines with the given format/)
+})
+
+test('a success is timed by a field with a known unit', async t => {
+  const { counter, write, answer } = await follow(t, 'file')
+  counter.countsDurations = true
+  const durationsOf = async (...lines: string[]) => {
+    write(`${lines.join('\n')}\n`)
+    const { total, durations } = (await answer()).counts[0] ?? {}
+    t.is(total, 1, lines[0])
+    return durations
+  }
+  const request = '"method":"GET","path":"/a","status":200'
+  for (const lines of [
+    [`{"logger":"http.log.access",${request},"duration":0.0019}`],
+    ['{"DownstreamStatus":200,"Duration":1900000,"RequestMethod":"GET","RequestPath":"/a"}'],
+    [`{${request},"request_time":"0.002"}`],
+    ['method=GET path=/a status=200 duration_ms=2'],
+    [
+      '{"reqId":1,"req":{"method":"GET","url":"/a"}}',
+      '{"reqId":1,"res":{"statusCode":200},"responseTime":2}',
+    ],
+  ])
+    t.deepEqual(await durationsOf(...lines), [0, 0, 0, 0, 1], lines[0])
+  for (const field of ['"duration":2', '"request_time":"-"', '"latency_ms":-2', '"query":{"latency_ms":2}'])
+    t.is(await durationsOf(`{${request},${field}}`), undefined, field)
+  t.is(await durationsOf('method=GET path=/a status=404 duration_ms=2'), undefined)
 })

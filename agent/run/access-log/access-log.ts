@@ -1,3 +1,4 @@
+import { successesOf } from '../../../actors/domain/request-counts.ts'
 import type { Clock } from '../../../runtime/lib/ports/clock.ts'
 import { ignoredPathPattern, PROBE_USER_AGENT } from '../../sdk/ignored-requests.ts'
 import type { OpenRequestSource, RequestCounter } from '../../sdk/request-counter.ts'
@@ -113,9 +114,10 @@ export class AccessLog {
             : `matched none of ${LINES_BEFORE_NOTE} lines with the given format, so only uptime judges a change. A format must match from the start of a line`,
         )
       if (request === undefined || this.#isProbe(request) || revision === 0) continue
-      const { status, method, path } = request
+      const { status, method, path, durationMs = NaN } = request
       const count = countOf(status === UNANSWERED ? 'failed' : httpOutcome(status))
       counter.add(count, revision)
+      counter.addDuration(durationMs, successesOf(count), revision)
       if (path !== undefined) counter.addRoute(pathRoute(method?.toUpperCase(), path), count, revision)
       hasCounted = true
     }

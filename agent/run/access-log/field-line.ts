@@ -13,6 +13,10 @@ const NAMES = {
   message: /^(?:msg|message|log|event)$/,
   controller: /^controller$/,
 } as const
+/** The milliseconds in the unit of a field. The names are exact, because a similar one often has another unit. */
+const DURATION_UNITS = new Map(
+  Object.entries({ request_time: 1_000, responseTime: 1, duration_ms: 1, latency_ms: 1 }),
+)
 /** Other objects, such as `query`, `body` or `err`, may have a `status` that is not the answer's. */
 const CONTAINER =
   /^(?:(?:http_?)?(?:req|request|res|resp|response)|http|url|fields|span|attributes|properties|state|context|extra|meta)$/i
@@ -50,9 +54,12 @@ class Fields {
   userAgent: string | undefined
   message: string | undefined
   controller: string | undefined
+  durationMs: number | undefined
   hasTwoStatuses = false
 
   add(name: string, value: unknown): void {
+    const unitMs = DURATION_UNITS.get(name)
+    if (unitMs !== undefined) return this.addDuration(value, unitMs)
     const role = roleOf(name)
     if (role === 'status') return this.#addStatus(statusOf(value))
     if (role === undefined || typeof value !== 'string') return
@@ -66,6 +73,11 @@ class Fields {
     else if (value.startsWith('/')) this.path ??= value
   }
 
+  addDuration(value: unknown, unitMs: number): void {
+    if (typeof value === 'number' || (typeof value === 'string' && /^\d+(?:\.\d+)?$/.test(value)))
+      this.durationMs ??= unitMs * Number(value)
+  }
+
   addObject(object: JsonObject, depth = 1): void {
     for (const name in object) {
       const value = object[name]
@@ -76,7 +88,7 @@ class Fields {
   }
 
   entry(): LogEntry | undefined {
-    const { status, method, userAgent, message } = this
+    const { status, method, userAgent, message, durationMs } = this
     // lograge names the controller. Outside Rails, `/up` may be an ordinary path.
     const path =
       this.controller === 'Rails::HealthController' || (this.controller !== undefined && this.path === '/up')
@@ -84,7 +96,7 @@ class Fields {
         : this.path
     if (this.hasTwoStatuses) return undefined
     if (status !== undefined && method !== undefined && path !== undefined)
-      return { kind: 'request', status, method, path, userAgent }
+      return { kind: 'request', status, method, path, userAgent, durationMs }
     return message === undefined ? undefined : readTextLine(message)
   }
 
@@ -122,7 +134,10 @@ export function readJsonLine(text: string): LogEntry | undefined {
   if (typeof logger === 'string' && /^http\.(?:log|handlers)\./.test(logger)) {
     if (!logger.startsWith('http.log.access')) return undefined
     fields.status ??= 200
+    fields.addDuration(object.duration, 1_000)
   }
+  // Traefik logs nanoseconds.
+  if ('DownstreamStatus' in object) fields.addDuration(object.Duration, 1e-6)
   // pino-http logs a status that it may never have sent.
   if (fields.message === 'request aborted') fields.status = UNANSWERED
   // Google Cloud's format has the whole URL of a served request.
@@ -134,7 +149,7 @@ export function readJsonLine(text: string): LogEntry | undefined {
 
 /** Fastify logs a request's start, any error, and its end. Only the end has the response time. */
 function fastifyEntry(id: string, object: JsonObject, fields: Fields): LogEntry | undefined {
-  const { status, method, path, userAgent } = fields
+  const { status, method, path, userAgent, durationMs } = fields
   if (status === undefined && path !== undefined) return { kind: 'start', id, method, path, userAgent }
   if (!('responseTime' in object)) {
     const entry = fields.entry()
@@ -142,7 +157,7 @@ function fastifyEntry(id: string, object: JsonObject, fields: Fields): LogEntry 
       ? { ...entry, kind: 'error', id }
       : entry
   }
-  return status !== undefined && path === undefined ? { kind: 'end', id, status } : fields.entry()
+  return status !== undefined && path === undefined ? { kind: 'end', id, status, durationMs } : fields.entry()
 }
 
 /** A server that does not escape quotes lets a client add a second status, and parsing keeps only the last. */

@@ -5,13 +5,19 @@ export interface LoggedRequest {
   /** Begins with a slash, and may have a query. */
   readonly path?: string | undefined
   readonly userAgent?: string | undefined
+  readonly durationMs?: number | undefined
 }
 
 /** What one line records. Some servers log a request's `start` and `end` separately, under one `id`. */
 export type LogEntry =
   | ({ readonly kind: 'request' | 'exception' } & LoggedRequest)
   | ({ readonly kind: 'start'; readonly id: string } & Omit<LoggedRequest, 'status'>)
-  | { readonly kind: 'end'; readonly id: string; readonly status: number }
+  | {
+      readonly kind: 'end'
+      readonly id: string
+      readonly status: number
+      readonly durationMs?: number | undefined
+    }
   /** Ends a started request that will have no `end`. */
   | { readonly kind: 'abort'; readonly id: string; readonly status: number | undefined }
   /** A whole request, unless it has a `start`. Then an `end` follows. */

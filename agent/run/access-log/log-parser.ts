@@ -57,7 +57,7 @@ export class LogParser {
     const start = this.#unfinished.get(entry.id)
     this.#unfinished.delete(entry.id)
     if (entry.status === undefined || (start?.mayBeProbe && entry.status < 300)) return undefined
-    return { ...start, status: entry.status }
+    return { ...start, status: entry.status, durationMs: entry.kind === 'end' ? entry.durationMs : undefined }
   }
 }
 

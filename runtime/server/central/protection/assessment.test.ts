@@ -42,6 +42,7 @@ test("a service's reports decide the level of its findings", async t => {
     [{ countsStopped: true }, 4, 'warn uncounted'],
     [{ countsStopped: true }, 3, ''],
     [{ withoutRoutes: true }, 1, 'warn no-routes'],
+    [{ withoutDurations: true }, 1, 'note no-durations'],
     [{ ends: 'abrupt' }, 2, 'warn unclean-exit'],
     [{ ends: 'abrupt' }, 1, 'note unclean-exit'],
     [{ ends: 'abrupt', wrapper: true }, 4, ''],
@@ -55,6 +56,18 @@ test("a service's reports decide the level of its findings", async t => {
   }
 })
 
+test('the fix for missing durations fits the source of the counts', async t => {
+  const { report, findings } = await setup(t)
+  for (const [source, fix] of [
+    [{}, /^# Upgrade its SDK.* pass the duration$/],
+    [{ wrapper: true }, /^# Upgrade konor run.* --scrape.* --access-log/],
+    [{ slow: true }, /^# Upgrade kube-sync.* histogram/],
+  ] as const) {
+    await report({ withoutDurations: true, ...source })
+    t.regex(findings()[0]?.fix ?? '', fix)
+  }
+})
+
 test('options count through uses and then, and a canary is a wave', async t => {
   const { declare, levels } = await setup(t)
   for (const [policy, expected] of [
@@ -64,6 +77,9 @@ test('options count through uses and then, and a canary is a wave', async t => {
     ['uses: constrained', 'fail no-waves,fail requests-ignored'],
     ['uses: guarded, with: { failureBudget: 1 }', 'warn refusals-ignored,warn routes-ignored'],
     ['uses: guarded-strict, with: { failureBudget: 1, bake: 10s }', 'warn short-bake'],
+    ['uses: guarded-strict, with: { failureBudget: 1, bake: 2m }', 'note short-bake'],
+    ['uses: guarded-strict, with: { failureBudget: 1, bake: 3m }', ''],
+    ['uses: gradual, with: { failureBudget: 1, bake: 2m }', 'fail requests-ignored'],
     ['uses: guarded-strict, with: { failureBudget: 1, waves: [100%] }', 'warn no-waves'],
     ['uses: guarded-strict', 'note zero-budget'],
   ]) {

@@ -97,13 +97,10 @@ export const PROCESS_RULES = {
       const without = reports.filter(one => one.withoutDurations)
       if (without.length === 0) return []
       const name = visibleText(process)
-      const remedy = without.some(one => one.wrapper)
-        ? 'Use --scrape with a histogram or a summary of its durations'
-        : 'Upgrade its SDK. If it calls countRequest, pass the duration'
       return {
         level: 'note',
         text: `${name} reports no durations, so a change that makes it slow commits`,
-        fix: `# ${remedy}`,
+        fix: `# ${timingAdvice(without)}`,
         process,
       }
     }),
@@ -233,6 +230,14 @@ function countingAdvice(facts: GroupFacts, process: string, report: ProcessRepor
     ? 'check its log level, and what konor run prints about its access log or metrics'
     : "add the SDK's HTTP middleware, or call countRequest"
   return { remedy: `Send it a request that is no health probe. If it has traffic, ${check}`, fix }
+}
+
+function timingAdvice(reports: readonly ProcessReport[]): string {
+  const timer = 'publish a histogram or a summary such as http_request_duration_seconds'
+  if (reports.some(one => one.slow)) return `Upgrade kube-sync, and let the pods ${timer}`
+  return reports.some(one => one.wrapper)
+    ? `Upgrade konor run. For --scrape, ${timer}. For --access-log, log JSON with a field such as duration_ms`
+    : 'Upgrade its SDK. If it counts requests with its own calls, pass the duration'
 }
 
 function runCommand({ group }: GroupFacts, process: string | undefined): string {
