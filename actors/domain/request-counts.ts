@@ -12,6 +12,8 @@ export const REQUEST_PROCESSES_MAX = 32
 /** Maximum number of requests in one slot. Sums over a whole fleet stay exact. */
 export const REQUESTS_PER_SLOT_MAX = 2 ** 32 - 1
 
+/** For how many minutes a node keeps its durations. */
+export const DURATION_MINUTES_MAX = 30
 /** The length of one slot of named work, and the number of slots. They cover a quarter of an hour. */
 export const WORK_SLOT_MS = 10_000
 export const WORK_SLOTS_MAX = 90
@@ -111,8 +113,14 @@ export interface ProcessRequests {
   readonly isBursty?: true
   /** An instance counts from an access log. Only a node with the candidate reports that. */
   readonly fromLog?: true
-  /** The same slots as above. Omitted if the process sends no durations, and by agents up to release 0.7.0. */
-  readonly durations?: Readonly<Record<'recent' | 'baseline', readonly Durations[]>>
+  /** Omitted if the process sends no durations, and by agents up to release 0.7.0. */
+  readonly durations?: ProcessDurations
+}
+
+/** `recent` and `baseline` have the slots of the same lists of requests. */
+export interface ProcessDurations extends Readonly<Record<'recent' | 'baseline', readonly Durations[]>> {
+  /** On a node without the candidate: its last minutes, newest first. The first one is incomplete. */
+  readonly minutes?: readonly Durations[]
 }
 
 /** The work that a running process has counted under its own names. A standby has none. */

@@ -1,6 +1,7 @@
 import { type Durations, sumOfDurations } from '../../actors/domain/durations.ts'
 import {
-  type ProcessRequests,
+  DURATION_MINUTES_MAX,
+  type ProcessDurations,
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
   type RequestCount,
@@ -33,6 +34,7 @@ interface Bucket {
 export class RequestHistory {
   #committed: Bucket[] = []
   #candidate: Bucket[] | undefined
+  readonly #minutes = new Map<number, Durations>()
   /** The current second, which is incomplete. */
   #second: number
   /** The last seconds in which the committed revision served a request, and did so after a pause. */
@@ -68,6 +70,7 @@ export class RequestHistory {
   /** Spreads a count evenly over the seconds from `since` to the last complete one, which gets all its durations. */
   add(count: Omit<RevisionCount, 'revision'>, since: number, isCandidate: boolean): void {
     const { total, failed, refused = 0, durations } = count
+    if (durations) this.#addToMinute(durations)
     const seconds = Math.max(1, this.#second - since)
     if (this.#candidate === undefined) {
       if (since - this.#servedSecond >= PAUSE_SECONDS) this.#resumedSecond = since
@@ -90,12 +93,23 @@ export class RequestHistory {
     return slotsOf(this.#before(end)).map(countIn)
   }
 
-  /** Returns the durations in the slots of `recent` and `baseline`, or undefined if there are none. */
-  durations(end: number, withBaseline: boolean): ProcessRequests['durations'] {
-    const [recent, baseline] = [this.#before(end), withBaseline ? this.#committed : []]
-    if (![...recent, ...baseline].some(one => one.durations)) return undefined
+  /** Returns undefined if there are none. */
+  durations(end: number, hasCandidate: boolean): ProcessDurations | undefined {
+    const [before, baseline] = [this.#before(end), hasCandidate ? this.#committed : []]
+    if (![...before, ...baseline].some(one => one.durations)) return undefined
     const durationsIn = (slot: readonly Bucket[]): Durations => sumOfDurations(slot.map(one => one.durations))
-    return { recent: slotsOf(recent).map(durationsIn), baseline: slotsOf(baseline).map(durationsIn) }
+    const recent = slotsOf(before).map(durationsIn)
+    if (hasCandidate) return { recent, baseline: slotsOf(baseline).map(durationsIn) }
+    const minuteAt = (_: unknown, age: number): Durations =>
+      this.#minutes.get(Math.floor(end / 60) - age) ?? []
+    return { recent, baseline: [], minutes: Array.from({ length: DURATION_MINUTES_MAX }, minuteAt) }
+  }
+
+  #addToMinute(durations: Durations): void {
+    const now = Math.floor((this.#second - 1) / 60)
+    this.#minutes.set(now, sumOfDurations([this.#minutes.get(now), durations]))
+    for (const minute of this.#minutes.keys())
+      if (minute <= now - DURATION_MINUTES_MAX) this.#minutes.delete(minute)
   }
 
   #before(end: number): readonly Bucket[] {

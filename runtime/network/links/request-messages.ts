@@ -2,7 +2,8 @@
 
 import { DURATION_BUCKETS } from '../../../actors/domain/durations.ts'
 import {
-  type ProcessRequests,
+  DURATION_MINUTES_MAX,
+  type ProcessDurations,
   type ProcessWork,
   REQUEST_PROCESSES_MAX,
   REQUEST_SLOTS_MAX,
@@ -56,13 +57,9 @@ export function packRequestsAnswer({ processes, work, ...answer }: RequestsAnswe
   return {
     ...answer,
     processes: processes.map(({ durations, ...process }) => {
-      const packed = durations && {
-        recent: packCounts(durations.recent),
-        baseline: packCounts(durations.baseline),
-      }
-      return packed && fits(packed.recent.length + packed.baseline.length)
-        ? { ...process, durations: packed }
-        : process
+      const lists = Object.entries(durations ?? {}).map(([name, list]) => [name, packCounts(list)] as const)
+      const isSent = durations !== undefined && fits(lists.reduce((sum, [, bytes]) => sum + bytes.length, 0))
+      return isSent ? { ...process, durations: Object.fromEntries(lists) } : process
     }),
     ...(packedWork && { work: packedWork }),
   }
@@ -86,10 +83,13 @@ export function decodeRequestsAnswer(fields: MessageFields): RequestsAnswer {
   }
 }
 
-function decodeDurations(fields: MessageFields): NonNullable<ProcessRequests['durations']> {
+function decodeDurations(fields: MessageFields): ProcessDurations {
   return {
     recent: fields.packedCounts('recent', REQUEST_SLOTS_MAX, DURATION_BUCKETS),
     baseline: fields.packedCounts('baseline', REQUEST_SLOTS_MAX, DURATION_BUCKETS),
+    ...(fields.has('minutes') && {
+      minutes: fields.packedCounts('minutes', DURATION_MINUTES_MAX, DURATION_BUCKETS),
+    }),
   }
 }
 

@@ -2,7 +2,8 @@
  * Finds a process whose successes got slow. An answer is slow above twice the median before the change, and above
  * 100 ms. Slow answers are then compared like failures, but need a larger rise that lasts longer.
  *
- * The limit comes from the wave's own past, so a host that is always slower than the others has a higher one.
+ * The limit comes from the wave's own past. If the other nodes were faster then, theirs is lower by the same factor.
+ * Otherwise, a slow dependency would show only on a host that is always slow.
  */
 import {
   answerTimeText,
@@ -14,8 +15,10 @@ import {
   sumOfDurations,
 } from '../../../../actors/domain/durations.ts'
 import {
+  DURATION_MINUTES_MAX,
   failureRateOf,
   type NodeRequests,
+  type ProcessDurations,
   REQUEST_SLOT_MS,
   type RequestComparison,
   type RequestCount,
@@ -38,8 +41,11 @@ const SLOW_MS_MIN = 100
 /** By how much the share of slow answers must exceed each reference. */
 const SHARE_MARGIN = 0.2
 
+/** The other nodes' minutes that overlap with the wave's baseline. */
+const BEFORE_MINUTES = 4
+
 type Nodes = readonly NodeRequests[]
-type List = 'recent' | 'baseline'
+type List = keyof ProcessDurations
 
 export function slownessOf(name: string, changed: Nodes, unchanged: Nodes): Symptom | undefined {
   const before = usableMedianMs(pooled(changed, 'baseline', name))
@@ -50,7 +56,15 @@ export function slownessOf(name: string, changed: Nodes, unchanged: Nodes): Symp
   // This is the usual case, and needs none of the other nodes' slots.
   if (own.every(({ processes }) => processes.every(one => one.recent.every(slot => slot.failed === 0))))
     return undefined
-  const process = evidenceOf(name, own, withSlowAsFailed(unchanged, name, limit))
+  const ageMinutes = Math.ceil(Math.max(...changed.map(({ candidateMs }) => candidateMs ?? 0)) / 60_000)
+  const othersBefore = usableMedianMs(
+    pooled(unchanged, 'minutes', name, ageMinutes + BEFORE_MINUTES, ageMinutes),
+  )
+  const othersLimit = Math.min(
+    limit,
+    bucketOf((bucketEndMs(limit - 0.5) * (othersBefore ?? usualMs)) / usualMs),
+  )
+  const process = evidenceOf(name, own, withSlowAsFailed(unchanged, name, othersLimit))
   const judged = judgedWindow(process)
   if (!isSlower(process, judged)) return undefined
   const proven = provenWindows(process, SYMPTOM_LASTS_MS / REQUEST_SLOT_MS).find(one =>
@@ -66,7 +80,8 @@ export function slownessOf(name: string, changed: Nodes, unchanged: Nodes): Symp
   return {
     text: `${name} got slower with the change: ${numbers}`,
     isProven: proven !== undefined,
-    mayStop: before !== undefined && referencesOf(process, window).length === 2,
+    mayStop:
+      before !== undefined && ageMinutes < DURATION_MINUTES_MAX && referencesOf(process, window).length === 2,
   }
 }
 
@@ -92,11 +107,11 @@ function isSlower(process: ProcessEvidence, window: number): boolean {
   )
 }
 
-function pooled(nodes: Nodes, list: List, name: string | undefined, window = Infinity): Durations {
+function pooled(nodes: Nodes, list: List, name: string | undefined, end = Infinity, start = 0): Durations {
   const named = nodes.flatMap(({ processes }) =>
     processes.filter(one => name === undefined || one.process === name),
   )
-  return sumOfDurations(named.flatMap(({ durations }) => durations?.[list].slice(0, window) ?? []))
+  return sumOfDurations(named.flatMap(({ durations }) => durations?.[list]?.slice(start, end) ?? []))
 }
 
 function usableMedianMs(durations: Durations): number | undefined {
