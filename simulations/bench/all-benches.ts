@@ -34,6 +34,7 @@ import { readsBench } from './benches/reads.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
 import { requestCountingBench } from './benches/request-counting.ts'
 import { requestVerdictsBench } from './benches/request-verdicts.ts'
+import { stoppedWorkBench } from './benches/stopped-work.ts'
 import { sameJobBench } from './benches/same-job.ts'
 import { simulatorBench } from './benches/simulator.ts'
 import { cliBench, startBench } from './benches/start.ts'
@@ -85,6 +86,7 @@ export const allBenches: readonly Bench[] = [
   requestCountingBench,
   accessLogBench,
   requestVerdictsBench,
+  stoppedWorkBench,
   outagesBench,
   progressBench,
   ...largeProgressBenches,

@@ -15,6 +15,7 @@ import { ERROR_METRIC } from './topology.ts'
  * - `fail-probe`: that supervisor stops it cleanly each time, as for a failed liveness probe.
  * - `unhealthy`: accepts the change, and reports that it is unhealthy while it runs it.
  * - `fail-route`: accepts the change, and fails the one route that it counts.
+ * - `stop-work`, `answer-slowly`: accepts the change, and no longer counts that route, or takes 5 s for each request.
  * - `errors`, `mute`: accepts the change, and reports a high error rate or none at all.
  */
 export type Behaviour =
@@ -31,6 +32,8 @@ export type Behaviour =
   | 'fail-probe'
   | 'unhealthy'
   | 'fail-route'
+  | 'stop-work'
+  | 'answer-slowly'
   | 'errors'
   | 'mute'
 
@@ -223,8 +226,9 @@ export class SimulatedProcess {
     let polls = 0
     return {
       collect: async () => {
-        if (++polls % routeEveryS === 0 && this.#client !== undefined) {
-          const fails = this.traffic.isRouteDown === true || behaviour(this.#client.snapshot) === 'fail-route'
+        const behaves = this.#client && behaviour(this.#client.snapshot)
+        if (++polls % routeEveryS === 0 && behaves !== undefined && behaves !== 'stop-work') {
+          const fails = this.traffic.isRouteDown === true || behaves === 'fail-route'
           counter.addRoute({ route: 'mail' }, { total: 1, failed: Number(fails) })
         }
         const { perSecond: total, failureRate, refusalRate = 0 } = this.traffic
@@ -235,6 +239,7 @@ export class SimulatedProcess {
             failed: Math.floor(total * rate + random.fraction()),
             refused: Math.floor(total * refusalRate),
           })
+        if (total > 0) counter.addDuration(behaves === 'answer-slowly' ? 5_300 : 200, total)
         return {}
       },
       stop: () => {},

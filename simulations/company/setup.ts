@@ -49,7 +49,13 @@ const STAGING_NODES = 2
 const PRODUCTION_NODES = 6
 
 // Reboots and the product's grace periods are not scaled, so the timeout is a fifth as long.
-const COMMON_OPTIONS = { progressTimeout: '3m', onRefusals: 'rollback', onBrokenRoute: 'rollback' } as const
+const COMMON_OPTIONS = {
+  progressTimeout: '3m',
+  onRefusals: 'rollback',
+  onBrokenRoute: 'rollback',
+  onSlow: 'rollback',
+  onStoppedWork: 'rollback',
+} as const
 
 const STAGING_POLICY: PolicyPlan = {
   uses: 'guarded',

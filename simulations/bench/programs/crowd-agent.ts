@@ -3,6 +3,7 @@
 import type { DesiredState } from '../../../actors/domain/desired-state.ts'
 import type { GroupReport } from '../../../actors/domain/report.ts'
 import {
+  DURATION_MINUTES_MAX,
   type NodeRequests,
   REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
@@ -22,6 +23,31 @@ import {
 
 /** Ten requests a second, none of which fails. */
 const SLOT = { total: REQUEST_SLOT_MS / 100, failed: 0 }
+/** Fifty answers between 5 and 150 ms. */
+const DURATIONS = [
+  ...Array.from({ length: 10 }, () => 0),
+  1,
+  1,
+  2,
+  3,
+  4,
+  6,
+  7,
+  6,
+  5,
+  4,
+  3,
+  2,
+  2,
+  1,
+  1,
+  0,
+  1,
+  0,
+  0,
+  1,
+]
+const MINUTES = Array.from({ length: DURATION_MINUTES_MAX }, () => DURATIONS.map(count => 12 * count))
 const PLATFORM = platformFacts()
 
 /** The state that an agent keeps across links. */
@@ -143,12 +169,19 @@ export class CrowdAgent implements LinkHandler {
 
   #requests({ group, revision }: RequestsQuery): NodeRequests {
     const running = this.#node.groups.get(group)
-    const slots = (length: number) => Array.from({ length: Math.min(length, REQUEST_SLOTS_MAX) }, () => SLOT)
-    if (running?.report.active !== revision)
-      return { candidateMs: null, processes: [{ process: 'web', recent: slots(Infinity), baseline: [] }] }
-    const candidateMs = Math.floor(nodeClock.monotonicMs() - running.sinceMs)
-    const recent = slots(Math.ceil(candidateMs / REQUEST_SLOT_MS))
-    return { candidateMs, processes: [{ process: 'web', recent, baseline: slots(Infinity) }] }
+    const hasCandidate = running?.report.active === revision
+    const candidateMs = hasCandidate ? Math.floor(nodeClock.monotonicMs() - running.sinceMs) : null
+    const length = Math.min(REQUEST_SLOTS_MAX, Math.ceil((candidateMs ?? Infinity) / REQUEST_SLOT_MS))
+    const listsOf = <Slot>(slot: Slot) => ({
+      recent: Array.from({ length }, () => slot),
+      baseline: Array.from({ length: hasCandidate ? REQUEST_SLOTS_MAX : 0 }, () => slot),
+    })
+    const durations = { ...listsOf(DURATIONS), ...(!hasCandidate && { minutes: MINUTES }) }
+    return {
+      candidateMs,
+      processes: [{ process: 'web', ...listsOf(SLOT), durations }],
+      work: [{ process: 'web', names: [] }],
+    }
   }
 
   #send(message: AgentMessage): void {

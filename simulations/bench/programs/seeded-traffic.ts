@@ -102,7 +102,7 @@ function drawSlot(random: Random, endS: number, rate: number, bursts: readonly B
 }
 
 /** Inverts the cumulative distribution. */
-function drawPoisson(random: Random, mean: number): number {
+export function drawPoisson(random: Random, mean: number): number {
   let [count, chance] = [0, Math.exp(-mean)]
   for (let rest = random.fraction() - chance; rest > 0 && chance > 0; rest -= chance) chance *= mean / ++count
   return count

@@ -125,6 +125,8 @@ function productionPolicy(speed: number): PolicyPlan {
       onTimeout: 'rollback',
       onRefusals: 'rollback',
       onBrokenRoute: 'rollback',
+      onSlow: 'rollback',
+      onStoppedWork: 'rollback',
     },
   }
 }
