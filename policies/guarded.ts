@@ -17,12 +17,14 @@ export const guardedStrict: PolicyDefinition = {
   name: 'guarded-strict',
   agreedAs: { version: 1, defaults: {} },
   summary:
-    'rolls out in small waves, and rolls back a change that fails or refuses requests, or breaks a route',
+    'rolls out in small waves, and rolls back a change that fails, refuses or slows requests, breaks a route, or stops work',
   defaults: {
     ...guarded.defaults,
     waves: [1, { perLabel: 'zone', count: 1 }, '25%', '50%', '75%', '100%'],
     failureBudget: '5%',
     onRefusals: 'rollback',
     onBrokenRoute: 'rollback',
+    onSlow: 'rollback',
+    onStoppedWork: 'rollback',
   },
 }
