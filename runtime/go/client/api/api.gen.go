@@ -4194,6 +4194,12 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 			Refused *int64 `json:"refused,omitempty"`
 			Total   int64  `json:"total"`
 		} `json:"changed"`
+
+		// MedianMs the median duration of the successes on each side, if its processes report durations
+		MedianMs *struct {
+			Changed   *int64 `json:"changed,omitempty"`
+			Unchanged *int64 `json:"unchanged,omitempty"`
+		} `json:"medianMs,omitempty"`
 		Seq int64 `json:"seq"`
 
 		// Unchanged the requests of the nodes without the change
@@ -4205,6 +4211,12 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 		Wave int64 `json:"wave"`
 	} `json:"requests,omitempty"`
 	Revision int64 `json:"revision"`
+
+	// Slowness describes slow answers that did not stop the change. Omitted like `refusals`
+	Slowness *string `json:"slowness,omitempty"`
+
+	// StoppedWork describes stopped work that did not stop the change. Omitted like `refusals`
+	StoppedWork *string `json:"stoppedWork,omitempty"`
 
 	// Unknown why the timeline is missing or incomplete
 	Unknown *string `json:"unknown,omitempty"`
@@ -4318,6 +4330,12 @@ type GetGroupsNameRevisionsRevisionTimelineAnswer struct {
 			Refused *int64 `json:"refused,omitempty"`
 			Total   int64  `json:"total"`
 		} `json:"changed"`
+
+		// MedianMs the median duration of the successes on each side, if its processes report durations
+		MedianMs *struct {
+			Changed   *int64 `json:"changed,omitempty"`
+			Unchanged *int64 `json:"unchanged,omitempty"`
+		} `json:"medianMs,omitempty"`
 		Seq int64 `json:"seq"`
 
 		// Unchanged the requests of the nodes without the change
@@ -4329,6 +4347,12 @@ type GetGroupsNameRevisionsRevisionTimelineAnswer struct {
 		Wave int64 `json:"wave"`
 	} `json:"requests,omitempty"`
 	Revision int64 `json:"revision"`
+
+	// Slowness describes slow answers that did not stop the change. Omitted like `refusals`
+	Slowness *string `json:"slowness,omitempty"`
+
+	// StoppedWork describes stopped work that did not stop the change. Omitted like `refusals`
+	StoppedWork *string `json:"stoppedWork,omitempty"`
 
 	// Unknown why the timeline is missing or incomplete
 	Unknown *string `json:"unknown,omitempty"`
