@@ -59,13 +59,15 @@ testInBrowser('the overview leads to the findings of a group, which stay current
   await page.getByRole('button', { name: /^Copy: processes/ }).click()
   await person.waitForText('Copied')
   const fix = await page.evaluate<string>('navigator.clipboard.readText()')
-  await apply(`Group shop { sets: [/shop], policy: careful, ${fix}, acceptRisks: [one-node] }`)
+  await apply(`Group shop { sets: [/shop], policy: careful, acceptRisks: [one-node], ${fix}\n }`)
   await waitForFindings(page, ['fail uncounted', 'note one-node'])
   await page.setViewportSize({ width: 390, height: 800 })
   t.deepEqual([...(await findVisualDefects(page)), ...(await person.accessibilityViolations())], [])
 
   app.countRequest(true)
   app.countRequest(true, { route: '/cart' })
+  await waitForFindings(page, ['note no-durations', 'note one-node'])
+  app.countRequest(true, { durationMs: 5 })
   await waitForFindings(page, ['note one-node'])
   await person.goTo('/')
   await needs.locator('.good').waitFor()
@@ -76,7 +78,7 @@ testInBrowser('the overview leads to the findings of a group, which stay current
   await person.goTo('/groups/shop')
   await waitForFindings(page, ['warn unlisted-process', 'note requests-ignored', 'note one-node'])
   await app.close()
-  await waitForFindings(page, ['fail no-process', 'note requests-ignored', 'note one-node'])
+  await waitForFindings(page, ['fail no-process', 'note requests-ignored'])
 
   await apply(
     ...['a', 'b', 'c'].map(name => `Group ${name} { sets: [/shop], policy: eventual }`),
