@@ -29,7 +29,7 @@ export function openSandbox(clock: Clock, closers: Closers): Sandbox {
   return sandbox
 }
 
-/** Evaluates rules and schemas in child processes, which start on demand and exit when idle. */
+/** Evaluates rules and schemas in child processes, which start on demand. */
 export class Sandbox implements Evaluator {
   readonly #clock: Clock
   readonly #limits: SandboxLimits
@@ -38,6 +38,9 @@ export class Sandbox implements Evaluator {
   readonly #runningOwners = new Set<string>()
   readonly #busy = new Set<SandboxProcess>()
   readonly #idle: SandboxProcess[] = []
+  readonly #takers: { resolve(process: SandboxProcess): void; reject(cause: unknown): void }[] = []
+  /** How many of the busy processes are starting. */
+  #starting = 0
   #cancelIdleTimer: CancelTimer | undefined
   #isClosed = false
 
@@ -66,16 +69,17 @@ export class Sandbox implements Evaluator {
     this.#isClosed = true
     this.#cancelIdleTimer?.()
     for (const process of [...this.#busy, ...this.#idle.splice(0)]) process.end()
+    this.#handOut()
   }
 
   async #withProcess<Result>(owner: string, use: (process: SandboxProcess) => Promise<Result>) {
     await this.#turnOf(owner)
     let process: SandboxProcess | undefined
     try {
-      if (this.#isClosed) throw unavailable()
-      process = this.#takeIdle() ?? new SandboxProcess(this.#clock)
-      this.#busy.add(process)
-      await process.ready()
+      process = await new Promise<SandboxProcess>((resolve, reject) => {
+        this.#takers.push({ resolve, reject })
+        this.#handOut()
+      })
       return await use(process)
     } finally {
       if (process !== undefined) this.#putBack(process)
@@ -83,18 +87,42 @@ export class Sandbox implements Evaluator {
     }
   }
 
-  #takeIdle(): SandboxProcess | undefined {
-    const process = this.#idle.pop()
-    return process?.hasEnded === true ? this.#takeIdle() : process
+  /** A task takes the first process that becomes free. A start takes far longer than most tasks. */
+  #handOut(): void {
+    if (this.#isClosed) for (const taker of this.#takers.splice(0)) taker.reject(unavailable())
+    while (this.#takers.length > 0 && this.#idle.length > 0) {
+      const process = this.#idle.pop()
+      if (process === undefined || process.hasEnded) continue
+      this.#busy.add(process)
+      this.#takers.shift()?.resolve(process)
+    }
+    while (this.#starting < this.#takers.length && this.#busy.size < PROCESSES_MAX) void this.#start()
+  }
+
+  async #start(): Promise<void> {
+    let process: SandboxProcess | undefined
+    this.#starting++
+    try {
+      process = new SandboxProcess(this.#clock)
+      this.#busy.add(process)
+      await process.ready()
+    } catch (cause) {
+      process?.end()
+      this.#takers.shift()?.reject(cause)
+    }
+    this.#starting--
+    if (process !== undefined) this.#putBack(process)
   }
 
   #putBack(process: SandboxProcess): void {
     this.#busy.delete(process)
-    if (process.hasEnded) return
-    this.#idle.push(process)
+    if (!process.hasEnded) this.#idle.push(process)
+    this.#handOut()
     this.#cancelIdleTimer?.()
+    if (this.#isClosed || this.#idle.length < 2) return
+    // The last process stays, so that a kill switch need not wait for a start.
     this.#cancelIdleTimer = this.#clock.startTimer(IDLE_MS_MAX, () => {
-      for (const idle of this.#idle.splice(0)) idle.end()
+      for (const idle of this.#idle.splice(0, this.#idle.length - 1)) idle.end()
     })
   }
 
