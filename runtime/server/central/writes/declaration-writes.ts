@@ -65,7 +65,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     // Skip model checking for a caller without write access. The fold rejects that caller.
     if (!scopes.includes('admin')) return documents
     refuseUndeclaredChecks(leader.view, documents)
-    await loadAhead(leader, documents)
+    await loadAhead(context, documents)
     return refuseRefuted(documents)
   }
   return {

@@ -1,9 +1,8 @@
-import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { mergeManifests } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 import { settledAmong } from '../../../core/leader/prepare/manifests/settled-documents.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { withBlobs } from './preview.ts'
-import { yieldToEventLoop } from './refuse-refuted.ts'
+import type { WritesContext } from './writes-context.ts'
 
 /** Documents examined before yielding to the event loop. */
 const BATCH_SIZE = 50
@@ -13,7 +12,7 @@ const BATCH_SIZE = 50
  * for each missing blob. Without this, a kill switch would wait for seconds behind the first merge after a restart.
  */
 export async function loadAhead(
-  leader: SealingLeader,
+  { leader, clock }: WritesContext,
   documents: readonly ManifestDocument[],
 ): Promise<void> {
   if (documents.length <= BATCH_SIZE) return
@@ -25,6 +24,6 @@ export async function loadAhead(
       await withBlobs(leader, one => mergeManifests(one, 'system', [set], { keepEdits: true }, [])).catch(
         () => {},
       )
-    await yieldToEventLoop()
+    await new Promise<void>(resolve => void clock.startTimer(0, resolve))
   }
 }
