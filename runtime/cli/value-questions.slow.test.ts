@@ -154,7 +154,8 @@ test("answers about values reveal nothing of another team's layers", async t => 
     await editor('POST', 'requests/preview', edit),
   ]) {
     t.is(status, 200)
-    t.notRegex(JSON.stringify(body), /bank|vault|disappears from both/)
+    // An ID can contain the letters of "bank".
+    t.notRegex(JSON.stringify(body), /\bbank|vault|disappears from both/)
   }
   t.like((await editor('GET', 'flags')).body, { hidden: ['both'] })
   // The hidden layer sets only one of these keys, and the warning must not reveal which.

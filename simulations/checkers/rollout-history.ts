@@ -43,6 +43,8 @@ const PRESET_DEFAULTS: Partial<Record<PolicyPlan['uses'], PolicyPlan['with']>> =
     failureBudget: '5%',
     onRefusals: 'rollback',
     onBrokenRoute: 'rollback',
+    onSlow: 'rollback',
+    onStoppedWork: 'rollback',
   },
 }
 const DECISIONS = ['rollout.wave', 'rollout.handed-over', 'group.committed', 'rollout.undone']

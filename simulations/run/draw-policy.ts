@@ -132,6 +132,7 @@ function drawPacing(random: SeededRandom, has: HasFeature): Options {
     }),
     ...someOf(random.fork('refusals'), { onRefusals: ['warn', 'rollback'] }),
     ...someOf(random.fork('routes'), { onBrokenRoute: ['warn', 'rollback'] }),
+    ...someOf(random.fork('symptoms'), { onSlow: ['warn', 'rollback'], onStoppedWork: ['warn', 'rollback'] }),
     ...(has('windows') && random.pick([{}, ...CLOSED_CALENDARS])),
   }
 }

@@ -125,11 +125,9 @@ async function stateOfBank({ ask }: Member): Promise<unknown> {
   const whole = await Promise.all(
     ['freeze', 'config/bank/app/', 'config/bank/runners/'].map(route => ask('GET', route)),
   )
-  // Any team may use a policy that has no owner.
+  // Any team may use a policy that has no owner. An ID can contain the letters of "bank".
   const isOfBank = (item: unknown) =>
-    JSON.stringify(item)
-      .replace(/"(policy|then)":"bank-unowned"/g, '')
-      .includes('bank')
+    /\bbank/.test(JSON.stringify(item).replace(/"(policy|then)":"bank-unowned"/g, ''))
   return [whole, found.flat().filter(isOfBank)]
 }
 
