@@ -39,6 +39,7 @@ import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { type AmendApply, applyOrRequest } from './pipeline-requests.ts'
+import { type Arrival, arrivalAt, refuseEndOfLaterEdits } from './later-edits.ts'
 import { loadAhead } from './load-ahead.ts'
 import { baseWarnings } from './base-warnings.ts'
 
@@ -71,15 +72,17 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
   return {
     ...previewWrites(context, checkSources),
     async apply(sources, options, caller) {
+      const arrival = arrivalAt(leader.view)
       const documents = await checkSources(sources, caller)
       const submission = jobRequest(context, caller, 'apply', options)
-      return applyDocuments(context, submission, documents)
+      return applyDocuments(context, submission, documents, arrival)
     },
     async applyOrRequest(sources, options, caller) {
+      const arrival = arrivalAt(leader.view)
       const documents = await checkSources(sources, caller)
       const submission = jobRequest(context, caller, 'apply', options)
       return applyOrRequest(context, { submission, sources, documents }, amend =>
-        applyDocuments(context, submission, documents, amend),
+        applyDocuments(context, submission, documents, arrival, amend),
       )
     },
     checkPolicies: async sources =>
@@ -124,6 +127,7 @@ async function applyDocuments(
   context: WritesContext,
   submission: JobRequest,
   documents: readonly ManifestDocument[],
+  arrival: Arrival,
   amend?: AmendApply,
 ): Promise<JobView> {
   const { leader } = context
@@ -134,6 +138,7 @@ async function applyDocuments(
   const job = await submitJob(context, submission, function* (preparation) {
     losses = departureWarningsOf(movesOf(preparation.view, declaredGroups(documents)))
     prepared = yield* prepareApplySliced(preparation, submission, documents)
+    refuseEndOfLaterEdits(preparation, arrival, prepared.from?.merges)
     return amend?.(preparation, prepared) ?? prepared
   })
   const broken = await existingValueWarnings(context, caller, prepared?.from, rules)

@@ -74,3 +74,27 @@ test('a request stores only the files that change something', async t => {
     'a correct guess of a hidden Schema looks like a wrong one',
   )
 })
+
+test('an apply does not end a kill switch that overtakes it', async t => {
+  const { control, root } = await start(t, shop(), sets(0, 200))
+  const sources = [{ file: 'all.yaml', text: manifests(...shop(), ...sets(0, 200, 2)) }]
+  const caller = { principal: 'admin', scopes: ['admin'], message: 'incident' }
+  const plain = control.apply(sources, {}, caller)
+  const killed = control.changeEntries(
+    { path: '/shop/app', set: { limit: 0 }, remove: [], urgent: true },
+    caller,
+  )
+  await t.throwsAsync(plain, { message: /changed limit in \/shop\/app while this apply was running/ })
+  await killed
+  t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
+  await control.apply(sources, {}, caller)
+  t.like((await root('GET', 'config/shop/app/limit')).body, { value: 5 })
+})
+
+test('a Policy may continue with one that a large submission declares much later', async t => {
+  const first = 'Policy a { uses: canary, with: { then: b } }'
+  const { root } = await start(t, [first, 'Policy b { uses: gradual }'])
+  const chain = [first, 'Policy b { uses: canary, with: { then: c } }']
+  const all = manifests(...chain, ...sets(0, 60), 'Policy c { uses: gradual }')
+  t.is((await root('POST', 'apply', all)).status, 202)
+})

@@ -17,7 +17,8 @@ export async function loadAhead(
 ): Promise<void> {
   if (documents.length <= BATCH_SIZE) return
   for (let start = 0; start < documents.length; start += BATCH_SIZE) {
-    const batch = documents.slice(start, start + BATCH_SIZE)
+    // A Policy can name one of another batch.
+    const batch = documents.slice(start, start + BATCH_SIZE).filter(one => one.kind !== 'Policy')
     const settled = settledAmong(leader, batch)
     for (const set of batch.filter(one => one.kind === 'ConfigSet').filter(one => !settled.has(one)))
       // The preparation reports any error.

@@ -1,0 +1,38 @@
+// A kill switch overtakes a large apply. The apply's author could not know of it, so the apply must not end it.
+
+import type { ConfigSetContext } from '../../../../actors/configset/statechart.ts'
+import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { contextOf } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { keysText } from '../../../core/leader/committed-values.ts'
+import { versionsAt } from '../../../core/leader/job-scope.ts'
+import type { Preparation } from '../../../core/leader/preparation.ts'
+import type { Merges } from '../../../core/leader/prepare/manifests/merge-edits.ts'
+import { patchOf } from '../../../core/leader/prepare/versions/patches.ts'
+
+/** The ConfigSets at the time when an apply arrived. */
+export type Arrival = readonly ConfigSetContext[]
+
+export function arrivalAt(view: StateView): Arrival {
+  return view.list('configset').map(record => contextOf(record))
+}
+
+export function refuseEndOfLaterEdits(preparation: Preparation, arrival: Arrival, merges?: Merges): void {
+  for (const { path, reverted, overwritten } of merges?.values() ?? []) {
+    const ended = new Set([...reverted, ...overwritten])
+    if (ended.size === 0) continue
+    const known = arrival.find(one => one.path === path)?.head.version ?? 0
+    for (const later of versionsAt(preparation.view, path).filter(({ version }) => version > known)) {
+      const keys = patchOf(preparation, path, later).keys.filter(key => ended.has(key))
+      if (keys.length === 0) continue
+      throw new KonorError(
+        'KONOR_ENGINE_VERSION_MOVED',
+        `job ${later.job} changed ${keysText(keys)} in ${path} while this apply was running`,
+        {
+          details: { path },
+          help: 'Nothing was changed. Review that edit with `konor diff`, and apply again. --keep-edits keeps it, unless the manifest changes the same key.',
+        },
+      )
+    }
+  }
+}
