@@ -63,8 +63,6 @@ export interface AfterCommit {
   readonly soaking?: true
   /** The policy has `onRefusals: rollback`. */
   readonly refusals?: true
-  /** The policy has `onSlow: rollback`. */
-  readonly slowness?: true
 }
 
 export interface Candidate extends Generation {

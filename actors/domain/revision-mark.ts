@@ -9,6 +9,4 @@ export interface RevisionMark {
   readonly ignoreRequests?: true
   /** Refusals count as failed requests in this trial. */
   readonly onRefusals?: 'rollback'
-  /** Slow answers fail this trial. */
-  readonly onSlow?: 'rollback'
 }

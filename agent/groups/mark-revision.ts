@@ -11,7 +11,6 @@ export function markOf(state: GroupState, generation: HeldGeneration): RevisionM
       kind: 'trial',
       ...(desire?.candidate?.ignoreRequests && { ignoreRequests: true }),
       ...(desire?.afterCommit?.refusals && { onRefusals: 'rollback' }),
-      ...(desire?.afterCommit?.slowness && { onSlow: 'rollback' }),
     }
   const isFallback = record.fallback !== null && sameGeneration(record.active, generation)
   return isFallback ? { kind: 'immediate' } : undefined

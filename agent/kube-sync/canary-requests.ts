@@ -22,8 +22,9 @@ const TEXT_LASTS_MS = 15_000
  */
 const IDLE_MINUTE = Array.from({ length: 60_000 / REQUEST_SLOT_MS }, () => NO_REQUESTS)
 
+/** Slow answers only warn. The pod has no past on its own host, which may be a slow one. */
 export type RequestRules = ScrapeSettings &
-  Pick<RequestEvidence, 'bakeMs' | 'progressTimeoutMs' | 'onRefusals' | 'onSlow'>
+  Pick<RequestEvidence, 'bakeMs' | 'progressTimeoutMs' | 'onRefusals'>
 
 export interface RequestFinding {
   readonly verdict: RequestVerdict['verdict']

@@ -57,21 +57,20 @@ for (const [name, [own, other, expected, rules]] of Object.entries(TRAFFIC))
 
 /** The duration of each route's successes, in milliseconds. Each route has ten a second. */
 type Pace = (second: number) => readonly number[]
-const ROLLBACK = { onSlow: 'rollback' } as const
+const LONG = { bakeMs: 180_000 }
 const SLOWER = 'it is slower with the change:'
 const MEDIANS = `${SLOWER} the median is 940 ms, against 21 ms on the other pods`
 const PACES: Record<string, [own: Pace, other: Pace, expected: string, Partial<RequestRules>]> = {
-  'slow answers that roll back': [() => [1_000], () => [20], `180 failed ${MEDIANS}`, ROLLBACK],
   'one slow route of three': [
     () => [20, 20, 1_000],
     () => [20, 20, 20],
-    `180 failed ${SLOWER} 33% of 5400 answers took over 110 ms, against 0% on the other pods`,
-    ROLLBACK,
+    `180 passed ${SLOWER} 33% of 5400 answers took over 110 ms, against 0% on the other pods`,
+    LONG,
   ],
-  'a slow warm-up': [second => [second < 60 ? 1_000 : 20], () => [20], '85 passed', ROLLBACK],
-  'pods that are all slow': [() => [1_000], () => [1_000], '40 passed', ROLLBACK],
+  'a slow warm-up': [second => [second < 60 ? 1_000 : 20], () => [20], '180 passed', LONG],
+  'pods that are all slow': [() => [1_000], () => [1_000], '180 passed', LONG],
   'slow answers in a short trial': [() => [1_000], () => [20], '40 passed', {}],
-  'slow answers in three minutes': [() => [1_000], () => [20], `180 passed ${MEDIANS}`, { bakeMs: 180_000 }],
+  'slow answers in three minutes': [() => [1_000], () => [20], `180 passed ${MEDIANS}`, LONG],
 }
 
 for (const [name, [own, other, expected, rules]] of Object.entries(PACES))
@@ -91,8 +90,8 @@ for (const [name, [own, other, expected, rules]] of Object.entries(PACES))
       await requests.collect(pod('127.0.0.2'), [pod('127.0.0.3')], 1_000 * second)
       if (['passed', 'failed'].includes(requests.finding.verdict)) break
     }
-    const { verdict, text, warnings = [] } = requests.finding
-    t.is([second, verdict, ...(verdict === 'failed' ? [text] : warnings)].join(' '), expected)
+    const { verdict, warnings = [] } = requests.finding
+    t.is([second, verdict, ...warnings].join(' '), expected)
   })
 
 test('a canary fails by crashes and unreadiness, unless the cluster or a deploy may be the cause', t => {

@@ -174,9 +174,9 @@ export class Canary {
         }
       )
 
-    const { onRefusals, onSlow } = mark
+    const { onRefusals } = mark
     const progressTimeoutMs = ANSWERS_SHARE * (deadlineMs - forMs)
-    const rules = { ...this.#settings, bakeMs: forMs, onRefusals, onSlow, progressTimeoutMs }
+    const rules = { ...this.#settings, bakeMs: forMs, onRefusals, progressTimeoutMs }
     watch.requests ??= new CanaryRequests(rules, scrapeWith(clock), nowMs)
     const { verdict, text, isUnjudged = false, warnings = [] } = watch.requests.finding
     if (verdict === 'failed')

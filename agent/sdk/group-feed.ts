@@ -135,12 +135,11 @@ export class GroupFeed {
     return this.#marked?.activation === activation ? this.#marked.mark : undefined
   }
 
-  #recordMark({ activation, kind, ignoreRequests, onRefusals, onSlow }: Fields): void {
+  #recordMark({ activation, kind, ignoreRequests, onRefusals }: Fields): void {
     const mark: RevisionMark = {
       ...((kind === 'trial' || kind === 'immediate') && { kind }),
       ...(ignoreRequests === true && { ignoreRequests }),
       ...(onRefusals === 'rollback' && { onRefusals }),
-      ...(onSlow === 'rollback' && { onSlow }),
     }
     this.#marked = { activation: Number(activation), mark }
   }

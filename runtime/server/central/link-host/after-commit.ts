@@ -49,7 +49,6 @@ export function afterCommitOf(
     ...(supersededBaselines.length > 0 && { supersededBaselines }),
     ...(isSoaking && { soaking: true }),
     ...(chain.some(({ onRefusals }) => onRefusals === 'rollback') && { refusals: true }),
-    ...(chain.some(({ onSlow }) => onSlow === 'rollback') && { slowness: true }),
   }
 }
 

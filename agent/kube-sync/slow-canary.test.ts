@@ -3,7 +3,6 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setImmediate } from 'node:timers/promises'
 import test, { type ExecutionContext } from 'ava'
-import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
 import { Canary } from './canary.ts'
 import type { Copy } from './copies.ts'
 
@@ -15,7 +14,7 @@ const STATUS = {
 }
 
 /** Runs a trial whose canary pod answers in a second, and whose other pod in 20 ms. */
-async function trySlowPod(t: ExecutionContext, mark: RevisionMark, forMs: number) {
+async function trySlowPod(t: ExecutionContext, forMs: number) {
   let second = 0
   const server = createServer(({ url }, response) => {
     const series = (part: string): string => `http_request_duration_seconds_${part}{code="200"}`
@@ -52,7 +51,7 @@ async function trySlowPod(t: ExecutionContext, mark: RevisionMark, forMs: number
   const canary = new Canary(binding, { deployment: 'web', forMs }, ports)
   for (; second < 600; second += 5) {
     const found = await canary.pass(
-      { revision: 2, mark, deadlineMs: 810_000 },
+      { revision: 2, mark: {}, deadlineMs: 810_000 },
       { copies: [COPY], targets: [COPY] },
     )
     if (!('why' in found) || found.isFinal) return found
@@ -62,12 +61,7 @@ async function trySlowPod(t: ExecutionContext, mark: RevisionMark, forMs: number
   return undefined
 }
 
-test('onSlow: rollback rejects a slow canary pod, also after a shorter canary.for', async t => {
-  const found = await trySlowPod(t, { onSlow: 'rollback' }, 120_000)
-  t.regex(Object(found).why, /it is slower with the change: .* on the other pods\. If .* --ignore-requests$/)
-})
-
-test('a slow canary pod otherwise passes with a warning', async t => {
-  const found = await trySlowPod(t, {}, 180_000)
+test('a slow canary pod passes with a warning', async t => {
+  const found = await trySlowPod(t, 180_000)
   t.regex(String(Object(found).warnings), /passed: .*it is slower with the change: .* on the other pods$/)
 })
