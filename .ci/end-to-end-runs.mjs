@@ -76,6 +76,7 @@ const TESTS = [
   ['gossip', 'simulations/end-to-end/peer-last-good'],
   ['templates', 'simulations/end-to-end/templates'],
   ['promotion', 'simulations/end-to-end/promotion'],
+  ['workers', 'simulations/end-to-end/worker-recipes'],
   ['secrets', 'runtime/cli/secret-references'],
   ['waves', 'simulations/end-to-end/waves'],
   ['drift', 'simulations/end-to-end/drift'],
