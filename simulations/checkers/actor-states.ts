@@ -274,8 +274,13 @@ function waitRules(view: StateView, record: ActorRecord<'wait'>): Rules {
   const own = outcomes.find(one => one.group === group)
   const isPending = (name: string): boolean =>
     outcomes.some(one => one.group === name && one.outcome === 'pending')
-  const runs = (name: string): boolean =>
-    typeof contextAt(view, groupAddress(name))?.runTime?.sinceMs === 'number'
+  const runs = (name: string): boolean => {
+    const { runTime, soak } = contextAt(view, groupAddress(name)) ?? {}
+    // While a service fails, the time counts only for the changes that are newer than the failure.
+    if (Object.keys(soak?.onsets ?? {}).length > 0)
+      return statuses.some(one => one.group === name && one.isRunning)
+    return typeof runTime?.sinceMs === 'number'
+  }
   const isSoak = isInState(record, 'soaking') || isInState(record, 'stalled')
   return {
     'is a waiting group of an unfinished job':
