@@ -385,3 +385,21 @@ test.serial('the CLI offers no approval for a request without a plan', async t =
   t.regex(notes, /cannot be published now.*rerun the pipeline/s)
   t.notRegex(notes, /request approve/)
 })
+
+test("under strict access, a read-only key previews a new Group or Policy of its team's Namespace only", async t => {
+  const { root, withNewKey } = await startTestCentral(t, { access: { strict: true, operators: 'ops' } })
+  const teams = ['shop', 'bank'].flatMap(name => [
+    `Namespace /${name} { roles: { admin: [${name}] } }`,
+    `ConfigSet /${name}/app { entries: { pin: ${name}-value } }`,
+    `Group ${name}@/${name} { sets: [/${name}/app], policy: eventual }`,
+  ])
+  t.is((await root('POST', 'apply', manifests(...teams))).status, 202)
+  const reader = await withNewKey({ name: 'ci-diff', teams: ['shop'], readOnly: true })
+  const diff = (line: string) => reader('POST', 'diff', manifests(line))
+  t.is((await diff('Group new@/shop { sets: [/shop/app], policy: eventual }')).status, 200)
+  t.is((await diff('Policy new@/shop { uses: guarded }')).status, 200)
+  t.is((await diff('Group new@/bank { sets: [/shop/app], policy: eventual }')).status, 403)
+  t.is((await diff('Group bank@/shop { sets: [/shop/app], policy: eventual }')).status, 403)
+  for (const path of ['/bank/app', '/bank/none'])
+    t.is((await diff(`Group new@/shop { sets: [${path}], policy: eventual }`)).status, 403)
+})

@@ -9,7 +9,13 @@ import { checksNamedBy } from '../../../../policies/kit/check-options.ts'
 import { referencedPolicies } from '../../../../policies/resolve-policy.ts'
 import { firstHiddenSet, viewDenied, readerOf } from '../../../core/governance/reader.ts'
 import { syncStateOf } from '../../../core/governance/sync-state.ts'
-import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { addedReferences } from '../../../core/leader/prepare/checks/added-references.ts'
+import {
+  addressOfDocument,
+  type GroupDocument,
+  type ManifestDocument,
+  type PolicyDocument,
+} from '../../../core/manifest/manifest-document.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Kind } from '../../../core/kinds/kind.ts'
@@ -83,12 +89,20 @@ export function refuseUnreadable(
   const hidden = firstHiddenSet(view, principal, documents)
   if (hidden !== undefined) throw viewDenied(hidden.path)
   const reader = readerOf(view, principal)
+  const submitted = new Set<string>(documents.map(addressOfDocument))
+  // A new Group or Policy has no owner yet, but its manifest names one.
+  const maySeeNew = (document: GroupDocument | PolicyDocument): boolean =>
+    document.namespace !== undefined &&
+    reader.may('viewer', document.namespace) &&
+    addedReferences(view, [document]).every(({ to }) => submitted.has(to) || reader.mayList(to))
   for (const document of documents) {
     if (document.kind === 'ConfigSet') continue
     const { name } = document
     const kind = document.kind === 'Plain' ? document.of : document.kind.toLowerCase()
+    const address = addressNamed(kind, name)
+    if (document.kind !== 'Plain' && view.get(address) === undefined && maySeeNew(document)) continue
     const synced = kind === 'source' ? Object.keys(syncStateOf(view, name).documents) : []
-    if (!reader.mayList(addressNamed(kind, name)) || reader.mentionsHidden(synced))
+    if (!reader.mayList(address) || reader.mentionsHidden(synced))
       throw viewDenied(name.startsWith('/') ? name : `${kind}/${name}`)
   }
 }
