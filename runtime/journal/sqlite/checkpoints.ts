@@ -1,4 +1,6 @@
-import { type Digest, digestOf, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { createHash } from 'node:crypto'
+import { setImmediate } from 'node:timers/promises'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
 import { CHECKPOINT_BYTES_MAX, type Checkpoint } from '../journal.ts'
 import { checkpointsToDelete } from '../retention.ts'
 import {
@@ -20,7 +22,7 @@ export interface StoredCheckpoint {
 
 export async function storedCheckpoint(checkpoint: Checkpoint): Promise<StoredCheckpoint> {
   const { seq, stateHash, state } = checkpoint
-  const [hash, seal] = [digestBytes(stateHash), digestBytes(checksumOf(checkpoint))]
+  const [hash, seal] = [digestBytes(stateHash), digestBytes(await checksumOf(checkpoint))]
   return { seq, values: [seq, hash, seal, await pack(state), 1] }
 }
 
@@ -74,7 +76,7 @@ export async function verifiedCheckpoint(row: SqlRow, seq: number): Promise<Chec
   const state = await stateIn(row)
   if (state === undefined) return undefined
   const checkpoint = { seq, stateHash: digestIn(row, 'state_hash'), state }
-  return digestIn(row, 'seal') === checksumOf(checkpoint) ? checkpoint : undefined
+  return digestIn(row, 'seal') === (await checksumOf(checkpoint)) ? checkpoint : undefined
 }
 
 async function stateIn(row: SqlRow): Promise<Uint8Array | undefined> {
@@ -84,6 +86,14 @@ async function stateIn(row: SqlRow): Promise<Uint8Array | undefined> {
   return unpack(stored, CHECKPOINT_BYTES_MAX).catch(() => undefined)
 }
 
-function checksumOf({ seq, stateHash, state }: Checkpoint): Digest {
-  return digestOf([seq, stateHash, digestOfBytes(state)])
+/** Other writes proceed after each slice of this size. */
+const HASHED_BYTES = 2 * 1024 * 1024
+
+async function checksumOf({ seq, stateHash, state }: Checkpoint): Promise<Digest> {
+  const hash = createHash('sha256')
+  for (let offset = 0; offset < state.length; offset += HASHED_BYTES) {
+    if (offset > 0) await setImmediate()
+    hash.update(state.subarray(offset, offset + HASHED_BYTES))
+  }
+  return digestOf([seq, stateHash, hash.digest('hex')])
 }

@@ -156,3 +156,24 @@ test('a few large records cause a checkpoint, but not while more of them follow'
   await pass(500)
   t.true((await openKernel(REGISTRY, journal)).replayed <= 2)
 })
+
+test('a write overtakes the encoding of a large checkpoint, which still has the earlier state', async t => {
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  await core.apply(declare('one'))
+  await core.join('web', ...Array.from({ length: 1_000 }, (_, index) => `n${index}`))
+  const { leader, kernel, journal, clock } = core
+  const { state } = kernel
+  const [{ seq }, before] = [state.position, encodeState(state)]
+  const taken = startCheckpointer({ leader, state, journal, logger: silentLogger, clock, lastSeq: 0 }).take()
+  await core.liveness('suspect', 'n999')
+  await core.quiet()
+  t.is(await journal.getCheckpoint(), undefined)
+  for (let slice = 0; slice < 20; slice++) {
+    clock.advanceBy(1)
+    await core.quiet()
+  }
+  await taken
+  t.true(Buffer.from(before).equals((await journal.getCheckpoint())?.state ?? Buffer.of()))
+  t.like(await openKernel(REGISTRY, journal), { fromSeq: seq })
+})

@@ -1,11 +1,10 @@
 import { cutSeqFor, type History, sweepBlobs } from '../../../journal/retention.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
-import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { Journal } from '../../../journal/journal.ts'
 import type { KernelState } from '../../../core/kernel/kernel-state.ts'
-import { encodeState } from '../../../core/kernel/state-codec.ts'
+import { encodeCheckpoint } from './encode-checkpoint.ts'
 
 /** Interval between checks for records to archive or delete. */
 const MAINTENANCE_INTERVAL_MS = 60 * 60 * 1_000
@@ -108,7 +107,7 @@ export const CHECKPOINT_RECORDS = 10_000
  */
 const CHANGES_PER_ACTOR = 2
 const CHANGES_MIN = 20_000
-/** Encoding a large state blocks central, so that checkpoint waits until no record has been this large for a while. */
+/** Encoding a large state slows central, so that checkpoint waits until no record has been this large for a while. */
 const BURST_CHANGES_MIN = 16
 const QUIET_MS = 1_000
 /** At this many times the changes that make it due, a checkpoint no longer waits. */
@@ -125,7 +124,7 @@ export interface CheckpointerOptions {
   /** Sequence number of the newest checkpoint, or 0. */
   readonly lastSeq: number
   readonly everyRecords?: number
-  /** Without it, changes of actors cause a checkpoint only once it is overdue. */
+  /** Without it, changes of actors cause a checkpoint only once it is overdue, and its encoding never pauses. */
   readonly clock?: Clock
   /**
    * See `MaintenanceOptions.keepHistoryMs`. History is truncated only at checkpoints, so an idle journal needs them
@@ -154,19 +153,21 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
   let changes = [...state.actors()].filter(({ changedSeq }) => changedSeq > lastSeq).length
   let cancelQuiet: (() => void) | undefined
   let underWay: Promise<void> | undefined
+  let isStopped = false
   const take = async (): Promise<void> => {
     changes = 0
-    const bytes = encodeState(state)
-    const { seq, timeMs } = state.position
-    const stateHash = digestOfBytes(bytes)
+    const { timeMs } = state.position
+    const checkpoint = await encodeCheckpoint(state, options.clock)
+    if (isStopped) return
+    const { seq, stateHash } = checkpoint
     await leader.submit(() => ({
       input: { route: 'checkpoint', by: 'system', scopes: ['system'], body: { seq, stateHash } },
     }))
-    await journal.putCheckpoint({ seq, stateHash, state: bytes })
+    await journal.putCheckpoint(checkpoint)
     // The checkpoint's own record must not trigger another one.
     lastSeq = seq + 1
     lastAtMs = timeMs
-    logger.info({ seq, sizeBytes: bytes.length }, 'created a checkpoint')
+    logger.info({ seq, sizeBytes: checkpoint.state.length }, 'created a checkpoint')
   }
   const isDue = (): boolean => {
     const { seq, timeMs } = state.position
@@ -199,6 +200,7 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
       if (state.position.seq > lastSeq) await take()
     },
     stop() {
+      isStopped = true
       unsubscribe()
       cancelQuiet?.()
     },
