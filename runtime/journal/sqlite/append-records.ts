@@ -12,10 +12,13 @@ import {
   type DeltaChain,
   type ChainBlob,
 } from './delta-chain.ts'
-import { verifiedChains } from './blobs.ts'
+import { markBlobsReferenced, missingBlobs, ROWS_PER_STATEMENT, verifiedChains } from './blobs.ts'
 
 /** The first attempt computes deltas from cached chains, and the second from chains reread from the database. */
 const DELTA_ATTEMPTS = 2
+
+/** With fewer blobs, a search for the stored ones would cost more than it saves. */
+const SEARCHED_BLOBS_MIN = 32
 
 const PAGE_BLOBS_MAX = 512
 /** A page is full at this size. Each of its blobs is held in memory with its chain. */
@@ -132,7 +135,13 @@ export class RecordWriter {
   async append(head: JournalHead, records: readonly JournalRecord[], blobs: readonly Blob[]): Promise<void> {
     const namedSeq = records.at(-1)?.seq ?? head.seq + 1
     if (records.length === 0 && blobs.length === 0) return
-    const pages = pagesOf(blobs)
+    const pages = pagesOf(
+      blobs.length < SEARCHED_BLOBS_MIN
+        ? blobs
+        : await this.#withoutStored(blobs, namedSeq).catch((error: unknown) => {
+            throw appendError(error, head)
+          }),
+    )
     for (let attempt = 1; ; attempt++) {
       const isWhole = attempt > DELTA_ATTEMPTS
       try {
@@ -153,6 +162,23 @@ export class RecordWriter {
 
   close(): Promise<void> {
     return this.#view.close()
+  }
+
+  /**
+   * Marks the blobs that are stored already, and returns the others. A wide undo has only such bundles, and their
+   * deltas would be discarded. If the append then fails, the marks only delay a sweep.
+   */
+  async #withoutStored(blobs: readonly Blob[], namedSeq: number): Promise<readonly Blob[]> {
+    const connection = this.#connection
+    const digests = blobs.map(({ digest }) => digest)
+    const missing = new Set<Digest>()
+    for (let start = 0; start < digests.length; start += ROWS_PER_STATEMENT)
+      for (const digest of await missingBlobs(connection, digests.slice(start, start + ROWS_PER_STATEMENT)))
+        missing.add(digest)
+    const stored = digests.filter(digest => !missing.has(digest))
+    if (stored.length < SEARCHED_BLOBS_MIN) return blobs
+    await connection.transaction(() => markBlobsReferenced(connection, stored, namedSeq))
+    return blobs.filter(({ digest }) => missing.has(digest))
   }
 
   async #commit(

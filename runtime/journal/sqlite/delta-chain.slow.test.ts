@@ -172,3 +172,14 @@ test('blobs that exceed one statement are stored atomically with their records',
   await appendWith(journal, blobs)
   t.is(await storedBytes(journal), 40 * new Set(blobs.map(({ digest }) => digest)).size)
 })
+
+test('a wide append marks the blobs that are stored already, and stores the others', async t => {
+  const journal = await open(t)
+  const blobs = versions(100)
+  await appendWith(journal, blobs.slice(0, 90))
+  await appendWith(journal, blobs.toReversed())
+  const { seq } = await journal.head()
+  const marks = await journal.store.connection.get('SELECT min(named_seq) AS oldest FROM blob')
+  t.is(Number(marks?.['oldest']), seq)
+  t.like(await verifyJournal(journal), { blobs: 100, problemCount: 0 })
+})
