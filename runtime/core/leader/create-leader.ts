@@ -151,6 +151,10 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     this.#options.onDeposed(cause)
   }
 
+  get isWriting(): boolean {
+    return this.#running !== undefined
+  }
+
   async stop(): Promise<void> {
     this.#stopped ??= noLeader('this central is stopping')
     this.#deadlines.stop()

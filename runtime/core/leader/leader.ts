@@ -55,6 +55,8 @@ export interface Leader {
   /** The durable state. */
   readonly view: StateView
   readonly position: Position
+  /** Whether an input is queued, or is being folded or appended. */
+  readonly isWriting?: boolean
   /**
    * Folds the input that `prepare` builds from the immediately preceding state, so no write can intervene. Resolves
    * when the record is durable. Rejects with the fold's error as a `KonorError`, with `KONOR_ENGINE_QUEUE_FULL`, or

@@ -8,16 +8,28 @@ import type { Checkpoint } from '../../../journal/journal.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 
 /** Encoding this much takes a few milliseconds. */
-const SLICE_BYTES = 256 * 1024
-/** A replay must find the checkpoint's record soon after its state. After this many records, the encoding hurries. */
-const OVERTAKING_RECORDS_MAX = READ_AHEAD_RECORDS / 4
-
+const SLICE_BYTES = 128 * 1024
+const WRITE_POLL_MS = 5
 /**
- * Encodes the present state. A large one takes a second, which a kill switch must not wait for. With a clock, other
- * writes therefore proceed between slices.
+ * A replay must find the checkpoint's record soon after its state. After these many later records, the encoding no
+ * longer waits for writes, and then no longer pauses.
  */
-export async function encodeCheckpoint(state: KernelState, clock?: Clock): Promise<Checkpoint> {
+const WAITING_RECORDS_MAX = READ_AHEAD_RECORDS / 8
+const PAUSING_RECORDS_MAX = READ_AHEAD_RECORDS / 2
+
+export interface EncodingPace {
+  /** Without it, the encoding never pauses. */
+  readonly clock: Clock | undefined
+  isWriting(): boolean
+  isStopped(): boolean
+}
+
+/** Encodes the present state. A large one takes a second, which a kill switch must not wait for. */
+export async function encodeCheckpoint(state: KernelState, pace: EncodingPace): Promise<Checkpoint> {
   const { seq } = state.position
+  const isWithin = (records: number): boolean => !pace.isStopped() && state.position.seq - seq <= records
+  const pause = (ms: number): Promise<void> =>
+    new Promise(resolve => void pace.clock?.startTimer(ms, resolve))
   const hash = createHash('sha256')
   const parts: Uint8Array[] = []
   let sliceBytes = 0
@@ -25,9 +37,10 @@ export async function encodeCheckpoint(state: KernelState, clock?: Clock): Promi
     parts.push(part)
     hash.update(part)
     sliceBytes += part.length
-    if (sliceBytes < SLICE_BYTES || state.position.seq - seq > OVERTAKING_RECORDS_MAX) continue
+    if (sliceBytes < SLICE_BYTES || pace.clock === undefined || !isWithin(PAUSING_RECORDS_MAX)) continue
     sliceBytes = 0
-    if (clock !== undefined) await new Promise<void>(resolve => void clock.startTimer(0, resolve))
+    await pause(0)
+    while (pace.isWriting() && isWithin(WAITING_RECORDS_MAX)) await pause(WRITE_POLL_MS)
   }
   return { seq, stateHash: hash.digest('hex') as Digest, state: concatBytes(parts) }
 }

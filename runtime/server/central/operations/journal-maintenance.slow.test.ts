@@ -169,7 +169,7 @@ test('a write overtakes the encoding of a large checkpoint, which still has the 
   await core.liveness('suspect', 'n999')
   await core.quiet()
   t.is(await journal.getCheckpoint(), undefined)
-  for (let slice = 0; slice < 20; slice++) {
+  for (let slice = 0; slice < 40; slice++) {
     clock.advanceBy(1)
     await core.quiet()
   }

@@ -154,11 +154,15 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
   let cancelQuiet: (() => void) | undefined
   let underWay: Promise<void> | undefined
   let isStopped = false
+  const pace = {
+    clock: options.clock,
+    isWriting: () => leader.isWriting === true,
+    isStopped: () => isStopped,
+  }
   const take = async (): Promise<void> => {
     changes = 0
     const { timeMs } = state.position
-    const checkpoint = await encodeCheckpoint(state, options.clock)
-    if (isStopped) return
+    const checkpoint = await encodeCheckpoint(state, pace)
     const { seq, stateHash } = checkpoint
     await leader.submit(() => ({
       input: { route: 'checkpoint', by: 'system', scopes: ['system'], body: { seq, stateHash } },
