@@ -42,7 +42,7 @@ import type { Problem } from '../../../manifest/problems.ts'
 import { entryOf } from '../../../manifest/value-schema.ts'
 import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { type EffectiveEntries, valuesOf } from '../../../planner/resolve-bundle.ts'
-import { agreedBaseline, baselineOf, liveVersions } from '../versions/baseline.ts'
+import { commonBaseline, liveVersions } from '../versions/baseline.ts'
 import { authorizeCommand } from '../../commands/authorize.ts'
 import { pinnedEntries } from '../../committed-values.ts'
 import type { GroupValues } from './gate-condition.ts'
@@ -425,7 +425,7 @@ export class SchemaCheck {
     path =>
       this.#plan?.committed?.entries.get(path) ??
       this.#plan?.planned.entries.get(path) ??
-      agreedBaseline(() => baselineOf(this.#preparation, path, {})) ??
+      commonBaseline(this.#preparation, path) ??
       this.#head(path) ??
       NO_ENTRIES,
   )

@@ -133,6 +133,23 @@ function isRolledBackUpstream(view: StateView, job: JobContext, group: string): 
   )
 }
 
+const agreedBaselines = new WeakMap<Preparation['position'], Map<string, Entries | undefined>>()
+
+/**
+ * Returns the baseline on which all groups of a path agree, if any. A shared path has hundreds of groups, and one write
+ * asks several times on the same state, so the result is cached.
+ */
+export function commonBaseline(preparation: Preparation, path: string): Entries | undefined {
+  const known = agreedBaselines.get(preparation.position) ?? new Map<string, Entries | undefined>()
+  agreedBaselines.set(preparation.position, known)
+  if (!known.has(path))
+    known.set(
+      path,
+      agreedBaseline(() => baselineOf(preparation, path, {})),
+    )
+  return known.get(path)
+}
+
 /** A write that was canceled while it queued behind a job leaves its value in a key that the job still delivers. */
 function withoutCancelledValues(
   preparation: Preparation,
