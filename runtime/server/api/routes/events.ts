@@ -55,13 +55,17 @@ export function eventRoutes(app: FastifyInstance, context: ApiContext): void {
       reply.raw.write(`retry: ${RECONNECT_MS}\n\n`)
       const events = control.events(since, signal)
       const { group, typed: isTyped } = request.query
+      // A wide change has thousands of events, and a new reader checks every Namespace.
+      let last: { readonly index: string; readonly reader: ReturnType<typeof readerOf> } | undefined
       streamEvents({
         raw: reply.raw,
         events,
         signal,
         mayRead,
         redact(event) {
-          const shown = redactEvent(readerOf(context, request), event)
+          if (last?.index !== control.index())
+            last = { index: control.index(), reader: readerOf(context, request) }
+          const shown = redactEvent(last.reader, event)
           if (shown === undefined || !('reset' in shown)) return shown
           const caller = authenticatedCallerOf(request)
           return { ...shown, groups: shown.groups.map(keepPermittedActions(control, caller)) }
