@@ -1,8 +1,9 @@
 // A kill switch overtakes a large apply. The apply's author could not know of it, so the apply must not end it.
 
 import type { ConfigSetContext } from '../../../../actors/configset/statechart.ts'
+import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { contextOf } from '../../../core/kernel/actor-record.ts'
+import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
@@ -23,6 +24,8 @@ export function refuseEndOfLaterEdits(preparation: Preparation, arrival: Arrival
     if (ended.size === 0) continue
     const known = arrival.find(one => one.path === path)?.head.version ?? 0
     for (const later of versionsAt(preparation.view, path).filter(({ version }) => version > known)) {
+      // Only a mitigation must stay. Any other edit may as well have come before the apply.
+      if (contextAt(preparation.view, jobAddress(later.job))?.immediate === undefined) continue
       const keys = patchOf(preparation, path, later).keys.filter(key => ended.has(key))
       if (keys.length === 0) continue
       throw new KonorError(
