@@ -61,6 +61,17 @@ export function namespacePaths(view: StateView): readonly string[] {
   return declaredDocuments(view, 'namespace').map(({ name }) => name)
 }
 
+/** Whether the user has a role in every Namespace. One that inherits from a checked parent needs no check. */
+export function hasRoleEverywhere(view: StateView, person: User, needed: Role): boolean {
+  const checked = new Set<string>()
+  return declaredDocuments(view, 'namespace').every(({ name, spec }) => {
+    const { inherit } = spec as unknown as NamespaceSpec
+    if (inherit !== false && checked.has(name.slice(0, name.lastIndexOf('/')))) checked.add(name)
+    else if (isAtLeast(roleIn(namespacesOf(view, name), person), needed)) checked.add(name)
+    return checked.has(name)
+  })
+}
+
 /** Returns the user's highest role in any of these Namespaces. */
 export function roleIn(namespaces: readonly Namespace[], person: User): Role | undefined {
   if (person.isOperator || namespaces.some(({ path }) => path === person.adminOf)) return 'admin'

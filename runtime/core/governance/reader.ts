@@ -17,7 +17,7 @@ import type { ConfigSetDocument, ManifestDocument } from '../manifest/manifest-d
 import type { RequestDraft } from '../../../actors/request/statechart.ts'
 import { builtInPolicies } from '../../../policies/built-in.ts'
 import { groupPaths, isStrict, ownerOf } from './access.ts'
-import { isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
+import { hasRoleEverywhere, isAtLeast, namespacePaths, namespacesOf, roleIn } from './namespaces.ts'
 import { EVERYONE, isUser, type User, userOf } from './user.ts'
 import type { Reader, Role, RoleAt, DeploymentVisibility } from './vocabulary.ts'
 
@@ -108,7 +108,7 @@ class RoleReader implements Reader {
   get seesAll(): boolean {
     return (this.#seesAll ??=
       !this.isStrict &&
-      namespacePaths(this.#view).every(this.#isViewer) &&
+      hasRoleEverywhere(this.#view, this.#user, 'viewer') &&
       this.#view.list('offer').every(record => this.#isOffered(contextOf(record).name)))
   }
 

@@ -3,6 +3,7 @@
 import { jobAddress, nodeAddress, tokenAddress } from '../../../../actors/domain/addresses.ts'
 import type { InputRefusal } from '../../../../actors/domain/instruction.ts'
 import type { TokenContext } from '../../../../actors/token/statechart.ts'
+import { hasRoleEverywhere } from '../../governance/namespaces.ts'
 import type { User } from '../../governance/user.ts'
 import { contextAt, contextOf } from '../../kernel/actor-record.ts'
 import type { StateView } from '../../kernel/kernel-state.ts'
@@ -85,5 +86,6 @@ export function checkNode(view: StateView, person: User, { node }: { readonly no
 /** A freeze stops the rollouts of every team. */
 export function checkEveryGroup(view: StateView, person: User): MaybeRefusal {
   if (isStrict(view)) return operatorsOnly(view, person)
+  if (hasRoleEverywhere(view, person, 'publisher')) return undefined
   return findMap(view.list('group'), record => checkGroup(view, person, contextOf(record).name))
 }
