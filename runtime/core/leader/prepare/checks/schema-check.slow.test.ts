@@ -165,3 +165,12 @@ test('an undo restores a partial layer together with the deep merge', async t =>
   const undone = await root.ask('POST', `jobs/${body.id}/undo`, {})
   t.is(outcome(undone), 'ok', undone.body.detail)
 })
+
+test('a shared layer counts as the changed groups run it, although another group runs its head', async t => {
+  const { root } = await shop(t)
+  await root.apply('Group other { sets: [/shop/base], policy: eventual }')
+  await edit(root, '/shop/base', { db: { host: 'main', port: 1 } })
+  const back = await root.ask('POST', 'groups/shop/rollback', {}, { prefer: 'wait=30' })
+  t.is(back.body.state, 'succeeded')
+  t.regex((await edit(root, '/shop/eu', { db: { bucket: 'b' } })).detail, /^the merged values of group shop /)
+})

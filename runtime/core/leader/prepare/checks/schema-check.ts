@@ -42,7 +42,7 @@ import type { Problem } from '../../../manifest/problems.ts'
 import { entryOf } from '../../../manifest/value-schema.ts'
 import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { type EffectiveEntries, valuesOf } from '../../../planner/resolve-bundle.ts'
-import { commonBaseline, liveVersions } from '../versions/baseline.ts'
+import { agreedBaseline, baselineOf, liveVersions, runningGroups } from '../versions/baseline.ts'
 import { authorizeCommand } from '../../commands/authorize.ts'
 import { pinnedEntries } from '../../committed-values.ts'
 import type { GroupValues } from './gate-condition.ts'
@@ -78,6 +78,7 @@ export class SchemaCheck {
   /** The groups that the job creates, or whose layers it changes. */
   readonly #relayered: ReadonlyMap<string, NamedLayers>
   readonly #plan: GroupValues | undefined
+  #ownGroupsByPath: ReadonlyMap<string, readonly string[]> | undefined
 
   /**
    * @param changed The paths among `documents` that differ from their heads, or those that `plan` changes.
@@ -113,7 +114,7 @@ export class SchemaCheck {
     if (!hasSchemas(this.#preparation.view, this.#documents)) return []
     const warnings = [...this.#sets.keys()].flatMap(path => this.#validateSet(path, refuses !== 'nothing'))
     if (onlyBlocking && refuses !== 'all') return warnings
-    const groups = [...this.#relayered.values(), ...[...this.#sets.keys()].flatMap(this.#groupsOf)]
+    const groups = this.#ownGroups()
     const blocking = new Set(groups.filter(group => this.#mayBlock(group)))
     const others = onlyBlocking ? [] : groups.filter(group => !blocking.has(group))
     // The groups that can block the job come first, so that no other group represents them or uses up the limits.
@@ -404,6 +405,18 @@ export class SchemaCheck {
     return head === undefined || head.deleted ? undefined : pinnedEntries(this.#preparation, head)
   }
 
+  #ownGroups(): readonly NamedLayers[] {
+    return [...this.#relayered.values(), ...[...this.#sets.keys()].flatMap(this.#groupsOf)]
+  }
+
+  /** Only the job's own groups count, if they run the path. Hundreds of others may share it. */
+  #baseline(path: string): Entries | undefined {
+    this.#ownGroupsByPath ??= groupsByPath(this.#ownGroups())
+    const among = this.#ownGroupsByPath.get(path) ?? []
+    const isRunning = runningGroups(this.#preparation.view, path, among).length > 0
+    return agreedBaseline(() => baselineOf(this.#preparation, path, isRunning ? { among } : {}))
+  }
+
   /** After a rollback, a group runs other layers than it declares. Both can receive the next change. */
   readonly #groupsOf = memoized((path): readonly NamedLayers[] => {
     const { view } = this.#preparation
@@ -425,7 +438,7 @@ export class SchemaCheck {
     path =>
       this.#plan?.committed?.entries.get(path) ??
       this.#plan?.planned.entries.get(path) ??
-      commonBaseline(this.#preparation, path) ??
+      this.#baseline(path) ??
       this.#head(path) ??
       NO_ENTRIES,
   )
@@ -443,6 +456,13 @@ export class SchemaCheck {
   })
 
   readonly #changedKeys = memoized(path => changedKeys(this.#before(path), this.#after(path)))
+}
+
+function groupsByPath(groups: readonly NamedLayers[]): ReadonlyMap<string, readonly string[]> {
+  const names = new Map<string, string[]>()
+  for (const { name, sets } of groups)
+    for (const path of sets) if (names.get(path)?.push(name) === undefined) names.set(path, [name])
+  return names
 }
 
 export function hasSchemas(view: StateView, documents: readonly ManifestDocument[]): boolean {

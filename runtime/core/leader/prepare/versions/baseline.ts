@@ -61,12 +61,15 @@ export interface RunningGroup {
 /** Returns the version of a path that each group runs, newest first. `among` restricts the groups. */
 export function runningGroups(view: StateView, path: string, among?: readonly string[]): RunningGroup[] {
   const found: RunningGroup[] = []
-  const asked = among && new Set(among)
-  for (const { name, committed } of groupsLayering(view, path)) {
+  // A shared path has hundreds of groups, so the few that a caller names are read directly.
+  const groups = among
+    ? [...new Set(among)].flatMap(name => groupNamed(view, name) ?? [])
+    : groupsLayering(view, path)
+  for (const { name, committed } of groups) {
     const pin = committed?.pins[path]
-    if (pin !== undefined && asked?.has(name) !== false) found.push({ group: name, pin })
+    if (pin !== undefined) found.push({ group: name, pin })
   }
-  return found.sort((a, b) => b.pin.version - a.pin.version)
+  return found.sort((a, b) => b.pin.version - a.pin.version || (a.group < b.group ? -1 : 1))
 }
 
 interface BaselineOptions {
@@ -131,23 +134,6 @@ function isRolledBackUpstream(view: StateView, job: JobContext, group: string): 
   return (orderOfGroup(job, group)?.upstream ?? []).some(upstream =>
     groupNamed(view, upstream.group)?.waiting.some(one => one.job === job.id && one.split === undefined),
   )
-}
-
-const agreedBaselines = new WeakMap<Preparation['position'], Map<string, Entries | undefined>>()
-
-/**
- * Returns the baseline on which all groups of a path agree, if any. A shared path has hundreds of groups, and one write
- * asks several times on the same state, so the result is cached.
- */
-export function commonBaseline(preparation: Preparation, path: string): Entries | undefined {
-  const known = agreedBaselines.get(preparation.position) ?? new Map<string, Entries | undefined>()
-  agreedBaselines.set(preparation.position, known)
-  if (!known.has(path))
-    known.set(
-      path,
-      agreedBaseline(() => baselineOf(preparation, path, {})),
-    )
-  return known.get(path)
 }
 
 /** A write that was canceled while it queued behind a job leaves its value in a key that the job still delivers. */
