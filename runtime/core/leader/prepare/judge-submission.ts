@@ -27,7 +27,7 @@ import { recordedEntries } from './manifests/manifest-records.ts'
 import { hasCommittedIn, layerWriters } from './manifests/missing-layers.ts'
 import type { SubmissionRecord, SubmittedSet } from './manifests/submitted-values.ts'
 import { isWrite, type KeyChange, KeyHistories } from './versions/key-changes.ts'
-import { agreeAt, editedKeys } from './versions/patches.ts'
+import { agreeAt } from './versions/patches.ts'
 import { entriesIn } from './versions/ran-before.ts'
 
 /** A submitted value that one group has not simply committed. Without a path, it concerns the group's layers. */
@@ -71,11 +71,12 @@ interface Comparison {
   readonly openIn: (group: string) => readonly { readonly id: string; readonly change: Change }[]
 }
 
+/** @param named The keys of the job's edit, or undefined if it submitted a whole document. */
 export function judgeSet(
   reading: ValueReading,
-  job: JobContext,
   path: string,
   { version, edit }: SubmittedSet,
+  named: readonly string[] | undefined,
 ): Finding[] {
   const { view } = reading
   const [versions, groups] = [versionsAt(view, path), groupsLayering(view, path)]
@@ -83,7 +84,6 @@ export function judgeSet(
   const isCommitted = (group: GroupContext): boolean =>
     [group.committed, finishedRevision(view, group)].every(one => one?.pins[path]?.digest === own?.digest)
   if (own === versions[0] && !own?.deleted && edit === undefined && groups.every(isCommitted)) return []
-  const named = editedKeys(view, job.id, path)
   const head = entriesOfVersion(reading, versions[0])
   const manifest = named === undefined ? recordedEntries(reading, path) : undefined
   // Once the job's version is evicted, the later writes answer for it.

@@ -80,11 +80,16 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: ref('Job') },
     handler: (request, reply) =>
       sharePoll(context, request, async () => {
-        await scheduler.pause()
-        const reads = await readsAt(context, request, reply)
+        // The steps pause, because each one takes milliseconds in a job with hundreds of groups.
+        const { reads, pause } = await pausableReads(context, request, reply)
         const stored = reads.job(request.params.id)
-        const found = await reads.withDelivery(reads.withProgress([stored])[0] ?? stored)
+        await pause()
+        const progress = reads.withProgress([stored])[0] ?? stored
+        await pause()
+        const found = await reads.withDelivery(progress)
+        await pause()
         const job = await withSummary(reads, await reads.withRestartKeys(found))
+        await pause()
         const diff =
           request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true }) : undefined
         const denied = context.control.deniedJobActions(authenticatedCallerOf(request).principal, job.id)

@@ -30,7 +30,7 @@ import { computeWithBlobs } from '../../../core/leader/blobs.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import { successorOf } from '../../../core/leader/prepare/versions/baseline.ts'
-import { finalJob } from '../../../core/leader/prepare/versions/patches.ts'
+import { editedKeys, finalJob } from '../../../core/leader/prepare/versions/patches.ts'
 import { ignoreStorageError } from './job-delivery.ts'
 import { oncePerKey } from '../../../lib/collections/once-per-key.ts'
 import type { ViewCache } from './view-cache.ts'
@@ -70,28 +70,32 @@ export async function readSubmission(
   const job = contextOf(record)
   if (job.kind !== 'apply') return submissionView(leader.view, record, [], reader)
   const read = async <Result>(
-    part: string,
+    key: string,
     compute: (reading: ValueReading, current: JobContext) => Result,
   ): Promise<Result> => {
     await pause?.()
     return computeWithBlobs(leader, blob =>
-      cache.get(`submission ${job.id} ${part}`, (view, ask) => {
+      cache.get(`submission ${key}`, (view, ask) => {
         ask(() => seals.ring.secrets())
         // Hundreds of groups pin the same few blobs.
         return compute({ view, blob: oncePerKey(blob), seals }, contextAt(view, record.address) ?? job)
       }),
     )
   }
-  const submitted = await read('values', submissionOf)
+  const submitted = await read(`${job.id} values`, submissionOf)
   const findings = [
-    await read('layers', (reading, current) =>
+    await read(`${job.id} layers`, (reading, current) =>
       judgeGroups(reading.view, current, submissionOf(reading, current)),
     ),
   ]
-  for (const [path, set] of Object.entries(submitted.sets))
+  for (const [path, set] of Object.entries(submitted.sets)) {
+    const named = editedKeys(leader.view, job.id, path)
+    // The pipelines of one repository submit mostly the same versions, so they share these findings.
+    const owner = named === undefined && set.edit === undefined ? 'any' : job.id
     findings.push(
-      await read(`${path} ${set.version}`, (reading, current) => judgeSet(reading, current, path, set)),
+      await read(`${owner} ${path} ${set.version}`, reading => judgeSet(reading, path, set, named)),
     )
+  }
   const view = submissionView(leader.view, record, findings.flat(), reader)
   if (view.state !== 'committed') return view
   // A change commits without the nodes that are excused or within the failure budget.
