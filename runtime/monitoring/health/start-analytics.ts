@@ -4,6 +4,7 @@ import { pathAfterKind } from '../../../actors/domain/address.ts'
 import type { Address } from '../../../actors/domain/address.ts'
 import type { FoldedRecord, Leader } from '../../core/leader/leader.ts'
 import { contextOf, isDone, isInState, stateValueOf, liveAt } from '../../core/kernel/actor-record.ts'
+import type { Sliced } from '../../core/kernel/slices.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { AlertReconciler } from './alert-reconciler.ts'
@@ -120,13 +121,20 @@ class RunningAnalytics implements Analytics {
   }
 
   #scheduleNext(): void {
-    this.#cancel = this.#options.clock.startTimer(RESOLUTION_MS['10s'], () => {
-      this.#evaluate()
-      if (!this.#stopped) this.#scheduleNext()
+    this.#continue(this.#evaluate(), RESOLUTION_MS['10s'])
+  }
+
+  /** An evaluation scans every group several times, so writes get a turn between its steps. */
+  #continue(steps: Sliced<void>, afterMs: number): void {
+    this.#cancel = this.#options.clock.startTimer(afterMs, () => {
+      const { done } = steps.next()
+      if (this.#stopped) return
+      if (done === true) this.#scheduleNext()
+      else this.#continue(steps, 0)
     })
   }
 
-  #evaluate(): void {
+  *#evaluate(): Sliced<void> {
     const { clock, leader, logger, silenceFromMs, conditions = [] } = this.#options
     const nowMs = clock.monotonicMs()
     const rows = this.#store()
@@ -134,9 +142,10 @@ class RunningAnalytics implements Analytics {
     const listenedMs = nowMs - this.#startedAtMs
     const canJudge = listenedMs >= Math.max(silenceFromMs, this.#config.silent.silentAfterMs)
     this.#groups.evaluate(this.#members(nowMs), nowMs, canJudge)
-    const open = this.#alerts.open()
-    this.#rollouts = this.#watchChanges(open)
-    this.#conditions = watchConditions(conditions, leader.view, open, logger)
+    yield
+    this.#rollouts = this.#watchChanges(this.#alerts.open())
+    yield
+    this.#conditions = watchConditions(conditions, leader.view, this.#alerts.open(), logger)
     this.#programs = watchProcesses(leader.view, clock.wallMs())
     this.#settling = this.#alerts.reconcile(this.raised)
   }
