@@ -5,7 +5,7 @@
 //
 // With `--if-possible`, does nothing if the compiler is not installed.
 import { spawnSync } from 'node:child_process'
-import { existsSync, readdirSync, rmSync, statSync } from 'node:fs'
+import { copyFileSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { buildInspector } from './build-inspector.mjs'
@@ -44,3 +44,4 @@ for (const project of ['tsconfig.json', 'runtime/inspector/tsconfig.json']) {
 await buildInspector()
 await bundlePrograms()
 writeBuildVersion()
+copyFileSync('.ci/build.npmignore', 'build/.npmignore')
