@@ -48,7 +48,7 @@ function prepared(liveness = 'alive', series?: readonly Series[]) {
   }
   const step = createCheckStep({
     requests: new RequestPoll(clock),
-    view: { get, list: () => [] } as unknown as StateView,
+    view: { get, listUnder: () => [] } as unknown as StateView,
     clock,
     measured,
     health,

@@ -16,7 +16,7 @@ import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
 import { contextAt, contextOf, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
-import type { StateView } from '../../core/kernel/kernel-state.ts'
+import type { ActorIndex, StateView } from '../../core/kernel/kernel-state.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
 import { type Check, checkOf, isProbe, probeName } from './check.ts'
 import { readHeartbeats } from './heartbeat-evidence.ts'
@@ -256,8 +256,11 @@ function isOnline(view: StateView, name: string): boolean {
   )
 }
 
+const NODES_BY_GROUP: ActorIndex<'node'> = {
+  kind: 'node',
+  keysOf: node => Object.keys(contextOf(node).groups),
+}
+
 function nodesOf(view: StateView, group: string): string[] {
-  return liveContexts(view.list('node'))
-    .filter(({ groups }) => Object.hasOwn(groups, group))
-    .map(({ name }) => name)
+  return liveContexts(view.listUnder(NODES_BY_GROUP, group)).map(({ name }) => name)
 }

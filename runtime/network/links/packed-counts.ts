@@ -8,6 +8,7 @@ import { REQUESTS_PER_SLOT_MAX } from '../../../actors/domain/request-counts.ts'
 type Lists = readonly (readonly number[])[]
 
 const NUMBER_BYTES_MAX = 5
+const SCALE_END = 128 ** NUMBER_BYTES_MAX
 
 export function packCounts(lists: Lists): Uint8Array {
   const bytes: number[] = []
@@ -32,9 +33,10 @@ export function packCounts(lists: Lists): Uint8Array {
 export function unpackCounts(bytes: Uint8Array, listsMax: number, lengthMax: number): Lists | undefined {
   let offset = 0
   const read = (): number => {
-    for (let [count, index] = [0, 0]; index < NUMBER_BYTES_MAX && offset < bytes.length; index++) {
+    let count = 0
+    for (let scale = 1; scale < SCALE_END && offset < bytes.length; scale *= 128) {
       const byte = bytes[offset++] ?? 0
-      count += (byte & 127) * 128 ** index
+      count += (byte & 127) * scale
       if (byte < 128) return count
     }
     return Infinity
@@ -44,11 +46,12 @@ export function unpackCounts(bytes: Uint8Array, listsMax: number, lengthMax: num
     const zeros = read()
     const length = zeros + read()
     if (length > lengthMax || lists.length === listsMax) return undefined
-    const list: number[] = []
-    while (list.length < length) {
-      const count = list.length < zeros ? 0 : read()
+    // A list that grows by `push` would be copied twice, and keep spare room.
+    const list = Array<number>(length).fill(0)
+    for (let at = zeros; at < length; at++) {
+      const count = read()
       if (count > REQUESTS_PER_SLOT_MAX) return undefined
-      list.push(count)
+      list[at] = count
     }
     lists.push(list)
   }
