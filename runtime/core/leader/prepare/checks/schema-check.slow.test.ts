@@ -174,3 +174,17 @@ test('a shared layer counts as the changed groups run it, although another group
   t.is(back.body.state, 'succeeded')
   t.regex((await edit(root, '/shop/eu', { db: { bucket: 'b' } })).detail, /^the merged values of group shop /)
 })
+
+test('a new group is validated with the head of a shared layer, beside a changed group that was rolled back', async t => {
+  const { root } = await shop(t)
+  await edit(root, '/shop/base', { db: { host: 'main', port: 1 } })
+  await root.apply('Group other { sets: [/shop/base], policy: eventual }')
+  await edit(root, '/shop/base', { db: { host: 'main', port: 1, disk: 'b' } })
+  await root.ask('POST', 'groups/shop/rollback', {}, { prefer: 'wait=30' })
+  const { body } = await root.apply(
+    'ConfigSet /shop/eu { entries: { db: { host: west } } }',
+    'ConfigSet /shop/new { entries: { db: { bucket: b } } }',
+    'Group fresh { sets: [/shop/base, /shop/new], merge: deep, policy: eventual }',
+  )
+  t.regex(String(body.detail), /^the merged values of group fresh /)
+})

@@ -157,8 +157,9 @@ export class SchemaCheck {
     return `the group's values would not match schema ${first.schema.at}: ${problems.slice(0, CAUSE_LENGTH_MAX)}`
   }
 
-  /** Names what violates the schema in a stored ConfigSet, and in the variants that layer it. */
+  /** Names what violates the schema in a stored ConfigSet, and in the variants that layer it. Call it once. */
   existingViolations(path: string, entries: Entries): ReadonlyMap<string, readonly Problem[]> {
+    this.#ownGroupsByPath ??= groupsByPath(this.#groupsOf(path))
     const schema = this.#schemaOf(path)
     const own = schema === undefined ? [] : this.#ownProblems(schema, path, entries, entries)
     const found = new Map([[path, own]])
@@ -409,11 +410,12 @@ export class SchemaCheck {
     return [...this.#relayered.values(), ...[...this.#sets.keys()].flatMap(this.#groupsOf)]
   }
 
-  /** Only the job's own groups count, if they run the path. Hundreds of others may share it. */
+  /** Only the validated groups count, if all of them run the path. Hundreds of others may share it. */
   #baseline(path: string): Entries | undefined {
     this.#ownGroupsByPath ??= groupsByPath(this.#ownGroups())
     const among = this.#ownGroupsByPath.get(path) ?? []
-    const isRunning = runningGroups(this.#preparation.view, path, among).length > 0
+    const running = runningGroups(this.#preparation.view, path, among)
+    const isRunning = running.length > 0 && running.length === new Set(among).size
     return agreedBaseline(() => baselineOf(this.#preparation, path, isRunning ? { among } : {}))
   }
 
