@@ -1,4 +1,6 @@
+import { mkdir } from 'node:fs/promises'
 import { hostname } from 'node:os'
+import { dirname, resolve } from 'node:path'
 import process from 'node:process'
 import type { Command } from 'commander'
 import type { Environment } from '../../server/api/api-context.ts'
@@ -74,10 +76,10 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
       const { rootLogger, ...ports } = await programPorts('konor', settings)
       const shared = sharedJournal(settings)
       let depose: (cause: unknown) => void = () => undefined
-      const ended = new Promise<unknown>(resolve => (depose = resolve))
+      const ended = new Promise<unknown>(end => (depose = end))
       const identity = await identityProvider(settings, ports.clock, reloads)
       const traces = await openTraces(settings, ports, reloads)
-      const auditLog = await openAuditLog(settings, ports)
+      const auditLog = await openAuditLog(settings, options.dataDir, ports)
       const all = {
         ...options,
         auditLog,
@@ -155,9 +157,15 @@ async function identityProvider(
   return new OidcProvider(configured, clock)
 }
 
-async function openAuditLog(settings: Settings, { clock, logger }: Pick<CentralOptions, 'clock' | 'logger'>) {
+async function openAuditLog(
+  settings: Settings,
+  dataDir: string,
+  { clock, logger }: Pick<CentralOptions, 'clock' | 'logger'>,
+) {
   const file = settings.text('audit-log')
   if (file === undefined) return undefined
+  // On a first start, the journal has not created the data directory yet.
+  if (dirname(resolve(file)) === dataDir) await mkdir(dataDir, { recursive: true, mode: 0o700 })
   const { AuditFile } = await import('../../lib/ports/node/audit-file.ts')
   return AuditFile.open(file, clock, logger).catch((cause: NodeJS.ErrnoException) => {
     throw usageError(`--audit-log: cannot write ${file} (${cause.code})`, { cause })
