@@ -12,7 +12,7 @@ const ONLY_SUMMARY_LENGTH_MAX = 1_000
 const SUMMARY_LENGTH_MAX = 160
 const CHANGE_LENGTH_MAX = 280
 
-export const LINK_TITLE = 'Open in the inspector'
+export const LINK_TITLE = 'Open in the web UI'
 
 /** The cluster that sends a notification. */
 export interface Sender {

@@ -229,7 +229,7 @@ test('the alert for a change includes its --message as plain text', async t => {
   t.true(world.slack()[0]?.includes(`Changed by key/admin in job j2: “${message}”`))
   t.regex(world.slack()[0] ?? '', /konor rollout retry web\./)
   t.notRegex(slack.text, /</)
-  t.is(slack.blocks[1].text.text, '<https://konor.invalid/groups/web|Open in the inspector>')
+  t.is(slack.blocks[1].text.text, '<https://konor.invalid/groups/web|Open in the web UI>')
   t.notRegex(JSON.stringify(world.bodies('teams')), /\{\{|TextBlock","text/)
   t.regex(world.bodies('pager')[0].payload.custom_details.details, /sale/)
 })
