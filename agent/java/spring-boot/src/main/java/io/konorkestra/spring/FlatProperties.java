@@ -1,5 +1,6 @@
 package io.konorkestra.spring;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,37 +26,53 @@ final class FlatProperties {
 
   private record Spelling(boolean isListed, BiPredicate<String, Object> needsBrackets) {}
 
-  private static final List<Spelling> SPELLINGS = List.of(
-      new Spelling(true, (key, value) -> !INTACT.matcher(key).matches()),
+  /** A bound map has the order of the names. Spellings in one inner list take turns, so their entries keep the written order. */
+  private static final List<List<Spelling>> SPELLINGS = List.of(
+      List.of(new Spelling(true, (key, value) -> !INTACT.matcher(key).matches())),
       // A key such as eu.example may name one map entry. The binder finds entries only among the listed names.
       // The entry's object may contain paths, as in eu.example: { pool.size: 3 }.
-      new Spelling(true, (key, value) -> !INTACT.matcher(key).matches() || (isDotted(key) && value instanceof Map)),
-      new Spelling(true, (key, value) -> !INTACT.matcher(key).matches() || isDotted(key)),
-      new Spelling(false, (key, value) -> false),
+      List.of(
+          new Spelling(true, (key, value) -> !INTACT.matcher(key).matches() || (isDotted(key) && value instanceof Map)),
+          new Spelling(true, (key, value) -> !INTACT.matcher(key).matches() || isDotted(key))),
+      List.of(new Spelling(false, (key, value) -> false)),
       // The names of version 0.5.0.
-      new Spelling(false, (key, value) -> !PLAIN.matcher(key).matches()));
+      List.of(new Spelling(false, (key, value) -> !PLAIN.matcher(key).matches())));
+
+  private record Leaf(String name, Object value) {}
 
   private FlatProperties() {}
 
   /** @param prefix prepended to each key; may be empty */
   static Map<String, Object> of(Map<String, Object> values, String prefix) {
     Map<String, Object> all = new LinkedHashMap<>();
-    for (Spelling spelling : SPELLINGS) {
+    for (List<Spelling> spellings : SPELLINGS) {
+      List<List<Leaf>> spelled = spellings.stream().map(spelling -> leavesOf(values, prefix, spelling)).toList();
       Map<String, Object> flat = new LinkedHashMap<>();
-      values.forEach((key, value) -> put(flat, spelling, prefix.isEmpty() ? key : prefix + "." + key, value));
-      flat.forEach((name, value) -> all.putIfAbsent(name, spelling.isListed() ? value : new Alias(value)));
+      for (int index = 0; index < spelled.get(0).size(); index++) {
+        // Of two values with one name, the first spelling has the one that the user wrote in brackets.
+        flat.put(spelled.get(0).get(index).name(), spelled.get(0).get(index).value());
+        for (List<Leaf> leaves : spelled) flat.putIfAbsent(leaves.get(index).name(), leaves.get(index).value());
+      }
+      flat.forEach(all::putIfAbsent);
     }
     return all;
   }
 
-  private static void put(Map<String, Object> flat, Spelling spelling, String name, Object value) {
+  private static List<Leaf> leavesOf(Map<String, Object> values, String prefix, Spelling spelling) {
+    List<Leaf> leaves = new ArrayList<>();
+    values.forEach((key, value) -> add(leaves, spelling, prefix.isEmpty() ? key : prefix + "." + key, value));
+    return leaves;
+  }
+
+  private static void add(List<Leaf> leaves, Spelling spelling, String name, Object value) {
     if (value instanceof Map<?, ?> map) {
-      map.forEach((key, one) -> put(flat, spelling, name + step(spelling, String.valueOf(key), one), one));
+      map.forEach((key, one) -> add(leaves, spelling, name + step(spelling, String.valueOf(key), one), one));
     } else if (value instanceof List<?> list && !list.isEmpty()) {
-      for (int index = 0; index < list.size(); index++) put(flat, spelling, name + "[" + index + "]", list.get(index));
+      for (int index = 0; index < list.size(); index++) add(leaves, spelling, name + "[" + index + "]", list.get(index));
     } else {
       // Spring has an empty string for null and for an empty list.
-      flat.put(name, value == null || value instanceof List ? "" : value);
+      Object scalar = value == null || value instanceof List ? "" : value;
+      leaves.add(new Leaf(name, spelling.isListed() ? scalar : new Alias(scalar)));
     }
   }
 

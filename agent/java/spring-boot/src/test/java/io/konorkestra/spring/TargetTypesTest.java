@@ -51,7 +51,7 @@ class TargetTypesTest {
       Map<String, List<String>> lists, Map<String, List<Host>> objectLists, Map<String, Map<String, String>> maps,
       Map<String, Map<String, Pool>> objectMaps, Map<String, Map<String, List<String>>> listMaps, Map<String, Map<String, Object>> untypedMaps,
       Properties properties, Map<String, Properties> propertyMaps, Map<String, Object> untyped, Map<DayOfWeek, @Valid Pool> byEnum,
-      Map<Integer, Pool> byNumber) {}
+      Map<Integer, Pool> byNumber, Map<String, Map<String, Duration>> durationMaps) {}
 
   static class Holder {
     private final Map<DayOfWeek, Pool> days = new EnumMap<>(Map.of(DayOfWeek.SUNDAY, new Pool(9, null)));
@@ -156,6 +156,17 @@ class TargetTypesTest {
         }
       }
     })));
+  }
+
+  @Test
+  void dottedEntriesKeepTheirWrittenOrder() {
+    String row = "untyped: { a.b: x, c.d: { e: y }, f.g: z }, duration-maps: { a.b: { c.d: 1s, e: 2s } }";
+    try (ConfigurableApplicationContext context = start(yamlOf(row, 1))) {
+      Targets direct = Binder.get(context.getEnvironment()).bind("app.targets", Targets.class).get();
+      for (Targets targets : List.of(context.getBean(Lenient.class).getTargets(), direct)) assertAll(
+          () -> assertEquals(List.of("a", "c", "f", "a.b", "c.d", "f.g"), List.copyOf(targets.untyped().keySet())),
+          () -> assertEquals(List.of("c.d", "e"), List.copyOf(targets.durationMaps().get("a.b").keySet())));
+    }
   }
 
   @Test
