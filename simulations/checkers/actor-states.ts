@@ -275,11 +275,14 @@ function waitRules(view: StateView, record: ActorRecord<'wait'>): Rules {
   const isPending = (name: string): boolean =>
     outcomes.some(one => one.group === name && one.outcome === 'pending')
   const runs = (name: string): boolean => {
-    const { runTime, soak } = contextAt(view, groupAddress(name)) ?? {}
-    // While a service fails, the time counts only for the changes that are newer than the failure.
-    if (Object.keys(soak?.onsets ?? {}).length > 0)
-      return statuses.some(one => one.group === name && one.isRunning)
-    return typeof runTime?.sinceMs === 'number'
+    const { runTime, soak, committed } = contextAt(view, groupAddress(name)) ?? {}
+    const { brokenSince = -1, flaggedUpTo = Infinity } = soak?.onsets ?? {}
+    const change = finished.find(([one]) => one === name)?.[1] ?? committed?.revision ?? 0
+    // A service that broke with the change or later always stalls its soak.
+    if (brokenSince >= change) return false
+    // Only failed requests that are older than the change may be excused.
+    const isExcused = flaggedUpTo < change && statuses.some(one => one.group === name && one.isRunning)
+    return typeof runTime?.sinceMs === 'number' || isExcused
   }
   const isSoak = isInState(record, 'soaking') || isInState(record, 'stalled')
   return {
