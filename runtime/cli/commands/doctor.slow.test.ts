@@ -102,9 +102,10 @@ test('a team sees only its own groups, and an operator also sees central', async
   t.notRegex(JSON.stringify(before), /Xk3v9/)
   recordBackup(dataDir, Date.now())
   t.false((await ofCentral()).some(({ code }) => code === 'no-backup'))
+  t.is(control.index(), index, 'the doctor records nothing')
+  // An overdue backup also raises an alert, which is a record.
   recordBackup(dataDir, 0)
   t.true((await ofCentral()).some(({ code }) => code === 'no-backup'))
-  t.is(control.index(), index, 'the doctor records nothing')
 })
 
 test('a diff names each failure once, as the files declare the group, and keeps its exit code', async t => {
