@@ -15,6 +15,7 @@ import {
   measureWatchers,
   SERVICES_MIN,
   switchAtRest,
+  switchFigures,
   undoSharedKeys,
 } from '../many-services/measurements.ts'
 import { repeatedFigure } from '../many-services/repeated-figure.ts'
@@ -71,6 +72,7 @@ export const manyServicesBench: Bench = {
       add('memory', await measureMemory(company))
       add('merges', await measureMerges(company))
       const atRest = await switchAtRest(company)
+      add('at rest', switchFigures('at rest', atRest, atRest).slice(1))
       add('doctor', await measureDoctor(company, atRest))
       add('restarts', await measureRestarts(company, atRest))
       add('watchers', await measureWatchers(scope, company, atRest))

@@ -180,20 +180,18 @@ export async function undoSharedKeys(company: Company): Promise<number[]> {
   })
 }
 
-/** Returns a row for the median kill switch of each round, and one for the slowest. Each has its like at rest. */
-function switchFigures(when: string, rounds: Rounds, atRest: Rounds, atMost?: number): Figure[] {
-  const figures = Object.entries({ median, slowest }).map(([name, of]) =>
-    repeatedFigure(`kill switch ${when}: ${name}`, 'ms', rounds.map(of), {
-      name: `the ${name} at rest`,
-      values: atRest.map(of),
-      ...(atMost && { atMost }),
-    }),
-  )
+/**
+ * Returns a row for the median kill switch of each round, and one for the slowest. Both have the median at rest as
+ * their baseline.
+ */
+export function switchFigures(when: string, rounds: Rounds, atRest: Rounds, atMost?: number): Figure[] {
+  const baseline = { name: 'the median at rest', values: atRest.map(median), ...(atMost && { atMost }) }
+  const slowest = rounds.map(round => Math.max(...round))
+  const figures = [
+    repeatedFigure(`kill switch ${when}: median`, 'ms', rounds.map(median), baseline),
+    repeatedFigure(`kill switch ${when}: slowest`, 'ms', slowest, baseline),
+  ]
   return figures.map(one => ({ ...one, note: `${one.note}, from ${rounds.flat().length} kill switches` }))
-}
-
-function slowest(round: readonly number[]): number {
-  return Math.max(...round)
 }
 
 /** Sends one kill switch after another until the work ends. */
