@@ -242,6 +242,16 @@ for (const prepare of [false, true])
       t.not(driver.report.progress?.phase, 'rejected', 'a retry resets the count')
     })
 
+test('power cuts count without central, although no process had run when the agent restarted', t => {
+  const driver = baking([])
+  for (const n of [1, 2, 3]) {
+    t.is(driver.served?.revision, 2)
+    driver.crash()
+    driver.register(shop(n))
+  }
+  t.is(driver.served?.revision, 1)
+})
+
 test('a second activation after a reboot waits for the services of the first', t => {
   const driver = new GroupDriver()
   driver.desire({ committed: one })

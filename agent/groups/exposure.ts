@@ -23,7 +23,7 @@ export function restoredExposure({ candidate, rules, services, running }: Stored
 }
 
 /**
- * Returns the stored form, or null if there is nothing to store.
+ * Returns the stored form.
  * @param running the processes that have the candidate, or receive it after this write.
  * @param starting the processes that become services after this write.
  */
@@ -31,13 +31,12 @@ export function storedExposure(
   { candidate, rules, crashes, missing }: Exposure,
   running: readonly string[],
   starting: readonly string[],
-): StoredExposure | null {
+): StoredExposure {
   const services = boundedNames([...crashes.keys(), ...starting]).map(process => ({
     process,
     crashes: crashes.get(process) ?? 0,
   }))
-  const names = boundedNames([...missing, ...running])
-  return services.length + names.length === 0 ? null : { candidate, rules, services, running: names }
+  return { candidate, rules, services, running: boundedNames([...missing, ...running]) }
 }
 
 function boundedNames(names: readonly string[]): readonly string[] {

@@ -364,7 +364,9 @@ function safeguards(
     .map(({ process }) => process)
   const running = isStopping ? [] : [...reached, ...suspectedCrashes(bake)]
   const starting = isActive && cause === 'activate' ? reached : []
-  return { exposure: storedExposure(exposure, running, starting), lease }
+  const stored = storedExposure(exposure, running, starting)
+  // After a restart, a process can get the active candidate before central offers it again.
+  return { exposure: isActive || stored.services.length + stored.running.length > 0 ? stored : null, lease }
 }
 
 /** Whether the record on disk has the current exposure and lease. */
