@@ -19,6 +19,10 @@ import { sampleGroup } from './sample-nodes.ts'
 
 /** The polls of a bake also ask about routes, and take the place of these. */
 const POLL_EVERY_MS = 30_000
+/** A round visits its groups in steps, because a thousand simultaneous answers would delay writes. */
+const STEP_MS = 50
+const STEP_GROUPS_MIN = 10
+const STEPS_MAX = REQUEST_SLOT_MS / STEP_MS
 
 interface WatchOptions {
   readonly leader: Leader
@@ -34,7 +38,6 @@ export function watchRoutes(options: WatchOptions): () => void {
   const { leader, requests, clock, logger } = options
   const busy = new Set<string>()
   const tick = (): void => {
-    cancel = clock.startTimer(REQUEST_SLOT_MS, tick)
     const [all, { memory }] = [liveContexts(leader.view.list('group')), requests.routes]
     const groups = all.filter(
       group =>
@@ -44,22 +47,29 @@ export function watchRoutes(options: WatchOptions): () => void {
     )
     requests.routes.retain(new Set(groups.map(({ name }) => name)))
     memory.retain(new Set(all.map(({ name }) => name)))
-    for (const group of groups.filter(({ name }) => !busy.has(name))) {
-      busy.add(group.name)
-      watchGroup(options, group)
-        .catch((cause: unknown) =>
-          logger.warn({ err: cause, group: group.name }, 'cannot record broken routes'),
-        )
-        .finally(() => busy.delete(group.name))
+    const names = groups.map(({ name }) => name)
+    step(names, Math.max(STEP_GROUPS_MIN, Math.ceil(names.length / STEPS_MAX)), REQUEST_SLOT_MS)
+  }
+  const step = (names: readonly string[], size: number, leftMs: number): void => {
+    cancel =
+      names.length > size
+        ? clock.startTimer(STEP_MS, () => step(names.slice(size), size, leftMs - STEP_MS))
+        : clock.startTimer(leftMs, tick)
+    for (const name of names.slice(0, size).filter(one => !busy.has(one))) {
+      busy.add(name)
+      watchGroup(options, name)
+        .catch((cause: unknown) => logger.warn({ err: cause, group: name }, 'cannot record broken routes'))
+        .finally(() => busy.delete(name))
     }
   }
   let cancel = clock.startTimer(REQUEST_SLOT_MS, tick)
   return () => cancel()
 }
 
-async function watchGroup(options: WatchOptions, first: GroupContext): Promise<void> {
+async function watchGroup(options: WatchOptions, name: string): Promise<void> {
   const { leader, requests, clock } = options
-  const { name } = first
+  const first = groupNamed(leader.view, name)
+  if (first === undefined) return
   const policies = options.policiesOf(first).filter(({ watchRequests }) => watchRequests)
   const { atMs = -Infinity, isIncomplete } = requests.routes.lastPoll(name) ?? {}
   const dueMs = atMs + (isIncomplete ? REQUEST_SLOT_MS : POLL_EVERY_MS)
