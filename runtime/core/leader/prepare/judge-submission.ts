@@ -71,15 +71,20 @@ interface Comparison {
   readonly openIn: (group: string) => readonly { readonly id: string; readonly change: Change }[]
 }
 
-/** @param named The keys of the job's edit, or undefined if it submitted a whole document. */
+/**
+ * Judges one ConfigSet in some of the groups that layer it.
+ * @param named The keys of the job's edit, or undefined if it submitted a whole document.
+ */
 export function judgeSet(
   reading: ValueReading,
   path: string,
   { version, edit }: SubmittedSet,
   named: readonly string[] | undefined,
+  groupNames: readonly string[],
 ): Finding[] {
   const { view } = reading
-  const [versions, groups] = [versionsAt(view, path), groupsLayering(view, path)]
+  const versions = versionsAt(view, path)
+  const groups = groupNames.flatMap(name => groupNamed(view, name) ?? [])
   const own = versions.find(one => one.version === version)
   const isCommitted = (group: GroupContext): boolean =>
     [group.committed, finishedRevision(view, group)].every(one => one?.pins[path]?.digest === own?.digest)

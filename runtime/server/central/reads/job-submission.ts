@@ -38,6 +38,8 @@ import type { LayerReading } from './revision-layers.ts'
 
 /** Maximum length of each list in the view. */
 const LISTED_MAX = 100
+/** A shared ConfigSet is judged in steps, so a change of one group repeats only one step. */
+const STEP_GROUPS = 100
 
 const ENDINGS: Readonly<Record<StoppedValues['cause'], string>> = {
   rejected: 'was rolled back',
@@ -92,9 +94,12 @@ export async function readSubmission(
     const named = editedKeys(leader.view, job.id, path)
     // The pipelines of one repository submit mostly the same versions, so they share these findings.
     const owner = named === undefined && set.edit === undefined ? 'any' : job.id
-    findings.push(
-      await read(`${owner} ${path} ${set.version}`, reading => judgeSet(reading, path, set, named)),
-    )
+    const users = groupsLayering(leader.view, path).map(({ name }) => name)
+    while (users.length > 0) {
+      const groups = users.splice(0, STEP_GROUPS)
+      const key = `${owner} ${path} ${set.version} ${groups.join()}`
+      findings.push(await read(key, reading => judgeSet(reading, path, set, named, groups)))
+    }
   }
   const view = submissionView(leader.view, record, findings.flat(), reader)
   if (view.state !== 'committed') return view

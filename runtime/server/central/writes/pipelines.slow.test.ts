@@ -48,6 +48,18 @@ test('an empty merge waits for a repeated removal, but not for a later merge', a
   t.is((await submission(pipeline, empty)).state, 'committed')
 })
 
+test('a repeated value of a ConfigSet with over 100 groups waits for the last of them', async t => {
+  const pipeline = await Pipeline.start(t)
+  const idle = Array.from({ length: 110 }, (_, at) => `Group a${at} { sets: [/base], policy: eventual }`)
+  await pipeline.core.apply(manifests(...idle))
+  const change = await merge(pipeline, 'pool: 2, color: red')
+  await pipeline.accept('dev', 'staging')
+  const empty = await merge(pipeline, 'pool: 2, color: red')
+  t.like(await submission(pipeline, empty), { state: 'pending', waitsFor: [change] })
+  await pipeline.finish()
+  t.is((await submission(pipeline, empty)).state, 'committed')
+})
+
 test('a later merge skips a rejected value, names it, and blames its job', async t => {
   const pipeline = await Pipeline.start(t)
   const bad = await rejected(pipeline, 'pool: 9, color: red')
