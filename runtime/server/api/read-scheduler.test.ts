@@ -2,7 +2,7 @@ import test from 'ava'
 import * as fc from 'fast-check'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { pageOf } from '../central/reads/page-of.ts'
-import { PRIORITY_MS_MAX, ReadScheduler, readInSteps } from './read-scheduler.ts'
+import { PRIORITY_MS_MAX, ReadScheduler, readInSteps, STOP_MS_MAX } from './read-scheduler.ts'
 
 /** Runs endless reads whose steps take `stepMs`, on a clock that work advances without firing timers. */
 function startReads(count: number, stepMs: number) {
@@ -63,6 +63,21 @@ test('reads slow down without stopping during a write, unless it only waits for 
   scheduler.startWrite()
   await runFor(PRIORITY_MS_MAX + 100)
   t.is((await runFor(600)).share, 1)
+})
+
+test('reads stop during a mitigation, but neither a long one nor a series of them starves reads', async t => {
+  const { scheduler, runFor, started } = startReads(20, 2)
+  await started
+  const end = scheduler.startWrite({ isMitigation: true })
+  t.is((await runFor(STOP_MS_MAX - 50)).share, 0)
+  t.true((await runFor(600)).share > 0.1)
+  end()
+  const shares = []
+  for (let count = 0; count < 4; count++) {
+    scheduler.startWrite({ isMitigation: true })
+    shares.push((await runFor(STOP_MS_MAX / 2)).share)
+  }
+  t.true(shares.some(share => share > 0))
 })
 
 test('a page that is read in steps equals the page that is read at once', async t => {

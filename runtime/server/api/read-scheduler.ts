@@ -10,6 +10,8 @@ const REST_PER_WORK = 4
 const REST_MS_MAX = 100
 /** A write that takes longer is probably waiting for its job. */
 export const PRIORITY_MS_MAX = 2_000
+/** A mitigation stops all long reads for at most this long. Its delivery has usually begun by then. */
+export const STOP_MS_MAX = 250
 
 /**
  * Runs long reads in slices, one slice per turn of the event loop, and gives writes priority. A write needs many turns,
@@ -23,25 +25,40 @@ export class ReadScheduler {
   #startedMs: number | undefined
   #writes = 0
   #newestWriteMs = -Infinity
+  /** The pending mitigations. */
+  readonly #mitigations = new Set<{ readonly startedMs: number }>()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
   readonly pause: Pause = async () => {
-    if (this.#startedMs === undefined) this.#startSlice()
-    else if (this.#clock.monotonicMs() - this.#startedMs >= SLICE_MS)
+    const startedMs = this.#startedMs ?? this.#startSlice()
+    if (this.#clock.monotonicMs() - startedMs >= SLICE_MS || this.#isStopped())
       await new Promise<void>(resolve => void this.#waiting.push(resolve))
   }
 
   /** Returns the function that ends the write. */
-  startWrite(): () => void {
+  startWrite({ isMitigation = false } = {}): () => void {
+    const write = { startedMs: this.#clock.monotonicMs() }
     this.#writes++
-    this.#newestWriteMs = this.#clock.monotonicMs()
-    return () => void this.#writes--
+    this.#newestWriteMs = write.startedMs
+    if (isMitigation) this.#mitigations.add(write)
+    return () => {
+      this.#writes--
+      this.#mitigations.delete(write)
+    }
   }
 
-  #startSlice(): void {
+  /** One step of a read can take longer than a whole mitigation. A series of mitigations only slows reads down. */
+  #isStopped(): boolean {
+    const sinceMs = this.#clock.monotonicMs() - STOP_MS_MAX
+    const isRecent = (startedMs = Infinity): boolean => startedMs > sinceMs
+    return isRecent(this.#startedMs) && [...this.#mitigations].some(({ startedMs }) => isRecent(startedMs))
+  }
+
+  /** Returns the slice's start. */
+  #startSlice(): number {
     const startedMs = this.#clock.monotonicMs()
     this.#startedMs = startedMs
     this.#clock.startTimer(0, () => {
@@ -49,6 +66,7 @@ export class ReadScheduler {
       if (restMs === 0) this.#next()
       else this.#clock.startTimer(restMs, () => this.#next())
     })
+    return startedMs
   }
 
   /** Short reads never rest, and long ones only for a limited time, so constant writes starve neither. */
@@ -60,6 +78,7 @@ export class ReadScheduler {
   }
 
   #next(): void {
+    if (this.#isStopped()) return void this.#clock.startTimer(SLICE_MS, () => this.#next())
     this.#startedMs = undefined
     const resume = this.#waiting.shift()
     if (resume === undefined) return
@@ -70,9 +89,11 @@ export class ReadScheduler {
 
 /** Reports each authenticated write to the scheduler, until its response ends or its client disconnects. */
 export function prioritizeWrites(app: FastifyInstance, scheduler: ReadScheduler): void {
-  app.addHook('preHandler', async ({ method, principal }, { raw }) => {
+  app.addHook('preHandler', async ({ method, principal, query, routeOptions }, { raw }) => {
     if (method === 'GET' || method === 'HEAD' || principal === undefined || raw.destroyed) return
-    raw.once('close', scheduler.startWrite())
+    const isUrgent = (query as { readonly urgent?: unknown } | undefined)?.urgent === true
+    const isMitigation = isUrgent || routeOptions.config.hasNoRateLimit === true
+    raw.once('close', scheduler.startWrite({ isMitigation }))
   })
 }
 

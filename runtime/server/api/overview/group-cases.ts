@@ -22,8 +22,8 @@ export const ALL = { limit: Number.MAX_SAFE_INTEGER }
 /** Maximum nodes named in a reason. The rest are counted. */
 const NAMED_MAX = 3
 
-/** Cached groups take about a millisecond per step, and others about ten. */
-const STEP_GROUPS = 50
+/** Cached groups take under a millisecond per step, and others about five. */
+const STEP_GROUPS = 20
 
 /** Describes every group, with pauses. `describe` runs in the state that its group was read from. */
 export async function describeGroups<Description>(
