@@ -53,6 +53,12 @@ test('twenty long reads take turns, and together hold the thread for one slice a
   t.true(Math.max(...steps) - Math.min(...steps) <= 3)
 })
 
+test('reads leave a gap after a long step, in which a new request can arrive', async t => {
+  const { runFor, started } = startReads(20, 27)
+  await started
+  t.is((await runFor(600)).share.toFixed(1), '0.9')
+})
+
 test('reads slow down without stopping during a write, unless it only waits for its job', async t => {
   const { scheduler, runFor, started } = startReads(20, 2)
   await started

@@ -8,6 +8,9 @@ const SLICE_MS = 5
 /** While a write is pending, reads rest this many times as long as they ran. */
 const REST_PER_WORK = 4
 const REST_MS_MAX = 100
+/** A request needs several turns until it is known as a write. It gets them after a slice that ran far too long. */
+const OVERRUN_MS = 2 * SLICE_MS
+const OVERRUN_REST_MS = 3
 /** A write that takes longer is probably waiting for its job. */
 export const PRIORITY_MS_MAX = 2_000
 /** A mitigation stops all long reads for at most this long. Its delivery has usually begun by then. */
@@ -74,7 +77,8 @@ export class ReadScheduler {
     const nowMs = this.#clock.monotonicMs()
     const isWriting = this.#writes > 0 && nowMs - this.#newestWriteMs < PRIORITY_MS_MAX
     const tookMs = nowMs - startedMs
-    return isWriting && tookMs >= SLICE_MS ? Math.min(REST_PER_WORK * tookMs, REST_MS_MAX) : 0
+    if (isWriting && tookMs >= SLICE_MS) return Math.min(REST_PER_WORK * tookMs, REST_MS_MAX)
+    return tookMs >= OVERRUN_MS ? OVERRUN_REST_MS : 0
   }
 
   #next(): void {

@@ -85,10 +85,9 @@ export async function readSubmission(
     )
   }
   const submitted = await read(`${job.id} values`, submissionOf)
+  // A job never changes which ConfigSets and groups it submitted.
   const findings = [
-    await read(`${job.id} layers`, (reading, current) =>
-      judgeGroups(reading.view, current, submissionOf(reading, current)),
-    ),
+    await read(`${job.id} layers`, ({ view }, current) => judgeGroups(view, current, submitted)),
   ]
   for (const [path, set] of Object.entries(submitted.sets)) {
     const named = editedKeys(leader.view, job.id, path)
