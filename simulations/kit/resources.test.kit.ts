@@ -66,9 +66,16 @@ async function readStat(pid: number): Promise<Stat> {
 /** Returns the CPU time of a process's live threads, or NaN. Unlike `processorMs`, it resolves less than a tick. */
 export function threadsMs(pid: number): number {
   try {
-    return readdirSync(`/proc/${pid}/task`)
-      .map(thread => readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'))
-      .reduce((sum, line) => sum + Number.parseInt(line, 10) / 1e6, 0)
+    return readdirSync(`/proc/${pid}/task`).reduce((sum, thread) => sum + threadMs(pid, Number(thread)), 0)
+  } catch {
+    return Number.NaN
+  }
+}
+
+/** Returns the CPU time of one thread, by default the main one. NaN without `/proc`. */
+export function threadMs(pid: number, thread = pid): number {
+  try {
+    return Number.parseInt(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'utf8'), 10) / 1e6
   } catch {
     return Number.NaN
   }

@@ -23,6 +23,8 @@ export const machineMs = (): number => Number(process.hrtime.bigint()) / 1e6
 export class CompanyNodes {
   /** In the order in which they were printed. */
   readonly arrivals: Arrival[] = []
+  /** Called as soon as this process learns of an arrival. */
+  onArrival: (group: string) => void = () => {}
   /** The processes in which some agent has no link. */
   readonly #unlinked = new Set<Environment>()
 
@@ -63,8 +65,10 @@ export class CompanyNodes {
 
   #read(environment: Environment, line: string): void {
     const [word, group = '', nanoseconds] = line.split(' ')
-    if (word === 'applied') this.arrivals.push({ group, atMs: Number(nanoseconds) / 1e6 })
-    else if (word === 'up') this.#unlinked.delete(environment)
+    if (word === 'applied') {
+      this.arrivals.push({ group, atMs: Number(nanoseconds) / 1e6 })
+      this.onArrival(group)
+    } else if (word === 'up') this.#unlinked.delete(environment)
     else if (word === 'lost') this.#unlinked.add(environment)
   }
 }

@@ -4,6 +4,7 @@ import { numberIn } from '../../../runtime/journal/sqlite/connection.ts'
 import type { ChildProgram } from '../../kit/child-program.test.kit.ts'
 import { freePort } from '../../kit/free-port.test.kit.ts'
 import { pollUntil } from '../../kit/poll-until.test.kit.ts'
+import { threadMs } from '../../kit/resources.test.kit.ts'
 import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
@@ -30,6 +31,13 @@ const LONG_POLL = { timeoutMs: TIMEOUT_MS, intervalMs: POLL_MS }
 
 /** What a pipeline submits: the whole repository, or only the file of the service that changed. */
 export type Scope = 'whole' | 'file'
+
+/** From the request of a kill switch until the first production node had it. */
+export interface SwitchTime {
+  readonly elapsedMs: number
+  /** The CPU time of central's main thread, which omits the time that other programs held the cores. */
+  readonly cpuMs: number
+}
 
 /** A copy of a stored company that runs: a real central, simulated agents, and the repository's files. */
 export class Company {
@@ -125,12 +133,19 @@ export class Company {
     if (output === '') throw new Error('konor doctor printed no report')
   }
 
-  /** Sets a key urgently, and waits for the job. Returns the time until the first production node had it. */
-  killSwitchMs(service: number): Promise<number> {
-    return this.nodes.firstArrivalMs(
-      group => group === groupOf(service, 'prod'),
-      () => this.onCall.setUrgently(switchOf(service), 1e6 + ++this.#switches),
+  /** Sets a key urgently, and waits for the job. */
+  async killSwitch(service: number): Promise<SwitchTime> {
+    const { pid } = this.central.program
+    const isWatched = (group: string): boolean => group === groupOf(service, 'prod')
+    const cpuBeforeMs = threadMs(pid)
+    let cpuMs: number | undefined
+    this.nodes.onArrival = group => {
+      if (isWatched(group)) cpuMs ??= threadMs(pid) - cpuBeforeMs
+    }
+    const elapsedMs = await this.nodes.firstArrivalMs(isWatched, () =>
+      this.onCall.setUrgently(switchOf(service), 1e6 + ++this.#switches),
     )
+    return { elapsedMs, cpuMs: cpuMs ?? Number.NaN }
   }
 
   /** From now on, no change leaves staging before the benchmark ends. */

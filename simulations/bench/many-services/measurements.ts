@@ -7,7 +7,7 @@ import { needSystemProgram } from '../../kit/system-program.test.kit.ts'
 import type { BenchContext } from '../bench.ts'
 import type { Figure } from '../figure.ts'
 import { queryScript } from '../programs/central-script.ts'
-import type { Company, Scope } from './company.ts'
+import type { Company, Scope, SwitchTime } from './company.ts'
 import { median, repeatedFigure } from './repeated-figure.ts'
 import { ENVIRONMENTS, groupOf, SHARED } from './repository.ts'
 import { startWatchers, WATCHERS } from './watchers.ts'
@@ -27,7 +27,7 @@ const WATCHERS_SETTLE_MS = 60_000
 const REACTION_MS = 2_000
 
 /** The arrival times of the kill switches in each repetition. */
-export type Rounds = readonly (readonly number[])[]
+export type Rounds = readonly (readonly SwitchTime[])[]
 
 interface MergeCost {
   readonly elapsedMs: number
@@ -92,7 +92,7 @@ export async function measureMerges(company: Company): Promise<Figure[]> {
 }
 
 export async function switchAtRest(company: Company): Promise<Rounds> {
-  const round = (): Promise<number[]> => switchDuring(company, pause(REST_ROUND_MS))
+  const round = (): Promise<SwitchTime[]> => switchDuring(company, pause(REST_ROUND_MS))
   // The first round warms the code up.
   await round()
   return repeat(round)
@@ -104,7 +104,7 @@ export async function measureDoctor(company: Company, atRest: Rounds): Promise<F
 }
 
 export async function measureRestarts(company: Company, atRest: Rounds): Promise<Figure[]> {
-  const switchDuringMerge = async (): Promise<number[]> => {
+  const switchDuringMerge = async (): Promise<SwitchTime[]> => {
     company.commit(SERVICE.merged)
     const merged = company.merge(SERVICE.merged, 'whole')
     const round = await switchDuring(company, merged)
@@ -115,7 +115,7 @@ export async function measureRestarts(company: Company, atRest: Rounds): Promise
   const restarts = await repeat(async () => ({
     readyMs: await company.restart(),
     // This one pays for cold code, which is no cost of the merge.
-    coldMs: await company.killSwitchMs(SERVICE.switched),
+    coldMs: (await company.killSwitch(SERVICE.switched)).elapsedMs,
     round: await switchDuringMerge(),
   }))
   const of = <Key extends keyof (typeof restarts)[number]>(key: Key) => restarts.map(one => one[key])
@@ -181,31 +181,36 @@ export async function undoSharedKeys(company: Company): Promise<number[]> {
 }
 
 /**
- * Returns a row for the median kill switch of each round, and one for the slowest. Both have the median at rest as
- * their baseline.
+ * Returns rows for the median and the slowest kill switch of each round, against the median at rest. A third row
+ * compares the slowest ones in central's CPU time.
  */
 export function switchFigures(when: string, rounds: Rounds, atRest: Rounds, atMost?: number): Figure[] {
-  const baseline = { name: 'the median at rest', values: atRest.map(median), ...(atMost && { atMost }) }
-  const slowest = rounds.map(round => Math.max(...round))
+  const medianOf = (round: readonly SwitchTime[]): number => median(round.map(one => one.elapsedMs))
+  const slowestOf = (all: Rounds, key: keyof SwitchTime): number[] =>
+    all.map(round => Math.max(...round.map(one => one[key])))
+  const goal = atMost && { atMost }
+  const baseline = { name: 'the median at rest', values: atRest.map(medianOf), ...goal }
+  const cpuBaseline = { name: 'the slowest at rest', values: slowestOf(atRest, 'cpuMs'), ...goal }
   const figures = [
-    repeatedFigure(`kill switch ${when}: median`, 'ms', rounds.map(median), baseline),
-    repeatedFigure(`kill switch ${when}: slowest`, 'ms', slowest, baseline),
+    repeatedFigure(`kill switch ${when}: median`, 'ms', rounds.map(medianOf), baseline),
+    repeatedFigure(`kill switch ${when}: slowest`, 'ms', slowestOf(rounds, 'elapsedMs'), baseline),
+    repeatedFigure(`kill switch ${when}: slowest in CPU time`, 'ms', slowestOf(rounds, 'cpuMs'), cpuBaseline),
   ]
   return figures.map(one => ({ ...one, note: `${one.note}, from ${rounds.flat().length} kill switches` }))
 }
 
 /** Sends one kill switch after another until the work ends. */
-async function switchDuring(company: Company, work: Promise<unknown>): Promise<number[]> {
+async function switchDuring(company: Company, work: Promise<unknown>): Promise<SwitchTime[]> {
   const state = { isWorking: true }
-  const arrivalsMs: number[] = []
+  const times: SwitchTime[] = []
   const keepSwitching = async (): Promise<void> => {
     while (state.isWorking) {
-      arrivalsMs.push(await company.killSwitchMs(SERVICE.switched))
+      times.push(await company.killSwitch(SERVICE.switched))
       await pause(SWITCH_PAUSE_MS)
     }
   }
   await Promise.all([work.finally(() => (state.isWorking = false)), keepSwitching()])
-  return arrivalsMs
+  return times
 }
 
 async function mergeCost(company: Company, scope: Scope): Promise<MergeCost> {
