@@ -1,5 +1,6 @@
 import test from 'ava'
 import * as fc from 'fast-check'
+import { mean } from '../../../simulations/kit/statistics.test.kit.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
 import { pageOf } from '../central/reads/page-of.ts'
 import { PRIORITY_MS_MAX, ReadScheduler, readInSteps, STOP_MS_MAX } from './read-scheduler.ts'
@@ -79,11 +80,20 @@ test('reads stop during a mitigation, but neither a long one nor a series of the
   t.true((await runFor(600)).share > 0.1)
   end()
   const shares = []
-  for (let count = 0; count < 4; count++) {
+  for (let count = 0; count < 40; count++) {
     scheduler.startWrite({ isMitigation: true })
-    shares.push((await runFor(STOP_MS_MAX / 2)).share)
+    shares.push((await runFor(50)).share)
   }
-  t.true(shares.some(share => share > 0))
+  t.true(mean(shares) > 0.05, String(shares))
+})
+
+test('reads continue as soon as a mitigation has ended', async t => {
+  const { scheduler, runFor, started } = startReads(20, 2)
+  await started
+  const end = scheduler.startWrite({ isMitigation: true })
+  t.is((await runFor(50)).share, 0)
+  end()
+  t.true((await runFor(100)).share > 0.9)
 })
 
 test('a page that is read in steps equals the page that is read at once', async t => {

@@ -8,7 +8,7 @@ const SLICE_MS = 5
 /** While a write is pending, reads rest this many times as long as they ran. */
 const REST_PER_WORK = 4
 const REST_MS_MAX = 100
-/** A request needs several turns until it is known as a write. It gets them after a slice that ran far too long. */
+/** After a slice this long, reads rest briefly, because a new request needs several turns to reach its handler. */
 const OVERRUN_MS = 2 * SLICE_MS
 const OVERRUN_REST_MS = 3
 /** A write that takes longer is probably waiting for its job. */
@@ -28,8 +28,8 @@ export class ReadScheduler {
   #startedMs: number | undefined
   #writes = 0
   #newestWriteMs = -Infinity
-  /** The pending mitigations. */
-  readonly #mitigations = new Set<{ readonly startedMs: number }>()
+  /** The last stop of reads, and the earliest start of the next. */
+  #stop = { untilMs: -Infinity, nextMs: -Infinity }
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -43,21 +43,34 @@ export class ReadScheduler {
 
   /** Returns the function that ends the write. */
   startWrite({ isMitigation = false } = {}): () => void {
-    const write = { startedMs: this.#clock.monotonicMs() }
     this.#writes++
-    this.#newestWriteMs = write.startedMs
-    if (isMitigation) this.#mitigations.add(write)
+    this.#newestWriteMs = this.#clock.monotonicMs()
+    const endStop = isMitigation ? this.#startStop() : undefined
     return () => {
       this.#writes--
-      this.#mitigations.delete(write)
+      endStop?.()
     }
   }
 
-  /** One step of a read can take longer than a whole mitigation. A series of mitigations only slows reads down. */
+  /**
+   * Stops reads, because one of their steps can take longer than a whole mitigation. Reads then run for at least as
+   * long as they were stopped, so a series of mitigations cannot starve them.
+   */
+  #startStop(): (() => void) | undefined {
+    const fromMs = this.#clock.monotonicMs()
+    if (fromMs < this.#stop.nextMs) return undefined
+    const stopUntil = (untilMs: number): void => {
+      this.#stop = { untilMs, nextMs: untilMs + (untilMs - fromMs) }
+    }
+    stopUntil(fromMs + STOP_MS_MAX)
+    return () => {
+      const nowMs = this.#clock.monotonicMs()
+      if (nowMs < fromMs + STOP_MS_MAX) stopUntil(nowMs)
+    }
+  }
+
   #isStopped(): boolean {
-    const sinceMs = this.#clock.monotonicMs() - STOP_MS_MAX
-    const isRecent = (startedMs = Infinity): boolean => startedMs > sinceMs
-    return isRecent(this.#startedMs) && [...this.#mitigations].some(({ startedMs }) => isRecent(startedMs))
+    return this.#clock.monotonicMs() < this.#stop.untilMs
   }
 
   /** Returns the slice's start. */
@@ -95,8 +108,8 @@ export class ReadScheduler {
 export function prioritizeWrites(app: FastifyInstance, scheduler: ReadScheduler): void {
   app.addHook('preHandler', async ({ method, principal, query, routeOptions }, { raw }) => {
     if (method === 'GET' || method === 'HEAD' || principal === undefined || raw.destroyed) return
-    const isUrgent = (query as { readonly urgent?: unknown } | undefined)?.urgent === true
-    const isMitigation = isUrgent || routeOptions.config.hasNoRateLimit === true
+    const { urgent, dryRun } = (query ?? {}) as { readonly urgent?: unknown; readonly dryRun?: unknown }
+    const isMitigation = dryRun !== true && (urgent === true || routeOptions.config.hasNoRateLimit === true)
     raw.once('close', scheduler.startWrite({ isMitigation }))
   })
 }
