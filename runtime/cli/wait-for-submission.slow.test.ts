@@ -18,12 +18,13 @@ async function startShop(t: ExecutionContext) {
   return { ...central, merge, wait }
 }
 
-test('an empty job waits for the job that delivers its values, and shows it once', async t => {
+// `--timeout` also limits each request, and the other tests' centrals would share this central's thread.
+test.serial('an empty job waits for the job that delivers its values, and shows it once', async t => {
   const { root, merge, wait } = await startShop(t)
   const soaking = await merge(2, 'Raise')
   const empty = await merge(2, 'Code')
   const waiting = wait(empty.slice(-6))
-  const { code, err } = await wait(empty, '--timeout', '2s')
+  const { code, err } = await wait(empty, '--timeout', '5s')
   const [log = ''] = err.split('error ')
   t.is(code, 7)
   t.true(log.startsWith(`job/${empty}  no changes: Code\njob/${soaking}  Raise\n`), log)
