@@ -19,7 +19,7 @@ test('a change reports its effect, and each blocker explains how to proceed', as
   t.is((await konor(['apply', '-f', '-', '-q'], { input })).err, '')
 
   const plan = await konor(['plan', '-f', '-'], { input: input.replace('2000', '3000') })
-  t.regex(plan.err, /^payments \(no nodes yet\):\n {2}rate-limit 1000 → 3000\n$/)
+  t.regex(plan.err, /^payments \(no nodes yet\):\n {2}rate-limit 1000 → 3000\n(warning: group .*\n){3}$/)
 
   await konor(['freeze'])
   const frozen = await konor(limit(4000))
