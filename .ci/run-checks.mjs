@@ -8,8 +8,21 @@ import { openRunRecord } from './run-record.mjs'
 /** The results, and the last output of each run. */
 const LOGS = '.ci/logs'
 
-/** This limit only ends a run that hangs. `timeout` also passes an interruption on to all processes of the run. */
-const TIME_LIMIT = ['timeout', '--kill-after=30s', '60m']
+/**
+ * Ends a run that hangs. AVA's own timeout never fires if it expires within the `t.timeout` of any test, even a finished
+ * one. On SIGINT, AVA names the pending tests and files. `timeout` also passes an interruption on to all processes.
+ */
+const limited = (minutes, command) => [
+  'timeout',
+  '--verbose',
+  '--signal=INT',
+  '--kill-after=30s',
+  `${minutes}m`,
+  ...command,
+]
+
+/** The slowest ordinary run takes ten minutes. Downloads and runs at a low priority can take much longer. */
+const LIMIT_MINUTES = { ordinary: 20, long: 60 }
 
 const SLOW_PARTS = 8
 
@@ -18,8 +31,8 @@ const record = openRunRecord(`${LOGS}/results.log`, process.argv.slice(2))
 const logOf = name => `${LOGS}/${name.replaceAll(/\W+/g, '-')}.log`
 
 /** Selects the runs now, and returns the function that starts them. */
-function queue(atOnce, runs) {
-  const selected = record.select(runs).map(run => ({ ...run, command: [...TIME_LIMIT, ...run.command] }))
+function queue(atOnce, runs, minutes = LIMIT_MINUTES.ordinary) {
+  const selected = record.select(runs).map(run => ({ ...run, command: limited(minutes, run.command) }))
   return () =>
     runQueue(selected, atOnce, (name, hasPassed, output) => {
       writeFileSync(logOf(name), output)
@@ -56,7 +69,11 @@ const STAGES = [
   [
     queue(PROGRAMS_AT_ONCE, PROGRAM_RUNS),
     // These never wait, so they use the CPU time that the tests of programs leave.
-    queue(2, [SIMULATOR_RUN, { name: 'lint/languages', command: ['bash', '.ci/lint-languages'] }]),
+    queue(
+      2,
+      [SIMULATOR_RUN, { name: 'lint/languages', command: ['bash', '.ci/lint-languages'] }],
+      LIMIT_MINUTES.long,
+    ),
   ],
 ]
 
@@ -64,7 +81,10 @@ const STAGES = [
 const installations = [
   ['install/tools', 'install_tools'],
   ['install/packages', 'retry npm install --no-audit --no-fund'],
-].map(([name, line]) => ({ name, command: [...TIME_LIMIT, 'bash', '-c', `source .ci/tools.sh && ${line}`] }))
+].map(([name, line]) => ({
+  name,
+  command: limited(LIMIT_MINUTES.long, ['bash', '-c', `source .ci/tools.sh && ${line}`]),
+}))
 let isInstalled = true
 await runQueue(installations, 2, (_name, hasPassed) => (isInstalled &&= hasPassed))
 if (!isInstalled) {

@@ -37,6 +37,9 @@ export function spawnKonor(
   return new ChildProgram(t, process.execPath, [main, ...args], { ...options, env })
 }
 
+/** A command that hangs would outlive its test, and keep the test's process alive. */
+const HANG_MS = 9 * 60_000
+
 export interface RunResult {
   readonly code: number | null
   readonly out: string
@@ -69,11 +72,14 @@ export async function runKonor(
   const child = spawn(process.execPath, [options.main ?? KONOR_MAIN, ...args], {
     cwd: options.cwd ?? home,
     env,
+    timeout: HANG_MS,
+    killSignal: 'SIGKILL',
   })
   const captured = { out: '', err: '' }
   child.stdout.setEncoding('utf8').on('data', (text: string) => (captured.out += text))
   child.stderr.setEncoding('utf8').on('data', (text: string) => (captured.err += text))
   child.stdin.end(options.input ?? '')
   const [code] = (await once(child, 'close')) as [number | null]
+  if (child.killed) throw new Error(`konor ${args.join(' ')} did not exit\n${captured.out}${captured.err}`)
   return { code, ...captured }
 }
