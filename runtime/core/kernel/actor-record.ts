@@ -29,6 +29,14 @@ export function isDone(record: ActorRecord): boolean {
   return record.snapshot.status === 'done'
 }
 
+/** Ignores `changedSeq`. Every ordinary job passes through the cluster's actor, which then differs only in that field. */
+export function isSameActor(one: ActorRecord | undefined, other: ActorRecord | undefined): boolean {
+  if (one === other || one === undefined || other === undefined) return one === other
+  const [{ context, value, status }, { snapshot }] = [one.snapshot, other]
+  const hasSameState = context === snapshot.context && value === snapshot.value && status === snapshot.status
+  return hasSameState && one.deadlines === other.deadlines && one.machine === other.machine
+}
+
 export function isKind<Kind extends ActorKind>(record: ActorRecord, kind: Kind): record is ActorRecord<Kind> {
   return hasKind(record.address, kind)
 }

@@ -1,11 +1,16 @@
 import test from 'ava'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
-import { ADMIN, declare } from '../../../core/leader/core.test.kit.ts'
+import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { verifyCommitted } from '../../../network/links/committed-proof.ts'
 import type { DesiredStateMessage } from '../../../network/links/protocol.ts'
+import type { Leader } from '../../../core/leader/leader.ts'
+import { noFaults } from '../../../lib/ports/fault-points.ts'
+import { silentLogger } from '../../../lib/ports/logger.ts'
+import type { Link } from '../../../network/links/link.ts'
 import { keyPairOf, settle, TestHost } from './link-host.test.kit.ts'
 import { createCommittedProofs } from './committed-proofs.ts'
+import { DesiredStateFeed } from './desired-state-feed.ts'
 
 const { publicKey, secretKey } = keyPairOf('central')
 
@@ -89,4 +94,39 @@ test('a changed list of processes reaches a connected agent without a rollout', 
     [['shop'], ['server'], undefined],
   )
   await world.stop()
+})
+
+test("a job in one group does not recompute another group's desired state, but a freeze does", async t => {
+  const core = await TestCore.start()
+  await core.apply(declare('one'))
+  await core.join('web', 'a')
+  const read = new Set<string>()
+  const source = core.leader.view
+  const get: typeof source.get = address => {
+    read.add(address)
+    return source.get(address)
+  }
+  const view = new Proxy(source, {
+    get: (_, name) => (name === 'get' ? get : (Reflect.get(source, name) as () => unknown).bind(source)),
+  })
+  const feed = new DesiredStateFeed({
+    leader: { view, position: core.leader.position } as Leader,
+    proofs: createCommittedProofs('c1', secretKey),
+    faults: noFaults,
+    logger: silentLogger,
+    sendGroups: () => true,
+  })
+  core.leader.onFolded(({ changed }) => feed.markChanged(changed))
+  feed.add({ link: { send: () => true } as unknown as Link, node: 'a', groups: new Map(), accepts: {} })
+  read.clear()
+
+  await core.apply(
+    manifests('ConfigSet /db { entries: { a: 1 } }', 'Group db { sets: [/db], policy: eventual }'),
+  )
+  await core.quiet()
+  t.false(read.has('group/web'))
+  await core.submit(ADMIN, 'freeze', { reason: null, idempotency: null })
+  await core.quiet()
+  t.true(read.has('group/web'))
+  await core.stop()
 })

@@ -1,5 +1,5 @@
 import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
-import { subscriptionAddress } from '../../../../actors/domain/addresses.ts'
+import { CLUSTER, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import type { SentCandidate } from '../../../core/leader/candidate-for.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
@@ -23,6 +23,7 @@ import {
   narrowToNode,
 } from './desired-state.ts'
 import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
+import { type ActorRecord, isSameActor } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { overrideLabelNames } from '../../../core/leader/peer-scope.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -101,6 +102,7 @@ export class DesiredStateFeed {
   readonly #dirtySubscriptions = new Set<Address>()
   readonly #unsent = new Map<DesiredStateReceiver, Set<string>>()
   #timeline: number
+  #cluster: ActorRecord | undefined
   #flushing = false
   /** The number of desired states sent since startup. */
   sent = 0
@@ -112,6 +114,7 @@ export class DesiredStateFeed {
     this.#faults = faults
     this.#logger = logger
     this.#timeline = leader.position.timeline
+    this.#cluster = leader.view.get(CLUSTER)
   }
 
   /** Sends a welcomed node all of its desired states, and every later change. */
@@ -145,10 +148,13 @@ export class DesiredStateFeed {
 
   /** Notes what a record changed. Sending is deferred to a microtask, so that records folded together are batched. */
   markChanged(changed: Iterable<Address>): void {
+    const cluster = this.#leader.view.get(CLUSTER)
+    const isSameCluster = isSameActor(cluster, this.#cluster)
+    this.#cluster = cluster
     if (this.#nodes.size === 0) return
     for (const address of changed) this.#markActorChanged(address)
     const { timeline } = this.#leader.position
-    if (timeline !== this.#timeline) this.#markAllChanged()
+    if (timeline !== this.#timeline || !isSameCluster) this.#markAllChanged()
     this.#timeline = timeline
     if (this.#flushing || this.#dirtyGroups.size + this.#dirtySubscriptions.size === 0) return
     this.#flushing = true
@@ -181,7 +187,6 @@ export class DesiredStateFeed {
         break
       // A policy decides whether its groups count requests.
       case 'policy':
-      case 'cluster':
         this.#markAllChanged()
         break
       default:

@@ -1,5 +1,5 @@
 import type { Address } from '../../../../actors/domain/address.ts'
-import type { ActorRecord } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, isSameActor } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 
@@ -136,14 +136,6 @@ class Inputs {
       copy: () => one(view => view.copy()),
     }
   }
-}
-
-/** Every job passes through the cluster's actor, which then differs only in `changedSeq`. */
-function isSameActor(one: ActorRecord | undefined, other: ActorRecord | undefined): boolean {
-  if (one === other || one === undefined || other === undefined) return one === other
-  const [{ context, value, status }, { snapshot }] = [one.snapshot, other]
-  const hasSameState = context === snapshot.context && value === snapshot.value && status === snapshot.status
-  return hasSameState && one.deadlines === other.deadlines && one.machine === other.machine
 }
 
 function isSameList(one: readonly unknown[], other: readonly unknown[]): boolean {
