@@ -21,11 +21,11 @@ import {
   versionsAt,
 } from '../job-scope.ts'
 import type { ValueReading } from '../preparation.ts'
-import { groupNamed, groupsLayering } from '../state-queries.ts'
+import { groupNamed } from '../state-queries.ts'
 import { memoized } from './checks/schema-check.ts'
 import { recordedEntries } from './manifests/manifest-records.ts'
 import { hasCommittedIn, layerWriters } from './manifests/missing-layers.ts'
-import type { SubmissionRecord, SubmittedSet } from './manifests/submitted-values.ts'
+import type { Submission, SubmittedSet } from './manifests/submitted-values.ts'
 import { isWrite, type KeyChange, KeyHistories } from './versions/key-changes.ts'
 import { agreeAt } from './versions/patches.ts'
 import { entriesIn } from './versions/ran-before.ts'
@@ -42,18 +42,17 @@ export interface Finding {
 
 type Verdict = Pick<Finding, 'state' | 'job'> | undefined
 
-/** Judges the layers of the job's groups, and of those that still lack one of its ConfigSets. */
-export function judgeGroups(view: StateView, job: JobContext, { sets, groups }: SubmissionRecord): Finding[] {
-  const declared = new Map(Object.entries(groups))
-  const all = new Set([
-    ...[...declared.keys()].flatMap(name => groupNamed(view, name) ?? []),
-    ...Object.keys(sets).flatMap(path =>
-      groupsLayering(view, path).filter(one => !one.committed?.pins[path]),
-    ),
-  ])
-  return [...all].flatMap(group => {
-    const verdict = judgeLayers(view, job, group, declared.get(group.name))
-    return verdict ? { ...verdict, group: group.name } : []
+/** Judges the layers of some groups, which the job declared or which still lack one of its ConfigSets. */
+export function judgeGroups(
+  view: StateView,
+  job: JobContext,
+  submitted: Submission,
+  groupNames: readonly string[],
+): Finding[] {
+  return groupNames.flatMap(name => {
+    const group = groupNamed(view, name)
+    const verdict = group && judgeLayers(view, job, group, submitted.groups.get(name))
+    return verdict ? { ...verdict, group: name } : []
   })
 }
 

@@ -22,6 +22,7 @@ import type { ValueReading } from '../../../core/leader/preparation.ts'
 import { type Finding, judgeGroups, judgeSet } from '../../../core/leader/prepare/judge-submission.ts'
 import { redeliverCommand } from '../../../core/leader/prepare/manifests/resume-values.ts'
 import {
+  plainSubmittedSet,
   submissionOf,
   type SubmissionRecord,
 } from '../../../core/leader/prepare/manifests/submitted-values.ts'
@@ -38,7 +39,7 @@ import type { LayerReading } from './revision-layers.ts'
 
 /** Maximum length of each list in the view. */
 const LISTED_MAX = 100
-/** A shared ConfigSet is judged in steps, so a change of one group repeats only one step. */
+/** Groups are judged in steps, so a change of one group repeats only one step. */
 const STEP_GROUPS = 100
 
 const ENDINGS: Readonly<Record<StoppedValues['cause'], string>> = {
@@ -85,30 +86,38 @@ export async function readSubmission(
     )
   }
   const submitted = await read(`${job.id} values`, submissionOf)
-  // A job never changes which ConfigSets and groups it submitted.
-  const findings = [
-    await read(`${job.id} layers`, ({ view }, current) => judgeGroups(view, current, submitted)),
-  ]
-  for (const [path, set] of Object.entries(submitted.sets)) {
+  const findings: Finding[][] = []
+  const unjudged = new Set(submitted.groups.keys())
+  for (const [path, recorded] of submitted.sets) {
+    const set = recorded ?? plainSubmittedSet(leader.view, job, path)
     const named = editedKeys(leader.view, job.id, path)
     // The pipelines of one repository submit mostly the same versions, so they share these findings.
     const owner = named === undefined && set.edit === undefined ? 'any' : job.id
-    const users = groupsLayering(leader.view, path).map(({ name }) => name)
-    while (users.length > 0) {
-      const groups = users.splice(0, STEP_GROUPS)
+    const users = groupsLayering(leader.view, path)
+    for (const { name, committed } of users) if (!committed?.pins[path]) unjudged.add(name)
+    for (const groups of inSteps(users.map(({ name }) => name))) {
       const key = `${owner} ${path} ${set.version} ${groups.join()}`
       findings.push(await read(key, reading => judgeSet(reading, path, set, named, groups)))
     }
   }
-  const view = submissionView(leader.view, record, findings.flat(), reader)
+  const ofLayers: Finding[][] = []
+  for (const groups of inSteps([...unjudged])) {
+    const key = `${job.id} layers ${groups.join()}`
+    ofLayers.push(await read(key, ({ view }, current) => judgeGroups(view, current, submitted, groups)))
+  }
+  const view = submissionView(leader.view, record, [...ofLayers, ...findings].flat(), reader)
   if (view.state !== 'committed') return view
   // A change commits without the nodes that are excused or within the failure budget.
-  const users = new Set(Object.keys(submitted.sets).flatMap(path => groupsLayering(leader.view, path)))
+  const users = new Set([...submitted.sets.keys()].flatMap(path => groupsLayering(leader.view, path)))
   const lagging = [...users].flatMap(({ name }) => {
     const nodes = reader.mayReadText(groupAddress(name)) ? group(name).lagging : undefined
     return nodes ? { group: name, text: `${name}: ${laggingText(nodes)}` } : []
   })
   return { ...view, lagging: lagging.slice(0, LISTED_MAX) }
+}
+
+function* inSteps(groups: readonly string[]): Generator<readonly string[]> {
+  for (let from = 0; from < groups.length; from += STEP_GROUPS) yield groups.slice(from, from + STEP_GROUPS)
 }
 
 function submissionView(

@@ -4,6 +4,7 @@ import { jobAddress } from '../../../../../actors/domain/addresses.ts'
 import type { JobContext, JobInput } from '../../../../../actors/job/context.ts'
 import type { Blob } from '../../../../journal/journal.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
+import type { StateView } from '../../../kernel/kernel-state.ts'
 import { canonicalForm, mapInBlob } from '../../../manifest/canonical-entries.ts'
 import type { Entries, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import { NO_ENTRIES } from '../../../planner/observed.ts'
@@ -68,27 +69,41 @@ export function recordListing(documents: readonly ManifestDocument[]): {
   return { field: { listed: digest }, blobs: [{ digest, bytes }] }
 }
 
-/** Returns every ConfigSet and group that a job declared or edited. A version is 0 if it is no longer known. */
-export function submissionOf({ view, blob }: ValueReading, job: JobContext): SubmissionRecord {
+/** Every ConfigSet and group that a job declared or edited. */
+export interface Submission {
+  /** Undefined for a ConfigSet that `plainSubmittedSet` describes. */
+  readonly sets: ReadonlyMap<string, SubmittedSet | undefined>
+  /** As in `SubmissionRecord`. */
+  readonly groups: ReadonlyMap<string, string | null>
+}
+
+/** Reads no actor, so the result stays valid while other jobs change the ConfigSets. */
+export function submissionOf({ blob }: Pick<ValueReading, 'blob'>, job: JobContext): Submission {
   const listing = job.listed && (mapInBlob(blob(job.listed)) as Listing)
+  const recorded = job.submitted && (mapInBlob(blob(job.submitted)) as SubmissionRecord)
   const paths = [...(listing?.paths ?? []), ...job.touched, ...(job.edits ?? []).map(({ path }) => path)]
+  const groups = [...(listing?.groups ?? []), ...job.relayered]
+  return {
+    sets: new Map([
+      ...paths.map(path => [path, undefined] as const),
+      ...Object.entries(recorded?.sets ?? {}),
+    ]),
+    groups: new Map([
+      ...groups.map(name => [name, null] as const),
+      ...Object.entries(recorded?.groups ?? {}),
+    ]),
+  }
+}
+
+/** Describes a ConfigSet that equals one of its versions. The version is 0 if it is no longer known. */
+export function plainSubmittedSet(view: StateView, job: JobContext, path: string): SubmittedSet {
   // A settled manifest, or an edit that repeats the head, has no version of its own.
-  const headAtAcceptance = (path: string): number | undefined =>
+  const own =
+    versionOfJob(view, job.id, path) ??
     versionsAt(view, path).find(
       one =>
         one.atMs <= job.createdAtMs &&
         (contextAt(view, jobAddress(one.job))?.createdSeq ?? 0) < job.createdSeq,
-    )?.version
-  const own = paths.map(
-    path =>
-      [path, { version: versionOfJob(view, job.id, path)?.version ?? headAtAcceptance(path) ?? 0 }] as const,
-  )
-  const recorded = job.submitted && (mapInBlob(blob(job.submitted)) as SubmissionRecord)
-  return {
-    sets: { ...Object.fromEntries(own), ...recorded?.sets },
-    groups: {
-      ...Object.fromEntries([...(listing?.groups ?? []), ...job.relayered].map(name => [name, null])),
-      ...recorded?.groups,
-    },
-  }
+    )
+  return { version: own?.version ?? 0 }
 }
