@@ -55,19 +55,23 @@ const withoutSecrets = new WeakSet<SetOf['entries']>()
 
 /** Returns one warning per path for unsealed entries that look like secrets. */
 export async function plainSecrets(sets: readonly SetOf[]): Promise<readonly string[]> {
-  const warnings: string[] = []
+  return (await setsWithSecrets(sets)).map(({ path, keys }) => warningOf(path, keys))
+}
+
+async function setsWithSecrets(sets: readonly SetOf[]): Promise<(SetOf & { readonly keys: string[] })[]> {
+  const found = []
   let scanned = 0
   for (const { path, entries } of sets) {
     if (withoutSecrets.has(entries)) continue
-    const found: string[] = []
+    const keys: string[] = []
     for (const [key, value] of Object.entries(entries)) {
-      if (isLikelySecret(key, value)) found.push(key)
+      if (isLikelySecret(key, value)) keys.push(key)
       if (++scanned % SCAN_BATCH_SIZE === 0) await yieldToEventLoop()
     }
-    if (found.length > 0) warnings.push(warningOf(path, found))
+    if (keys.length > 0) found.push({ path, entries, keys })
     else withoutSecrets.add(entries)
   }
-  return warnings
+  return found
 }
 
 /** Like `plainSecrets`, for entries that were just written. Skips those that ended up sealed. */
@@ -76,8 +80,7 @@ export async function remainingPlainSecrets(
   written: readonly SetOf[],
 ): Promise<readonly string[]> {
   const left: SetOf[] = []
-  for (const { path, entries } of written) {
-    if ((await plainSecrets([{ path, entries }])).length === 0) continue
+  for (const { path, entries } of await setsWithSecrets(written)) {
     const now = await withBlobs(leader, preparation => declaredSet(preparation, path).entries)
     const plain = Object.entries(entries).filter(([key]) => Object.hasOwn(now, key) && !isSealed(now[key]))
     left.push({ path, entries: Object.fromEntries(plain) })
