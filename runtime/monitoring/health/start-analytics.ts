@@ -4,7 +4,7 @@ import { pathAfterKind } from '../../../actors/domain/address.ts'
 import type { Address } from '../../../actors/domain/address.ts'
 import type { FoldedRecord, Leader } from '../../core/leader/leader.ts'
 import { contextOf, isDone, isInState, stateValueOf, liveAt } from '../../core/kernel/actor-record.ts'
-import type { Sliced } from '../../core/kernel/slices.ts'
+import { runAtOnce, type Sliced } from '../../core/kernel/slices.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
 import type { Logger } from '../../lib/ports/logger.ts'
 import { AlertReconciler } from './alert-reconciler.ts'
@@ -26,6 +26,9 @@ import { type HealthStore, RESOLUTION_MS } from './health-store.ts'
 
 /** Maximum number of pending bucket writes. Further buckets are dropped. */
 const WRITES_WAITING_MAX = 3
+/** An evaluation rests this many times as long as its last step took, so that a write waits for only one step. */
+const REST_PER_WORK = 4
+const REST_MS_MAX = 200
 
 export interface AnalyticsOptions {
   readonly leader: Leader
@@ -90,7 +93,7 @@ class RunningAnalytics implements Analytics {
     const open = this.#alerts.open()
     for (const alert of open) this.#adopt(alert as Anomaly)
     this.#failures = new FailureWatch(leader.view, this.#startedAtMs)
-    this.#rollouts = this.#watchChanges(open)
+    this.#rollouts = runAtOnce(this.#watchChanges())
     // Retain these alerts unchanged until the first evaluation.
     this.#programs = open.filter(({ kind }) => kind === 'missing-program') as Anomaly[]
     this.#conditions = open.filter(alert => conditions.some(({ kind }) => kind === alert.kind))
@@ -120,18 +123,21 @@ class RunningAnalytics implements Analytics {
     await Promise.all([this.#settling, this.#writing])
   }
 
-  #scheduleNext(): void {
-    this.#continue(this.#evaluate(), RESOLUTION_MS['10s'])
+  #scheduleNext(afterMs = RESOLUTION_MS['10s']): void {
+    const { clock } = this.#options
+    this.#cancel = clock.startTimer(afterMs, () => this.#step(this.#evaluate(), clock.monotonicMs()))
   }
 
-  /** An evaluation scans every group several times, so writes get a turn between its steps. */
-  #continue(steps: Sliced<void>, afterMs: number): void {
-    this.#cancel = this.#options.clock.startTimer(afterMs, () => {
-      const { done } = steps.next()
-      if (this.#stopped) return
-      if (done === true) this.#scheduleNext()
-      else this.#continue(steps, 0)
-    })
+  /** An evaluation scans every group several times. Its rests do not postpone the next one. */
+  #step(steps: Sliced<void>, begunMs: number): void {
+    const { clock } = this.#options
+    const fromMs = clock.monotonicMs()
+    const { done } = steps.next()
+    if (this.#stopped) return
+    const nowMs = clock.monotonicMs()
+    const restMs = Math.min(REST_PER_WORK * (nowMs - fromMs), REST_MS_MAX)
+    if (done === true) this.#scheduleNext(Math.max(restMs, begunMs + RESOLUTION_MS['10s'] - nowMs))
+    else this.#cancel = clock.startTimer(restMs, () => this.#step(steps, begunMs))
   }
 
   *#evaluate(): Sliced<void> {
@@ -143,18 +149,19 @@ class RunningAnalytics implements Analytics {
     const canJudge = listenedMs >= Math.max(silenceFromMs, this.#config.silent.silentAfterMs)
     this.#groups.evaluate(this.#members(nowMs), nowMs, canJudge)
     yield
-    this.#rollouts = this.#watchChanges(this.#alerts.open())
+    this.#rollouts = yield* this.#watchChanges()
     yield
     this.#conditions = watchConditions(conditions, leader.view, this.#alerts.open(), logger)
+    yield
     this.#programs = watchProcesses(leader.view, clock.wallMs())
     this.#settling = this.#alerts.reconcile(this.raised)
   }
 
-  #watchChanges(open: readonly AlertContent[]): readonly Anomaly[] {
+  *#watchChanges(): Sliced<readonly Anomaly[]> {
     const { leader, clock } = this.#options
-    const wallMs = clock.wallMs()
-    const { alerts, byGroup } = this.#failures.evaluate(leader.view, clock.monotonicMs(), wallMs)
-    return [...alerts, ...watchRollouts(leader.view, open, byGroup, wallMs)]
+    const { alerts, byGroup } = this.#failures.evaluate(leader.view, clock.monotonicMs(), clock.wallMs())
+    yield
+    return [...alerts, ...watchRollouts(leader.view, this.#alerts.open(), byGroup, clock.wallMs())]
   }
 
   /** Writes the current bucket to the store and returns its rows. */

@@ -168,6 +168,36 @@ test('a condition raises an alert while it holds, and an unknown result changes 
   await core.stop()
 })
 
+test('an evaluation rests after a slow step, and the next one still begins on time', async t => {
+  const core = await TestCore.start()
+  let workedMs = 0
+  const monotonicMs = () => core.clock.monotonicMs() + workedMs
+  const clock = {
+    monotonicMs,
+    wallMs: () => core.clock.wallMs(),
+    startTimer: core.clock.startTimer.bind(core.clock),
+  }
+  const evaluatedAtMs: number[] = []
+  const evaluate = () => {
+    evaluatedAtMs.push(monotonicMs())
+    workedMs += 40
+    return [{ subject: 'cluster/main', summary: 'nearly full' }]
+  }
+  openAnalytics({ clock, logger: silentLogger }).start(core.leader, 0, [
+    { kind: 'low-disk', clearReason: '', evaluate },
+  ])
+  const alertsAfter = async (ms: number) => {
+    core.clock.advanceBy(ms)
+    await core.quiet()
+    return core.leader.view.count('alert')
+  }
+  t.is(await alertsAfter(10_100), 0)
+  t.is(await alertsAfter(100), 1)
+  await alertsAfter(10_000)
+  t.deepEqual(evaluatedAtMs, [10_000, 20_000])
+  await core.stop()
+})
+
 test("live nodes on a version other than central's raise one alert after a grace period", async t => {
   let nowMs = 0
   const condition = versionSkewCondition('0.2.0', { monotonicMs: () => nowMs })

@@ -1,4 +1,5 @@
 import { chmod, rename, rm } from 'node:fs/promises'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import {
   Connection,
@@ -127,6 +128,9 @@ class SqliteHealthStore implements HealthStore {
     const at = bucketStartOf(atMs, '10s') / 1_000
     await this.#nameNodes(at, rows)
     for (let from = 0; from < rows.length; from += ROWS_PER_STATEMENT) {
+      // A change needs several turns of the event loop, and would otherwise share each with a statement.
+      if (from > 0)
+        await sleep(Math.min(STATEMENT_REST_MS, (RESTS_MS_MAX * ROWS_PER_STATEMENT) / rows.length))
       const part = rows.slice(from, from + ROWS_PER_STATEMENT)
       await (await this.#insert(part.length)).run(part.flatMap(row => this.#values(at, row)))
     }
@@ -270,8 +274,11 @@ function rounded(value: number | undefined): number | null {
 const HEALTH_APPLICATION_ID = 0x6b6f_6e68
 const HEALTH_FORMAT = 1
 
-/** Rows per INSERT. SQLite allows at most 32,766 values in one statement. */
-export const ROWS_PER_STATEMENT = 500
+/** Rows per INSERT. Binding their values blocks the event loop. SQLite allows at most 32,766 values in one statement. */
+export const ROWS_PER_STATEMENT = 100
+const STATEMENT_REST_MS = 50
+/** The rests of one bucket together. The next bucket follows after ten seconds. */
+const RESTS_MS_MAX = 1_000
 
 export const TABLE: Readonly<Record<Resolution, string>> = {
   '10s': 'health_10s',
