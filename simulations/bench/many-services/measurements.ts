@@ -182,19 +182,22 @@ export async function undoSharedKeys(company: Company): Promise<number[]> {
 
 /**
  * Returns rows for the median and the slowest kill switch of each round, against the median at rest. A third row
- * compares the slowest ones in central's CPU time.
+ * repeats the second in central's CPU time.
  */
 export function switchFigures(when: string, rounds: Rounds, atRest: Rounds, atMost?: number): Figure[] {
-  const medianOf = (round: readonly SwitchTime[]): number => median(round.map(one => one.elapsedMs))
-  const slowestOf = (all: Rounds, key: keyof SwitchTime): number[] =>
-    all.map(round => Math.max(...round.map(one => one[key])))
-  const goal = atMost && { atMost }
-  const baseline = { name: 'the median at rest', values: atRest.map(medianOf), ...goal }
-  const cpuBaseline = { name: 'the slowest at rest', values: slowestOf(atRest, 'cpuMs'), ...goal }
+  const row = (name: string, key: keyof SwitchTime, summary: (times: number[]) => number): Figure => {
+    const timesIn = (all: Rounds): number[][] => all.map(round => round.map(one => one[key]))
+    return repeatedFigure(`kill switch ${when}: ${name}`, 'ms', timesIn(rounds).map(summary), {
+      name: 'the median at rest',
+      values: timesIn(atRest).map(median),
+      ...(atMost && { atMost }),
+    })
+  }
+  const slowest = (times: number[]): number => Math.max(...times)
   const figures = [
-    repeatedFigure(`kill switch ${when}: median`, 'ms', rounds.map(medianOf), baseline),
-    repeatedFigure(`kill switch ${when}: slowest`, 'ms', slowestOf(rounds, 'elapsedMs'), baseline),
-    repeatedFigure(`kill switch ${when}: slowest in CPU time`, 'ms', slowestOf(rounds, 'cpuMs'), cpuBaseline),
+    row('median', 'elapsedMs', median),
+    row('slowest', 'elapsedMs', slowest),
+    row('slowest in CPU time', 'cpuMs', slowest),
   ]
   return figures.map(one => ({ ...one, note: `${one.note}, from ${rounds.flat().length} kill switches` }))
 }
