@@ -12,9 +12,9 @@ test('an overdue value raises an alert without a read, and a new value clears it
   const clock: Clock = {
     ...nodeClock,
     wallMs: () => nodeClock.wallMs() + aheadMs,
-    // Central evaluates its alerts at this interval.
+    // Central evaluates its alerts at this interval, less the duration of an evaluation.
     startTimer: (delayMs, fire) =>
-      nodeClock.startTimer(delayMs === RESOLUTION_MS['10s'] ? 50 : delayMs, fire),
+      nodeClock.startTimer(Math.ceil(delayMs / 1_000) * 1_000 === RESOLUTION_MS['10s'] ? 50 : delayMs, fire),
   }
   const { root } = await startTestCentral(t, { clock })
   const properties = '{ password: { x-confman-rotation-days: 90 }, token: { x-confman-rotation-days: 365 } }'

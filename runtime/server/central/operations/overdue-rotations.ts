@@ -13,6 +13,9 @@ import type { Rotation } from '../reads/value-warnings.ts'
 
 const KIND = 'overdue-rotation'
 const NAMED_KEYS_MAX = 5
+/** The first scan reads every Schema in full, so it rests between short slices. */
+const SLICE_MS = 5
+const REST_MS = 20
 
 interface Known {
   readonly version: number
@@ -26,7 +29,7 @@ interface Known {
  */
 export function overdueRotations(
   read: (set: ConfigSetContext) => Promise<readonly Rotation[]>,
-  clock: Pick<Clock, 'wallMs'>,
+  clock: Clock,
   logger: Logger,
 ): Condition {
   let known: ReadonlyMap<string, Known> | undefined
@@ -34,7 +37,12 @@ export function overdueRotations(
   const refresh = async (view: StateView): Promise<void> => {
     const next = new Map<string, Known>()
     const sets = view.count('schema') === 0 ? [] : liveContexts(view.list('configset'))
+    let sliceFromMs = clock.monotonicMs()
     for (const set of sets) {
+      if (clock.monotonicMs() - sliceFromMs >= SLICE_MS) {
+        await new Promise<void>(resolve => void clock.startTimer(REST_MS, resolve))
+        sliceFromMs = clock.monotonicMs()
+      }
       const [{ path, head }, schema] = [set, schemaFor(view, set.path)?.schema]
       if (head.deleted || schema === undefined || !hasAnnotations(schema)) continue
       const last = known?.get(path)
