@@ -93,6 +93,10 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     return isControl ? this.#rightOfWay.control(submit(prepare)) : this.#rightOfWay.request(prepare, submit)
   }
 
+  pauseForControls(): () => Promise<void> {
+    return this.#rightOfWay.pauseForControls()
+  }
+
   submitFact(input: Input, rebuild = (): Input => input): Promise<RecordedInput> {
     return this.#enqueue(true, () => ({ input: rebuild() }))
   }

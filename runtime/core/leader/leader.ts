@@ -76,6 +76,8 @@ export interface Leader {
    * must have no earlier fact among them.
    */
   answerIfRepeated?(input: Input): RecordedInput | undefined
+  /** Returns a pause for one long task, which waits for pending controls a limited number of times. */
+  pauseForControls?(): () => Promise<void>
   /** Called after each durable batch, in order. */
   onFolded(listener: (folded: FoldedRecord) => void): () => void
   /** Called for each durable record, in order. Unlike `onFolded`, it shows the states within a batch. */

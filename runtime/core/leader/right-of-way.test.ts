@@ -1,9 +1,10 @@
+import { setImmediate } from 'node:timers/promises'
 import test from 'ava'
 import { setText } from './growth.test.kit.ts'
 import { TestCore } from './core.test.kit.ts'
 import { prepareApplySliced, prepareEntriesSliced } from './prepare/prepare-apply.ts'
 import { documentAt } from './prepare/versions/edited-set.ts'
-import { GIVE_WAYS_MAX } from './right-of-way.ts'
+import { GIVE_WAYS_MAX, RightOfWay } from './right-of-way.ts'
 
 /** Returns how many of the controls, which each arrive during a pause of the apply, were recorded before it. */
 async function overtaking(documents: number, controlsMax: number): Promise<number> {
@@ -38,4 +39,19 @@ test('a control overtakes a large apply that is being prepared', async t => {
 
 test('a stream of controls cannot starve a large apply', async t => {
   t.is(await overtaking(100, 100), GIVE_WAYS_MAX)
+})
+
+test('long work outside the queue waits for pending controls, but only a limited number of times', async t => {
+  const rightOfWay = new RightOfWay()
+  const pause = rightOfWay.pauseForControls()
+  await pause()
+  let waits = 0
+  for (let step = 0; step < GIVE_WAYS_MAX + 2; step++) {
+    let isAnswered = false
+    const control = rightOfWay.control(setImmediate().then(() => (isAnswered = true)))
+    await pause()
+    waits += Number(isAnswered)
+    await control
+  }
+  t.is(waits, GIVE_WAYS_MAX)
 })

@@ -33,6 +33,14 @@ export class RightOfWay {
     return submit(prepare)
   }
 
+  /** For long work outside the write queue. Await the returned function between its steps. */
+  pauseForControls(): () => Promise<void> {
+    let count = 0
+    return async () => {
+      if (this.#controls.size > 0 && count++ < GIVE_WAYS_MAX) await Promise.all(this.#controls)
+    }
+  }
+
   *#untilControl(slices: Sliced<Prepared>): Sliced<Prepared> {
     for (let next = slices.next(); ; next = slices.next()) {
       if (next.done === true) return next.value

@@ -134,5 +134,8 @@ function refuseDuplicates(declared: readonly Declared[], problems: Problems): vo
   }
 }
 
-/** Like `parseManifests` with `deferChecks`, but a large manifest does not block other callers. */
-export type ReadManifests = (sources: readonly ManifestSource[]) => Promise<readonly ManifestDocument[]>
+/** Like `parseManifests` with `deferChecks`, but a large manifest does not block other callers. `pause` runs between its files. */
+export type ReadManifests = (
+  sources: readonly ManifestSource[],
+  pause?: () => Promise<void>,
+) => Promise<readonly ManifestDocument[]>

@@ -62,7 +62,11 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
   const documentsOf: ReadManifests =
     context.readManifests ?? (async sources => parseManifests(sources, leader.registry.kinds))
   const checkSources: CheckSources = async (sources, { scopes }) => {
-    const documents = withAttachedFiles(leader.registry, await documentsOf(sources), sources)
+    const documents = withAttachedFiles(
+      leader.registry,
+      await documentsOf(sources, leader.pauseForControls?.()),
+      sources,
+    )
     // Skip model checking for a caller without write access. The fold rejects that caller.
     if (!scopes.includes('admin')) return documents
     refuseUndeclaredChecks(leader.view, documents)

@@ -33,7 +33,7 @@ interface ThreadFile {
   readonly forms: readonly (CanonicalForm | undefined)[]
 }
 
-type ParseFiles = (sources: readonly ManifestSource[]) => Promise<readonly (readonly Declared[])[]>
+type ParseFiles = (...given: Parameters<ReadManifests>) => Promise<readonly (readonly Declared[])[]>
 
 /** Kinds contain functions, which cannot be sent to a thread. The thread imports `KINDS` from `kindsUrl`. */
 export interface ThreadRequest {
@@ -60,11 +60,11 @@ export function createThreadReader(kinds: readonly Kind[], parseInThread: ParseF
   let open = 0
   const isLong = (sources: readonly ManifestSource[]): boolean =>
     sources.reduce((sum, one) => sum + (cache.get(one) ? 0 : one.text.length), 0) >= THREAD_LENGTH_MIN
-  const read: ReadManifests = async sources => {
+  const read: ReadManifests = async (sources, pause) => {
     const known = sources.map(one => cache.get(one))
     const missing = sources.filter((_, index) => known[index] === undefined)
     const parsed = isLong(missing)
-      ? await parseInThread(missing)
+      ? await parseInThread(missing, pause)
       : parseFiles(missing, kinds, { deferChecks: true })
     for (const [index, source] of missing.entries()) cache.set(source, parsed[index] ?? [])
     let next = 0
@@ -73,12 +73,12 @@ export function createThreadReader(kinds: readonly Kind[], parseInThread: ParseF
       known.map(one => one ?? parsed[next++] ?? []),
     )
   }
-  return async sources => {
+  return async (sources, pause) => {
     refuseLargeSources(sources)
     if (!isLong(sources)) return read(sources)
     if (open > READS_WAITING_MAX) throw busy()
     open++
-    const reading = last.then(() => read(sources)).finally(() => open--)
+    const reading = last.then(() => read(sources, pause)).finally(() => open--)
     last = reading.catch(() => undefined)
     return reading
   }
@@ -90,7 +90,10 @@ function busy(): KonorError {
   return new KonorError('KONOR_ENGINE_QUEUE_FULL', message, { details })
 }
 
-async function readInThread(kindsUrl: URL, sources: readonly ManifestSource[]): ReturnType<ParseFiles> {
+async function readInThread(
+  kindsUrl: URL,
+  ...[sources, pause]: Parameters<ParseFiles>
+): ReturnType<ParseFiles> {
   const answer = await runThread({ kindsUrl: kindsUrl.href, sources })
   if ('refused' in answer) {
     const { code, message, errors, details } = answer.refused
@@ -107,6 +110,7 @@ async function readInThread(kindsUrl: URL, sources: readonly ManifestSource[]): 
     }
     files.push(declared)
     await yieldToEventLoop()
+    await pause?.()
   }
   return files
 }
@@ -141,6 +145,6 @@ export function threadReaderOption({
   readonly kindsUrl?: URL
 }): { readonly readManifests?: ReadManifests } {
   return kindsUrl
-    ? { readManifests: createThreadReader(registry.kinds, sources => readInThread(kindsUrl, sources)) }
+    ? { readManifests: createThreadReader(registry.kinds, (...given) => readInThread(kindsUrl, ...given)) }
     : {}
 }
