@@ -86,24 +86,29 @@ export async function readSubmission(
     )
   }
   const submitted = await read(`${job.id} values`, submissionOf)
+  const ofLayers: Finding[][] = []
+  const judged = new Set<string>()
+  const judgeLayersOf = async (names: readonly string[]): Promise<void> => {
+    for (const groups of inSteps(names.filter(name => !judged.has(name)))) {
+      for (const name of groups) judged.add(name)
+      const key = `${job.id} layers ${groups.join()}`
+      ofLayers.push(await read(key, ({ view }, current) => judgeGroups(view, current, submitted, groups)))
+    }
+  }
+  await judgeLayersOf([...submitted.groups.keys()])
   const findings: Finding[][] = []
-  const unjudged = new Set(submitted.groups.keys())
   for (const [path, recorded] of submitted.sets) {
+    const users = groupsLayering(leader.view, path)
+    // Layers come first. Otherwise neither step would judge a group that commits this layer between the two.
+    await judgeLayersOf(users.flatMap(({ name, committed }) => (committed?.pins[path] ? [] : name)))
     const set = recorded ?? plainSubmittedSet(leader.view, job, path)
     const named = editedKeys(leader.view, job.id, path)
     // The pipelines of one repository submit mostly the same versions, so they share these findings.
     const owner = named === undefined && set.edit === undefined ? 'any' : job.id
-    const users = groupsLayering(leader.view, path)
-    for (const { name, committed } of users) if (!committed?.pins[path]) unjudged.add(name)
     for (const groups of inSteps(users.map(({ name }) => name))) {
       const key = `${owner} ${path} ${set.version} ${groups.join()}`
       findings.push(await read(key, reading => judgeSet(reading, path, set, named, groups)))
     }
-  }
-  const ofLayers: Finding[][] = []
-  for (const groups of inSteps([...unjudged])) {
-    const key = `${job.id} layers ${groups.join()}`
-    ofLayers.push(await read(key, ({ view }, current) => judgeGroups(view, current, submitted, groups)))
   }
   const view = submissionView(leader.view, record, [...ofLayers, ...findings].flat(), reader)
   if (view.state !== 'committed') return view

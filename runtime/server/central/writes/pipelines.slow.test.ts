@@ -2,7 +2,7 @@ import test from 'ava'
 import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import type { ApplyOptions } from '../../../core/contract/writes.ts'
 import { SEES_ALL } from '../../../core/governance/reader.ts'
-import { ADMIN, ROOT } from '../../../core/leader/core.test.kit.ts'
+import { ADMIN, ROOT, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { MINUTE, Pipeline } from '../../../core/leader/pipeline.test.kit.ts'
 import { SEAL_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
@@ -287,4 +287,26 @@ test('an abort from before a key existed does not stop its removal', async t => 
   await merge(pipeline, 'pool: 3, color: red', [], { keepEdits: true })
   await pipeline.finish()
   t.deepEqual(await pipeline.committed('prod'), { name: 'prod', pool: 3, color: 'red' })
+})
+
+test('a group that commits a new layer during the read still lacks its later value', async t => {
+  let isCommittedDuringRead = true
+  for (let commitAt = 0; isCommittedDuringRead; commitAt++) {
+    const core = await TestCore.start()
+    const group = (sets: string) => `Group web { sets: [${sets}], policy: eventual }`
+    await core.apply(manifests('ConfigSet /web { entries: { a: 1 } }', group('/web')))
+    await core.join('web', 'n1')
+    await core.applied('web', 1, 'n1')
+    await core.apply(manifests('ConfigSet /new { entries: { b: 1 } }', group('/web, /new')))
+    await core.apply(manifests('ConfigSet /new { entries: { b: 1, c: 2 } }'))
+    const empty = await core.apply(manifests('ConfigSet /new { entries: { b: 1, c: 2 } }'))
+    let pauses = 0
+    const { state } = await createReads(readsOf(core)).jobSubmission(empty, SEES_ALL, async () => {
+      if (pauses++ === commitAt) await core.applied('web', 2, 'n1')
+    })
+    t.is(state, 'pending', `the layer commits in pause ${commitAt}`)
+    isCommittedDuringRead = pauses > commitAt
+    t.is(core.group('web').committed?.revision, isCommittedDuringRead ? 2 : 1)
+    await core.stop()
+  }
 })
