@@ -1,5 +1,5 @@
 import { type Address, kindOf, pathAfterKind } from '../../../../actors/domain/address.ts'
-import { CLUSTER, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
+import { CLUSTER, jobAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import { type Digest, digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import type { SentCandidate } from '../../../core/leader/candidate-for.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
@@ -23,7 +23,7 @@ import {
   narrowToNode,
 } from './desired-state.ts'
 import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
-import { type ActorRecord, isSameActor } from '../../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextAt, isSameActor } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { overrideLabelNames } from '../../../core/leader/peer-scope.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -182,8 +182,7 @@ export class DesiredStateFeed {
         this.#dirtySubscriptions.add(address)
         break
       case 'job':
-        for (const [group, { groupState }] of this.#current)
-          if (groupState.keepsValues) this.#dirtyGroups.add(group)
+        this.#markJobChanged(rest)
         break
       // A policy decides whether its groups count requests.
       case 'policy':
@@ -191,6 +190,16 @@ export class DesiredStateFeed {
         break
       default:
     }
+  }
+
+  /** After a takeover, open jobs decide whether nodes keep their values. */
+  #markJobChanged(id: string): void {
+    const { view } = this.#leader
+    if (contextAt(view, CLUSTER)?.takenOverSeq === undefined) return
+    for (const [group, { groupState }] of this.#current)
+      if (groupState.keepsValues) this.#dirtyGroups.add(group)
+    for (const group of contextAt(view, jobAddress(id))?.groups ?? [])
+      if (groupNamed(view, group)?.shown !== undefined) this.#dirtyGroups.add(group)
   }
 
   #markAllChanged(): void {
