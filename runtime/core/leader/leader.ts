@@ -76,8 +76,6 @@ export interface Leader {
    * must have no earlier fact among them.
    */
   answerIfRepeated?(input: Input): RecordedInput | undefined
-  /** Returns a pause for one long task, which waits for pending controls a limited number of times. */
-  pauseForControls?(): () => Promise<void>
   /** Called after each durable batch, in order. */
   onFolded(listener: (folded: FoldedRecord) => void): () => void
   /** Called for each durable record, in order. Unlike `onFolded`, it shows the states within a batch. */
@@ -97,6 +95,8 @@ export interface SealingLeader extends Leader {
    * rejects as `submit` would.
    */
   dryRun<Result extends Prepared>(prepare: (preparation: Preparation) => Result): Promise<Result>
+  /** Returns a pause for one long task, which waits for pending controls a limited number of times. */
+  pauseForControls(): () => Promise<void>
 }
 
 /** The source for reads: a state and its journal position. A leader's state advances, and a replayed one does not. */

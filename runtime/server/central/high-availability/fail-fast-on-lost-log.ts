@@ -1,5 +1,5 @@
 import type { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import type { RecordedInput, SealingLeader } from '../../../core/leader/leader.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { outcomeUnknownError } from '../../../core/contract/problem.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 
@@ -25,6 +25,14 @@ export function failFastOnLostLog(leader: SealingLeader, { isLost, clock }: Lost
     if (isLost()) for (const reject of waiting) reject(outcomeUnknownError())
     else if (waiting.size > 0) cancel = clock.startTimer(POLL_INTERVAL_MS, poll)
   }
+  const failFast = <Result>(start: () => Promise<Result>): Promise<Result> =>
+    new Promise((resolve, reject) => {
+      waiting.add(reject)
+      cancel ??= clock.startTimer(POLL_INTERVAL_MS, poll)
+      void start()
+        .then(resolve, reject)
+        .finally(() => waiting.delete(reject))
+    })
   return {
     registry: leader.registry,
     seals: leader.seals,
@@ -35,13 +43,11 @@ export function failFastOnLostLog(leader: SealingLeader, { isLost, clock }: Lost
     get position() {
       return leader.position
     },
-    submit(prepare, isControl) {
-      return new Promise<RecordedInput>((resolve, reject) => {
-        waiting.add(reject)
-        cancel ??= clock.startTimer(POLL_INTERVAL_MS, poll)
-        const settled = leader.submit(prepare, isControl)
-        void settled.then(resolve, reject).finally(() => waiting.delete(reject))
-      })
+    submit: (prepare, isControl) => failFast(() => leader.submit(prepare, isControl)),
+    pauseForControls() {
+      const pause = leader.pauseForControls()
+      // A lost log only ends the pause. The write that follows reports it.
+      return () => failFast(pause).catch(() => {})
     },
     submitFact: (input, rebuild) => leader.submitFact(input, rebuild),
     onFolded: listener => leader.onFolded(listener),
