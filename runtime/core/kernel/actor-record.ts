@@ -29,7 +29,7 @@ export function isDone(record: ActorRecord): boolean {
   return record.snapshot.status === 'done'
 }
 
-/** Ignores `changedSeq`. Every ordinary job passes through the cluster's actor, which then differs only in that field. */
+/** Ignores `changedSeq`. An ordinary job passes through the cluster's actor, and changes only that field. */
 export function isSameActor(one: ActorRecord | undefined, other: ActorRecord | undefined): boolean {
   if (one === other || one === undefined || other === undefined) return one === other
   const [{ context, value, status }, { snapshot }] = [one.snapshot, other]

@@ -134,7 +134,10 @@ function refuseDuplicates(declared: readonly Declared[], problems: Problems): vo
   }
 }
 
-/** Like `parseManifests` with `deferChecks`, but a large manifest does not block other callers. `pause` runs between its files. */
+/**
+ * Like `parseManifests` with `deferChecks`, but a large manifest does not block other callers. `pause` runs between
+ * its files.
+ */
 export type ReadManifests = (
   sources: readonly ManifestSource[],
   pause?: () => Promise<void>,

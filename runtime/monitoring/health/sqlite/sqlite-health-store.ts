@@ -274,7 +274,7 @@ function rounded(value: number | undefined): number | null {
 const HEALTH_APPLICATION_ID = 0x6b6f_6e68
 const HEALTH_FORMAT = 1
 
-/** Rows per INSERT. Binding their values blocks the event loop. SQLite allows at most 32,766 values in one statement. */
+/** Rows per INSERT. Binding their values blocks the event loop. SQLite allows 32,766 values in one statement. */
 export const ROWS_PER_STATEMENT = 100
 const STATEMENT_REST_MS = 50
 /** The rests of one bucket together. The next bucket follows after ten seconds. */
