@@ -9,8 +9,8 @@ import { openRunRecord } from './run-record.mjs'
 const LOGS = '.ci/logs'
 
 /**
- * Ends a run that hangs. AVA's own timeout never fires if it expires within the `t.timeout` of any test, even a finished
- * one. On SIGINT, AVA names the pending tests and files. `timeout` also passes an interruption on to all processes.
+ * Ends a run that hangs. AVA's own timeout never fires if it expires within the `t.timeout` of any test, even a
+ * finished one. On SIGINT, AVA names the pending tests. `timeout` also passes an interruption on to all processes.
  */
 const limited = (minutes, command) => [
   'timeout',
@@ -21,8 +21,8 @@ const limited = (minutes, command) => [
   ...command,
 ]
 
-/** The slowest ordinary run takes ten minutes. Downloads and runs at a low priority can take much longer. */
-const LIMIT_MINUTES = { ordinary: 20, long: 60 }
+/** The slowest ordinary run takes 15 minutes on a busy machine. Downloads and runs at a low priority take longer. */
+const LIMIT_MINUTES = { ordinary: 30, long: 60 }
 
 const SLOW_PARTS = 8
 
