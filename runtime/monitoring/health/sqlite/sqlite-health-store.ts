@@ -128,7 +128,7 @@ class SqliteHealthStore implements HealthStore {
     const at = bucketStartOf(atMs, '10s') / 1_000
     await this.#nameNodes(at, rows)
     for (let from = 0; from < rows.length; from += ROWS_PER_STATEMENT) {
-      // A change needs several turns of the event loop, and would otherwise share each with a statement.
+      // Rest between statements, so that they do not delay a configuration change in progress.
       if (from > 0)
         await sleep(Math.min(STATEMENT_REST_MS, (RESTS_MS_MAX * ROWS_PER_STATEMENT) / rows.length))
       const part = rows.slice(from, from + ROWS_PER_STATEMENT)
