@@ -45,6 +45,7 @@ export function kontaServer(t: ExecutionContext, settings = '') {
     join(home, name),
   )
   const made = new Set<string>()
+  const transcript: string[] = []
   const git = (...args: readonly string[]): string =>
     execFileSync('git', ['-C', repository, '-c', 'user.name=t', '-c', 'user.email=t@example.org', ...args], {
       encoding: 'utf8',
@@ -56,6 +57,7 @@ export function kontaServer(t: ExecutionContext, settings = '') {
     `repository: { url: ${repository}, interval: 1 }\ndeploy: { health_timeout: 8 }\n${settings}`,
   )
   t.teardown(() => {
+    if (!t.passed) t.log(transcript.join(''))
     for (const app of made)
       execFileSync('docker', ['compose', '-p', app, 'down', '--volumes', '--timeout', '1'], {
         stdio: 'ignore',
@@ -100,7 +102,11 @@ export function kontaServer(t: ExecutionContext, settings = '') {
       process.execPath,
       ['build/runtime/cli/konta/main.js', ...args, '--config', config, '--data', data],
     ],
-    konta: (...args: readonly string[]): Promise<CommandResult> => runCommand(...server.command(...args)),
+    async konta(...args: readonly string[]): Promise<CommandResult> {
+      const result = await runCommand(...server.command(...args))
+      transcript.push(`konta ${args.join(' ')} exited with ${result.code}\n${result.stderr}`)
+      return result
+    },
     async status(app: string): Promise<AppReport> {
       const { stdout } = await server.konta('status', '--json')
       const { apps } = JSON.parse(stdout) as { readonly apps: readonly AppReport[] }
