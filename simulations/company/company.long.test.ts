@@ -4,8 +4,7 @@ import { runCompany } from './run-company.ts'
 /** One rollback holds up both merges. `docs/reference/simulator.md` has the cause. */
 const ROLLED_BACK = ['1: banner="good" needed a person', '1: search="good" needed a person']
 const KNOWN_MISSES: Readonly<Record<number, readonly string[]>> = {
-  // A restarted service also hangs before its first acknowledgement.
-  10: [...ROLLED_BACK, '5: billing-prod has no alert'],
+  10: ROLLED_BACK,
   20: ROLLED_BACK,
 }
 
