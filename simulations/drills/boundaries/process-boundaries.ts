@@ -116,6 +116,20 @@ const SOAKS: readonly Boundary[] = [
     onLoad: onFirst(1, [6], failProbe(12)),
     ...expect('commits', 33, 36),
   },
+  // Each service works on half of its nodes, so only the count of working nodes can stall the soak.
+  ...[2, 3].map((count): Boundary => ({
+    ...SOAK,
+    title: `the probes of two services fail on ${count} of 4 nodes during a soak`,
+    nodes: 4,
+    workers: 2,
+    isIdle: true,
+    onLoad: onFirst(1, [6], (_, stage) => {
+      const [first, , third, fourth] = stage.fleet.initial.map(({ name }) => stage.fleet.servicesOn(name))
+      const failing = [first?.[1], third?.[0], fourth?.[0]].slice(0, count)
+      return Promise.all(failing.flatMap(one => (one === undefined ? [] : failProbe(12)(one, stage))))
+    }),
+    ...(count === 2 ? expect('commits', 22, 25) : expect('commits', 33, 36)),
+  })),
   {
     ...SOAK,
     title: 'a process crashes once during a soak',
