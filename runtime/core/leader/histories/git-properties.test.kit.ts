@@ -82,8 +82,15 @@ export function* wholeCommits(evidence: Evidence): Iterable<string> {
         operation.do === 'write' &&
         mergedAt > (one.pipeline?.at ?? Infinity) &&
         keys.some(key => committedAt(evidence, group, mergedAt)[key] !== one.changes[key])
+      // A removal has no unique value, so it may be that of an earlier merge that was still open.
+      const isEarlierRemoval = (key: string): boolean =>
+        values[key] === undefined &&
+        writesOf(evidence, key, 0, one.at).some(
+          other => other !== one && has(other.changes, key, undefined) && (other.end?.at ?? Infinity) > at,
+        )
       const arrives = (key: string): boolean =>
         values[key] !== before[key] &&
+        !isEarlierRemoval(key) &&
         writerOf(key) !== undefined &&
         (writerOf(key) === one || laterOf(key).every(isCorrection))
       if (keys.some(arrives) && keys.some(key => writerOf(key) === undefined))
