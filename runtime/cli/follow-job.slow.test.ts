@@ -15,6 +15,11 @@ test('a kill switch that one node rejects arrives after the printed drain', asyn
     const options = { group: 'payments', process: 'app', socket: join(home, `${node}.sock`), require: true }
     const program = await pollUntil('the node has values', () => connect(options))
     t.teardown(() => program.close())
+    // An agent reports a new process within a second. Until then, the quorum does not include its node.
+    await pollUntil('central lists the process', async () => {
+      const { processes } = JSON.parse((await run(`describe node ${node} -o json`)).out)
+      return processes[0]?.revision === 1
+    })
     return program
   }
   const [current, older] = await Promise.all([start('n1'), start('n2')])
