@@ -101,12 +101,7 @@ export function baselineOf(
   const entriesByKey = new Map<string, Entries>()
   for (const { group, pin } of running) {
     const undone = without === 'rolling' ? jobsInGroup(view, group) : []
-    const pending = open.filter(
-      job =>
-        !undone.includes(job.id) &&
-        mayStillDeliver(view, job, group) &&
-        !isRolledBackUpstream(view, job, group),
-    )
+    const pending = open.filter(job => !undone.includes(job.id) && isComing(view, job, group))
     const key = [pin.digest, ...pending.map(({ id }) => id)].join()
     if (entriesByKey.has(key)) continue
     const coming = unionOf(pending.map(job => changeOfJob(preparation, job, path)))
@@ -126,6 +121,10 @@ export function baselineOf(
   const keys = new Set(others.flatMap(one => [...changedKeys(first, one)]))
   if (keys.size > 0) throw versionsDiffer(view, path, running, writerOf(preparation, path, keys, found)?.job)
   return found[0]
+}
+
+function isComing(view: StateView, job: JobContext, group: string): boolean {
+  return mayStillDeliver(view, job, group) && !isRolledBackUpstream(view, job, group)
 }
 
 /** The group's wait learns of the rollback only when the upstream nodes have restored their values. */
@@ -248,7 +247,7 @@ export function heldChange(
     entriesOfVersion(preparation, setAt(view, path)?.head),
   )
   const coming = jobsChanging(view, path)
-    .filter(job => job.kind !== 'retry' && mayStillDeliver(view, job, name))
+    .filter(job => job.kind !== 'retry' && isComing(view, job, name))
     .map(job => changeOfJob(preparation, job, path))
   return { keys: new Set([...differing].filter(key => !coming.some(change => names(change, key)))) }
 }
