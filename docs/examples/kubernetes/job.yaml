@@ -21,7 +21,7 @@ spec:
       initContainers:
         # A native sidecar: it starts before the application and stops after it.
         - name: konor-agent
-          image: konorkestra-agent:0.7.0
+          image: konorkestra-agent:0.8.0
           restartPolicy: Always
           args:
             - agent
@@ -50,7 +50,7 @@ spec:
             - { name: tmp, mountPath: /tmp }
         # Copies konor to a shared volume. The application's image needs glibc and libstdc++, so Alpine does not work.
         - name: konor-copy
-          image: konorkestra-agent:0.7.0
+          image: konorkestra-agent:0.8.0
           args: [agent, copy, /konor/konor]
           securityContext: *restricted
           volumeMounts:
