@@ -54,9 +54,9 @@ test('--urgent needs a message, and marks the job and its audit entry', async t 
 })
 
 test('the waiter of a replaced job follows its successor, and gets its outcome and a note', async t => {
-  const { root, control, konor, set, values } = await startShop(t)
+  const { root, control, konor, start, set, values } = await startShop(t)
   await root('POST', 'freeze')
-  const waiter = konor('config set /shop pool=666 --wait')
+  const waiter = start('config set /shop pool=666 --wait')
   const { id } = await pollUntil('the job is queued', () => {
     const [newest] = control.jobs({ limit: 1 }, {}).items
     return newest?.state === 'queued' && newest
@@ -64,12 +64,12 @@ test('the waiter of a replaced job follows its successor, and gets its outcome a
   const later = await set({ pool: 12 }, 'wait=0')
   const note = new RegExp(`^note: job ${later} replaced a value`, 'm')
   t.regex((await konor(`job show ${id}`)).err, note)
+  const continued = `job ${id} continues as job ${later}\njob ${later} queued (frozen`
+  await waiter.waitUntil('it follows the queued successor', () => waiter.stderr.includes(continued))
   await root('POST', 'thaw')
 
-  const { code, err } = await waiter
-  t.is(code, 0)
-  t.regex(err, note)
-  t.true(err.includes(`job ${id} continues as job ${later}\njob ${later} queued (frozen`), err)
+  t.like(await waiter.exited, { code: 0 })
+  t.regex(waiter.stderr, note)
   t.regex((await konor(`wait job/${id} --for=succeeded`)).err, note)
   t.deepEqual(await values(), { pool: 12 })
 })
