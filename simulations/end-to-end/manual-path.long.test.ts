@@ -21,14 +21,13 @@ const CLEAN_UP = blockOfPage('docs/tutorials/first-rollout.md', 'kill $(jobs -p)
 const PIPELINE = exampleWorkflow()
 const KILL_SWITCH = blockOfPage('docs/guides/operate/stop-a-change.md', '--urgent')
 const UNDO = blockOfPage('docs/guides/operate/stop-a-change.md', 'konor job undo')
-/** The path's policy, which staging keeps. */
-const CAREFUL = /kind: Policy\n.*?---\n/s.exec(
-  blockOfPage('docs/tutorials/first-rollout.md', 'kind: Policy'),
-)?.[0]
-/** The example's policy and production group. The path's shop has no Namespace, and no layer for production. */
+/** The path's policy with the tutorial's short bake, for staging. */
+const CAREFUL = /kind: Policy\n.*?---\n/s
+  .exec(blockOfPage('docs/tutorials/first-rollout.md', 'kind: Policy'))?.[0]
+  .replace('name: careful', 'name: careful, namespace: /shop')
+/** The example's policy and production group. The path's shop has no layer for production. */
 const PRODUCTION =
   `apiVersion: konorkestra/v1\n${CAREFUL}${readExample('config/policies.yaml')}---\n${readExample('config/prod.yaml').split('---')[0]}`
-    .replaceAll(', namespace: /shop', '')
     .replace(', /shop/prod', '')
     .replace('bake: 10m', 'bake: 10s')
     .replace('soak: 30m', 'soak: 5s')
@@ -39,13 +38,17 @@ type Run = (commands: string, expected?: string) => Promise<string>
 test("the path's commands work, and the checklist's policy survives a day in production", async t => {
   t.timeout(20 * 60_000)
   const { shell, run } = await openTerminal(t)
+  let printed = ''
   for (const { commands, output } of STEPS) {
     if (commands === CLEAN_UP) continue
-    const printed = await run(commands, output)
+    printed = await run(commands, output)
     if (commands.includes('konor doctor')) t.regex(printed, /groups? checked/)
-    if (commands.includes('konor key create'))
+    if (commands.includes('konor key create ci-'))
       await run(`read diff_key apply_key <<< '${printed.trim().replace('\n', ' ')}'`)
   }
+  t.regex(printed, /^2 groups checked: 2 ok$/m, 'the path ends with a clean doctor')
+  t.notRegex(printed, /^(warn|fail) /m)
+  await run('cat alerts.log', 'key/olga ran konor alert test')
   t.regex(shell.stderr, /limit must be positive/)
   t.regex(shell.stderr, /shop failed [\d.]+% of \d+ requests/)
   t.regex(shell.stderr, /3 of 3 nodes have the values.*shop is unhealthy/)
@@ -132,7 +135,7 @@ async function openTerminal(t: ExecutionContext): Promise<{ shell: TutorialShell
   const home = tempDir(t)
   mkdirSync(join(home, 'lib/node_modules'), { recursive: true })
   symlinkSync(findProjectRoot(), join(home, 'lib/node_modules/konorkestra'))
-  const [api, link, ...shops] = await Promise.all(Array.from({ length: 6 }, () => freePort()))
+  const [api, link, ...services] = await Promise.all(Array.from({ length: 7 }, () => freePort()))
   const shell = new TutorialShell(t, home, {
     HOME: home,
     npm_config_prefix: home,
@@ -146,7 +149,11 @@ async function openTerminal(t: ExecutionContext): Promise<{ shell: TutorialShell
     EMAIL: 'ada@example.com',
   })
   const run: Run = async (commands, expected = '') => {
-    const printed = await shell.run(commands.replaceAll(/\b300([1-4])\b/g, (_, nth) => `${shops[nth - 1]}`))
+    const printed = await shell.run(
+      commands
+        .replaceAll(/\b300([1-5])\b/g, (_, nth) => `${services[nth - 1]}`)
+        .replaceAll(':7600', `:${api}`),
+    )
     t.true(printed.includes(expected), `${commands}\nprinted:\n${printed}`)
     return printed
   }

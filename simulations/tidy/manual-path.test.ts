@@ -4,8 +4,8 @@ import test from 'ava'
 import { MANUAL_PATH } from './manual-path.ts'
 import { findProjectRoot } from './project-files.ts'
 
-/** Includes code, as `wc -w` does. */
-const WORDS_MAX = 9000
+/** The path's length in 0.7.0. Includes code, as `wc -w` does. */
+const WORDS_MAX = 7276
 
 const read = (page: string): string => readFileSync(join(findProjectRoot(), page), 'utf8')
 const targetsOf = (page: string, links: RegExp): string[] =>
