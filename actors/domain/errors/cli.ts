@@ -34,7 +34,7 @@ export const cliErrors = errorTable({
     exit: 6,
     retryable: true,
     title: 'Central is unreachable at this address',
-    help: 'Start central with `konor up`, or set its address with --url, KONOR_URL or a context.',
+    help: 'Start central with `konor up`, or set its address with --url, KONOR_URL or a context. If central has TLS, use https://, and set NODE_EXTRA_CA_CERTS to the certificate of a private CA.',
   },
   KONOR_CLI_LOGIN: {
     status: 401,
