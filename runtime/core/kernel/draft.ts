@@ -83,8 +83,8 @@ export class Draft implements StateView {
     return changed === undefined ? this.#base.effect(key) : (changed ?? undefined)
   }
 
-  copy(): Draft {
-    const copy = new Draft(this.#base.copy())
+  copy(copyBase = (base: StateView): StateView => base.copy()): Draft {
+    const copy = new Draft(copyBase(this.#base))
     this.mergeInto(copy)
     return copy
   }

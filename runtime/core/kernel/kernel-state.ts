@@ -48,6 +48,18 @@ export interface Position {
 
 const ZERO_POSITION: Position = { timeline: 1, epoch: 0, seq: 0, timeMs: 0, foldVersion: 0 }
 
+/** Maximum number of earlier actors that the state keeps for its snapshots. It cannot know when they are dropped. */
+export const REPLACED_MAX = 2_000
+
+/** What the changes of one period replaced. The state refers only to its newest period. */
+export interface Replaced {
+  /** Each changed actor as the period found it. Undefined means that it did not exist. */
+  readonly actors: Map<Address, ActorRecord | undefined>
+  next?: Replaced
+  /** A copy of the state at the end of a period that reached the bound. Such a period has no next one. */
+  after?: KernelState
+}
+
 /** The whole state: actors, outbox, retained stopped actors and position. */
 export class KernelState implements StateView {
   position: Position = ZERO_POSITION
@@ -57,6 +69,13 @@ export class KernelState implements StateView {
   readonly #effects = new Map<string, Effect>()
   readonly #ended = new Map<string, readonly Address[]>()
   readonly #indexes = new IndexTables(kind => this.list(kind).map(record => [undefined, record]))
+  #replaced: Replaced | undefined
+  #changeCount = 0
+
+  /** Increases with each change of an actor. */
+  get changeCount(): number {
+    return this.#changeCount
+  }
 
   get<Kind extends string>(address: Address<Kind>): ActorRecord<Kind> | undefined {
     return this.#kinds.get(kindOf(address))?.get(address) as ActorRecord<Kind> | undefined
@@ -144,7 +163,25 @@ export class KernelState implements StateView {
     return copy
   }
 
+  /** Starts a new period, for `snapshotOf`. */
+  recordReplaced(): Replaced {
+    const period: Replaced = { actors: new Map() }
+    if (this.#replaced !== undefined) this.#replaced.next = period
+    this.#replaced = period
+    return period
+  }
+
+  #beforeChange(address: Address): void {
+    this.#changeCount++
+    const period = this.#replaced
+    if (period === undefined || period.actors.has(address)) return
+    if (period.actors.size < REPLACED_MAX) return void period.actors.set(address, this.get(address))
+    period.after = this.copy()
+    this.#replaced = undefined
+  }
+
   set(record: ActorRecord): void {
+    this.#beforeChange(record.address)
     const kind = kindOf(record.address)
     let actors = this.#kinds.get(kind)
     if (actors === undefined) {
@@ -158,6 +195,7 @@ export class KernelState implements StateView {
   }
 
   delete(address: Address): void {
+    this.#beforeChange(address)
     const kind = kindOf(address)
     this.#indexes.update(address, this.get(address), undefined)
     if (this.#kinds.get(kind)?.delete(address) === true) this.#sorted.delete(kind)

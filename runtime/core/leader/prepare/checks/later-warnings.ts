@@ -1,5 +1,6 @@
 // A mitigation waits for nothing that cannot block it. Central computes its costly warnings while it is delivered.
 
+import { snapshotOf } from '../../../kernel/past-state.ts'
 import { BlobsNeeded } from '../../leader.ts'
 import type { Preparation } from '../../preparation.ts'
 
@@ -11,7 +12,7 @@ export function onPresentState(
   checks: readonly (LaterWarnings | undefined)[],
 ): LaterWarnings | undefined {
   if (checks.every(check => check === undefined)) return undefined
-  const view = preparation.view.copy()
+  const view = snapshotOf(preparation.view)
   return later => {
     // A preview's own blobs are not in the journal.
     const blob: Preparation['blob'] = digest => {
