@@ -63,6 +63,15 @@ test('an event that only produces instructions counts as handled', t => {
   t.deepEqual(step.instructions, [{ do: 'emit', event: 'said', data: { seen: [] } }])
 })
 
+test('an update that changes no field keeps the context object', t => {
+  const config = { initial: 'a', states: { a: { on: { KEEP: { actions: 'keep' } } } } }
+  const machine = createMachineOf(statechart(config, { updates: { keep: ({ seen }) => ({ seen }) } }))
+  const { snapshot } = machine.start(null, at, self)
+  const step = machine.step(snapshot, { type: 'KEEP' }, at)
+  t.true(step.handled)
+  t.is(step.snapshot.context, snapshot.context)
+})
+
 test('a statechart receives a stamped SPAWNED event first, and stamped events afterwards', t => {
   const machine = createMachineOf(
     statechart({

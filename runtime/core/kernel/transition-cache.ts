@@ -161,6 +161,8 @@ interface InstructAction {
   params(args: { readonly context: never; readonly event: never }): readonly Instruction[]
 }
 
+type Fields = Readonly<Record<string, unknown>>
+
 type CompiledAction = InstructAction | { readonly type: string; readonly params?: unknown }
 
 /** Runs a step from cached moves. Returns undefined if XState must compute it. */
@@ -260,10 +262,16 @@ function runCachedTransition(
       const update = chart.updates[type]
       if (update === undefined) return undefined
       const changed = update(context, event as never, (params ?? {}) as never)
-      context = { ...(context as object), ...(changed as object) } as never
+      if (changes(context, changed)) context = { ...(context as object), ...(changed as object) } as never
     }
   }
   return { context }
+}
+
+/** An event to a wide job's hundreds of waits often changes none. Their contexts, and the cached views, then stay. */
+function changes(context: Fields, fields: Fields): boolean {
+  for (const name in fields) if (!Object.is(context[name], fields[name]) || !(name in context)) return true
+  return false
 }
 
 /** Selects the enabled eventless transition as XState does: the first one in the innermost state. */
