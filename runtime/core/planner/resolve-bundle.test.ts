@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
 import { digestOf, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { diffEntries, layerEntries, resolveBundle } from './resolve-bundle.ts'
+import { diffEntries, layerEntries, resolveBundle, valuesOf } from './resolve-bundle.ts'
 import { renderDiff } from './render-diff.test.kit.ts'
 
 const keyArb = fc.constantFrom('a', 'b', 'c', 'rate-limit', '__proto__', 'constructor')
@@ -28,6 +28,7 @@ test("a bundle is the canonical map of each key's value in the last layer that h
       t.deepEqual(sorted(Object.entries(decoded)), sorted(expected))
       t.is(bundle.digest, digestOfBytes(bundle.bytes))
       t.is(bundle.keys, expected.size)
+      t.deepEqual(valuesOf(layerEntries(layers)), Object.fromEntries(expected))
     }),
   )
 })

@@ -107,7 +107,10 @@ export function mergedValue(below: CborValue | undefined, above: CborValue): Cbo
 
 /** Returns the effective values as one map. */
 export function valuesOf(effective: EffectiveEntries): Entries {
-  return Object.fromEntries([...effective].map(([key, { value }]) => [key, value]))
+  // `Object.fromEntries` can make V8 copy a hidden class for each key, which is megabytes for a few groups.
+  const values: Record<string, CborValue> = Object.create(null)
+  for (const [key, { value }] of effective) values[key] = value
+  return Object.setPrototypeOf(values, Object.prototype) as Entries
 }
 
 /**
