@@ -132,7 +132,7 @@ export function* prepareApplySliced(
     return prepareDenied(request, { sets: [firstChangeOf(hidden.path, {}, hidden.labels).change] })
   const isMerge =
     request.action === 'apply' && pathRequests.length === 0 && request.options.ifSpec === undefined
-  const settled = isMerge ? settledAmong(preparation, given) : new Set<ManifestDocument>()
+  const settled = isMerge ? yield* settledAmong(preparation, given) : new Set<ManifestDocument>()
   // Each pause lets a mitigation go first.
   const isLarge = given.length >= PAUSING_DOCUMENTS_MIN
   if (isLarge) yield

@@ -1,3 +1,4 @@
+import { runAtOnce } from '../../../core/kernel/slices.ts'
 import { mergeManifests } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 import { settledAmong } from '../../../core/leader/prepare/manifests/settled-documents.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
@@ -19,7 +20,7 @@ export async function loadAhead(
   for (let start = 0; start < documents.length; start += BATCH_SIZE) {
     // A Policy can name one of another batch.
     const batch = documents.slice(start, start + BATCH_SIZE).filter(one => one.kind !== 'Policy')
-    const settled = settledAmong(leader, batch)
+    const settled = runAtOnce(settledAmong(leader, batch))
     for (const set of batch.filter(one => one.kind === 'ConfigSet').filter(one => !settled.has(one)))
       // The preparation reports any error.
       await withBlobs(leader, one => mergeManifests(one, 'system', [set], { keepEdits: true }, [])).catch(

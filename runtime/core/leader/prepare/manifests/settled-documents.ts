@@ -14,6 +14,7 @@ import { webhooksOf } from '../../../governance/webhooks.ts'
 import { schemaFor } from '../../../governance/schemas.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
 import type { Position, StateView } from '../../../kernel/kernel-state.ts'
+import type { Sliced } from '../../../kernel/slices.ts'
 import { canonicalForm } from '../../../manifest/canonical-entries.ts'
 import { DOCUMENTS_MAX, tooLarge } from '../../../manifest/manifest-bounds.ts'
 import {
@@ -31,6 +32,8 @@ import { declaredGroups, documentDigest, isDeclared, sameLabels } from '../versi
 import { policyNamed } from '../versions/policy-named.ts'
 import { layerWriters } from './missing-layers.ts'
 
+const DOCUMENTS_PER_SLICE = 500
+
 /** No module acts on an unchanged document of these kinds. */
 const PASSIVE_KINDS: ReadonlySet<string> = new Set(['schema', 'namespace', 'team', 'check'])
 
@@ -40,12 +43,18 @@ const lastResults = new WeakMap<
   { position: Position; settled: ManifestDocument[] }
 >()
 
-export function settledAmong(
+export function* settledAmong(
   { view, position }: Pick<Preparation, 'view' | 'position'>,
   documents: readonly ManifestDocument[],
-): Set<ManifestDocument> {
+): Sliced<Set<ManifestDocument>> {
   const last = lastResults.get(documents)
-  const settled = last?.position === position ? last.settled : documents.filter(settledTest(view, documents))
+  if (last?.position === position) return new Set(last.settled)
+  const isSettled = settledTest(view, documents)
+  const settled: ManifestDocument[] = []
+  for (const [index, document] of documents.entries()) {
+    if (index > 0 && index % DOCUMENTS_PER_SLICE === 0) yield
+    if (isSettled(document)) settled.push(document)
+  }
   lastResults.set(documents, { position, settled })
   return new Set(settled)
 }
