@@ -161,7 +161,7 @@ class RunningAnalytics implements Analytics {
     const { leader, clock } = this.#options
     const { alerts, byGroup } = this.#failures.evaluate(leader.view, clock.monotonicMs(), clock.wallMs())
     yield
-    return [...alerts, ...watchRollouts(leader.view, this.#alerts.open(), byGroup, clock.wallMs())]
+    return [...alerts, ...(yield* watchRollouts(leader.view, this.#alerts.open(), byGroup, clock.wallMs()))]
   }
 
   /** Writes the current bucket to the store and returns its rows. */

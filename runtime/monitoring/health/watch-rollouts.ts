@@ -7,7 +7,8 @@ import { explainLosses } from '../../core/leader/waves/explain-losses.ts'
 import { unclearRequestsAdvice } from '../../core/leader/waves/explain-unclear-requests.ts'
 import { missingEvidence, pausedWaitText } from '../../core/leader/stalled-waits.ts'
 import { isWaitPaused } from '../../core/leader/state-queries.ts'
-import { type ActorRecord, contextAt, contextOf, isDone, isInState } from '../../core/kernel/actor-record.ts'
+import { type ActorRecord, contextAt, contextOf, isInState, liveAt } from '../../core/kernel/actor-record.ts'
+import type { Sliced } from '../../core/kernel/slices.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { type Anomaly, anomalyKey, WITH_OUTPUTS } from './anomalies/anomaly.ts'
 import { brokenRouteAlerts } from './watch-broken-routes.ts'
@@ -30,6 +31,7 @@ import { REQUEST_WARNINGS } from '../../../policies/vocabulary/request-record.ts
 
 /** Maximum length of a reason in an alert. Reasons contain text from processes and are sent to webhooks. */
 const ALERT_REASON_LENGTH_MAX = 500
+const GROUPS_PER_SLICE = 200
 const WARNING_ALERT_MS = 3_600_000
 const WARNING_ALERTS = {
   warning: { kind: 'refused-requests', does: 'refuses requests' },
@@ -41,21 +43,27 @@ const WARNING_ALERTS = {
  * Derives rollout alerts from the state: a group's last change was rolled back or needs manual action, or the group is
  * degraded. `open` holds the currently active alerts.
  */
-export function watchRollouts(
+export function* watchRollouts(
   view: StateView,
   open: readonly AlertContent[],
   failures: ReadonlyMap<string, GroupFailure>,
   wallMs: number,
-): readonly Anomaly[] {
-  const groups = view.list('group').filter(record => !isDone(record))
-  const ofGroups = groups.flatMap(record => [
-    ...failedRollout(view, record, open, failures.get(contextOf(record).name)),
-    ...waitingRollout(view, record),
-    ...brokenRouteAlerts(view, contextOf(record), open),
-    ...requestWarnings(view, record, wallMs),
-    ...degradedGroup(view, record, failures.get(contextOf(record).name), wallMs),
-  ])
-  return [...ofGroups, ...pausedWaits(view)]
+): Sliced<readonly Anomaly[]> {
+  const alerts: Anomaly[] = []
+  for (const [index, { address }] of view.list('group').entries()) {
+    if (index > 0 && index % GROUPS_PER_SLICE === 0) yield
+    // The state can change during a pause, and a group must match its rollouts.
+    const record = liveAt(view, address)
+    if (record === undefined) continue
+    alerts.push(
+      ...failedRollout(view, record, open, failures.get(contextOf(record).name)),
+      ...waitingRollout(view, record),
+      ...brokenRouteAlerts(view, contextOf(record), open),
+      ...requestWarnings(view, record, wallMs),
+      ...degradedGroup(view, record, failures.get(contextOf(record).name), wallMs),
+    )
+  }
+  return [...alerts, ...pausedWaits(view)]
 }
 
 /** Returns one alert per group. */

@@ -1,5 +1,6 @@
 import test from 'ava'
 import { watchRollouts } from '../../../monitoring/health/watch-rollouts.ts'
+import { runAtOnce } from '../../kernel/slices.ts'
 import { groupCase } from '../../../server/api/overview/group-cases.ts'
 import { createReads } from '../../../server/central/reads/create-reads.ts'
 import { readsOf } from '../../../server/central/writes/writes.test.kit.ts'
@@ -10,7 +11,7 @@ import { MINUTE, Pipeline } from '../pipeline.test.kit.ts'
 function attention({ core }: Pipeline) {
   const reads = createReads(readsOf(core))
   return {
-    alerts: watchRollouts(core.leader.view, [], new Map(), 0).map(({ summary }) => summary),
+    alerts: runAtOnce(watchRollouts(core.leader.view, [], new Map(), 0)).map(({ summary }) => summary),
     overview: groupCase(reads, reads.group('prod'))?.view.reason,
   }
 }

@@ -1,6 +1,7 @@
 import { policyRunAddress, rolloutAddress } from '../../../../actors/domain/addresses.ts'
 import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { watchRollouts } from '../../../monitoring/health/watch-rollouts.ts'
+import { runAtOnce } from '../../kernel/slices.ts'
 import { desiredStateOf } from '../../../server/central/link-host/desired-state.ts'
 import { contextOf } from '../../kernel/actor-record.ts'
 import { NODE, ROOT, SYSTEM, TestCore } from '../core.test.kit.ts'
@@ -78,7 +79,7 @@ export class TestFleet {
   }
 
   get alerts(): string {
-    return watchRollouts(this.core.leader.view, [], new Map(), 0)
+    return runAtOnce(watchRollouts(this.core.leader.view, [], new Map(), 0))
       .flatMap(({ kind, summary }) =>
         kind === 'waiting-rollout' || kind === 'refused-requests' ? summary : [],
       )

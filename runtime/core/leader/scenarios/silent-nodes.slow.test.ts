@@ -3,6 +3,7 @@ import { oldFaultsOf } from '../../../../actors/rollout/mitigation.ts'
 import { digestOf } from '../../../../actors/domain/canonical/digest.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { watchRollouts } from '../../../monitoring/health/watch-rollouts.ts'
+import { runAtOnce } from '../../kernel/slices.ts'
 import { createReads } from '../../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../../server/central/writes/writes.test.kit.ts'
 import { ADMIN, NODE, SYSTEM, TestCore } from '../core.test.kit.ts'
@@ -36,7 +37,7 @@ async function start(t: ExecutionContext, size: number, policy: object = WAVES) 
     return job
   }
   const alerts = (): string =>
-    watchRollouts(core.leader.view, [], new Map(), 0)
+    runAtOnce(watchRollouts(core.leader.view, [], new Map(), 0))
       .map(({ kind, summary }) => `${kind}: ${summary}`)
       .join()
   return { fleet, core, host: fleet.hosts[0] ?? t.fail(), switchOff, alerts }

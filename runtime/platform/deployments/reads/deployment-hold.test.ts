@@ -1,6 +1,7 @@
 import test, { type ExecutionContext } from 'ava'
 import { ROOT } from '../../../core/leader/core.test.kit.ts'
 import { watchRollouts } from '../../../monitoring/health/watch-rollouts.ts'
+import { runAtOnce } from '../../../core/kernel/slices.ts'
 import { createReads } from '../../../server/central/reads/create-reads.ts'
 import { readsOf, writesOf } from '../../../server/central/writes/writes.test.kit.ts'
 import { deploymentConditions } from '../controllers/deployment-conditions.ts'
@@ -37,7 +38,10 @@ test('rejected outputs hold the deployment until a retry of the group, and nothi
   await deploy('b')
   t.regex((await reads.deployment('/db')).held ?? '', /run konor rollout retry web$/)
   t.deepEqual(actions(), ['retry'])
-  t.regex(watchRollouts(core.leader.view, [], new Map(), 0)[0]?.summary ?? '', /with a deployment's outputs/)
+  t.regex(
+    runAtOnce(watchRollouts(core.leader.view, [], new Map(), 0))[0]?.summary ?? '',
+    /with a deployment's outputs/,
+  )
   const retry = await core.retry('web')
   await answer()
   t.like(reads.job(retry), { state: 'succeeded', deliversOutputs: true })
