@@ -275,11 +275,12 @@ export class AgentLinks implements SessionHost<AgentSession> {
       if (kind === 'node') this.#liveness?.nodeChanged(pathAfterKind(address))
       else if (kind === 'identity') identityGone ||= this.leader.view.get(address) === undefined
     }
-    // Runs after the pending desired states are sent, so a removed node first learns that it lost its groups.
     if (identityGone) queueMicrotask(() => this.#refuseRevoked())
   }
 
   #refuseRevoked(): void {
+    // A removed node first learns that it lost its groups.
+    this.feed.flush()
     for (const session of this.#welcomed.values())
       if (this.leader.view.get(identityAddress(session.key)) === undefined)
         session.refuse('KONOR_ENGINE_UNKNOWN_IDENTITY', 'this node was removed')

@@ -130,3 +130,44 @@ test("a job in one group does not recompute another group's desired state, but a
   t.true(read.has('group/web'))
   await core.stop()
 })
+
+/** Changes a value in 40 groups. Each link records how many messages preceded its socket write. */
+async function changeWidely(afterFirst: (feed: DesiredStateFeed, sentBefore: number) => void = () => {}) {
+  const core = await TestCore.start()
+  const groups = Array.from({ length: 40 }, (_, at) => `g${at}`)
+  const shared = (value: number): string => `ConfigSet /shared { entries: { a: ${value} } }`
+  await core.apply(
+    manifests(shared(1), ...groups.map(name => `Group ${name} { sets: [/shared], policy: eventual }`)),
+  )
+  for (const name of groups) await core.join(name, name)
+  const options = { proofs: createCommittedProofs('c1', secretKey), faults: noFaults, logger: silentLogger }
+  const feed = new DesiredStateFeed({ ...options, leader: core.leader, sendGroups: () => true })
+  core.leader.onFolded(({ changed }) => feed.markChanged(changed))
+  const writes: number[] = []
+  const send = (): boolean => {
+    queueMicrotask(() => {
+      if (writes.push(feed.sent - groups.length) === groups.length + 1) afterFirst(feed, groups.length)
+    })
+    return true
+  }
+  for (const node of groups)
+    feed.add({ link: { send } as unknown as Link, node, groups: new Map(), accepts: {} })
+  await core.apply(manifests(shared(2)))
+  await core.quiet()
+  await core.stop()
+  return writes.slice(groups.length)
+}
+
+test('the first nodes of a wide change do not wait for the messages of all groups', async t => {
+  const writes = await changeWidely()
+  t.is(writes.length, 40)
+  t.true((writes[0] ?? Infinity) < 20)
+})
+
+test('flush sends the rest of a wide change at once', async t => {
+  t.plan(1)
+  await changeWidely((feed, sentBefore) => {
+    feed.flush()
+    t.is(feed.sent - sentBefore, 40)
+  })
+})

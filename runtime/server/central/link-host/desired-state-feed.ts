@@ -28,6 +28,9 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { overrideLabelNames } from '../../../core/leader/peer-scope.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 
+/** A link writes to its socket in a later microtask, so the first nodes of a wide change wait for only one step. */
+const STEP_GROUPS = 16
+
 /** An outgoing desired state, encoded once and shared by all nodes that get the same one. */
 interface Offer {
   /** Identifies the offer. Excludes the epoch. */
@@ -101,6 +104,8 @@ export class DesiredStateFeed {
   readonly #dirtyGroups = new Set<string>()
   readonly #dirtySubscriptions = new Set<Address>()
   readonly #unsent = new Map<DesiredStateReceiver, Set<string>>()
+  /** The receivers that were sent their groups since the last record. */
+  readonly #regrouped = new Set<DesiredStateReceiver>()
   #timeline: number
   #cluster: ActorRecord | undefined
   #flushing = false
@@ -156,9 +161,13 @@ export class DesiredStateFeed {
     const { timeline } = this.#leader.position
     if (timeline !== this.#timeline || !isSameCluster) this.#markAllChanged()
     this.#timeline = timeline
-    if (this.#flushing || this.#dirtyGroups.size + this.#dirtySubscriptions.size === 0) return
-    this.#flushing = true
-    queueMicrotask(() => this.#flush())
+    this.#regrouped.clear()
+    this.#flushLater()
+  }
+
+  /** Sends all noted changes now. */
+  flush(): void {
+    this.#flush(Infinity)
   }
 
   /** Retries failed sends. */
@@ -206,48 +215,65 @@ export class DesiredStateFeed {
     for (const group of this.#members.keys()) this.#dirtyGroups.add(group)
   }
 
-  #flush(): void {
-    this.#flushing = false
-    const groups = [...this.#dirtyGroups]
-    const subscriptions = [...this.#dirtySubscriptions]
-    this.#dirtyGroups.clear()
-    this.#dirtySubscriptions.clear()
-    const regrouped = new Set<DesiredStateReceiver>()
-    for (const group of groups) {
-      const before = this.#current.get(group)
-      // Most group changes affect only counters, which agents do not need.
-      if (before !== undefined && this.#renew(group).key === before.key) continue
-      const keying = peerKeyFingerprint(this.#leader.view, group)
-      for (const receiver of this.#members.get(group) ?? []) {
-        const onLink = receiver.groups.get(group)
-        if (onLink !== undefined && onLink.keying !== keying) {
-          onLink.keying = keying
-          const stays = joinedVia(this.#leader.view, group, receiver.node) !== undefined
-          if (stays && !this.#regroup(receiver, regrouped)) continue
-        }
-        this.#refresh(receiver, group)
-      }
+  #flushLater(): void {
+    if (this.#flushing || this.#dirtyGroups.size + this.#dirtySubscriptions.size === 0) return
+    this.#flushing = true
+    queueMicrotask(() => {
+      this.#flushing = false
+      this.#flush(STEP_GROUPS)
+      this.#flushLater()
+    })
+  }
+
+  /** Subscriptions come last, because they need the current states of their groups. */
+  #flush(groupsMax: number): void {
+    let left = groupsMax
+    for (const group of this.#dirtyGroups) {
+      if (left-- === 0) return
+      this.#dirtyGroups.delete(group)
+      this.#flushGroup(group)
     }
-    for (const address of subscriptions) {
-      const rest = pathAfterKind(address)
-      const slash = rest.indexOf('/')
-      const receiver = this.#nodes.get(rest.slice(slash + 1))
-      if (receiver === undefined) continue
-      const group = rest.slice(0, slash)
-      if (!receiver.groups.has(group) && joinedVia(this.#leader.view, group, receiver.node) === 'labels') {
-        if (!this.#regroup(receiver, regrouped)) continue
-        // The node has not started anything in this group, so a held rollout need not wait for its report.
-        this.#join(receiver, group).reported = true
+    const subscriptions = [...this.#dirtySubscriptions]
+    this.#dirtySubscriptions.clear()
+    for (const address of subscriptions) this.#flushSubscription(address)
+    this.#regrouped.clear()
+  }
+
+  #flushGroup(group: string): void {
+    const before = this.#current.get(group)
+    // Most group changes affect only counters, which agents do not need.
+    if (before !== undefined && this.#renew(group).key === before.key) return
+    const keying = peerKeyFingerprint(this.#leader.view, group)
+    for (const receiver of this.#members.get(group) ?? []) {
+      const onLink = receiver.groups.get(group)
+      if (onLink !== undefined && onLink.keying !== keying) {
+        onLink.keying = keying
+        const stays = joinedVia(this.#leader.view, group, receiver.node) !== undefined
+        if (stays && !this.#regroup(receiver)) continue
       }
       this.#refresh(receiver, group)
     }
   }
 
-  /** Sends a receiver its groups and their keys, unless it is in `notified`. Returns false if its link is closed. */
-  #regroup(receiver: DesiredStateReceiver, notified: Set<DesiredStateReceiver>): boolean {
-    if (notified.has(receiver) || this.#sendGroups(receiver)) notified.add(receiver)
+  #flushSubscription(address: Address): void {
+    const rest = pathAfterKind(address)
+    const slash = rest.indexOf('/')
+    const receiver = this.#nodes.get(rest.slice(slash + 1))
+    if (receiver === undefined) return
+    const group = rest.slice(0, slash)
+    if (!receiver.groups.has(group) && joinedVia(this.#leader.view, group, receiver.node) === 'labels') {
+      if (!this.#regroup(receiver)) return
+      // The node has not started anything in this group, so a held rollout need not wait for its report.
+      this.#join(receiver, group).reported = true
+    }
+    this.#refresh(receiver, group)
+  }
+
+  /** Sends a receiver its groups and their keys, at most once per record. Returns false if its link is closed. */
+  #regroup(receiver: DesiredStateReceiver): boolean {
+    if (this.#regrouped.has(receiver) || this.#sendGroups(receiver)) this.#regrouped.add(receiver)
     else this.remove(receiver)
-    return notified.has(receiver)
+    return this.#regrouped.has(receiver)
   }
 
   #refresh(receiver: DesiredStateReceiver, group: string): void {
