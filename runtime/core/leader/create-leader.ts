@@ -29,6 +29,8 @@ const CONTROLS_WAITING_MAX = 1_000
 const BATCH_MAX = 512
 /** A request that changes this many actors gets its reply in a later turn than its commit. */
 const LARGE_REQUEST_CHANGES_MIN = 1_000
+/** After its commit, a control needs about this long to reach the first nodes. */
+export const DELIVERY_MS = 50
 const LOST_ROLE = 'this central stopped being the leader while it wrote'
 
 /** Starts the leader. The journal's head must already have this leader's epoch. */
@@ -49,6 +51,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   #isDeposed = false
   /** The start of the last successful append, which proved that no other central was the leader. */
   #appendedAtMs = -Infinity
+  #controlledAtMs = -Infinity
 
   constructor(options: LeaderOptions) {
     super(options)
@@ -90,7 +93,11 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
       const attempt = () => this.#enqueue(false, given => evaluations.prepare(given, one), extraCapacity)
       return evaluations.settle(attempt, this.#mutex)
     }
-    return isControl ? this.#rightOfWay.control(submit(prepare)) : this.#rightOfWay.request(prepare, submit)
+    if (!isControl) return this.#rightOfWay.request(prepare, submit)
+    const noteCommit = (): void => void (this.#controlledAtMs = this.#options.clock.monotonicMs())
+    const answered = submit(prepare)
+    answered.then(noteCommit, () => {})
+    return this.#rightOfWay.control(answered)
   }
 
   pauseForControls(): () => Promise<void> {
@@ -157,6 +164,11 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
 
   get isWriting(): boolean {
     return this.#running !== undefined
+  }
+
+  get isMitigating(): boolean {
+    const sinceMs = this.#options.clock.monotonicMs() - this.#controlledAtMs
+    return this.#rightOfWay.hasControls || sinceMs < DELIVERY_MS
   }
 
   async stop(): Promise<void> {

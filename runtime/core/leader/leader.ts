@@ -57,6 +57,8 @@ export interface Leader {
   readonly position: Position
   /** Whether an input is queued, or is being folded or appended. */
   readonly isWriting?: boolean
+  /** Whether a control is pending, or was answered so recently that its delivery may be in progress. */
+  readonly isMitigating?: boolean
   /**
    * Folds the input that `prepare` builds from the immediately preceding state, so no write can intervene. Resolves
    * when the record is durable. Rejects with the fold's error as a `KonorError`, with `KONOR_ENGINE_QUEUE_FULL`, or

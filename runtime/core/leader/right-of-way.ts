@@ -15,6 +15,10 @@ type Submit<Result> = (prepare: Prepare) => Promise<Result>
 export class RightOfWay {
   readonly #controls = new Set<Promise<unknown>>()
 
+  get hasControls(): boolean {
+    return this.#controls.size > 0
+  }
+
   control<Result>(submitted: Promise<Result>): Promise<Result> {
     const answered: Promise<unknown> = submitted.catch(() => {}).then(() => this.#controls.delete(answered))
     this.#controls.add(answered)

@@ -86,8 +86,8 @@ async function stateIn(row: SqlRow): Promise<Uint8Array | undefined> {
   return unpack(stored, CHECKPOINT_BYTES_MAX).catch(() => undefined)
 }
 
-/** Other writes proceed after each slice of this size. */
-const HASHED_BYTES = 2 * 1024 * 1024
+/** A write needs about ten turns, and waits for one slice of this size in each. */
+const HASHED_BYTES = 256 * 1024
 
 async function checksumOf({ seq, stateHash, state }: Checkpoint): Promise<Digest> {
   const hash = createHash('sha256')

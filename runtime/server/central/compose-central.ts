@@ -1,3 +1,4 @@
+import { backgroundClock } from '../../core/leader/background-clock.ts'
 import { INLINE_EVALUATOR } from '../../core/manifest/evaluation.ts'
 import { overdueRotations } from './operations/overdue-rotations.ts'
 import { headRotations } from './reads/config-reads.ts'
@@ -120,7 +121,11 @@ export async function composeLeader(
     unwritableDisks,
     ...linkFaults(clock),
     links.clones,
-    overdueRotations(set => headRotations(schemaReading(leader, options), set), clock, logger),
+    overdueRotations(
+      set => headRotations(schemaReading(leader, options), set),
+      backgroundClock(clock, leader),
+      logger,
+    ),
     ...ofModules,
   ]
   const health = analytics.start(leader, boundMs, own.concat(history.conditions, options.conditions ?? []))

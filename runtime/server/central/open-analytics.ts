@@ -22,6 +22,7 @@ import { startNotifier } from '../../monitoring/notifications/alerts/notifier.ts
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../core/contract/caller.ts'
 import type { Control } from '../../core/contract/control.ts'
+import { backgroundClock } from '../../core/leader/background-clock.ts'
 import { inputOf } from '../../core/leader/input-of.ts'
 import type { Leader, SealingLeader } from '../../core/leader/leader.ts'
 import type { AlertTestView, AnalyticsReads } from '../../core/contract/analytics-views.ts'
@@ -103,7 +104,7 @@ export function openAnalytics({
         leader,
         fleet,
         store,
-        clock,
+        clock: backgroundClock(clock, leader),
         logger,
         targets: webhooks?.targets.map(({ id }) => id) ?? [],
         conditions,

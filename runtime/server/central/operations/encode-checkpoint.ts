@@ -12,15 +12,17 @@ const SLICE_BYTES = 128 * 1024
 const WRITE_POLL_MS = 5
 /**
  * A replay must find the checkpoint's record soon after its state. After these many later records, the encoding no
- * longer waits for writes, and then no longer pauses.
+ * longer waits for writes, then no longer for mitigations, and then no longer pauses.
  */
 const WAITING_RECORDS_MAX = READ_AHEAD_RECORDS / 8
+const YIELDING_RECORDS_MAX = (READ_AHEAD_RECORDS * 3) / 8
 const PAUSING_RECORDS_MAX = READ_AHEAD_RECORDS / 2
 
 export interface EncodingPace {
   /** Without it, the encoding never pauses. */
   readonly clock: Clock | undefined
   isWriting(): boolean
+  isMitigating(): boolean
   isStopped(): boolean
 }
 
@@ -30,6 +32,9 @@ export async function encodeCheckpoint(state: KernelState, pace: EncodingPace): 
   const isWithin = (records: number): boolean => !pace.isStopped() && state.position.seq - seq <= records
   const pause = (ms: number): Promise<void> =>
     new Promise(resolve => void pace.clock?.startTimer(ms, resolve))
+  const mustWait = (): boolean =>
+    (pace.isWriting() && isWithin(WAITING_RECORDS_MAX)) ||
+    (pace.isMitigating() && isWithin(YIELDING_RECORDS_MAX))
   const hash = createHash('sha256')
   const parts: Uint8Array[] = []
   let sliceBytes = 0
@@ -40,7 +45,7 @@ export async function encodeCheckpoint(state: KernelState, pace: EncodingPace): 
     if (sliceBytes < SLICE_BYTES || pace.clock === undefined || !isWithin(PAUSING_RECORDS_MAX)) continue
     sliceBytes = 0
     await pause(0)
-    while (pace.isWriting() && isWithin(WAITING_RECORDS_MAX)) await pause(WRITE_POLL_MS)
+    while (mustWait()) await pause(WRITE_POLL_MS)
   }
   return { seq, stateHash: hash.digest('hex') as Digest, state: concatBytes(parts) }
 }

@@ -157,6 +157,7 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
   const pace = {
     clock: options.clock,
     isWriting: () => leader.isWriting === true,
+    isMitigating: () => leader.isMitigating === true,
     isStopped: () => isStopped,
   }
   const take = async (): Promise<void> => {

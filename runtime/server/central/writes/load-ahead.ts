@@ -17,6 +17,7 @@ export async function loadAhead(
   documents: readonly ManifestDocument[],
 ): Promise<void> {
   if (documents.length <= BATCH_SIZE) return
+  const pause = leader.pauseForControls()
   for (let start = 0; start < documents.length; start += BATCH_SIZE) {
     // A Policy can name one of another batch.
     const batch = documents.slice(start, start + BATCH_SIZE).filter(one => one.kind !== 'Policy')
@@ -27,5 +28,6 @@ export async function loadAhead(
         () => {},
       )
     await new Promise<void>(resolve => void clock.startTimer(0, resolve))
+    await pause()
   }
 }
