@@ -62,6 +62,8 @@ export type ValueReader = Pick<Reader, 'may' | 'mayList' | 'mayReadText'>
 export interface StateReads extends ModuleReads {
   /** A job that `keep` rejects is treated as not found. */
   job(id: string, keep?: Reader['seesJob']): JobView
+  /** Like `job`, but pauses within a job that has many groups. */
+  jobInSteps(id: string, pause: Pause, keep?: Reader['seesJob']): Promise<JobView>
   jobs(page: PageRequest, filter?: JobFilter, keep?: Reader['seesJob']): Page<JobView>
   jobPlan(id: string): Promise<PlanView>
   /** Adds `progress` to the pending groups of open jobs, and the earliest time at which they end. */
@@ -243,6 +245,8 @@ export interface JobFilter {
   readonly since?: string
   /** Hidden resources never match, so a filter cannot reveal them. */
   readonly sees?: Reader['mayList']
+  /** Omits the jobs with these IDs. */
+  readonly except?: ReadonlySet<string>
 }
 
 export interface JobDiffOptions extends JobFilter {
@@ -251,6 +255,7 @@ export interface JobDiffOptions extends JobFilter {
   readonly work?: { bytes: number }
   /** Also finds the groups in which a change had no effect. */
   readonly hasEffects?: boolean
+  readonly pause?: Pause
 }
 
 export interface AuditFilter extends Pick<JobFilter, 'sees'> {

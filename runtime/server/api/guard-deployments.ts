@@ -11,7 +11,14 @@ type Guarded = DeploymentReads &
   PlatformReads &
   Pick<
     StateReads,
-    'job' | 'jobs' | 'jobSummary' | 'jobDiff' | 'withRestartKeys' | 'withDelivery' | 'withProgress'
+    | 'job'
+    | 'jobInSteps'
+    | 'jobs'
+    | 'jobSummary'
+    | 'jobDiff'
+    | 'withRestartKeys'
+    | 'withDelivery'
+    | 'withProgress'
   >
 
 /** Applies a reader's permissions to offers, deployments, their graph and their jobs. */
@@ -44,6 +51,7 @@ export function guardDeployments(reads: StateReads, reader: Reader): Guarded {
     teamQuotas: (team, page) => reads.teamQuotas(team, page, isOpen),
     teamRoles: team => reads.teamRoles(team, isOpen),
     job: id => redactJob(reader, reads.job(id, reader.seesJob)),
+    jobInSteps: async (id, pause) => redactJob(reader, await reads.jobInSteps(id, pause, reader.seesJob)),
     jobs(page, filter) {
       const { items, next } = reads.jobs(page, { ...filter, sees: reader.mayList }, reader.seesJob)
       return { items: items.map(one => redactJob(reader, one)), next }

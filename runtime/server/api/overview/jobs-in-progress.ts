@@ -14,16 +14,15 @@ export function jobsInProgress(
   reads: StateReads,
   groups: readonly GroupView[],
 ): { readonly moving: number; readonly items: readonly JobProgress[] } {
-  const open = reads
-    .jobs(ALL, { isOpen: true })
-    .items.filter(
-      job => job.supersededBy === undefined && job.groups.some(({ outcome }) => outcome === 'pending'),
-    )
   const byJob = groupBy(groups.flatMap(progressIn), ({ id }) => id)
   const items = [...byJob.values()]
     .filter(all => all.some(({ status }) => isInProgress(status)))
     .flatMap(all => all.toSorted(byRelevance).slice(0, 1))
-  const unlisted = open.filter(({ id }) => !byJob.has(id))
+  const unlisted = reads
+    .jobs(ALL, { isOpen: true, except: new Set(byJob.keys()) })
+    .items.filter(
+      job => job.supersededBy === undefined && job.groups.some(({ outcome }) => outcome === 'pending'),
+    )
   return { moving: items.length + unlisted.length, items: interleaved(items) }
 }
 

@@ -82,7 +82,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       sharePoll(context, request, async () => {
         // The steps pause, because each one takes milliseconds in a job with hundreds of groups.
         const { reads, pause } = await pausableReads(context, request, reply)
-        const stored = reads.job(request.params.id)
+        const stored = await reads.jobInSteps(request.params.id, pause)
         await pause()
         const progress = reads.withProgress([stored])[0] ?? stored
         await pause()
@@ -91,7 +91,8 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
         const job = await withSummary(reads, await reads.withRestartKeys(found))
         await pause()
         const diff =
-          request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true }) : undefined
+          request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true, pause }) : undefined
+        await pause()
         const denied = context.control.deniedJobActions(authenticatedCallerOf(request).principal, job.id)
         return { ...job, ...(diff && { diff }), ...(denied.length > 0 && { denied }) }
       }),

@@ -27,7 +27,7 @@ const COMPARED_BYTES_MAX = DECODED_BYTES_MAX / 2
 export async function jobDiff(
   reading: LayerReading,
   id: string,
-  { work = { bytes: 0 }, hasEffects = false, ...filter }: JobDiffOptions,
+  { work = { bytes: 0 }, hasEffects = false, pause, ...filter }: JobDiffOptions,
 ): Promise<JobDiff | undefined> {
   const { view, blobs, seals } = reading
   const job = contextAt(view, jobAddress(id))
@@ -57,9 +57,9 @@ export async function jobDiff(
       among: edit && new Set([...edit.set, ...edit.remove]),
     })
     const changes = all?.filter(reserveSpace)
-    const effects =
-      hasEffects &&
-      (await versionEffectsOf(reading, { path, version }, versionOutcomes(view, path, version, []), { work }))
+    await pause?.()
+    const outcomes = hasEffects ? versionOutcomes(view, path, version, []) : []
+    const effects = await versionEffectsOf(reading, { path, version }, outcomes, { work, pause })
     sets.push({ path, ...(changes && { changes, moreKeys: changed - changes.length }), ...effects })
   }
   let incomplete = sets.length < Math.min(written.length, SETS_MAX)
@@ -69,9 +69,11 @@ export async function jobDiff(
     layering: content.layering,
     seals,
   })
+  await pause?.()
   for (const [at, { group, before, after }] of changedGroups(reading, job, filter).entries()) {
     incomplete ||= at >= GROUPS_MAX || work.bytes >= COMPARED_BYTES_MAX
     if (incomplete) break
+    await pause?.()
     work.bytes += layerBytes(view, before) + layerBytes(view, after)
     for (const one of diffVariants(...(await Promise.all([layerStackOf(before), layerStackOf(after)])))) {
       const changes = one.changes.slice(0, CHANGES_LISTED_MAX).filter(reserveSpace)

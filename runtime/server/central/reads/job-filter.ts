@@ -14,7 +14,7 @@ export function jobMatcher(
   filter: JobFilter,
   nowMs: number,
 ): (record: ActorRecord<'job'>) => boolean {
-  const { state, group, path, since, sees, isOpen } = filter
+  const { state, group, path, since, sees, isOpen, except } = filter
   const sinceMs = since === undefined ? 0 : parseTime(since, nowMs)
   if (sinceMs === undefined) throw new KonorError('KONOR_ENGINE_INVALID', `since: expected ${TIME_FORMATS}`)
   const matchesPath = pathMatcher(filter)
@@ -23,6 +23,7 @@ export function jobMatcher(
     const job = contextOf(record)
     return (
       !(isOpen && isDone(record)) &&
+      except?.has(job.id) !== true &&
       (job.finishedAtMs ?? Infinity) >= sinceMs &&
       (state === undefined || jobStateOf(at, record) === state) &&
       (group === undefined || groupsOfJob(job).has(group)) &&

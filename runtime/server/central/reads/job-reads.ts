@@ -7,9 +7,11 @@ import type { Control } from '../../../core/contract/control.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import { type ActorRecord, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import type { Seals } from '../../../lib/sealing/seals.ts'
 import type { DecodedBlobs } from './decoded-blobs.ts'
-import { jobView } from './job-view.ts'
+import { jobView, jobViewSliced } from './job-view.ts'
 import { notFound } from './lookup.ts'
 import { pageOf } from './page-of.ts'
 import type { WaiterRegistry } from './waiter-registry.ts'
@@ -22,8 +24,11 @@ import { jobMatcher } from './job-filter.ts'
 
 export type JobReads = Pick<
   Control,
-  'job' | 'jobs' | 'jobPlan' | 'jobDiff' | 'withRestartKeys' | 'withDelivery'
+  'job' | 'jobInSteps' | 'jobs' | 'jobPlan' | 'jobDiff' | 'withRestartKeys' | 'withDelivery'
 >
+
+/** The view of a job with more groups takes milliseconds. */
+const NARROW_GROUPS_MAX = 100
 
 /** Reads open jobs and retained finished jobs. */
 export function createJobReads(
@@ -33,13 +38,20 @@ export function createJobReads(
   seals: Seals | undefined,
   cache: ViewCache,
 ): JobReads {
-  const viewOf = ({ address }: ActorRecord<'job'>): JobView =>
-    cache.get(`${address} ${leader.position.timeline}`, view => {
-      const at = { registry: leader.registry, position: leader.position, view }
-      return jobView(at, jobRecord(at, pathAfterKind(address)))
-    })
+  const keyOf = ({ address }: ActorRecord<'job'>): string => `${address} ${leader.position.timeline}`
+  const compute = ({ address }: ActorRecord<'job'>, view: StateView): Sliced<JobView> => {
+    const at = { registry: leader.registry, position: leader.position, view }
+    return jobViewSliced(at, jobRecord(at, pathAfterKind(address)))
+  }
+  const viewOf = (record: ActorRecord<'job'>): JobView =>
+    cache.get(keyOf(record), view => runAtOnce(compute(record, view)))
   return {
     job: (id, keep) => viewOf(jobRecord(leader, id, keep)),
+    async jobInSteps(id, pause, keep) {
+      const record = jobRecord(leader, id, keep)
+      if (contextOf(record).groups.length <= NARROW_GROUPS_MAX) return viewOf(record)
+      return cache.getInSteps(keyOf(record), view => compute(record, view), pause)
+    },
     jobs(page, filter = {}, keep = () => true) {
       const matches = jobMatcher(leader, filter, wallMs())
       return pageOf(

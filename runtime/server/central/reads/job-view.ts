@@ -26,6 +26,7 @@ import {
   isInState,
 } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { stateText } from './lookup.ts'
 import { lockHolderOf, queueWait } from './queue-wait.ts'
@@ -64,9 +65,14 @@ const FROZEN: Cause = { code: 'frozen' }
 
 /** A job as readers get it. */
 export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobView {
+  return runAtOnce(jobViewSliced(at, record))
+}
+
+/** Each slice scans the job's groups a few times. */
+export function* jobViewSliced(at: PositionedState, record: ActorRecord<'job'>): Sliced<JobView> {
   const { view } = at
   const job = contextOf(record)
-  if (isInState(record, 'following')) return followerView(at, job)
+  if (isInState(record, 'following')) return yield* followerView(at, job)
   const state = jobStateOf(at, record)
   const frozen = state === 'paused' ? undefined : frozenJob(view, job)
   const wait = queueWait(view, record)
@@ -74,6 +80,10 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
   const cause = frozen === undefined ? (wait?.cause ?? ownCause(record, job)) : FROZEN
   const needsAction = needsManualAction(at, record)
   const orders = moduleSteps(at, job)
+  const steps = stepViews(view, job, state)
+  yield
+  const outcomes = outcomesOf(view, record, state)
+  yield
   return {
     id: job.id,
     kind: job.kind,
@@ -83,9 +93,9 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
     ...(wait?.blockedBy && { blockedBy: wait.blockedBy }),
     plan: {
       digest: job.plan?.digest ?? null,
-      steps: [...stepViews(view, job, state), ...orders.map(({ step }) => step)],
+      steps: [...steps, ...orders.map(({ step }) => step)],
     },
-    groups: outcomesOf(view, record, state).map(one =>
+    groups: outcomes.map(one =>
       one.outcome === 'pending' && frozen !== undefined
         ? { reason: frozen, ...(one.reason === undefined && { cause: FROZEN }), ...one }
         : one,
@@ -96,9 +106,13 @@ export function jobView(at: PositionedState, record: ActorRecord<'job'>): JobVie
 }
 
 /** A replaced job shows the progress of the job that took it over, in its own groups. */
-function followerView(at: PositionedState, job: JobContext): JobView {
+function* followerView(at: PositionedState, job: JobContext): Sliced<JobView> {
   const record = at.view.get(jobAddress(successorOf(at.view, job.id)?.id ?? ''))
-  const { groups = [], plan, needsPerson: needsAction } = record === undefined ? {} : jobView(at, record)
+  const {
+    groups = [],
+    plan,
+    needsPerson: needsAction,
+  } = record === undefined ? {} : yield* jobViewSliced(at, record)
   const own = new Set(job.groups.map(groupAddress) as string[])
   const orders = moduleSteps(at, job)
   return {

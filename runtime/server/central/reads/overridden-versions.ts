@@ -1,5 +1,6 @@
 import { includesVersion } from '../../../../actors/domain/revision.ts'
 import { variantsOf } from '../../../../actors/domain/layering.ts'
+import type { Pause } from '../../../core/contract/reads.ts'
 import type { GroupOutcome, HistoryView } from '../../../core/contract/views.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import type { Entries } from '../../../core/manifest/manifest-document.ts'
@@ -12,12 +13,18 @@ import { committedBefore, layerBytes, type LayerReading, layersOf, mayRead } fro
 /** Maximum total size of the revisions that are examined for one version. */
 const EXAMINED_BYTES_MAX = DECODED_BYTES_MAX / 16
 
+interface EffectOptions {
+  readonly key?: string | undefined
+  readonly work?: { bytes: number }
+  readonly pause?: Pause | undefined
+}
+
 /** Finds the groups that committed a version, but in which later layers hid its changes, or its change of `key`. */
 export async function versionEffectsOf(
   reading: LayerReading,
   { path, version }: Pick<HistoryView, 'path' | 'version'>,
   outcomes: readonly GroupOutcome[],
-  { key, work = { bytes: 0 } }: { readonly key?: string | undefined; readonly work?: { bytes: number } },
+  { key, work = { bytes: 0 }, pause }: EffectOptions,
 ): Promise<Pick<HistoryView, 'overridden' | 'unchecked'>> {
   const { view, blobs, seals } = reading
   const overridden: NonNullable<HistoryView['overridden']>[number][] = []
@@ -26,6 +33,7 @@ export async function versionEffectsOf(
     key === undefined ? entries : Object.hasOwn(entries, key) ? { [key]: entries[key] ?? null } : {}
   const bytesMax = work.bytes + EXAMINED_BYTES_MAX
   for (const { group: name, outcome } of outcomes) {
+    await pause?.()
     const group = groupNamed(view, name)
     if (group === undefined || outcome !== 'committed') continue
     const content = group.revisions.findLast(

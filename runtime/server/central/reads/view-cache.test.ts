@@ -1,8 +1,9 @@
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import * as fc from 'fast-check'
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { ControlReads } from '../../../core/contract/reads.ts'
+import type { JobView } from '../../../core/contract/views.ts'
 import { SEES_ALL } from '../../../core/governance/reader.ts'
 import { ADMIN } from '../../../core/leader/core.test.kit.ts'
 import { GROUPS, MINUTE, Pipeline } from '../../../core/leader/pipeline.test.kit.ts'
@@ -112,4 +113,33 @@ test('after any history, a central that was polled throughout shows what a new o
     await pipeline.core.stop()
   })
   await fc.assert(property, { numRuns: process.env['KONOR_TEST'] === 'full' ? 100 : 4, seed: 1 })
+})
+
+/** Starts a shared change that waits for one node, in 120 groups. */
+async function startWideJob(t: ExecutionContext) {
+  const pipeline = await Pipeline.start(t)
+  const groups = Array.from({ length: 120 }, (_, at) => `Group w${at} { sets: [/base], policy: eventual }`)
+  await pipeline.core.apply(manifests(...groups))
+  const job = await pipeline.set('/base', { pool: 99 })
+  return { pipeline, job, reads: createReads(readsOf(pipeline.core)) }
+}
+
+test('a wide job that changes during its read shows one state, and the next read shows the new one', async t => {
+  const { pipeline, job, reads } = await startWideJob(t)
+  const fresh = () => createReads(readsOf(pipeline.core)).job(job)
+  const before = fresh()
+  let rejected: Promise<unknown> | undefined
+  t.deepEqual(
+    await reads.jobInSteps(job, async () => void (await (rejected ??= pipeline.reject('dev')))),
+    before,
+  )
+  t.notDeepEqual(fresh(), before)
+  t.deepEqual(await reads.jobInSteps(job, async () => {}), fresh())
+})
+
+test('concurrent readers of a wide job share one computation', async t => {
+  const { job, reads } = await startWideJob(t)
+  const [one, other] = await Promise.all([1, 2].map(() => reads.jobInSteps(job, async () => {})))
+  t.is(one, other)
+  t.is(reads.job(job), one as JobView)
 })

@@ -1,7 +1,11 @@
 import type { Address } from '../../../../actors/domain/address.ts'
 import { type ActorRecord, isSameActor } from '../../../core/kernel/actor-record.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { ActorIndex, StateView } from '../../../core/kernel/kernel-state.ts'
+import { snapshotOf } from '../../../core/kernel/past-state.ts'
+import { runYielding, type Sliced } from '../../../core/kernel/slices.ts'
+import type { Pause } from '../../../core/contract/reads.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
+import { oncePerKey } from '../../../lib/collections/once-per-key.ts'
 
 /** Maximum number of actors that all cached results together depend on. The oldest results are evicted. */
 export const CACHED_READS_MAX = 500_000
@@ -32,6 +36,7 @@ export class ViewCache {
   readonly #wallMs: () => number
   /** Oldest first. */
   readonly #entries = new Map<string, Entry>()
+  readonly #running = new Map<string, Promise<unknown>>()
   #size = 0
 
   constructor(state: Pick<PositionedState, 'view' | 'position'>, wallMs: () => number) {
@@ -47,18 +52,49 @@ export class ViewCache {
     const known = this.#entries.get(key)
     if (known !== undefined && this.#isCurrent(known)) return known.result as Result
     const { view, position } = this.#state
-    const inputs = new Inputs()
-    const result = compute(inputs.recording(view), question => inputs.ask(question))
-    const size = inputs.size + RESULT_READS
+    const inputs = new Inputs(view)
+    const result = compute(inputs.recording(), question => inputs.ask(question))
+    this.#store(key, { result, inputs, checkedIn: view, checkedSeq: position.seq })
+    return result
+  }
+
+  /**
+   * Like `get`, for a long computation. The result describes one state, which is no older than the call. A caller first
+   * waits for a computation in progress, because its result is usually still current.
+   */
+  async getInSteps<Result>(
+    key: string,
+    compute: (view: StateView) => Sliced<Result>,
+    pause: Pause,
+  ): Promise<Result> {
+    const running = this.#running.get(key)
+    if (running !== undefined) await running.then(pause, pause)
+    const known = this.#entries.get(key)
+    if (known !== undefined && this.#isCurrent(known)) return known.result as Result
+    const { view, position } = this.#state
+    const inputs = new Inputs(snapshotOf(view))
+    const steps = runYielding(compute(inputs.recording()), pause)
+    this.#running.set(key, steps)
+    try {
+      const result = await steps
+      // A snapshot keeps every actor that is replaced after it.
+      inputs.source = view
+      this.#store(key, { result, inputs, checkedIn: view, checkedSeq: position.seq })
+      return result
+    } finally {
+      if (this.#running.get(key) === steps) this.#running.delete(key)
+    }
+  }
+
+  #store(key: string, computed: Omit<Entry, 'size' | 'createdAtMs'>): void {
+    const size = computed.inputs.size + RESULT_READS
     this.#delete(key)
-    const createdAtMs = this.#wallMs()
-    this.#entries.set(key, { result, inputs, size, createdAtMs, checkedIn: view, checkedSeq: position.seq })
+    this.#entries.set(key, { ...computed, size, createdAtMs: this.#wallMs() })
     this.#size += size
     for (const [oldest, entry] of this.#entries) {
       if (this.#size <= CACHED_READS_MAX && !this.#isExpired(entry)) break
       this.#delete(oldest)
     }
-    return result
   }
 
   #isCurrent(entry: Entry): boolean {
@@ -84,10 +120,15 @@ export class ViewCache {
 
 /** What one computation read. Records are immutable, so identity shows that they are unchanged. */
 class Inputs {
+  source: StateView
   size = 0
   readonly #actors = new Map<Address, ActorRecord | undefined>()
   readonly #queries: ((view: StateView) => boolean)[] = []
   readonly #questions: (() => boolean)[] = []
+
+  constructor(source: StateView) {
+    this.source = source
+  }
 
   areIn(view: StateView): boolean {
     for (const [address, record] of this.#actors) if (!isSameActor(view.get(address), record)) return false
@@ -104,30 +145,35 @@ class Inputs {
     return answer
   }
 
-  recording(source: StateView): StateView {
+  recording(): StateView {
     const list = <Item>(query: (view: StateView) => readonly Item[]): readonly Item[] => {
-      const found = query(source)
+      const found = query(this.source)
       this.size += found.length + 1
       this.#queries.push(view => isSameList(query(view), found))
       return found
     }
     const one = <Value>(query: (view: StateView) => Value): Value => list(view => [query(view)])[0] as Value
+    // An authorization repeats these queries for each group.
+    const ofKind = oncePerKey((kind: string) => list(view => view.list(kind)))
+    const under = oncePerKey((index: ActorIndex) =>
+      oncePerKey((key: string) => list(view => view.listUnder(index, key))),
+    )
     return {
       get: <Kind extends string>(address: Address<Kind>) => {
-        const record = source.get(address)
+        const record = this.source.get(address)
         if (!this.#actors.has(address)) this.size++
         this.#actors.set(address, record)
         return record
       },
-      list: kind => list(view => view.list(kind)),
+      list: ofKind as StateView['list'],
       listBelow: prefix => list(view => view.listBelow(prefix)),
-      listUnder: (index, key) => list(view => view.listUnder(index, key)),
+      listUnder: ((index: ActorIndex, key: string) => under(index)(key)) as StateView['listUnder'],
       totalUnder: (index, key) => ({
         count: one(view => view.totalUnder(index, key).count),
         weight: one(view => view.totalUnder(index, key).weight),
       }),
       actorCount: () => one(view => view.actorCount()),
-      count: kind => one(view => view.count(kind)),
+      count: oncePerKey((kind: string) => one(view => view.count(kind))),
       effects: () => new Map(list(view => [...view.effects().values()]).map(effect => [effect.key, effect])),
       effect: key => one(view => view.effect(key)),
       effectCount: () => one(view => view.effectCount()),
