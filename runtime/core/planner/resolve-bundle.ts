@@ -9,6 +9,7 @@ import { encodeCanonical } from '../../../actors/domain/canonical/encode-canonic
 import { mergedBytes, countKeys, changedKeys } from '../manifest/edit-entries.ts'
 import { isSealed } from '../../lib/sealing/sealed-value.ts'
 import { mergedScope, type Seals } from '../../lib/sealing/seals.ts'
+import { wideObject } from '../../lib/collections/wide-object.ts'
 
 /** The entries of one path, as one layer of a bundle. */
 export interface Layer {
@@ -107,10 +108,7 @@ export function mergedValue(below: CborValue | undefined, above: CborValue): Cbo
 
 /** Returns the effective values as one map. */
 export function valuesOf(effective: EffectiveEntries): Entries {
-  // `Object.fromEntries` can make V8 copy a hidden class for each key, which is megabytes for a few groups.
-  const values: Record<string, CborValue> = Object.create(null)
-  for (const [key, { value }] of effective) values[key] = value
-  return Object.setPrototypeOf(values, Object.prototype) as Entries
+  return wideObject([...effective].map(([key, { value }]) => [key, value]))
 }
 
 /**
