@@ -152,6 +152,8 @@ declare module 'fastify' {
     bodyBytes: Buffer | undefined
     /** Monotonic arrival time, for the duration metric. */
     arrivedMs: number
+    /** See `Caller.arrivedAt`. Set only for manifests. */
+    arrivedAt: string | undefined
   }
 }
 
@@ -171,6 +173,7 @@ export function callerOf(request: FastifyRequest): Caller {
     scopes,
     traceparent: request.traceparent,
     ip: request.askedFrom ?? request.ip,
+    ...(request.arrivedAt !== undefined && { arrivedAt: request.arrivedAt }),
     ...messageOf(request),
     ...(idempotencyKey === undefined ? {} : { idempotencyKey, ...digestsOf(request, idempotencyKey) }),
   }

@@ -10,6 +10,7 @@ import { SYNTAX_DEPTH_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { MANIFEST_BODY_BYTES_MAX, SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { YAML_TYPE } from './representations.ts'
+import type { ApiContext } from './api-context.ts'
 import { aliasAdder } from './add-aliases.ts'
 import { invalidRequest } from './error-handler.ts'
 
@@ -107,22 +108,40 @@ export function acceptJsonBodies(app: FastifyInstance): void {
   )
 }
 
+/** Parsing, validating and hashing a body of this size each take milliseconds. */
+const LARGE_BODY_BYTES_MIN = 1024 * 1024
+
 /** Accepts manifests as JSON or YAML text, which the manifest parser reads later, or as several named files. */
-export function acceptManifestBodies(app: FastifyInstance): void {
+export function acceptManifestBodies(app: FastifyInstance, { control, scheduler }: ApiContext): void {
   app.removeAllContentTypeParsers()
   // Set the limit per route, because a follower forwards bodies without running a parser.
   app.addHook('onRoute', route => {
     route.bodyLimit = MANIFEST_BODY_BYTES_MAX
   })
+  // A mitigation can overtake the request from here on.
+  app.addHook('onRequest', async request => {
+    request.arrivedAt = control.index()
+  })
+  const giveWay = async ({ bodyBytes, query }: FastifyRequest): Promise<void> => {
+    const isUrgent = String((query as { readonly urgent?: unknown }).urgent) === 'true'
+    if ((bodyBytes?.length ?? 0) >= LARGE_BODY_BYTES_MIN && !isUrgent) await scheduler.pause()
+  }
+  const textOf = async (request: FastifyRequest, body: Buffer): Promise<string> => {
+    keepBytes(request, body)
+    await giveWay(request)
+    return decodeBody(body)
+  }
   const types = ['application/json', YAML_TYPE, 'application/x-yaml', 'text/yaml', 'text/plain']
   app.addContentTypeParser(types, { parseAs: 'buffer' }, async (request: FastifyRequest, body: Buffer) => ({
-    sources: [{ file: 'request', text: decodeBody(keepBytes(request, body)) }],
+    sources: [{ file: 'request', text: await textOf(request, body) }],
   }))
   app.addContentTypeParser(
     SOURCES_MEDIA_TYPE,
     { parseAs: 'buffer' },
-    async (request: FastifyRequest, body: Buffer) => parseSources(decodeBody(keepBytes(request, body))),
+    async (request: FastifyRequest, body: Buffer) => parseSources(await textOf(request, body)),
   )
+  app.addHook('preValidation', giveWay)
+  app.addHook('preHandler', giveWay)
 }
 
 export interface ManifestBody {
@@ -223,6 +242,8 @@ export function createValidator(
     allErrors: true,
     strict: true,
     allowUnionTypes: true,
+    // A route's first request waits for the compilation, and the optimizer only shortens the generated code.
+    code: { optimize: false },
   })
   addFormats.default(ajv)
   for (const [name, schema] of Object.entries(components)) ajv.addSchema({ ...schema, $id: name })

@@ -80,7 +80,7 @@ function manifestOptions({
 /** Routes for `apply`, `plan` and `diff`, which accept manifests as YAML or JSON. */
 export function manifestRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  acceptManifestBodies(app)
+  acceptManifestBodies(app, context)
   addRoute(app, 'POST', '/api/v1/apply', {
     access: 'command',
     tag,

@@ -39,7 +39,8 @@ import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { type AmendApply, applyOrRequest } from './pipeline-requests.ts'
-import { type Arrival, arrivalAt, refuseEndOfLaterEdits } from './later-edits.ts'
+import { refuseEndOfLaterEdits } from './later-edits.ts'
+import { parseIndex } from '../reads/record-index.ts'
 import { loadAhead } from './load-ahead.ts'
 import { baseWarnings } from './base-warnings.ts'
 
@@ -73,20 +74,22 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     await loadAhead(context, documents)
     return refuseRefuted(documents)
   }
+  const arrivedSeqOf = ({ arrivedAt }: Caller): number =>
+    (arrivedAt === undefined ? leader.position : parseIndex(arrivedAt)).seq
   return {
     ...previewWrites(context, checkSources),
     async apply(sources, options, caller) {
-      const arrival = arrivalAt(leader.view)
+      const arrivedSeq = arrivedSeqOf(caller)
       const documents = await checkSources(sources, caller)
       const submission = jobRequest(context, caller, 'apply', options)
-      return applyDocuments(context, submission, documents, arrival)
+      return applyDocuments(context, submission, documents, arrivedSeq)
     },
     async applyOrRequest(sources, options, caller) {
-      const arrival = arrivalAt(leader.view)
+      const arrivedSeq = arrivedSeqOf(caller)
       const documents = await checkSources(sources, caller)
       const submission = jobRequest(context, caller, 'apply', options)
       return applyOrRequest(context, { submission, sources, documents }, amend =>
-        applyDocuments(context, submission, documents, arrival, amend),
+        applyDocuments(context, submission, documents, arrivedSeq, amend),
       )
     },
     checkPolicies: async sources =>
@@ -131,7 +134,7 @@ async function applyDocuments(
   context: WritesContext,
   submission: JobRequest,
   documents: readonly ManifestDocument[],
-  arrival: Arrival,
+  arrivedSeq: number,
   amend?: AmendApply,
 ): Promise<JobView> {
   const { leader } = context
@@ -142,7 +145,7 @@ async function applyDocuments(
   const job = await submitJob(context, submission, function* (preparation) {
     losses = departureWarningsOf(movesOf(preparation.view, declaredGroups(documents)))
     prepared = yield* prepareApplySliced(preparation, submission, documents)
-    refuseEndOfLaterEdits(preparation, arrival, prepared.from?.merges)
+    refuseEndOfLaterEdits(preparation, arrivedSeq, prepared.from?.merges)
     return amend?.(preparation, prepared) ?? prepared
   })
   const broken = await existingValueWarnings(context, caller, prepared?.from, rules)

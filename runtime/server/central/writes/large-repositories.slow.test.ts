@@ -1,3 +1,6 @@
+import { once } from 'node:events'
+import { request } from 'node:http'
+import { text } from 'node:stream/consumers'
 import test, { type ExecutionContext } from 'ava'
 import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { DOCUMENTS_MAX } from '../../../core/manifest/manifest-bounds.ts'
@@ -89,6 +92,23 @@ test('an apply does not end a kill switch that overtakes it', async t => {
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
   await control.apply(sources, {}, caller)
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 5 })
+})
+
+test('an apply does not end a kill switch that arrives during its upload', async t => {
+  const { url, root, rootKey } = await start(t, shop())
+  const headers = { 'x-api-key': rootKey, 'content-type': 'application/yaml', expect: '100-continue' }
+  const upload = request(`${url}/api/v1/apply`, { method: 'POST', headers })
+  await once(upload, 'continue')
+  t.is(
+    (await root('PUT', 'config/shop/app/limit?urgent=true', { value: 0 }, { 'konor-message': 'incident' }))
+      .status,
+    202,
+  )
+  upload.end(`${manifests(...shop())}\n${'# padding\n'.repeat(120_000)}`)
+  const [response] = await once(upload, 'response')
+  t.regex(await text(response), /changed limit in \/shop\/app while this apply was running/)
+  t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
+  t.is((await root('POST', 'apply', manifests(...shop()))).status, 202)
 })
 
 test('a Policy may continue with one that a large submission declares much later', async t => {

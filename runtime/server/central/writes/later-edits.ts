@@ -1,31 +1,23 @@
 // A kill switch overtakes a large apply. The apply's author could not know of it, so the apply must not end it.
 
-import type { ConfigSetContext } from '../../../../actors/configset/statechart.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
-import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import type { Merges } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 import { patchOf } from '../../../core/leader/prepare/versions/patches.ts'
 
-/** The ConfigSets at the time when an apply arrived. */
-export type Arrival = readonly ConfigSetContext[]
-
-export function arrivalAt(view: StateView): Arrival {
-  return view.list('configset').map(record => contextOf(record))
-}
-
-export function refuseEndOfLaterEdits(preparation: Preparation, arrival: Arrival, merges?: Merges): void {
+/** `arrivedSeq` is the journal's last record at the time when the apply arrived. */
+export function refuseEndOfLaterEdits(preparation: Preparation, arrivedSeq: number, merges?: Merges): void {
   for (const { path, reverted, overwritten } of merges?.values() ?? []) {
     const ended = new Set([...reverted, ...overwritten])
     if (ended.size === 0) continue
-    const known = arrival.find(one => one.path === path)?.head.version ?? 0
-    for (const later of versionsAt(preparation.view, path).filter(({ version }) => version > known)) {
+    for (const later of versionsAt(preparation.view, path)) {
+      const job = contextAt(preparation.view, jobAddress(later.job))
       // Only a mitigation must stay. Any other edit may as well have come before the apply.
-      if (contextAt(preparation.view, jobAddress(later.job))?.immediate === undefined) continue
+      if (job?.immediate === undefined || job.createdSeq <= arrivedSeq) continue
       const keys = patchOf(preparation, path, later).keys.filter(key => ended.has(key))
       if (keys.length === 0) continue
       throw new KonorError(
