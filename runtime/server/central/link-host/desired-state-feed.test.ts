@@ -3,6 +3,7 @@ import { digestOfBytes } from '../../../../actors/domain/canonical/digest.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { ADMIN, declare, TestCore } from '../../../core/leader/core.test.kit.ts'
 import { verifyCommitted } from '../../../network/links/committed-proof.ts'
+import { decodeCentralMessage } from '../../../network/links/link-codec.ts'
 import type { DesiredStateMessage } from '../../../network/links/protocol.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import { noFaults } from '../../../lib/ports/fault-points.ts'
@@ -140,6 +141,7 @@ async function changeWidely(afterFirst: (feed: DesiredStateFeed, sentBefore: num
     manifests(shared(1), ...groups.map(name => `Group ${name} { sets: [/shared], policy: eventual }`)),
   )
   for (const name of groups) await core.join(name, name)
+  await core.join('g9', 'late')
   const options = { proofs: createCommittedProofs('c1', secretKey), faults: noFaults, logger: silentLogger }
   const feed = new DesiredStateFeed({ ...options, leader: core.leader, sendGroups: () => true })
   core.leader.onFolded(({ changed }) => feed.markChanged(changed))
@@ -170,4 +172,11 @@ test('flush sends the rest of a wide change at once', async t => {
     feed.flush()
     t.is(feed.sent - sentBefore, 40)
   })
+})
+
+test('a node that connects between two steps of a wide change gets only the new state', async t => {
+  const messages: Uint8Array[] = []
+  const link = { send: (bytes: Uint8Array) => messages.push(bytes) > 0 } as unknown as Link
+  await changeWidely(feed => feed.add({ link, node: 'late', groups: new Map(), accepts: {} }))
+  t.like(messages.map(decodeCentralMessage), [{ desire: { candidate: { revision: 2 } } }])
 })

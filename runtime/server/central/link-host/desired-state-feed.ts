@@ -277,6 +277,11 @@ export class DesiredStateFeed {
   }
 
   #refresh(receiver: DesiredStateReceiver, group: string): void {
+    // A hello or a report can come between two steps of a flush. It must not get the group's earlier state.
+    if (this.#dirtyGroups.delete(group)) {
+      this.#flushGroup(group)
+      if (this.#nodes.get(receiver.node) !== receiver) return
+    }
     const { view } = this.#leader
     const current = this.#current.get(group) ?? this.#renew(group)
     const record = view.get(subscriptionAddress(group, receiver.node))
