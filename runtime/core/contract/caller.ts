@@ -14,7 +14,7 @@ export interface Caller {
   readonly traceparent?: string
   /** The client's IP address. Omitted if another central forwarded the request. */
   readonly ip?: string
-  /** The journal's index when the request began to arrive. Defaults to its index at the call. */
+  /** The journal's index when the leader got the request's headers. Defaults to its index at the call. */
   readonly arrivedAt?: string
   /** The caller's free-text reason. */
   readonly message?: string

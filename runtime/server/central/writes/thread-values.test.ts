@@ -25,3 +25,11 @@ test('bytes stay bytes', t => {
   const form = { bytes: Uint8Array.of(1, 2) }
   t.deepEqual(decodeFromThread(encodeForThread([form])), [form])
 })
+
+test('the aliases of one value stay one value', t => {
+  const wide = Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`key${at}`, at]))
+  for (const shared of [wide, { narrow: wide }, [wide]]) {
+    const [one, other] = decodeFromThread(encodeForThread([shared, shared])) as unknown[]
+    t.is(one, other)
+  }
+})
