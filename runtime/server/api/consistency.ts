@@ -94,7 +94,7 @@ export async function readsAt(
 
 /**
  * Like `readsAt`, for a long read that calls `pause` between its steps. A write can take away a role during a pause, so
- * the reads then get the caller's new permissions.
+ * each later call of a read gets the caller's new permissions.
  */
 export async function pausableReads(
   context: Pick<ApiContext, 'control' | 'closing' | 'scheduler'>,

@@ -143,3 +143,12 @@ test('concurrent readers of a wide job share one computation', async t => {
   t.is(one, other)
   t.is(reads.job(job), one as JobView)
 })
+
+test('the readers that waited for an outdated view of a wide job share the next one', async t => {
+  const { pipeline, job, reads } = await startWideJob(t)
+  let rejected: Promise<unknown> | undefined
+  const pause = async (): Promise<void> => void (await (rejected ??= pipeline.reject('dev')))
+  const [first, second, third] = await Promise.all([1, 2, 3].map(() => reads.jobInSteps(job, pause)))
+  t.notDeepEqual(second, first)
+  t.is(third, second)
+})

@@ -67,10 +67,13 @@ export class ViewCache {
     compute: (view: StateView) => Sliced<Result>,
     pause: Pause,
   ): Promise<Result> {
-    const running = this.#running.get(key)
-    if (running !== undefined) await running.then(pause, pause)
+    const earlier = this.#running.get(key)
+    if (earlier !== undefined) await earlier.then(pause, pause)
     const known = this.#entries.get(key)
     if (known !== undefined && this.#isCurrent(known)) return known.result as Result
+    // Another caller that waited has already started again.
+    const later = this.#running.get(key)
+    if (later !== undefined && later !== earlier) return later as Promise<Result>
     const { view, position } = this.#state
     const inputs = new Inputs(snapshotOf(view))
     const steps = runYielding(compute(inputs.recording()), pause)
