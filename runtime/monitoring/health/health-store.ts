@@ -36,9 +36,9 @@ export interface NodeMeasures {
 export interface HealthStore {
   /**
    * Atomically adds the finest-resolution bucket at `atMs`, and maintains the rollups and limits. Merges with an
-   * existing bucket. Calls are serialized.
+   * existing bucket. Calls are serialized. A slow store awaits `pause` between its steps.
    */
-  write(atMs: number, rows: readonly NodeMeasures[]): Promise<void>
+  write(atMs: number, rows: readonly NodeMeasures[], pause?: () => Promise<void>): Promise<void>
   /** Returns a node's newest `limit` rows in [`fromMs`, `toMs`), oldest first. */
   history(
     node: string,

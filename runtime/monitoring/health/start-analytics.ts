@@ -29,6 +29,8 @@ const WRITES_WAITING_MAX = 3
 /** An evaluation rests this many times as long as its last step took, so that a write waits for only one step. */
 const REST_PER_WORK = 4
 const REST_MS_MAX = 200
+/** A bucket's write waits for the clock, and so for mitigations, only this long. It must end before the next one. */
+const PAUSING_MS_MAX = 3_000
 
 export interface AnalyticsOptions {
   readonly leader: Leader
@@ -143,7 +145,10 @@ class RunningAnalytics implements Analytics {
   *#evaluate(): Sliced<void> {
     const { clock, leader, logger, silenceFromMs, conditions = [] } = this.#options
     const nowMs = clock.monotonicMs()
-    const rows = this.#store()
+    const rows = this.#store(async () => {
+      if (clock.monotonicMs() - nowMs < PAUSING_MS_MAX)
+        await new Promise<void>(resolve => void clock.startTimer(0, resolve))
+    })
     this.#nodes.observeBucket(rows, nowMs, node => this.#nodeExists(node))
     const listenedMs = nowMs - this.#startedAtMs
     const canJudge = listenedMs >= Math.max(silenceFromMs, this.#config.silent.silentAfterMs)
@@ -165,7 +170,7 @@ class RunningAnalytics implements Analytics {
   }
 
   /** Writes the current bucket to the store and returns its rows. */
-  #store() {
+  #store(pause?: () => Promise<void>) {
     const { fleet, store, clock, logger, onLost } = this.#options
     const rows = fleet.takeBucket(node => this.#nodeExists(node))
     if (rows.length === 0) return rows
@@ -176,7 +181,7 @@ class RunningAnalytics implements Analytics {
     }
     this.#writes++
     // The samples belong to the bucket that contains the previous evaluation.
-    const written = store.write(clock.wallMs() - RESOLUTION_MS['10s'], rows).catch((err: unknown) => {
+    const written = store.write(clock.wallMs() - RESOLUTION_MS['10s'], rows, pause).catch((err: unknown) => {
       logger.warn({ err, rows: rows.length }, 'cannot store a health history bucket')
       onLost?.()
     })

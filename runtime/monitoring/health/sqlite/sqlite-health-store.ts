@@ -95,8 +95,10 @@ class SqliteHealthStore implements HealthStore {
     this.#options = options
   }
 
-  write(atMs: number, rows: readonly NodeMeasures[]): Promise<void> {
-    const written = this.#writeQueue.then(() => this.#connection.transaction(() => this.#write(atMs, rows)))
+  write(atMs: number, rows: readonly NodeMeasures[], pause?: () => Promise<void>): Promise<void> {
+    const written = this.#writeQueue.then(() =>
+      this.#connection.transaction(() => this.#write(atMs, rows, pause)),
+    )
     this.#writeQueue = written.catch(() => this.#ids.clear())
     return written
   }
@@ -124,13 +126,14 @@ class SqliteHealthStore implements HealthStore {
     await this.#connection.close()
   }
 
-  async #write(atMs: number, rows: readonly NodeMeasures[]): Promise<void> {
+  async #write(atMs: number, rows: readonly NodeMeasures[], pause?: () => Promise<void>): Promise<void> {
     const at = bucketStartOf(atMs, '10s') / 1_000
     await this.#nameNodes(at, rows)
     for (let from = 0; from < rows.length; from += ROWS_PER_STATEMENT) {
       // Rest between statements, so that they do not delay a configuration change in progress.
       if (from > 0)
         await sleep(Math.min(STATEMENT_REST_MS, (RESTS_MS_MAX * ROWS_PER_STATEMENT) / rows.length))
+      await pause?.()
       const part = rows.slice(from, from + ROWS_PER_STATEMENT)
       await (await this.#insert(part.length)).run(part.flatMap(row => this.#values(at, row)))
     }
