@@ -1,10 +1,11 @@
+import { createHash } from 'node:crypto'
 import { unescape } from 'node:querystring'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { type Address, pathAfterKind } from '../../../actors/domain/address.ts'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { apiKeyDigest } from '../../core/contract/access-views.ts'
 import type { VerifiedToken } from '../../core/identity/identity-provider.ts'
-import { digestOf, digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
+import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
 import type { AuthenticatedCaller, Caller, CredentialHolder } from '../../core/contract/caller.ts'
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../core/contract/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
@@ -221,8 +222,11 @@ function digestsOf(
 }
 
 /** Hashes the request's method, URL with query, preconditions and body. */
-function digestOfRequest(request: FastifyRequest) {
+function digestOfRequest(request: FastifyRequest): Digest {
   const { method, url, headers } = request
   const head = JSON.stringify([method, url, headers['if-match'] ?? null, headers['if-none-match'] ?? null])
-  return digestOfBytes(Buffer.concat([Buffer.from(`${head}\n`), request.bodyBytes ?? Buffer.alloc(0)]))
+  return createHash('sha256')
+    .update(`${head}\n`)
+    .update(request.bodyBytes ?? '')
+    .digest('hex') as Digest
 }
