@@ -23,6 +23,8 @@ const REST_ROUND_MS = 5_000
 const WATCHED_ROUND_MS = 15_000
 /** Lets the watchers reach the pace of a long wait. */
 const WATCHERS_SETTLE_MS = 60_000
+/** Central evaluates health and polls routes at this interval. */
+const PERIOD_MS = 10_000
 /** A person needs at least this long to notice a bad change. */
 const REACTION_MS = 2_000
 
@@ -60,11 +62,16 @@ export async function measureMemory(company: Company): Promise<Figure[]> {
 }
 
 export async function measureMerges(company: Company): Promise<Figure[]> {
-  const pair = async () => ({
-    whole: await mergeCost(company, 'whole'),
-    file: await mergeCost(company, 'file'),
+  const costAfter = async (delayMs: number, scope: Scope): Promise<MergeCost> => {
+    await pause(delayMs)
+    return mergeCost(company, scope)
+  }
+  // A rollout ends in step with central's periodic work. Without delays, one scope could meet that work every time.
+  const pair = async (index: number) => ({
+    whole: await costAfter((index * PERIOD_MS) / REPETITIONS, 'whole'),
+    file: await costAfter((index * PERIOD_MS) / REPETITIONS, 'file'),
   })
-  const first = await pair()
+  const first = await pair(0)
   const pairs = await repeat(pair)
   const diffsMs = await repeat(() => {
     company.commit(SERVICE.merged)
@@ -245,8 +252,8 @@ async function elapsedMs(work: () => Promise<void>): Promise<number> {
   return performance.now() - startMs
 }
 
-async function repeat<Result>(measure: () => Promise<Result>): Promise<Result[]> {
+async function repeat<Result>(measure: (index: number) => Promise<Result>): Promise<Result[]> {
   const results: Result[] = []
-  while (results.length < REPETITIONS) results.push(await measure())
+  while (results.length < REPETITIONS) results.push(await measure(results.length))
   return results
 }
