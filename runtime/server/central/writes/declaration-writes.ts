@@ -145,7 +145,7 @@ async function applyDocuments(
   const job = await submitJob(context, submission, function* (preparation) {
     losses = departureWarningsOf(movesOf(preparation.view, declaredGroups(documents)))
     prepared = yield* prepareApplySliced(preparation, submission, documents)
-    refuseEndOfLaterEdits(preparation, arrivedSeq, prepared.from?.merges)
+    refuseEndOfLaterEdits(preparation, arrivedSeq, prepared.from?.declared)
     return amend?.(preparation, prepared) ?? prepared
   })
   const broken = await existingValueWarnings(context, caller, prepared?.from, rules)
