@@ -57,7 +57,6 @@ testWithVault(
     const shown = async (): Promise<string> => (await konor(['describe', 'node', 'n1'])).out
 
     const renewable = await token({ ttl: '1h' })
-    await vault.call('POST', 'auth/token/renew', { token: renewable, increment: '10m' })
     write('token', renewable)
     await shop.waitUntil('it has the secret', () => read('out') === 'zebra')
     t.regex(
@@ -66,14 +65,19 @@ testWithVault(
     )
     await shop.stop()
 
-    const again = run({ file: 'password=out', 'vault-token-file': 'token' })
+    await vault.call('POST', 'auth/token/renew', { token: renewable, increment: '10m' })
+    const again = run({ file: 'password=again', 'vault-token-file': 'token' })
+    // Only a process that has read the secret can use it after the revocation.
+    await again.waitUntil('it has the secret', () => read('again') === 'zebra')
     await apply({ password: { $secret: 'vault://secret/shop/db#password' }, n: 1 })
     await pollUntil('the token is renewed', async () => {
       const found = await vault.call('POST', 'auth/token/lookup', { token: renewable })
       return (found as { data: { ttl: number } }).data.ttl > 600
     })
     await vault.call('POST', 'auth/token/revoke', { token: renewable })
-    t.is((await apply({ password: { $secret: 'vault://secret/shop/db#password' }, n: 2 })).code, 0)
+    const { code, err } = await apply({ password: { $secret: 'vault://secret/shop/db#password' }, n: 2 })
+    t.is(code, 0, err)
+    await again.waitForOutput(/uses secrets from memory/)
     await again.stop()
 
     run(
