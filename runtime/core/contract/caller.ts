@@ -14,10 +14,18 @@ export interface Caller {
   readonly traceparent?: string
   /** The client's IP address. Omitted if another central forwarded the request. */
   readonly ip?: string
-  /** The journal's index when the leader got the request's headers. Defaults to its index at the call. */
-  readonly arrivedAt?: string
+  /** Defaults to the leader's index at the call. */
+  readonly arrival?: Arrival
   /** The caller's free-text reason. */
   readonly message?: string
+}
+
+/** When the first central got a request's headers. */
+export interface Arrival {
+  /** That central's journal index. */
+  readonly index: string
+  /** The same moment on the leader's clock. Set for a forwarded request, because a follower's index can lag. */
+  readonly wallMs?: number
 }
 
 /** A presented credential: the digest of an API key, or the name of an SSO user. */

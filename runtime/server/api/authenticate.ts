@@ -6,7 +6,7 @@ import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-er
 import { apiKeyDigest } from '../../core/contract/access-views.ts'
 import type { VerifiedToken } from '../../core/identity/identity-provider.ts'
 import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
-import type { AuthenticatedCaller, Caller, CredentialHolder } from '../../core/contract/caller.ts'
+import type { Arrival, AuthenticatedCaller, Caller, CredentialHolder } from '../../core/contract/caller.ts'
 import { IDEMPOTENCY_KEY_LENGTH_MAX } from '../../core/contract/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
 import { recordAccessStep } from './route-access.ts'
@@ -153,8 +153,8 @@ declare module 'fastify' {
     bodyBytes: Buffer | undefined
     /** Monotonic arrival time, for the duration metric. */
     arrivedMs: number
-    /** See `Caller.arrivedAt`. Set only for manifests. */
-    arrivedAt: string | undefined
+    /** See `Caller.arrival`. Set for manifests and for forwarded requests. */
+    arrival: Arrival | undefined
   }
 }
 
@@ -174,7 +174,7 @@ export function callerOf(request: FastifyRequest): Caller {
     scopes,
     traceparent: request.traceparent,
     ip: request.askedFrom ?? request.ip,
-    ...(request.arrivedAt !== undefined && { arrivedAt: request.arrivedAt }),
+    ...(request.arrival !== undefined && { arrival: request.arrival }),
     ...messageOf(request),
     ...(idempotencyKey === undefined ? {} : { idempotencyKey, ...digestsOf(request, idempotencyKey) }),
   }

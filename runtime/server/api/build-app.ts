@@ -111,7 +111,7 @@ function observeRequests(app: FastifyInstance, { clock, logger, metrics, random 
   app.decorateRequest('traceId', '')
   app.decorateRequest('bodyBytes', undefined)
   app.decorateRequest('arrivedMs', 0)
-  app.decorateRequest('arrivedAt', undefined)
+  app.decorateRequest('arrival', undefined)
   app.addHook('onRequest', async (request, reply) => {
     const received = request.headers['traceparent']
     request.arrivedMs = clock.monotonicMs()

@@ -120,7 +120,7 @@ export function acceptManifestBodies(app: FastifyInstance, { control, scheduler 
   })
   // A mitigation can overtake the request from here on.
   app.addHook('onRequest', async request => {
-    request.arrivedAt = control.index()
+    request.arrival ??= { index: control.index() }
   })
   const giveWay = async ({ bodyBytes, query }: FastifyRequest): Promise<void> => {
     const isUrgent = String((query as { readonly urgent?: unknown }).urgent) === 'true'

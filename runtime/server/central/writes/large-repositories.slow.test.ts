@@ -1,8 +1,5 @@
-import { once } from 'node:events'
-import { request } from 'node:http'
-import { text } from 'node:stream/consumers'
 import test, { type ExecutionContext } from 'ava'
-import { type ApiCall, manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { DOCUMENTS_MAX } from '../../../core/manifest/manifest-bounds.ts'
 
 const APPLY = 'apply?keepEdits=true&skipRejected=true'
@@ -92,53 +89,6 @@ test('an apply does not end a kill switch that overtakes it', async t => {
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
   await control.apply(sources, {}, caller)
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 5 })
-})
-
-const INCIDENT = { 'konor-message': 'incident' }
-const setLimit = (root: ApiCall, query = '') =>
-  root('PUT', `config/shop/app/limit${query}`, { value: 0 }, INCIDENT)
-
-const KILL_SWITCHES: Readonly<Record<string, (root: ApiCall) => ReturnType<ApiCall>>> = {
-  'an urgent edit': root => setLimit(root, '?urgent=true'),
-  'an urgent repeat of an edit': root => setLimit(root).then(() => setLimit(root, '?urgent=true')),
-  'an urgent apply': root =>
-    root('POST', 'apply?urgent=true', manifests('ConfigSet /shop/app { entries: { limit: 0 } }'), INCIDENT),
-}
-
-/** Returns the response to an apply of `shop`, whose body follows the kill switch. */
-async function uploadAround(
-  { url, rootKey }: { url: string; rootKey: string },
-  route: string,
-  killSwitch: () => Promise<unknown>,
-): Promise<string> {
-  const headers = { 'x-api-key': rootKey, 'content-type': 'application/yaml', expect: '100-continue' }
-  const upload = request(`${url}/api/v1/${route}`, { method: 'POST', headers })
-  await once(upload, 'continue')
-  await killSwitch()
-  const lines = shop().map(line => line.replace('limit: 5', 'limit: 5, other: 1'))
-  upload.end(`${manifests(...lines)}\n${`#${' '.repeat(999)}\n`.repeat(1_100)}`)
-  const [response] = await once(upload, 'response')
-  return text(response)
-}
-
-for (const [name, killSwitch] of Object.entries(KILL_SWITCHES))
-  test(`an apply does not end ${name} that arrives during its upload`, async t => {
-    const central = await start(t, shop())
-    const { root } = central
-    t.regex(
-      await uploadAround(central, 'apply', () => killSwitch(root)),
-      /urgent job \w+ changed limit in \/shop\/app while this apply was running/,
-    )
-    t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
-    t.is((await root('POST', 'apply', manifests(...shop()))).status, 202)
-  })
-
-test('an apply that keeps edits passes a kill switch that arrives during its upload', async t => {
-  const central = await start(t, shop())
-  const { root } = central
-  await uploadAround(central, APPLY, () => setLimit(root, '?urgent=true'))
-  t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
-  t.like((await root('GET', 'config/shop/app/other')).body, { value: 1 })
 })
 
 test('a Policy may continue with one that a large submission declares much later', async t => {

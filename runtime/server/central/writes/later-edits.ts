@@ -3,23 +3,23 @@
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import type { Arrival } from '../../../core/contract/caller.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { entriesOfVersion, versionsAt } from '../../../core/leader/job-scope.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import { agreeAt, editedKeys, patchOf } from '../../../core/leader/prepare/versions/patches.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { parseIndex } from '../reads/record-index.ts'
 
-/**
- * @param arrivedSeq The journal's last record at the time when the apply arrived.
- * @param declared The apply's documents, with the edits that it keeps.
- */
+/** @param declared The apply's documents, with the edits that it keeps. */
 export function refuseEndOfLaterEdits(
   preparation: Preparation,
-  arrivedSeq: number,
+  arrival: Arrival,
   declared: readonly ManifestDocument[] = [],
 ): void {
   const { view } = preparation
+  const arrivedSeq = parseIndex(arrival.index).seq
   for (const { path, entries } of declared.filter(one => one.kind === 'ConfigSet')) {
     if ((view.get(configSetAddress(path))?.changedSeq ?? 0) <= arrivedSeq) continue
     const [versions, agree] = [versionsAt(view, path), agreeAt(preparation, path)]
@@ -27,6 +27,7 @@ export function refuseEndOfLaterEdits(
       const job = contextAt(view, jobAddress(later.job))
       // Only a mitigation must stay. Any other edit may as well have come before the apply.
       if (job?.immediate === undefined || job.createdSeq <= arrivedSeq) continue
+      if (arrival.wallMs !== undefined && job.createdAtMs <= arrival.wallMs) continue
       // An urgent edit often repeats the value of a queued one, and so changes nothing in its version.
       const own = editedKeys(view, job.id, path) ?? patchOf(preparation, path, later).keys
       const head = entriesOfVersion(preparation, versions[0])

@@ -1,0 +1,133 @@
+import { once } from 'node:events'
+import { request } from 'node:http'
+import { text } from 'node:stream/consumers'
+import test, { type ExecutionContext } from 'ava'
+import {
+  type ApiCall,
+  fakeCentrals,
+  manifests,
+  serveApi,
+  startTestCentral,
+  type TestCentral,
+} from '../../../../simulations/kit/central.test.kit.ts'
+import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
+
+const shop = (entries = 'limit: 5'): string =>
+  manifests(
+    'Namespace /shop { approvals: 0 }',
+    `ConfigSet /shop/app { entries: { ${entries} } }`,
+    'Group app@/shop { sets: [/shop/app], policy: eventual }',
+  )
+
+async function start(t: ExecutionContext) {
+  const central = await startTestCentral(t)
+  t.is((await central.root('POST', 'apply', shop())).status, 202)
+  return central
+}
+
+const INCIDENT = { 'konor-message': 'incident' }
+const setLimit = (root: ApiCall, query = '') =>
+  root('PUT', `config/shop/app/limit${query}`, { value: 0 }, INCIDENT)
+
+const KILL_SWITCHES: Readonly<Record<string, (root: ApiCall) => ReturnType<ApiCall>>> = {
+  'an urgent edit': root => setLimit(root, '?urgent=true'),
+  'an urgent repeat of an edit': root => setLimit(root).then(() => setLimit(root, '?urgent=true')),
+  'an urgent apply': root =>
+    root('POST', 'apply?urgent=true', manifests('ConfigSet /shop/app { entries: { limit: 0 } }'), INCIDENT),
+}
+
+/** Returns the response to an apply of `shop`, whose body follows the kill switch. */
+async function uploadAround(
+  { url, rootKey }: { url: string; rootKey: string },
+  route: string,
+  killSwitch: () => Promise<unknown>,
+): Promise<string> {
+  const headers = { 'x-api-key': rootKey, 'content-type': 'application/yaml', expect: '100-continue' }
+  const upload = request(`${url}/api/v1/${route}`, { method: 'POST', headers })
+  await once(upload, 'continue')
+  await killSwitch()
+  upload.end(`${shop('limit: 5, other: 1')}\n${`#${' '.repeat(999)}\n`.repeat(1_100)}`)
+  const [response] = await once(upload, 'response')
+  return text(response)
+}
+
+for (const [name, killSwitch] of Object.entries(KILL_SWITCHES))
+  test(`an apply does not end ${name} that arrives during its upload`, async t => {
+    const central = await start(t)
+    const { root } = central
+    t.regex(
+      await uploadAround(central, 'apply', () => killSwitch(root)),
+      /urgent job \w+ changed limit in \/shop\/app while this apply was running/,
+    )
+    t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
+    t.is((await root('POST', 'apply', shop())).status, 202)
+  })
+
+test('an apply that keeps edits passes a kill switch that arrives during its upload', async t => {
+  const central = await start(t)
+  const { root } = central
+  await uploadAround(central, 'apply?keepEdits=true&skipRejected=true', () => setLimit(root, '?urgent=true'))
+  t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
+  t.like((await root('GET', 'config/shop/app/other')).body, { value: 1 })
+})
+
+test('an apply does not end an undo that arrives during its upload', async t => {
+  const central = await start(t)
+  const { root } = central
+  const wait = { prefer: 'wait=30' }
+  await root('POST', 'apply', shop('limit: 0'), wait)
+  const { body: bad } = await root('POST', 'apply', shop(), wait)
+  t.regex(
+    await uploadAround(central, 'apply', () => root('POST', `jobs/${bad.id}/undo`)),
+    /undo job \w+ changed limit/,
+  )
+  t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
+})
+
+/** A follower's API over the leader's state. `index` is its position, and `advance` moves its clock. */
+async function startFollower(
+  t: ExecutionContext,
+  central: TestCentral,
+  index = () => central.control.index(),
+) {
+  const { rootKey } = central
+  const leader = await serveApi(t, central, { centrals: fakeCentrals() })
+  let offsetMs = 0
+  const clock = { ...nodeClock, monotonicMs: () => nodeClock.monotonicMs() + offsetMs }
+  const control = { ...central.control, index }
+  const { url } = await serveApi(t, { control, rootKey }, { clock, centrals: fakeCentrals(leader.url) })
+  return { url, rootKey, advance: async (ms: number) => (offsetMs += ms) }
+}
+
+for (const route of ['apply', 'apply?request=true'])
+  test(`${route} does not end a kill switch that arrives during its upload to a follower`, async t => {
+    const central = await start(t)
+    const { root } = central
+    const follower = await startFollower(t, central)
+    const slowUpload = () => follower.advance(60_000)
+    t.regex(
+      await uploadAround(follower, route, () => setLimit(root, '?urgent=true').then(slowUpload)),
+      /urgent job \w+ changed limit/,
+    )
+    t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
+
+    // The follower now has the kill switch before the upload. That outranks what the clocks suggest.
+    await uploadAround(follower, route, slowUpload)
+    t.like((await root('GET', 'config/shop/app/limit')).body, { value: 5 })
+  })
+
+test('a follower without an index, as between two roles, still forwards an apply', async t => {
+  const central = await start(t)
+  await uploadAround(await startFollower(t, central, () => '0-0'), 'apply', async () => {})
+  t.like((await central.root('GET', 'config/shop/app/other')).body, { value: 1 })
+})
+
+test('an apply through a lagging follower ends a kill switch that preceded it', async t => {
+  const central = await start(t)
+  const { root } = central
+  const index = central.control.index()
+  const follower = await startFollower(t, central, () => index)
+  t.is((await setLimit(root, '?urgent=true')).status, 202)
+  await uploadAround(follower, 'apply', async () => {})
+  t.like((await root('GET', 'config/shop/app/limit')).body, { value: 5 })
+})
