@@ -7,6 +7,7 @@ import { KnownCentrals } from './known-centrals.ts'
 import { RemoteError } from './remote-error.ts'
 import { backoffMs, pause, retryAfterMs, type RetryRule } from './retry-rules.ts'
 import { messageHeaders } from '../core/contract/change-message.ts'
+import { ELAPSED_HEADER } from '../core/contract/rest-terms.ts'
 import type { HttpResponse, Transport } from './transport.ts'
 
 export type Query = Readonly<Record<string, string | number | boolean | undefined>>
@@ -145,6 +146,7 @@ class Exchange<Answer> {
   #index: string | undefined
   /** The error of a write attempt that may have taken effect. */
   #undecided: Error | undefined
+  #firstSentMs: number | undefined
 
   constructor(shared: Shared, request: RequestSpec, read: (response: HttpResponse) => Promise<Answer>) {
     const { clock, random, headers, timeoutMs } = shared.options
@@ -216,6 +218,7 @@ class Exchange<Answer> {
     const { method = 'GET', path, query, body, signal, alsoAnswers = [] } = this.#request
     signal?.throwIfAborted()
     const headers = await withCredential(this.#headers, options)
+    if (method !== 'GET') this.#markRetry(headers)
     const address = addressOf(
       base,
       path,
@@ -265,6 +268,13 @@ class Exchange<Answer> {
       stopWatching()
       stopTimer()
     }
+  }
+
+  /** Central needs the age of a retry, so that an apply ends no kill switch that followed its first attempt. */
+  #markRetry(headers: Map<string, string>): void {
+    const nowMs = this.#shared.options.clock.monotonicMs()
+    if (this.#firstSentMs === undefined) this.#firstSentMs = nowMs
+    else headers.set(ELAPSED_HEADER, String(Math.floor(nowMs - this.#firstSentMs)))
   }
 
   /** Switches to a current central if this response is stale. If there is none, the stale response must do. */

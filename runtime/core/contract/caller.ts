@@ -20,12 +20,12 @@ export interface Caller {
   readonly message?: string
 }
 
-/** When the first central got a request's headers. */
+/** When a request began. */
 export interface Arrival {
-  /** That central's journal index. */
+  /** The journal's index when a central got this attempt's headers. */
   readonly index: string
-  /** The same moment on the leader's clock. Set for a forwarded request, because a follower's index can lag. */
-  readonly wallMs?: number
+  /** For a retry, the time of the client's first attempt on the leader's wall clock. */
+  readonly firstSentMs?: number
 }
 
 /** A presented credential: the digest of an API key, or the name of an SSO user. */

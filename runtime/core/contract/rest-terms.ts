@@ -9,6 +9,8 @@ import type { Random } from '../../lib/ports/random.ts'
 export const MANIFEST_BODY_BYTES_MAX = 2 * MANIFEST_BYTES_MAX + 1024 * 1024
 /** Maximum body size for all other routes, and therefore for a single value. */
 export const BODY_BYTES_MAX = 1024 * 1024
+/** On the retry of a write, the milliseconds since its first attempt. */
+export const ELAPSED_HEADER = 'konor-elapsed-ms'
 /** The default and maximum page size. */
 export const PAGE_ITEMS_DEFAULT = 100
 export const PAGE_ITEMS_MAX = 1000

@@ -153,7 +153,7 @@ declare module 'fastify' {
     bodyBytes: Buffer | undefined
     /** Monotonic arrival time, for the duration metric. */
     arrivedMs: number
-    /** See `Caller.arrival`. Set for manifests and for forwarded requests. */
+    /** See `Caller.arrival`. Set only for manifests. */
     arrival: Arrival | undefined
   }
 }

@@ -3,10 +3,10 @@ import type { ReadableStream } from 'node:stream/web'
 import { timingSafeEqual } from 'node:crypto'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import type { Arrival } from '../../core/contract/caller.ts'
 import { ByteCollector } from '../../lib/collections/byte-collector.ts'
 import type { ApiContext, Centrals, UnsentReason } from './api-context.ts'
 import { Forwarder, type LeaderResponse, type RequestTraits, type SendToLeader } from './forwarder.ts'
+import { trackArrival } from './request-arrival.ts'
 
 /** Hop-by-hop headers, and headers that each sender regenerates. */
 const HOP_HEADERS = new Set([
@@ -32,7 +32,6 @@ export function forwardToLeader(app: FastifyInstance, context: ApiContext): void
   // The hook never calls `next` for a forwarded request. So no local handler runs, even if the client disconnects.
   app.addHook('onRequest', (request, reply, next) => {
     request.askedFrom = forwardedClientIp(centrals, request)
-    if (request.askedFrom !== undefined) request.arrival = forwardedArrival(request, context.clock.wallMs())
     const traits = traitsOf(request)
     if (forwarder.isLocal(traits)) return next()
     senderOf({ ...context, centrals }, request)
@@ -70,32 +69,19 @@ function isForLeader({ method, routeOptions, query }: FastifyRequest): boolean {
 
 /** Every attempt has the same idempotency key, so that a request can be resent if its response is lost. */
 async function senderOf(
-  { centrals, clock, control, random }: ApiContext & { readonly centrals: Centrals },
+  context: ApiContext & { readonly centrals: Centrals },
   request: FastifyRequest,
 ): Promise<SendToLeader<HttpResponse>> {
+  const { centrals, random } = context
   const { method, originalUrl } = request
-  const index = control.index()
+  const arrivalHeaders = trackArrival(request, context)
   const body = READING.has(method) ? undefined : await bodyOf(request)
   const headers = headersOf(request.headers)
   headers['idempotency-key'] ??= Buffer.from(random.bytes(16)).toString('hex')
   headers[FORWARDED_HEADER] = signForwardedFor(centrals, request.ip, { method, headers })
   headers['traceparent'] = request.traceparent
-  return (url, signal) => {
-    headers[ARRIVAL_HEADER] = `${index} ${Math.floor(clock.monotonicMs() - request.arrivedMs)}`
-    return send(new URL(originalUrl, url), { method, headers, signal }, body)
-  }
-}
-
-/**
- * The follower's index when the request arrived, and the milliseconds since then. They cover the upload and the wait
- * for a leader. A duration needs no synchronized clocks.
- */
-const ARRIVAL_HEADER = 'konor-arrival'
-
-/** Returns undefined for an older follower, which sends no header, and for one between roles, whose index is 0-0. */
-function forwardedArrival({ headers }: ForwardedRequest, nowMs: number): Arrival | undefined {
-  const [, index, heldMs] = /^([1-9]\d*-\d+) (\d+)$/.exec(String(headers[ARRIVAL_HEADER])) ?? []
-  return index === undefined ? undefined : { index, wallMs: nowMs - Number(heldMs) }
+  return (url, signal) =>
+    send(new URL(originalUrl, url), { method, headers: { ...headers, ...arrivalHeaders() }, signal }, body)
 }
 
 async function send(

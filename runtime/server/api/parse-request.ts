@@ -13,6 +13,7 @@ import { YAML_TYPE } from './representations.ts'
 import type { ApiContext } from './api-context.ts'
 import { aliasAdder } from './add-aliases.ts'
 import { invalidRequest } from './error-handler.ts'
+import { arrivalOf } from './request-arrival.ts'
 
 const CONFIG = '/api/v1/config/'
 const HISTORY = '/api/v1/history/'
@@ -112,15 +113,15 @@ export function acceptJsonBodies(app: FastifyInstance): void {
 const LARGE_BODY_BYTES_MIN = 1024 * 1024
 
 /** Accepts manifests as JSON or YAML text, which the manifest parser reads later, or as several named files. */
-export function acceptManifestBodies(app: FastifyInstance, { control, scheduler }: ApiContext): void {
+export function acceptManifestBodies(app: FastifyInstance, context: ApiContext): void {
+  const { scheduler } = context
   app.removeAllContentTypeParsers()
   // Set the limit per route, because a follower forwards bodies without running a parser.
   app.addHook('onRoute', route => {
     route.bodyLimit = MANIFEST_BODY_BYTES_MAX
   })
-  // A mitigation can overtake the request from here on.
   app.addHook('onRequest', async request => {
-    request.arrival ??= { index: control.index() }
+    request.arrival = arrivalOf(request, context)
   })
   const giveWay = async ({ bodyBytes, query }: FastifyRequest): Promise<void> => {
     const isUrgent = String((query as { readonly urgent?: unknown }).urgent) === 'true'

@@ -10,6 +10,9 @@ import {
   startTestCentral,
   type TestCentral,
 } from '../../../../simulations/kit/central.test.kit.ts'
+import { createRequester, jsonOf } from '../../../client/requester.ts'
+import { WHEN_BUSY } from '../../../client/retry-rules.ts'
+import { nodeRandom } from '../../../lib/ports/node/node-random.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 
 const shop = (entries = 'limit: 5'): string =>
@@ -84,7 +87,7 @@ test('an apply does not end an undo that arrives during its upload', async t => 
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
 })
 
-/** A follower's API over the leader's state. `index` is its position, and `advance` moves its clock. */
+/** A follower's API over the leader's state. `index` is its position, and only `advance` moves its clock. */
 async function startFollower(
   t: ExecutionContext,
   central: TestCentral,
@@ -92,11 +95,11 @@ async function startFollower(
 ) {
   const { rootKey } = central
   const leader = await serveApi(t, central, { centrals: fakeCentrals() })
-  let offsetMs = 0
-  const clock = { ...nodeClock, monotonicMs: () => nodeClock.monotonicMs() + offsetMs }
+  let nowMs = 0
+  const clock = { ...nodeClock, monotonicMs: () => nowMs }
   const control = { ...central.control, index }
   const { url } = await serveApi(t, { control, rootKey }, { clock, centrals: fakeCentrals(leader.url) })
-  return { url, rootKey, advance: async (ms: number) => (offsetMs += ms) }
+  return { url, rootKey, advance: async (ms: number) => (nowMs += ms) }
 }
 
 for (const route of ['apply', 'apply?request=true'])
@@ -104,25 +107,26 @@ for (const route of ['apply', 'apply?request=true'])
     const central = await start(t)
     const { root } = central
     const follower = await startFollower(t, central)
-    const slowUpload = () => follower.advance(60_000)
+    const slowUpload = () => follower.advance(200)
     t.regex(
       await uploadAround(follower, route, () => setLimit(root, '?urgent=true').then(slowUpload)),
       /urgent job \w+ changed limit/,
     )
     t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
 
-    // The follower now has the kill switch before the upload. That outranks what the clocks suggest.
+    // The follower now has the kill switch before the upload.
     await uploadAround(follower, route, slowUpload)
     t.like((await root('GET', 'config/shop/app/limit')).body, { value: 5 })
   })
 
 test('a follower without an index, as between two roles, still forwards an apply', async t => {
   const central = await start(t)
-  await uploadAround(await startFollower(t, central, () => '0-0'), 'apply', async () => {})
+  const follower = await startFollower(t, central, () => '0-0')
+  await uploadAround(follower, 'apply', () => follower.advance(200))
   t.like((await central.root('GET', 'config/shop/app/other')).body, { value: 1 })
 })
 
-test('an apply through a lagging follower ends a kill switch that preceded it', async t => {
+test('a quick apply through a lagging follower ends a kill switch that preceded it', async t => {
   const central = await start(t)
   const { root } = central
   const index = central.control.index()
@@ -130,4 +134,56 @@ test('an apply through a lagging follower ends a kill switch that preceded it', 
   t.is((await setLimit(root, '?urgent=true')).status, 202)
   await uploadAround(follower, 'apply', async () => {})
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 5 })
+})
+
+/** Applies `shop` with the CLI's retries. `outage` runs before the first connection breaks, and returns its length. */
+function applyWithRetry({ url, rootKey }: { url: string; rootKey: string }, outage: () => Promise<number>) {
+  let [attempts, nowMs] = [0, 0]
+  return createRequester({
+    url,
+    apiKey: rootKey,
+    timeoutMs: 600_000,
+    retries: WHEN_BUSY,
+    clock: { ...nodeClock, monotonicMs: () => nowMs },
+    random: nodeRandom,
+    trace: () => {},
+    async transport(address, sent) {
+      if (attempts++ > 0) return fetch(address, sent)
+      nowMs = await outage()
+      throw new Error('fetch failed', { cause: Object.assign(new Error('reset'), { code: 'ECONNRESET' }) })
+    },
+  }).request(
+    { method: 'POST', path: '/api/v1/apply', body: { type: 'application/yaml', text: shop() } },
+    jsonOf,
+  )
+}
+
+for (const role of ['leader', 'follower'])
+  test(`a retry at a ${role} ends only a kill switch that preceded the first attempt`, async t => {
+    const central = await start(t)
+    const { root } = central
+    const target = role === 'leader' ? central : await startFollower(t, central)
+    await t.throwsAsync(
+      applyWithRetry(target, () => setLimit(root, '?urgent=true').then(() => 60_000)),
+      { message: /urgent job \w+ changed limit/ },
+    )
+    t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
+    await applyWithRetry(target, async () => 0)
+    t.like((await root('GET', 'config/shop/app/limit')).body, { value: 5 })
+  })
+
+test('a retry of an accepted apply returns its job, and leaves a later kill switch', async t => {
+  const { root } = await start(t)
+  const key = { 'idempotency-key': 'one' }
+  const first = await root('POST', 'apply', shop('limit: 6'), key)
+  await setLimit(root, '?urgent=true')
+  const retry = await root('POST', 'apply', shop('limit: 6'), { ...key, 'konor-elapsed-ms': '60000' })
+  t.like(retry.body, { id: first.body.id })
+  t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
+})
+
+test('a malformed age of a retry is refused', async t => {
+  const { root } = await start(t)
+  const { body } = await root('POST', 'apply', shop(), { 'konor-elapsed-ms': '5s' })
+  t.regex(body.detail, /Konor-Elapsed-Ms: expected whole milliseconds/)
 })

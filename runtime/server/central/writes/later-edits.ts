@@ -15,19 +15,20 @@ import { parseIndex } from '../reads/record-index.ts'
 /** @param declared The apply's documents, with the edits that it keeps. */
 export function refuseEndOfLaterEdits(
   preparation: Preparation,
-  arrival: Arrival,
+  { index, firstSentMs }: Arrival,
   declared: readonly ManifestDocument[] = [],
 ): void {
   const { view } = preparation
-  const arrivedSeq = parseIndex(arrival.index).seq
+  const arrivedSeq = parseIndex(index).seq
   for (const { path, entries } of declared.filter(one => one.kind === 'ConfigSet')) {
-    if ((view.get(configSetAddress(path))?.changedSeq ?? 0) <= arrivedSeq) continue
+    const changedSeq = view.get(configSetAddress(path))?.changedSeq ?? 0
+    if (firstSentMs === undefined && changedSeq <= arrivedSeq) continue
     const [versions, agree] = [versionsAt(view, path), agreeAt(preparation, path)]
     for (const later of versions) {
       const job = contextAt(view, jobAddress(later.job))
       // Only a mitigation must stay. Any other edit may as well have come before the apply.
-      if (job?.immediate === undefined || job.createdSeq <= arrivedSeq) continue
-      if (arrival.wallMs !== undefined && job.createdAtMs <= arrival.wallMs) continue
+      if (job?.immediate === undefined) continue
+      if (job.createdSeq <= arrivedSeq && job.createdAtMs <= (firstSentMs ?? Infinity)) continue
       // An urgent edit often repeats the value of a queued one, and so changes nothing in its version.
       const own = editedKeys(view, job.id, path) ?? patchOf(preparation, path, later).keys
       const head = entriesOfVersion(preparation, versions[0])
@@ -38,7 +39,7 @@ export function refuseEndOfLaterEdits(
         `${job.immediate} job ${job.id} changed ${keysText(keys)} in ${path} while this apply was running`,
         {
           details: { path },
-          help: `Nothing was changed. Review \`konor describe job ${job.id}\`, and copy its values into the manifests if they must stay. Running this apply again can end them.`,
+          help: `Nothing was changed. Review \`konor describe job ${job.id}\`. If its values must stay, copy them from \`konor config get ${path}\` into the manifests. Running this apply again can end them.`,
         },
       )
     }
