@@ -144,7 +144,7 @@ async function applyDocuments(
   const job = await submitJob(context, submission, function* (preparation) {
     losses = departureWarningsOf(movesOf(preparation.view, declaredGroups(documents)))
     prepared = yield* prepareApplySliced(preparation, submission, documents)
-    refuseEndOfLaterEdits(preparation, arrival, prepared.from?.declared)
+    refuseEndOfLaterEdits(preparation, arrival, prepared)
     return amend?.(preparation, prepared) ?? prepared
   })
   const broken = await existingValueWarnings(context, caller, prepared?.from, rules)

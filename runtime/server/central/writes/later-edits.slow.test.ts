@@ -74,6 +74,19 @@ test('an apply that keeps edits passes a kill switch that arrives during its upl
   t.like((await root('GET', 'config/shop/app/other')).body, { value: 1 })
 })
 
+test('an apply does not prune a kill switch that arrives during its upload', async t => {
+  const central = await start(t)
+  const { root } = central
+  await root('POST', 'apply', manifests('ConfigSet /shop/flags { entries: { checkout: true } }'))
+  const killSwitch = () => root('PUT', 'config/shop/flags/checkout?urgent=true', { value: false }, INCIDENT)
+  t.regex(
+    await uploadAround(central, 'apply?prune=/shop', killSwitch),
+    /urgent job \w+ changed checkout in \/shop\/flags/,
+  )
+  t.like((await root('GET', 'config/shop/flags/checkout')).body, { value: false })
+  t.regex(await uploadAround(central, 'apply?prune=/shop', async () => {}), /prune deletes ConfigSet/)
+})
+
 test('an apply does not end an undo that arrives during its upload', async t => {
   const central = await start(t)
   const { root } = central

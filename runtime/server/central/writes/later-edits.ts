@@ -8,19 +8,22 @@ import { contextAt } from '../../../core/kernel/actor-record.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import { entriesOfVersion, versionsAt } from '../../../core/leader/job-scope.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
+import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { agreeAt, editedKeys, patchOf } from '../../../core/leader/prepare/versions/patches.ts'
-import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { NO_ENTRIES } from '../../../core/planner/observed.ts'
 import { parseIndex } from '../reads/record-index.ts'
 
-/** @param declared The apply's documents, with the edits that it keeps. */
+/** The apply's `declared` documents include the edits that it keeps. */
 export function refuseEndOfLaterEdits(
   preparation: Preparation,
   { index, firstSentMs }: Arrival,
-  declared: readonly ManifestDocument[] = [],
+  { from }: PreparedApply,
 ): void {
   const { view } = preparation
   const arrivedSeq = parseIndex(index).seq
-  for (const { path, entries } of declared.filter(one => one.kind === 'ConfigSet')) {
+  const declared = from?.declared.filter(one => one.kind === 'ConfigSet') ?? []
+  const pruned = from?.removed?.map(path => ({ path, entries: NO_ENTRIES })) ?? []
+  for (const { path, entries } of [...declared, ...pruned]) {
     const changedSeq = view.get(configSetAddress(path))?.changedSeq ?? 0
     if (firstSentMs === undefined && changedSeq <= arrivedSeq) continue
     const [versions, agree] = [versionsAt(view, path), agreeAt(preparation, path)]
