@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -126,6 +127,19 @@ func TestOnlyWhatIsRetryableIsRepeatedAndNotForEver(t *testing.T) {
 		if _, isRefused := errors.AsType[*RefusedError](err); !isRefused || len(central.asked) != tries {
 			t.Fatalf("%d tries, want %d: %v", len(central.asked), tries, err)
 		}
+	}
+}
+
+func TestTheRetryOfAWriteStatesItsAge(t *testing.T) {
+	central := play(t, noLeader, answer(`{"id":"j"}`))
+	c := connect(t, Config{URL: central.URL})
+	c.pause = func(ctx context.Context, _ time.Duration) error { return pause(ctx, 20*time.Millisecond) }
+	if _, err := c.Apply(t.Context(), "", Document("Group", "shop", nil)); err != nil {
+		t.Fatal(err)
+	}
+	ages := central.seen(header("Konor-Elapsed-Ms"))
+	if age, err := strconv.Atoi(ages[1]); ages[0] != "" || err != nil || age < 20 {
+		t.Fatalf("the two attempts had the ages %q", ages)
 	}
 }
 

@@ -38,6 +38,7 @@ type exchange struct {
 	request      *http.Request
 	body         []byte
 	isRepeatable bool
+	firstSent    time.Time
 }
 
 // Do gives an answer that is no refusal, or an error.
@@ -225,6 +226,12 @@ func (r requester) send(ctx context.Context, address string, asked *exchange) (*
 	}
 	request.URL.RawQuery = query.Encode()
 	request.Header = given.Header.Clone()
+	if asked.firstSent.IsZero() {
+		asked.firstSent = time.Now()
+	} else if given.Method != http.MethodGet {
+		// Central needs the age of a retry, so that an apply ends no kill switch that followed its first attempt.
+		request.Header.Set("Konor-Elapsed-Ms", strconv.FormatInt(time.Since(asked.firstSent).Milliseconds(), 10))
+	}
 	if r.config.APIKey != "" {
 		request.Header.Set("X-Api-Key", r.config.APIKey)
 	}
