@@ -1,3 +1,4 @@
+import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { runAtOnce } from '../../../core/kernel/slices.ts'
 import { mergeManifests } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 import { settledAmong } from '../../../core/leader/prepare/manifests/settled-documents.ts'
@@ -8,6 +9,9 @@ import type { WritesContext } from './writes-context.ts'
 /** Documents examined before yielding to the event loop. */
 const BATCH_SIZE = 50
 
+/** Documents that an earlier submission found settled, with the last record of their ConfigSet. They need no blobs. */
+const settledAt = new WeakMap<ManifestDocument, number>()
+
 /**
  * Fills the caches that the preparation of these documents uses. Preparation blocks all other writes, and starts again
  * for each missing blob. Without this, a kill switch would wait for seconds behind the first merge after a restart.
@@ -17,11 +21,15 @@ export async function loadAhead(
   documents: readonly ManifestDocument[],
 ): Promise<void> {
   if (documents.length <= BATCH_SIZE) return
+  const changedSeqOf = (one: ManifestDocument): number =>
+    one.kind === 'ConfigSet' ? (leader.view.get(configSetAddress(one.path))?.changedSeq ?? 0) : 0
+  // A Policy can name one of another batch.
+  const cold = documents.filter(one => one.kind !== 'Policy' && settledAt.get(one) !== changedSeqOf(one))
   const pause = leader.pauseForControls()
-  for (let start = 0; start < documents.length; start += BATCH_SIZE) {
-    // A Policy can name one of another batch.
-    const batch = documents.slice(start, start + BATCH_SIZE).filter(one => one.kind !== 'Policy')
+  for (let start = 0; start < cold.length; start += BATCH_SIZE) {
+    const batch = cold.slice(start, start + BATCH_SIZE)
     const settled = runAtOnce(settledAmong(leader, batch))
+    for (const one of settled) settledAt.set(one, changedSeqOf(one))
     for (const set of batch.filter(one => one.kind === 'ConfigSet').filter(one => !settled.has(one)))
       // The preparation reports any error.
       await withBlobs(leader, one => mergeManifests(one, 'system', [set], { keepEdits: true }, [])).catch(
