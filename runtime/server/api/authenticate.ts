@@ -149,8 +149,10 @@ declare module 'fastify' {
     /** The W3C trace context of this request. */
     traceparent: string
     traceId: string
-    /** The raw body, for digests. Undefined if there is no body. */
-    bodyBytes: Buffer | undefined
+    /** The idempotency digest of a request with a body. */
+    digest: Digest | undefined
+    /** In bytes. Set only for manifests. */
+    bodyLength: number
     /** Monotonic arrival time, for the duration metric. */
     arrivedMs: number
     /** See `Caller.arrival`. Set only for manifests. */
@@ -216,17 +218,19 @@ function digestsOf(
   request: FastifyRequest,
   idempotencyKey: string,
 ): Pick<Caller, 'requestDigest' | 'formerDigest'> {
-  const digest = digestOfRequest(request)
+  const digest = request.digest ?? digestOfRequest(request, '')
   if (request.routeOptions.config.holdsValues !== true) return { requestDigest: digest }
   return { requestDigest: digestOf([idempotencyKey, digest]), formerDigest: digest }
 }
 
+/** Call with the raw body. Only the digest is kept, because a body may have megabytes. */
+export function hashRequest(request: FastifyRequest, body: Buffer): void {
+  if (request.headers['idempotency-key'] !== undefined) request.digest = digestOfRequest(request, body)
+}
+
 /** Hashes the request's method, URL with query, preconditions and body. */
-function digestOfRequest(request: FastifyRequest): Digest {
+function digestOfRequest(request: FastifyRequest, body: Buffer | string): Digest {
   const { method, url, headers } = request
   const head = JSON.stringify([method, url, headers['if-match'] ?? null, headers['if-none-match'] ?? null])
-  return createHash('sha256')
-    .update(`${head}\n`)
-    .update(request.bodyBytes ?? '')
-    .digest('hex') as Digest
+  return createHash('sha256').update(`${head}\n`).update(body).digest('hex') as Digest
 }

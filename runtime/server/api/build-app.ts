@@ -109,7 +109,8 @@ function observeRequests(app: FastifyInstance, { clock, logger, metrics, random 
   app.decorateRequest('session', undefined)
   app.decorateRequest('traceparent', '')
   app.decorateRequest('traceId', '')
-  app.decorateRequest('bodyBytes', undefined)
+  app.decorateRequest('digest', undefined)
+  app.decorateRequest('bodyLength', 0)
   app.decorateRequest('arrivedMs', 0)
   app.decorateRequest('arrival', undefined)
   app.addHook('onRequest', async (request, reply) => {

@@ -12,8 +12,10 @@ import type { Schema } from '../../core/manifest/json-schema.ts'
 import { YAML_TYPE } from './representations.ts'
 import type { ApiContext } from './api-context.ts'
 import { aliasAdder } from './add-aliases.ts'
+import { hashRequest } from './authenticate.ts'
 import { invalidRequest } from './error-handler.ts'
 import { arrivalOf } from './request-arrival.ts'
+import { SourcesReader } from './sources-reader.ts'
 
 const CONFIG = '/api/v1/config/'
 const HISTORY = '/api/v1/history/'
@@ -98,14 +100,16 @@ export function assertConfigPath(path: string): string {
   throw invalidRequest(message)
 }
 
-/** Parses bodies as strict JSON, and retains the raw bytes for the idempotency digest. */
+/** Parses bodies as strict JSON. */
 export function acceptJsonBodies(app: FastifyInstance): void {
   app.removeAllContentTypeParsers()
   app.addContentTypeParser(
     'application/json',
     { parseAs: 'buffer' },
-    async (request: FastifyRequest, body: Buffer) =>
-      body.length === 0 ? undefined : parseJson(decodeBody(keepBytes(request, body))),
+    async (request: FastifyRequest, body: Buffer) => {
+      hashRequest(request, body)
+      return body.length === 0 ? undefined : parseJson(decodeBody(body))
+    },
   )
 }
 
@@ -123,23 +127,28 @@ export function acceptManifestBodies(app: FastifyInstance, context: ApiContext):
   app.addHook('onRequest', async request => {
     request.arrival = arrivalOf(request, context)
   })
-  const giveWay = async ({ bodyBytes, query }: FastifyRequest): Promise<void> => {
+  const giveWay = async ({ bodyLength, query }: FastifyRequest): Promise<void> => {
     const isUrgent = String((query as { readonly urgent?: unknown }).urgent) === 'true'
-    if ((bodyBytes?.length ?? 0) >= LARGE_BODY_BYTES_MIN && !isUrgent) await scheduler.pause()
+    if (bodyLength >= LARGE_BODY_BYTES_MIN && !isUrgent) await scheduler.pause()
   }
-  const textOf = async (request: FastifyRequest, body: Buffer): Promise<string> => {
-    keepBytes(request, body)
+  const take = async (request: FastifyRequest, body: Buffer): Promise<Buffer> => {
+    request.bodyLength = body.length
     await giveWay(request)
-    return decodeBody(body)
+    hashRequest(request, body)
+    await giveWay(request)
+    return body
   }
+  const reader = new SourcesReader(parseSources)
+  const sourcesOf = (body: Buffer): unknown =>
+    (body.length >= LARGE_BODY_BYTES_MIN ? reader.read(body) : undefined) ?? parseSources(decodeBody(body))
   const types = ['application/json', YAML_TYPE, 'application/x-yaml', 'text/yaml', 'text/plain']
   app.addContentTypeParser(types, { parseAs: 'buffer' }, async (request: FastifyRequest, body: Buffer) => ({
-    sources: [{ file: 'request', text: await textOf(request, body) }],
+    sources: [{ file: 'request', text: decodeBody(await take(request, body)) }],
   }))
   app.addContentTypeParser(
     SOURCES_MEDIA_TYPE,
     { parseAs: 'buffer' },
-    async (request: FastifyRequest, body: Buffer) => parseSources(await textOf(request, body)),
+    async (request: FastifyRequest, body: Buffer) => sourcesOf(await take(request, body)),
   )
   app.addHook('preValidation', giveWay)
   app.addHook('preHandler', giveWay)
@@ -147,11 +156,6 @@ export function acceptManifestBodies(app: FastifyInstance, context: ApiContext):
 
 export interface ManifestBody {
   readonly sources: readonly ManifestSource[]
-}
-
-function keepBytes(request: FastifyRequest, body: Buffer): Buffer {
-  request.bodyBytes = body
-  return body
 }
 
 function decodeBody(body: Buffer): string {

@@ -1,5 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
+import { SOURCES_MEDIA_TYPE } from '../../../core/contract/rest-terms.ts'
 import { DOCUMENTS_MAX } from '../../../core/manifest/manifest-bounds.ts'
 
 const APPLY = 'apply?keepEdits=true&skipRejected=true'
@@ -97,4 +98,20 @@ test('a Policy may continue with one that a large submission declares much later
   const chain = [first, 'Policy b { uses: canary, with: { then: c } }']
   const all = manifests(...chain, ...sets(0, 60), 'Policy c { uses: gradual }')
   t.is((await root('POST', 'apply', all)).status, 202)
+})
+
+test('a large body of files is applied once for its idempotency key, and another body is refused', async t => {
+  const { root, url, rootKey } = await start(t)
+  const padding = { file: 'notes.yaml', text: `#${' '.repeat(999)}\n`.repeat(1_100) }
+  const merge = async (value: number, key: string) => {
+    const sources = [padding, { file: 'sets.yaml', text: manifests(...sets(0, 1, value)) }]
+    const headers = { 'content-type': SOURCES_MEDIA_TYPE, 'idempotency-key': key, 'x-api-key': rootKey }
+    const body = JSON.stringify({ sources })
+    return (await fetch(`${url}/api/v1/${APPLY}`, { method: 'POST', headers, body })).json()
+  }
+  const { id } = (await merge(1, 'one')) as { id: string }
+  t.like(await merge(1, 'one'), { id, kind: 'apply' })
+  t.like(await merge(2, 'one'), { code: 'KONOR_ENGINE_IDEMPOTENCY_REUSED' })
+  await merge(2, 'two')
+  t.like((await root('GET', 'config/co/s0/n')).body, { value: 2 })
 })
