@@ -143,6 +143,19 @@ func TestTheRetryOfAWriteStatesItsAge(t *testing.T) {
 	}
 }
 
+func TestAWriteThatLostAReusedConnectionStatesItsAge(t *testing.T) {
+	central := play(t, answer(`{"id":"j"}`), cutOff, answer(`{"id":"k"}`))
+	c := connect(t, Config{URL: central.URL})
+	for range 2 {
+		if _, err := c.Apply(t.Context(), "", Document("Group", "shop", nil)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if ages := central.seen(header("Konor-Elapsed-Ms")); len(ages) != 3 || ages[2] == "" {
+		t.Fatalf("the three attempts had the ages %q", ages)
+	}
+}
+
 func TestAWriteThatWouldHappenTwiceIsSentOnce(t *testing.T) {
 	central := play(t, cutOff)
 	err := connect(t, Config{URL: central.URL}).Call(t.Context(), Request{Method: "POST", Path: "/api/v1/seal/keys"}, nil)

@@ -226,6 +226,10 @@ func (r requester) send(ctx context.Context, address string, asked *exchange) (*
 	}
 	request.URL.RawQuery = query.Encode()
 	request.Header = given.Header.Clone()
+	if request.Header.Get("Idempotency-Key") != "" {
+		// Otherwise net/http resends the write itself, without its age.
+		request.GetBody = nil
+	}
 	if asked.firstSent.IsZero() {
 		asked.firstSent = time.Now()
 	} else if given.Method != http.MethodGet {

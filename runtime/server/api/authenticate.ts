@@ -223,7 +223,7 @@ function digestsOf(
   return { requestDigest: digestOf([idempotencyKey, digest]), formerDigest: digest }
 }
 
-/** Call with the raw body. Only the digest is kept, because a body may have megabytes. */
+/** Call with the raw body. The request keeps only the digest, because a body may have megabytes. */
 export function hashRequest(request: FastifyRequest, body: Buffer): void {
   if (request.headers['idempotency-key'] !== undefined) request.digest = digestOfRequest(request, body)
 }

@@ -9,7 +9,7 @@ import type { WritesContext } from './writes-context.ts'
 /** Documents examined before yielding to the event loop. */
 const BATCH_SIZE = 50
 
-/** Documents that an earlier submission found settled, with the last record of their ConfigSet. They need no blobs. */
+/** Documents that were settled in an earlier submission, with their ConfigSet's last record. Most still are. */
 const settledAt = new WeakMap<ManifestDocument, number>()
 
 /**
