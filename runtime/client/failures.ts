@@ -1,4 +1,4 @@
-import { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { PROBLEM_MEDIA_TYPE } from '../core/contract/problem.ts'
 import type { Problem } from '../core/contract/problem-views.ts'
 import { RemoteError } from './remote-error.ts'
@@ -43,6 +43,15 @@ export function unreachable(base: string, cause: unknown): KonorError {
   const why = causeCode(cause)
   const message = `cannot reach central at ${base}${why === undefined ? '' : ` (${why})`}`
   return new KonorError('KONOR_CLI_UNREACHABLE', message, { cause })
+}
+
+/** For a write that got no response. A timeout and central's own errors already say that it may have taken effect. */
+export function withUnknownOutcome(error: Error): Error {
+  if (!isKonorError(error, 'KONOR_CLI_UNREACHABLE')) return error
+  return new KonorError(error.code, `${error.message}. The request may have taken effect`, {
+    cause: error.cause,
+    help: `If the command makes a change, check \`konor get jobs\` before you repeat it. ${error.help}`,
+  })
 }
 
 /** Returns the system error code behind a `fetch` failure. */

@@ -82,6 +82,9 @@ test('an abandoned write reports that it may have been applied, and its idempote
   )
   t.like(error, { code: 'KONOR_CLI_UNREACHABLE', mayHaveHappened: true })
   t.is(error.idempotencyKey, central.received[0]?.headers['idempotency-key'] as string)
+  t.regex(error.message, /may have taken effect/)
+  const read = await t.throwsAsync(clientWithoutPauses(central.url, { retries: 0 }).client.getGroups(), fails)
+  t.notRegex(read.message, /may have taken effect/)
 })
 
 test('a non-idempotent write is resent only if it certainly was not applied', async t => {

@@ -1,7 +1,15 @@
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../lib/ports/clock.ts'
 import type { Random } from '../lib/ports/random.ts'
-import { causeCode, errorOfResponse, timedOut, unexpected, unreachable, wasNeverSent } from './failures.ts'
+import {
+  causeCode,
+  errorOfResponse,
+  timedOut,
+  unexpected,
+  unreachable,
+  wasNeverSent,
+  withUnknownOutcome,
+} from './failures.ts'
 import { STALE_HEADER, switchToCurrent, watchCentral } from './current-central.ts'
 import { KnownCentrals } from './known-centrals.ts'
 import { RemoteError } from './remote-error.ts'
@@ -196,7 +204,8 @@ class Exchange<Answer> {
       const outcome = await this.#attempt(asked)
       if (!('error' in outcome)) return outcome
       if (outcome.isOutcomeUnknown) this.#request.onOutcomeUnknown?.()
-      if ((this.#request.method ?? 'GET') !== 'GET' && isUndecided(outcome)) this.#undecided = outcome.error
+      if ((this.#request.method ?? 'GET') !== 'GET' && isUndecided(outcome))
+        this.#undecided = withUnknownOutcome(outcome.error)
       if (outcome.hasFailedOver === true && passes-- > 0) continue
       if (this.#index !== undefined && refusesIndex(outcome.error, this.#index)) {
         if (this.#shared.index === this.#index) this.#shared.index = undefined
