@@ -45,7 +45,7 @@ export function unreachable(base: string, cause: unknown): KonorError {
   return new KonorError('KONOR_CLI_UNREACHABLE', message, { cause })
 }
 
-/** For a write that got no response. A timeout and central's own errors already say that it may have taken effect. */
+/** For a write that got no response. A timeout and central's own errors already report the unknown outcome. */
 export function withUnknownOutcome(error: Error): Error {
   if (!isKonorError(error, 'KONOR_CLI_UNREACHABLE')) return error
   return new KonorError(error.code, `${error.message}. The request may have taken effect`, {
