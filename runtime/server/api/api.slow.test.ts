@@ -252,6 +252,25 @@ test('a key that exceeds the rate limit is throttled', async t => {
   )
 })
 
+test('undos and controls have no rate limit, but urgent changes do', async t => {
+  const { call } = await startTestCentral(t, { rateLimitPerSecond: 1 })
+  const isLimited = async (route: string, body: object = {}): Promise<boolean> => {
+    const headers = { 'content-type': 'application/json' }
+    const init = { method: 'POST', headers, body: JSON.stringify(body) }
+    const answers = await Promise.all(Array.from({ length: 12 }, () => call(`/api/v1/${route}`, init)))
+    return answers.some(({ status }) => status === 429)
+  }
+  t.false(await isLimited('admin/rollback', { namespace: '/none' }), 'config undo')
+  for (const route of [
+    'jobs/none/undo',
+    'jobs/none/cancel',
+    'groups/none/rollback',
+    'groups/none/rollout/abort',
+  ])
+    t.false(await isLimited(route), route)
+  t.true(await isLimited('apply?urgent=true'))
+})
+
 test('readiness reports each check', async t => {
   const central = await startTestCentral(t)
   const checks = [{ name: 'journal', ok: false, detail: 'full' }]

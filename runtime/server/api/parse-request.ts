@@ -15,6 +15,7 @@ import { aliasAdder } from './add-aliases.ts'
 import { hashRequest } from './authenticate.ts'
 import { invalidRequest } from './error-handler.ts'
 import { arrivalOf } from './request-arrival.ts'
+import { hasPriority } from './request-priority.ts'
 import { SourcesReader } from './sources-reader.ts'
 
 const CONFIG = '/api/v1/config/'
@@ -127,9 +128,8 @@ export function acceptManifestBodies(app: FastifyInstance, context: ApiContext):
   app.addHook('onRequest', async request => {
     request.arrival = arrivalOf(request, context)
   })
-  const giveWay = async ({ bodyLength, query }: FastifyRequest): Promise<void> => {
-    const isUrgent = String((query as { readonly urgent?: unknown }).urgent) === 'true'
-    if (bodyLength >= LARGE_BODY_BYTES_MIN && !isUrgent) await scheduler.pause()
+  const giveWay = async (request: FastifyRequest): Promise<void> => {
+    if (request.bodyLength >= LARGE_BODY_BYTES_MIN && !hasPriority(request)) await scheduler.pause()
   }
   const take = async (request: FastifyRequest, body: Buffer): Promise<Buffer> => {
     request.bodyLength = body.length

@@ -2,6 +2,7 @@ import type { FastifyInstance } from 'fastify'
 import type { Page, PageRequest } from '../../core/contract/views.ts'
 import type { Pause } from '../../core/contract/reads.ts'
 import type { Clock } from '../../lib/ports/clock.ts'
+import { hasPriority } from './request-priority.ts'
 
 /** All long reads together run for this long before other work gets a turn. */
 const SLICE_MS = 5
@@ -106,11 +107,10 @@ export class ReadScheduler {
 
 /** Reports each authenticated write to the scheduler, until its response ends or its client disconnects. */
 export function prioritizeWrites(app: FastifyInstance, scheduler: ReadScheduler): void {
-  app.addHook('preHandler', async ({ method, principal, query, routeOptions }, { raw }) => {
+  app.addHook('preHandler', async (request, { raw }) => {
+    const { method, principal } = request
     if (method === 'GET' || method === 'HEAD' || principal === undefined || raw.destroyed) return
-    const { urgent, dryRun } = (query ?? {}) as { readonly urgent?: unknown; readonly dryRun?: unknown }
-    const isMitigation = dryRun !== true && (urgent === true || routeOptions.config.hasNoRateLimit === true)
-    raw.once('close', scheduler.startWrite({ isMitigation }))
+    raw.once('close', scheduler.startWrite({ isMitigation: hasPriority(request) }))
   })
 }
 

@@ -59,6 +59,9 @@ export const PROMOTE_ACTION = 'config.promote'
 /** The action of a declaration that restores an earlier version of a path. */
 export const ROLLBACK_ACTION = 'config.rollback'
 
+/** The action of a job that restores an earlier revision of a group. */
+export const GROUP_ROLLBACK_ACTION = 'rollout.rollback'
+
 /** The action of a declaration that restores the keys and layers that one job changed. */
 export const UNDO_ACTION = 'job.undo'
 

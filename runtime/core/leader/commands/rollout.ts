@@ -30,6 +30,7 @@ import { ROLLED_BACK_WHILE_WAITING } from '../../../../actors/wait/statechart.ts
 import { activeStateNames } from '../awaits-user.ts'
 import { earlyDelivery } from '../job-scope.ts'
 import { blockedText, waitOf, stopWaits } from './waits.ts'
+import { GROUP_ROLLBACK_ACTION } from './declare-body.ts'
 import { undoAdvice } from '../output-jobs.ts'
 
 export interface ControlBody {
@@ -196,7 +197,7 @@ export interface RollbackBody {
 export const rollbackCommand: CommandHandler<RollbackBody> = (view, input, _, position) => {
   const { job, group, to, seen } = input.body
   const audit: Audit = {
-    action: 'rollout.rollback',
+    action: GROUP_ROLLBACK_ACTION,
     resource: groupAddress(group),
     detail: { job: job.id, to },
   }

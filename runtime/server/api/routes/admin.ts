@@ -17,6 +17,7 @@ import {
   time,
 } from '../../../core/manifest/json-schema.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
+import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { assertConfigPath } from '../parse-request.ts'
@@ -98,7 +99,7 @@ function rollbackRoute(app: FastifyInstance, context: ApiContext): void {
       },
     ),
     answers: jobOrPreviewResponses,
-    config: { isVersioned: true },
+    config: { isVersioned: true, action: ROLLBACK_ACTION },
     async handler(request, reply) {
       const { namespace: path, version: from } = request.body
       requirePathAccess(readerOf(context, request), path)

@@ -5,6 +5,7 @@ import { previewResponse, respondWithJob } from '../respond-with-job.ts'
 import { jobIdSuffix } from '../../../core/contract/short-job-id.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
+import { UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import type { ApiContext } from '../api-context.ts'
 import { authenticatedCallerOf, callerOf } from '../authenticate.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
@@ -140,7 +141,7 @@ function undoRoute(app: FastifyInstance, context: ApiContext): void {
     query: query(dryRunQuery),
     params,
     answers: jobOrPreviewResponses,
-    config: { hasNoRateLimit: true },
+    config: { action: UNDO_ACTION },
     async handler(request, reply) {
       const [id, caller] = [shownId(context, request), callerOf(request)]
       if (request.query.dryRun === true)
@@ -160,6 +161,7 @@ function controlRoutes(app: FastifyInstance, context: ApiContext): void {
     params,
     body: nullable(closed({}, { mode: oneOf('stop-after-current', 'abort-and-observe') })),
     answers: jobResponses,
+    config: { isControl: true },
     async handler(request, reply) {
       const mode = request.body?.mode ?? 'stop-after-current'
       const job = await control.cancelJob(shownId(context, request), mode, callerOf(request))

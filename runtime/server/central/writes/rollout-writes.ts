@@ -9,7 +9,11 @@ import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { plainJob } from '../../../core/leader/prepare/plan/job-input.ts'
 import { prepareKeep, prepareRetry } from '../../../core/leader/prepare/prepare-held.ts'
 import { prepareJobRetry } from '../../../core/leader/prepare/prepare-job-retry.ts'
-import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import {
+  GROUP_ROLLBACK_ACTION,
+  ROLLBACK_ACTION,
+  UNDO_ACTION,
+} from '../../../core/leader/commands/declare-body.ts'
 import { policyNamed } from '../../../core/leader/prepare/versions/policy-named.ts'
 import { failureBudgetOf } from '../../../../actors/domain/group-plan.ts'
 import { settleField } from '../../../core/leader/prepare/plan/immediate-jobs.ts'
@@ -92,7 +96,7 @@ export function rolloutWrites(context: WritesContext): RolloutWrites {
       return withWarnings<RollbackPreview>({ to: found.to }, await found.warnings(leader))
     },
     async rollback(group, toRevision, caller, seen) {
-      const submission = jobRequest(context, caller, 'rollout.rollback')
+      const submission = jobRequest(context, caller, GROUP_ROLLBACK_ACTION)
       const policy = policyNamed(leader.view, groupNamed(leader.view, group)?.policy ?? '')
       const job = {
         ...plainJob(submission, 'rollback', [group], []),

@@ -22,7 +22,7 @@ import type { ControlWrites } from '../../../core/contract/writes.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { CROCKFORD, timeOfId } from '../../../../actors/domain/sortable-id.ts'
 import { authorizeCommand } from '../../../core/leader/commands/authorize.ts'
-import { ROLLBACK_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { isMitigation } from '../../../core/leader/is-mitigation.ts'
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
@@ -94,8 +94,7 @@ export async function submitJob(
   }
   const { body } = await leader.submit(
     preparation => denied ?? prepareIfRepeated(preparation, submission) ?? prepareWithWarnings(preparation),
-    submission.options.urgent === true ||
-      ['rollout.rollback', ROLLBACK_ACTION, UNDO_ACTION].includes(submission.action),
+    isMitigation(submission),
   )
   const { job } = body as { readonly job: string }
   const view = reads.job(job)
