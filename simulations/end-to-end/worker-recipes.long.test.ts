@@ -1,5 +1,5 @@
 // Runs the code of docs/guides/develop/workers.md with the real Celery, BullMQ and Redis.
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { delimiter, join, resolve } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import type { GroupService } from '../../agent/groups/group-service.ts'
@@ -18,7 +18,7 @@ const GROUP = 'shop-workers'
 const testWithRedis = testWith('redis-server')
 
 testWithRedis(
-  "the guide's Celery recipe counts tasks in a prefork pool, across a restart",
+  "the guide's Celery recipe counts tasks, finishes a long one, and survives a rejected queue",
   async (t, redis) => {
     const cwd = tempDir(t)
     const pip = [
@@ -33,14 +33,34 @@ testWithRedis(
     writeFileSync(join(cwd, 'counting.py'), blockOfPage(PAGE, 'task_postrun'))
     writeFileSync(
       join(cwd, 'tasks.py'),
-      `from celery import Celery
+      `import threading
+from pathlib import Path
+from celery import Celery, signals
+from kombu import Queue
 app = Celery("tasks", broker="redis://127.0.0.1:${await startRedis(t, redis)}")
 app.conf.worker_concurrency = 2
+app.conf.task_queues = [Queue(name, routing_key=name) for name in ("mail", "letters")]
+app.conf.task_create_missing_queues = False
+
+@signals.worker_shutting_down.connect
+def stopping(**_):
+    Path("stopping").touch()
+
+def outlast_the_default_grace():
+    Path("started").touch()
+    while not Path("stopping").exists():
+        threading.Event().wait(0.05)
+    threading.Event().wait(12)
+    Path("finished").touch()
 
 @app.task(bind=True)
 def send(self, outcome):
     if outcome == "retry" and not self.request.retries:
         raise self.retry(countdown=0)
+    if outcome == "done":
+        Path("done").touch()
+    if outcome == "long":
+        outlast_the_default_grace()
     assert outcome != "fail"
 `,
     )
@@ -65,11 +85,27 @@ def send(self, outcome):
     await send('mail', 'ok', 'ok', 'fail', 'retry')
     t.deepEqual(await agent.countsAt(worker, 5), { all: [5, 2], 'tasks.send': [5, 2] })
 
+    await send('mail', 'long')
+    await worker.waitUntil('the long task runs', () => existsSync(join(cwd, 'started')))
     agent.groups.activate(GROUP, { queue: 'letters' })
     await agent.untilCounting(worker, 4)
+    t.true(existsSync(join(cwd, 'finished')), 'the restart waited for the long task')
+    // A pool process may exit before a poll has collected its last task.
+    agent.resetCounts()
     await send('mail', 'fail')
     await send('letters', 'ok')
-    t.deepEqual(await agent.countsAt(worker, 6), { all: [6, 2], 'tasks.send': [6, 2] })
+    t.deepEqual(await agent.countsAt(worker, 1), { all: [1, 0], 'tasks.send': [1, 0] })
+
+    agent.groups.activate(GROUP, { queue: 'unknown' })
+    await worker.waitUntil(
+      'Celery refuses the queue',
+      () => /ImproperlyConfigured/.test(worker.stdout + worker.stderr),
+      { timeoutMs: 120_000 },
+    )
+    await send('letters', 'done')
+    agent.groups.activate(GROUP, { queue: 'letters' })
+    await agent.untilCounting(worker, 6)
+    await worker.waitUntil('the old queue is served again', () => existsSync(join(cwd, 'done')))
 
     worker.signal('SIGTERM')
     await worker.exited
@@ -79,7 +115,7 @@ def send(self, outcome):
   },
 )
 
-testWithRedis("the guide's BullMQ recipe counts jobs, and follows a new queue", async (t, redis) => {
+async function startBullWorker(t: ExecutionContext, redis: string) {
   const cwd = tempDir(t)
   writeFileSync(join(cwd, 'package.json'), '{}')
   await runTool(
@@ -97,8 +133,14 @@ testWithRedis("the guide's BullMQ recipe counts jobs, and follows a new queue", 
   writeFileSync(join(cwd, 'worker.mjs'), blockOfPage(PAGE, 'bullmq'))
   writeFileSync(
     join(cwd, 'mail.mjs'),
-    `export const connection = { host: '127.0.0.1', port: ${await startRedis(t, redis)} }
+    `import { once } from 'node:events'
+export const connection = { host: '127.0.0.1', port: ${await startRedis(t, redis)} }
 export async function send(job) {
+  if (job.data === 'long') {
+    console.log('started')
+    await once(process.stdin, 'data')
+    console.log('finished')
+  }
   if (job.data === 'fail' || (job.data === 'retry' && job.attemptsMade === 0)) throw new Error('no mail')
 }`,
   )
@@ -118,6 +160,11 @@ await queue.close()`,
   const send = (...args: string[]) => runTool(t, cwd, process.execPath, 'sender.mjs', ...args)
 
   await agent.untilCounting(worker, 1)
+  return { agent, worker, send }
+}
+
+testWithRedis("the guide's BullMQ recipe counts jobs, and follows a new queue", async (t, redis) => {
+  const { agent, worker, send } = await startBullWorker(t, redis)
   await send('mail', 'ok', 'ok', 'fail', 'retry')
   t.deepEqual(await agent.countsAt(worker, 5), { all: [5, 2], receipt: [5, 2] })
 
@@ -131,6 +178,34 @@ await queue.close()`,
   t.is((await worker.stop()).code, 0)
   await pollUntil('the worker said goodbye', () => agent.groups.count('bye') === 1)
 })
+
+testWithRedis("the guide's BullMQ recipe keeps its queue after a rejected name", async (t, redis) => {
+  const { agent, worker, send } = await startBullWorker(t, redis)
+  t.like(await agent.applied(worker, 'mail:high'), { outcome: 'rejected' })
+  t.like(await agent.applied(worker, 'mail'), { outcome: 'ok' })
+  await send('mail', 'ok')
+  t.deepEqual(await agent.countsAt(worker, 1), { all: [1, 0], receipt: [1, 0] })
+})
+
+testWithRedis(
+  "the guide's BullMQ recipe finishes a long job across a change and a stop",
+  async (t, redis) => {
+    const { agent, worker, send } = await startBullWorker(t, redis)
+    await send('mail', 'long')
+    await worker.waitForOutput(/started/)
+    agent.groups.activate(GROUP, { queue: 'letters' })
+    await send('letters', 'ok')
+    t.deepEqual(await agent.countsAt(worker, 1), { all: [1, 0], receipt: [1, 0] })
+
+    worker.signal('SIGTERM')
+    // This round trip gives a worker that does not wait for its job the time to exit.
+    await send('other', 'ok')
+    t.true(worker.running, worker.describe())
+    worker.write('finish\n')
+    t.is((await worker.exited).code, 0)
+    t.regex(worker.stdout, /finished/)
+  },
+)
 
 test("the Java tests run the guide's Spring recipe", t => {
   const source = readFileSync(
@@ -186,6 +261,16 @@ async function serveAgent(t: ExecutionContext) {
     /** A process counts only after the first poll. `processes` includes those that have ended. */
     untilCounting: (worker: ChildProgram, processes: number) =>
       countUntil(worker, `${processes} processes have counted`, () => counting.size >= processes),
+    resetCounts(): void {
+      for (const name of Object.keys(sums)) delete sums[name]
+    },
+    /** Activates a queue name, and returns the worker's acknowledgement. */
+    applied(worker: ChildProgram, queue: string) {
+      const activation = groups.activate(GROUP, { queue })
+      return worker.waitUntil(`the worker has acknowledged ${queue}`, () =>
+        groups.acknowledgements(GROUP).find(one => one.activation === activation),
+      )
+    },
     async countsAt(worker: ChildProgram, jobs: number) {
       const reached = () => Object.values(sums).filter(([total]) => total >= jobs).length === 2
       await countUntil(worker, `both counts have ${jobs} jobs`, reached)
