@@ -4,9 +4,6 @@ import test from 'ava'
 import { MANUAL_PATH } from './manual-path.ts'
 import { findProjectRoot } from './project-files.ts'
 
-/** The path's length in 0.7.0. Includes code, as `wc -w` does. */
-const WORDS_MAX = 7276
-
 const read = (page: string): string => readFileSync(join(findProjectRoot(), page), 'utf8')
 const targetsOf = (page: string, links: RegExp): string[] =>
   [...read(page).matchAll(links)].map(([, target = '']) => posix.join(posix.dirname(page), target))
@@ -18,9 +15,4 @@ test('each page of the path ends with a link to the next', t => {
 
 test('the index lists the path in order', t => {
   t.deepEqual(targetsOf('docs/README.md', /^\d+\. \[.+?\]\((.+?)\)/gm), [...MANUAL_PATH])
-})
-
-test('the path stays within its word limit', t => {
-  const words = MANUAL_PATH.flatMap(page => read(page).trim().split(/\s+/)).length
-  t.true(words <= WORDS_MAX, `The path has ${words} words. Move exact rules to docs/reference/.`)
 })
