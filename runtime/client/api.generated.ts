@@ -1435,6 +1435,7 @@ export interface Problem {
   /** the next step, if it differs from the advice on the code's page */
   readonly help?: string
   readonly details?: { readonly [key: string]: unknown }
+  readonly diff?: Diff
 }
 
 export interface PublishedRequest {
@@ -5688,7 +5689,7 @@ export interface Operations {
   postPoliciesCheck(parameters: PostPoliciesCheckParameters, options?: WriteOptions): Promise<PolicyVerdict>
   /** `POST /api/v1/plan`: Compile manifests into a plan, and return it with its digest */
   postPlan(parameters: PostPlanParameters, options?: WriteOptions): Promise<Plan>
-  /** `POST /api/v1/diff`: Show what manifests would change */
+  /** `POST /api/v1/diff`: Show what manifests would change. If no change request can hold them, the error has the `diff` */
   postDiff(parameters: PostDiffParameters, options?: WriteOptions): Promise<Diff>
   /** `POST /api/v1/rehearsals`: Rehearse manifests on a simulated copy of this cluster, without changing anything */
   postRehearsals(parameters: PostRehearsalsParameters, options?: WriteOptions): Promise<Rehearsal>

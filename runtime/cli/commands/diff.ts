@@ -13,6 +13,7 @@ import { printWarnings } from '../cli-io.ts'
 import { type ManifestFlags, manifestQuery, addManifestOptions } from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
+import { fetchDiff } from '../client/fetch-diff.ts'
 import { jsonBody } from '../client/client.ts'
 
 export function declareDiff(program: CliCommand): void {
@@ -40,7 +41,8 @@ export function declareDiff(program: CliCommand): void {
       }
       if (options.file === undefined) return diffFleet(session)
       const body = await manifestBody(options, session.io)
-      const diff = await session.client(body).write<DiffView>('POST', '/api/v1/diff', { body, query })
+      const { diff, obstacle } = await fetchDiff(session.client(body), body, query)
+      if (diff === undefined) throw obstacle
       const names = [
         ...diff.sets.map(({ path }) => `configset${path}`),
         ...(diff.documents ?? []).map(({ address }) => address),
@@ -53,6 +55,7 @@ export function declareDiff(program: CliCommand): void {
         text: () => renderDiff(diff, session.io),
       })
       printWarnings(session.io, diff)
+      if (obstacle) throw obstacle
       if (diff.changed) throw new ExitWith(1)
     })
   addManifestOptions(subcommand)

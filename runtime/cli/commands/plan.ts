@@ -1,5 +1,5 @@
-import { RemoteError } from '../../client/remote-error.ts'
-import type { DiffView, PlanView } from '../../core/contract/views.ts'
+import type { PlanView } from '../../core/contract/views.ts'
+import { fetchDiff } from '../client/fetch-diff.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderPlan, printPlanEffects } from '../output/plan-text.ts'
 import { printWarnings } from '../cli-io.ts'
@@ -25,15 +25,8 @@ export function declarePlan(program: CliCommand): void {
       const plan = await client.write<PlanView>('POST', '/api/v1/plan', { body, query })
       const isQuiet = session.settings.isOn('quiet')
       const needsDiff = !isQuiet || session.format === 'table'
-      const diff = needsDiff
-        ? await client.write<DiffView>('POST', '/api/v1/diff', { body, query }).catch((error: unknown) => {
-            // Files that no request can hold have a plan, but no diff.
-            if (!(error instanceof RemoteError) || error.problem.code !== 'KONOR_ENGINE_NOT_POSSIBLE')
-              throw error
-            printWarnings(session.io, { warnings: [error.message] })
-            return undefined
-          })
-        : undefined
+      const { diff, obstacle } = needsDiff ? await fetchDiff(client, body, query) : {}
+      if (obstacle) printWarnings(session.io, { warnings: [obstacle.message] })
       const { stringify } = await import('yaml')
       await session.print({
         data: plan,

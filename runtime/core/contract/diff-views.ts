@@ -14,7 +14,7 @@ import {
 } from '../manifest/json-schema.ts'
 import { enginePreviewSchema } from './deployment-views.ts'
 import { previewFindings } from './protection-views.ts'
-import { writeWarnings } from './problem-views.ts'
+import { writeWarnings } from './write-warnings.ts'
 
 const mergedFrom = array(text('with `merge: deep`, a ConfigSet that may contribute to the values'))
 

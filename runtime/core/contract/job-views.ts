@@ -18,7 +18,7 @@ import { cause } from './cause.ts'
 import type { EntryDiff } from './diff-views.ts'
 import { GROUP_PHASES, type GroupPhase } from './group-status.ts'
 import { nodeDeliverySchema } from './node-delivery.ts'
-import { writeWarnings } from './problem-views.ts'
+import { writeWarnings } from './write-warnings.ts'
 
 export const journalIndex = text('TIMELINE-SEQ')
 

@@ -1,4 +1,15 @@
-import { array, boolean, type Infer, integer, mapOf, object, opaque, text } from '../manifest/json-schema.ts'
+import {
+  array,
+  boolean,
+  type Infer,
+  integer,
+  mapOf,
+  object,
+  opaque,
+  ref,
+  text,
+} from '../manifest/json-schema.ts'
+import type { DiffView } from './diff-views.ts'
 
 export const problemSchema = object(
   {
@@ -18,10 +29,9 @@ export const problemSchema = object(
     help: text("the next step, if it differs from the advice on the code's page"),
     /** Details of this occurrence, such as the changed version or the exceeded limit. */
     details: mapOf(opaque<unknown>()),
+    /** From `POST /diff`, the changes of files that need a change request which cannot be submitted. */
+    diff: ref<DiffView>('Diff'),
   },
 )
 /** An RFC 9457 problem document with our extension members. */
 export interface Problem extends Infer<typeof problemSchema> {}
-
-/** Only in responses to writes. */
-export const writeWarnings = array(text('a warning about input that is valid but probably a mistake'))

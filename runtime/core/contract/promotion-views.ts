@@ -11,7 +11,7 @@ import {
   time,
 } from '../manifest/json-schema.ts'
 import { entriesDiff } from './diff-views.ts'
-import { writeWarnings } from './problem-views.ts'
+import { writeWarnings } from './write-warnings.ts'
 import { previewFindings } from './protection-views.ts'
 
 const cell = object({

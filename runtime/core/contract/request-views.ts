@@ -13,7 +13,7 @@ import {
   text,
   time,
 } from '../manifest/json-schema.ts'
-import { writeWarnings } from './problem-views.ts'
+import { writeWarnings } from './write-warnings.ts'
 import { evidenceSchema } from './promotion-views.ts'
 
 /** The base version of a key edit. */

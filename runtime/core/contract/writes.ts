@@ -15,7 +15,13 @@ import type { PoliciesVerdict } from './verdict-views.ts'
 import type { DiffView, DryRunView, JobView, NewToken, NodeView } from './views.ts'
 import type { OperationFlags } from '../../../actors/domain/engine-plan.ts'
 import type { ComparedKey, PromotionView, EvidenceView } from './promotion-views.ts'
+import type { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { RollbackPreview } from './diff-views.ts'
+
+export interface ManifestPreview extends DryRunView {
+  /** The error that `apply --request` would get, if the files need a change request that cannot be submitted. */
+  readonly obstacle?: KonorError
+}
 
 export interface DeclarationWrites {
   apply(sources: readonly ManifestSource[], options: ApplyOptions, caller: Caller): Promise<JobView>
@@ -28,7 +34,7 @@ export interface DeclarationWrites {
     sources: readonly ManifestSource[],
     caller: Caller,
     options?: Pick<ApplyOptions, 'prune' | 'request'> & MergeOptions,
-  ): Promise<DryRunView>
+  ): Promise<ManifestPreview>
   changeEntries(change: EntryChange, caller: Caller): Promise<JobView>
   /** Returns what `changeEntries` would change now, or throws the same errors. Writes nothing. */
   previewEntries(change: EntryChange, caller: Caller): Promise<DiffView>

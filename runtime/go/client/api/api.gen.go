@@ -7160,6 +7160,7 @@ type Problem struct {
 	Code    string                     `json:"code"`
 	Detail  string                     `json:"detail"`
 	Details map[string]json.RawMessage `json:"details,omitempty"`
+	Diff    *Diff                      `json:"diff,omitempty"`
 	Errors  []struct {
 		File    *string `json:"file,omitempty"`
 		Line    *int64  `json:"line,omitempty"`
@@ -13356,21 +13357,21 @@ type ClientInterface interface {
 	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
 	PostDeploymentsPathStatePush(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, body PostDeploymentsPathStatePushJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDiffWithBody Show what manifests would change
+	// PostDiffWithBody Show what manifests would change. If no change request can hold them, the error has the `diff`
 	//
 	// Takes any type of body and a specified content type.
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithBody(ctx context.Context, params *PostDiffParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDiff Show what manifests would change
+	// PostDiff Show what manifests would change. If no change request can hold them, the error has the `diff`
 	//
 	// Takes a body of the `application/json` content type.
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiff(ctx context.Context, params *PostDiffParams, body PostDiffJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// PostDiffWithApplicationVndKonorSourcesPlusJSONBody Show what manifests would change
+	// PostDiffWithApplicationVndKonorSourcesPlusJSONBody Show what manifests would change. If no change request can hold them, the error has the `diff`
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type.
 	//
@@ -15577,7 +15578,7 @@ func (c *Client) PostDeploymentsPathStatePush(ctx context.Context, path string, 
 	return c.Client.Do(req)
 }
 
-// PostDiffWithBody Show what manifests would change
+// PostDiffWithBody Show what manifests would change. If no change request can hold them, the error has the `diff`
 //
 // Takes any type of body and a specified content type.
 //
@@ -15594,7 +15595,7 @@ func (c *Client) PostDiffWithBody(ctx context.Context, params *PostDiffParams, c
 	return c.Client.Do(req)
 }
 
-// PostDiff Show what manifests would change
+// PostDiff Show what manifests would change. If no change request can hold them, the error has the `diff`
 //
 // Takes a body of the `application/json` content type.
 //
@@ -15611,7 +15612,7 @@ func (c *Client) PostDiff(ctx context.Context, params *PostDiffParams, body Post
 	return c.Client.Do(req)
 }
 
-// PostDiffWithApplicationVndKonorSourcesPlusJSONBody Show what manifests would change
+// PostDiffWithApplicationVndKonorSourcesPlusJSONBody Show what manifests would change. If no change request can hold them, the error has the `diff`
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type.
 //
@@ -40003,21 +40004,21 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /api/v1/deployments/{path}/state/push (the `PostDeploymentsPathStatePush` operationId).
 	PostDeploymentsPathStatePushWithResponse(ctx context.Context, path string, params *PostDeploymentsPathStatePushParams, body PostDeploymentsPathStatePushJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDeploymentsPathStatePushResponse, error)
 
-	// PostDiffWithBodyWithResponse Show what manifests would change
+	// PostDiffWithBodyWithResponse Show what manifests would change. If no change request can hold them, the error has the `diff`
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithBodyWithResponse(ctx context.Context, params *PostDiffParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PostDiffResponse, error)
 
-	// PostDiffWithResponse Show what manifests would change
+	// PostDiffWithResponse Show what manifests would change. If no change request can hold them, the error has the `diff`
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
 	// Corresponds with POST /api/v1/diff (the `PostDiff` operationId).
 	PostDiffWithResponse(ctx context.Context, params *PostDiffParams, body PostDiffJSONRequestBody, reqEditors ...RequestEditorFn) (*PostDiffResponse, error)
 
-	// PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Show what manifests would change
+	// PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Show what manifests would change. If no change request can hold them, the error has the `diff`
 	//
 	// Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -50773,7 +50774,7 @@ func (c *ClientWithResponses) PostDeploymentsPathStatePushWithResponse(ctx conte
 	return ParsePostDeploymentsPathStatePushResponse(rsp)
 }
 
-// PostDiffWithBodyWithResponse Show what manifests would change
+// PostDiffWithBodyWithResponse Show what manifests would change. If no change request can hold them, the error has the `diff`
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -50786,7 +50787,7 @@ func (c *ClientWithResponses) PostDiffWithBodyWithResponse(ctx context.Context, 
 	return ParsePostDiffResponse(rsp)
 }
 
-// PostDiffWithResponse Show what manifests would change
+// PostDiffWithResponse Show what manifests would change. If no change request can hold them, the error has the `diff`
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -50799,7 +50800,7 @@ func (c *ClientWithResponses) PostDiffWithResponse(ctx context.Context, params *
 	return ParsePostDiffResponse(rsp)
 }
 
-// PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Show what manifests would change
+// PostDiffWithApplicationVndKonorSourcesPlusJSONBodyWithResponse Show what manifests would change. If no change request can hold them, the error has the `diff`
 //
 // Takes a body of the `application/vnd.konor.sources+json` content type, and returns a wrapper object for the known response body format(s).
 //

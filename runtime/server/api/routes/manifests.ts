@@ -30,7 +30,9 @@ import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
 import { fileModeSchema } from '../../../core/manifest/schema-parts.ts'
 import { respondWithRequest } from './requests.ts'
 import { isPath } from '../../../../actors/domain/names.ts'
-import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { withoutHiddenGroups } from '../../../core/governance/hidden-groups.ts'
+import { sendProblem } from '../error-handler.ts'
 
 interface ManifestQuery extends MergeOptions {
   readonly prune?: string
@@ -172,33 +174,37 @@ function previewRoutes(app: FastifyInstance, context: ApiContext): void {
     body,
     config: { takesManifests: true, isPreview: true },
   } as const
-  const preview = (
-    request: FastifyRequest<{ Body: ManifestBody; Querystring: ManifestQuery }>,
-    asRequest = true,
-  ) =>
-    control.preview(request.body.sources, callerOf(request), {
-      ...manifestOptions(request.query),
-      request: asRequest,
-    })
+  const preview = (request: FastifyRequest<{ Body: ManifestBody; Querystring: ManifestQuery }>) =>
+    control.preview(request.body.sources, callerOf(request), manifestOptions(request.query))
 
   addRoute(app, 'POST', '/api/v1/plan', {
     ...common,
     summary: 'Compile manifests into a plan, and return it with its digest',
     answers: { 200: ref('Plan') },
     async handler(request) {
-      // A read-only key also gets the plan of files that no request can hold.
-      const { plan } = await preview(request, callerOf(request).scopes.includes('admin'))
+      const { plan, obstacle } = await preview(request)
+      // Released pipelines rely on both results: a read-only key gets the plan, and a key that can write fails.
+      if (obstacle && callerOf(request).scopes.includes('admin')) throw obstacle
       return shownPlan(control, readerOf(context, request), plan)
     },
   })
 
   addRoute(app, 'POST', '/api/v1/diff', {
     ...common,
-    summary: 'Show what manifests would change',
+    summary: 'Show what manifests would change. If no change request can hold them, the error has the `diff`',
     answers: { 200: ref('Diff') },
-    async handler(request) {
-      const { diff } = await preview(request)
-      return shownDiff(control, readerOf(context, request), diff)
+    async handler(request, reply) {
+      const { diff, obstacle } = await preview(request)
+      const reader = readerOf(context, request)
+      if (obstacle === undefined) return shownDiff(control, reader, diff)
+      // The status stays an error, because pipelines block a merge with it.
+      const error = withoutHiddenGroups(obstacle, () => reader)
+      try {
+        return sendProblem(error, request, reply, { diff: shownDiff(control, reader, diff) })
+      } catch (thrown) {
+        // A caller who may not view the diff still needs the way out.
+        throw isKonorError(thrown, 'KONOR_ENGINE_DENIED') ? obstacle : thrown
+      }
     },
   })
 }

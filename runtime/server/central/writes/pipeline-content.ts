@@ -18,13 +18,13 @@ import type { ManifestSource } from '../../../core/manifest/manifest-document.ts
 import { isRequestable } from './request-content.ts'
 import { rawDocuments } from './request-sources.ts'
 
-/** Throws if an apply that needs approval also deletes something, or changes a kind that no request can hold. */
-export function refuseDirectChanges(
+/** Returns an error if an apply that needs approval also deletes something, or changes a kind that no request holds. */
+export function requestObstacle(
   view: StateView,
   hooks: readonly FoldHooks[],
   sources: readonly ManifestSource[],
   body: DeclareBody,
-): void {
+): KonorError | undefined {
   const { sets, job, documents = [] } = body
   const changed = documents.filter(({ kind }) => !isRequestable(kind))
   const deleted = sets.flatMap(({ path, declare }) => (declare === null ? path : []))
@@ -32,11 +32,11 @@ export function refuseDirectChanges(
     ...(changed.length > 0 ? [changeAdvice(sources, changed, roleFor(view, hooks, body, changed))] : []),
     ...(deleted.length > 0 ? [deletionAdvice(view, deleted)] : []),
   ]
-  if (obstacles.length > 0)
-    throw new KonorError(
-      'KONOR_ENGINE_NOT_POSSIBLE',
-      `these files need a change request. ${[obstacles.join('. '), ...continuingJobWarnings(view, job)].join('; ')}`,
-    )
+  if (obstacles.length === 0) return undefined
+  return new KonorError(
+    'KONOR_ENGINE_NOT_POSSIBLE',
+    `these files need a change request. ${[obstacles.join('. '), ...continuingJobWarnings(view, job)].join('; ')}`,
+  )
 }
 
 /** Tries the direct change as a member of every admin team. */

@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { runKonor } from '../../../../simulations/kit/spawn-konor.test.kit.ts'
+import { PROPOSALS_PER_PERSON_MAX } from '../../../core/leader/commands/request-limits.ts'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 
 const FLAGS = 'keepEdits=true&skipRejected=true&prune=/shop'
@@ -45,8 +46,9 @@ async function startShop(t: ExecutionContext, role = 'publisher') {
     return body.job
   }
   const home = tempDir(t)
-  const konor = (...words: string[]) =>
-    runKonor(home, words, { env: { KONOR_URL: central.url, KONOR_API_KEY: readKey } })
+  const konorWith = (key: string, ...words: string[]) =>
+    runKonor(home, words, { env: { KONOR_URL: central.url, KONOR_API_KEY: key } })
+  const konor = (...words: string[]) => konorWith(readKey, ...words)
   /** Returns the notes that the CLI prints to a new key of a team. */
   const notesFor = async (name: string, team: string) => {
     const key = String((await root('POST', 'keys', { name, teams: [team] })).body.key)
@@ -72,6 +74,7 @@ async function startShop(t: ExecutionContext, role = 'publisher') {
     publish,
     wait,
     konor,
+    konorWith,
     hotfix,
     notesFor,
   }
@@ -271,6 +274,67 @@ test.serial('a rehearsal and a read-only plan accept a new key with its Schema',
   const { code, err } = await konor('plan', '-f', file)
   t.is(code, 0, err)
   t.regex(err, /A request cannot change schema/)
+})
+
+const OBSTACLES: Readonly<Record<string, readonly [(lines: string[]) => string[], RegExp]>> = {
+  'a prune': [lines => lines.slice(0, -1), /konor delete configset \/shop\/spare --wait/],
+  'a Schema': [lines => [...lines, SCHEMA], /cannot change schema \/shop\/schema.*konor apply -f/],
+  'a Namespace': [
+    lines => lines.map(line => line.replace('approvals: 1', 'approvals: 2')),
+    /cannot change namespace \/shop.*konor apply -f/,
+  ],
+}
+
+for (const [name, [withObstacle, advice]] of Object.entries(OBSTACLES))
+  test.serial(`diff prints its changes beside ${name}, names the way out and exits with 4`, async t => {
+    const { root, files, konorWith, withKey } = await startShop(t)
+    const [file, text] = [join(tempDir(t), 'shop.yaml'), manifests(...withObstacle(files({ limit: 4711 })))]
+    writeFileSync(file, text)
+    const flags = ['-f', file, '--keep-edits', '--prune', '/shop']
+    for (const readOnly of [true, false]) {
+      const key = String(
+        (await root('POST', 'keys', { name: `k-${readOnly}`, teams: ['ci'], readOnly })).body.key,
+      )
+      const diff = await konorWith(key, 'diff', ...flags)
+      t.is(diff.code, 4, diff.err)
+      t.regex(diff.out, /4711/)
+      t.regex(diff.err, advice)
+      t.notRegex(diff.err, /To submit one/)
+
+      // A client that does not know `diff` still sees the error.
+      const { status, body } = await withKey(key)('POST', `diff?${FLAGS}`, text)
+      t.is(status, 409)
+      t.like(body, { code: 'KONOR_ENGINE_NOT_POSSIBLE', diff: { changed: true } })
+      const json = await konorWith(key, 'diff', ...flags, '-o', 'json')
+      t.is(json.code, 4)
+      t.deepEqual(JSON.parse(json.out).sets, body.diff.sets)
+
+      const plan = await konorWith(key, 'plan', ...flags)
+      t.is(plan.code, readOnly ? 0 : 4, plan.err)
+      t.regex(plan.err, advice)
+    }
+  })
+
+test.serial('a diff also survives the limit of open requests', async t => {
+  const { ci, files } = await startShop(t)
+  for (let n = 0; n < PROPOSALS_PER_PERSON_MAX; n++)
+    await ci('POST', 'requests', { changes: [{ path: '/shop/spare', set: { n } }] })
+  const { body } = await ci('POST', `diff?${FLAGS}`, manifests(...files({ limit: 4711 })))
+  t.like(body, { code: 'KONOR_ENGINE_QUEUE_FULL', diff: { changed: true } })
+})
+
+test.serial('an obstacle comes with no diff that its caller may not view', async t => {
+  const { ci, reader, person, files } = await startShop(t)
+  const outsider = await person('other', 'bank')
+  const denied = await outsider('POST', `diff?${FLAGS}`, manifests(...files({ limit: 2 }), SCHEMA))
+  t.like(denied, { status: 403, body: { diff: undefined } })
+  const notify = 'approvals: 1, notify: [{ url: "https://hooks.example/a" }]'
+  const text = manifests(...files({ limit: 2 }).map(line => line.replace('approvals: 1', notify)))
+  for (const key of [ci, reader])
+    t.like((await key('POST', `diff?${FLAGS}`, text)).body, {
+      code: 'KONOR_ENGINE_NOT_POSSIBLE',
+      diff: undefined,
+    })
 })
 
 test.serial("the pipeline's redelivery lasts while the files have its values", async t => {

@@ -28,7 +28,7 @@ import {
 } from './earlier-requests.ts'
 import { editWarnings } from './edit-warnings.ts'
 import { readerWith } from './parse-ahead.ts'
-import { continuingJobWarnings, refuseDirectChanges } from './pipeline-content.ts'
+import { continuingJobWarnings, requestObstacle } from './pipeline-content.ts'
 import { withBlobs } from './preview.ts'
 import { replacedRequests, withReplacedTitles } from './replaced-requests.ts'
 import { compileDraft, draftRequest, optionsOf, orRefusal, UNRESTRICTED } from './request-content.ts'
@@ -111,7 +111,8 @@ export function proposalFor(
   const { view } = preparation
   const { id, caller, options } = apply.submission
   const body = declarationOf(prepared.input)
-  refuseDirectChanges(view, registry.foldHooks, apply.sources, body)
+  const obstacle = requestObstacle(view, registry.foldHooks, apply.sources, body)
+  if (obstacle) throw obstacle
   const refusal = findMap(registry.foldHooks, hook => hook.admit?.(view, caller.principal, body))
   if (refusal) throw new KonorError(refusal.code, refusal.message, { details: refusal.details ?? {} })
   if (options.urgent === true || options.supersede === true || options.onFailure === 'rollback-all')

@@ -1,6 +1,6 @@
-import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import type { ApplyOptions, ControlWrites } from '../../../core/contract/writes.ts'
+import type { ApplyOptions, ControlWrites, ManifestPreview } from '../../../core/contract/writes.ts'
 import type { DiffView, DryRunView } from '../../../core/contract/views.ts'
 import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
@@ -16,7 +16,7 @@ import { dryRunJob, jobRequest, type WritesContext } from './writes-context.ts'
 import type { JobRequest, Preparation } from '../../../core/leader/preparation.ts'
 import { declarationOf, inputOf } from '../../../core/leader/input-of.ts'
 import { directDeclaration } from '../../../core/leader/prepare/review/route-apply.ts'
-import { continuingJobWarnings, refuseDirectChanges } from './pipeline-content.ts'
+import { continuingJobWarnings, requestObstacle } from './pipeline-content.ts'
 import { continuedRedelivery, type PipelineApply } from './earlier-requests.ts'
 import { proposalFor } from './pipeline-requests.ts'
 import { undoWarnings } from './undo-warnings.ts'
@@ -33,6 +33,12 @@ type Previewed = PreparedApply & {
   readonly preview: DryRunView | undefined
   readonly apply: PipelineApply
   readonly needsRequest: boolean
+  readonly obstacle?: KonorError | undefined
+}
+
+interface Preparing {
+  readonly submission: JobRequest
+  readonly prepare: (preparation: Preparation) => Previewed
 }
 
 const NEEDS_REQUEST =
@@ -49,7 +55,7 @@ export function previewWrites(
     documents: readonly ManifestDocument[],
     caller: Caller,
     options: ApplyOptions,
-  ) => {
+  ): Preparing => {
     const submission = jobRequest(context, previewingCaller(caller), 'apply', options)
     const prepare = (preparation: Preparation): Previewed => {
       const given = { submission, sources, documents }
@@ -57,8 +63,6 @@ export function previewWrites(
       const prepared = prepareApply(preparation, apply.submission, documents)
       const body = declarationOf(prepared.input)
       const direct = options.request === true ? directDeclaration(preparation, prepared) : body
-      if (direct === undefined)
-        refuseDirectChanges(preparation.view, leader.registry.foldHooks, sources, body)
       return {
         ...prepared,
         input: inputOf(submission.caller, 'declare', direct ?? body),
@@ -70,31 +74,68 @@ export function previewWrites(
     return { submission, prepare }
   }
   // The input is also folded, so a dry run fails wherever the apply would fail, with the same message.
-  const dryRun: ControlWrites['dryRun'] = async (sources, options, caller) => {
-    const documents = await check(sources, caller)
-    const { submission, prepare } = preparing(sources, documents, caller, options)
+  const asWriter = async (
+    { submission, prepare }: Preparing,
+    onRequest: () => void = () => {},
+  ): Promise<Previewed> => {
     const { made } = await dryRunJob(context, submission, preparation => {
       const previewed = prepare(preparation)
       if (!previewed.needsRequest) return { ...previewed, made: previewed }
+      onRequest()
       const { blobs = [], ...step } = proposalFor(leader.registry, preparation, previewed.apply, previewed)
       return { input: inputOf(submission.caller, 'propose', step), blobs, made: previewed }
     })
-    return completePreview(context, caller, documents, made)
+    return made
   }
   return {
-    dryRun,
-    async preview(sources, caller, given = {}) {
-      const options = { request: true, ...given }
-      if (caller.scopes.includes('admin')) return dryRun(sources, options, caller)
-      const documents = await check(sources, { scopes: ['admin'] })
-      const made = await readOnlyPreview(
-        leader,
-        caller.principal,
-        documents,
-        preparing(sources, documents, caller, options).prepare,
-      )
+    async dryRun(sources, options, caller) {
+      const documents = await check(sources, caller)
+      const made = await asWriter(preparing(sources, documents, caller, options))
       return completePreview(context, caller, documents, made)
     },
+    async preview(sources, caller, given = {}): Promise<ManifestPreview> {
+      const documents = await check(sources, { scopes: ['admin'] })
+      const steps = preparing(sources, documents, caller, { request: true, ...given })
+      const asReader = (): Promise<Previewed> =>
+        readOnlyPreview(leader, caller.principal, documents, preparation => {
+          const made = steps.prepare(preparation)
+          if (!made.needsRequest) return made
+          const body = declarationOf(made.input)
+          return {
+            ...made,
+            obstacle: requestObstacle(preparation.view, leader.registry.foldHooks, sources, body),
+          }
+        })
+      const made = caller.scopes.includes('admin')
+        ? await despiteObstacle(onRequest => asWriter(steps, onRequest), asReader)
+        : await asReader()
+      const view = await completePreview(context, caller, documents, made)
+      return made.obstacle ? { ...view, obstacle: made.obstacle } : view
+    },
+  }
+}
+
+/**
+ * If the change request fails, the caller still gets what a read-only key of its teams would see. The fold has not
+ * authorized that caller, so `asReader` checks its read access.
+ *
+ * @param asWriter calls its argument when it finds that the files need a request.
+ */
+async function despiteObstacle(
+  asWriter: (onRequest: () => void) => Promise<Previewed>,
+  asReader: () => Promise<Previewed>,
+): Promise<Previewed> {
+  let needsRequest = false
+  try {
+    return await asWriter(() => (needsRequest = true))
+  } catch (obstacle) {
+    if (!needsRequest || !isKonorError(obstacle)) throw obstacle
+    // A denial and a fault of central are no verdict on the files.
+    if (obstacle.spec.status === 403 || obstacle.spec.status >= 500) throw obstacle
+    const made = await asReader().catch((thrown: unknown) => {
+      throw isKonorError(thrown) ? obstacle : thrown
+    })
+    return { ...made, obstacle }
   }
 }
 
@@ -160,7 +201,8 @@ async function completePreview(
   const apply = { documents, orders: made.from?.orders ?? [] }
   const waves = previewWaves(context.leader.view, caller.principal, made.from?.compiled.groupPlans ?? [])
   let diff = waves.length === 0 ? view.diff : { ...view.diff, waves }
-  for (const module of context.modules)
+  // A module may run an engine, which needs files that the fold has accepted.
+  for (const module of made.obstacle ? [] : context.modules)
     diff = (await module.extendDiff?.(context, caller, diff, apply)) ?? diff
   return { ...view, diff: await withPlainSecrets(assessed(context, caller.principal, diff, made)) }
 }
@@ -185,7 +227,7 @@ async function withWarnings(
   const { view } = context.leader
   const { principal } = caller
   const warnings = [
-    ...(made.needsRequest
+    ...(made.needsRequest && made.obstacle === undefined
       ? [NEEDS_REQUEST, ...continuingJobWarnings(view, declarationOf(made.input).job)]
       : []),
     ...(await undoWarnings(view, principal, made)(context.leader)),
