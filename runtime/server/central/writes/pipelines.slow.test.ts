@@ -60,6 +60,23 @@ test('a repeated value of a ConfigSet with over 100 groups waits for the last of
   t.is((await submission(pipeline, empty)).state, 'committed')
 })
 
+test('an edit and a merge of the same version do not share their findings', async t => {
+  const pipeline = await Pipeline.start(t)
+  const change = await merge(pipeline, 'pool: 2, color: red')
+  await pipeline.accept('dev', 'staging')
+  // Neither job makes a version. The merge submits `pool`, and the edit does not.
+  const empty = await merge(pipeline, 'pool: 2, color: red')
+  const edit = await pipeline.set('/base', { color: 'red' })
+  const waitsFor = { [empty]: [change], [edit]: [] }
+  for (const jobs of [
+    [empty, edit],
+    [edit, empty],
+  ]) {
+    const reads = createReads(readsOf(pipeline.core))
+    for (const job of jobs) t.deepEqual((await reads.jobSubmission(job, SEES_ALL)).waitsFor, waitsFor[job])
+  }
+})
+
 test('a later merge skips a rejected value, names it, and blames its job', async t => {
   const pipeline = await Pipeline.start(t)
   const bad = await rejected(pipeline, 'pool: 9, color: red')
