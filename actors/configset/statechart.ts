@@ -46,6 +46,15 @@ export interface ConfigSetContext {
   readonly times?: readonly VersionTime[]
   /** The entries that a manifest last submitted. They are empty after a prune. Absent before fold version 27. */
   readonly manifest?: Digest
+  /** The fold never reads it. Absent before fold version 34. */
+  readonly manifestOrigin?: ManifestOrigin
+}
+
+export type ManifestOrigin = {
+  /** The author of the last manifest that changed the record. */
+  readonly by: string
+  /** The urgent job that created the ConfigSet, until an ordinary manifest declares it. */
+  readonly createdBy?: string
 }
 
 interface Declared {
@@ -63,7 +72,7 @@ interface Declared {
 type ConfigSetEvent =
   | ({ readonly type: 'DECLARE' } & Declared)
   | ({ readonly type: 'DELETE' } & Pick<Declared, 'by' | 'job' | 'message'>)
-  | { readonly type: 'RECORD_MANIFEST'; readonly digest: Digest }
+  | { readonly type: 'RECORD_MANIFEST'; readonly digest: Digest; readonly origin?: ManifestOrigin }
 
 declare module '../domain/instruction.ts' {
   interface Events {
@@ -101,7 +110,10 @@ export const configSetStatechart = defineStatechart<ConfigSetContext>()({
   },
   guards: {},
   updates: {
-    recordManifest: (_, { digest }: On<ConfigSetEvent, 'RECORD_MANIFEST'>) => ({ manifest: digest }),
+    recordManifest: (_, { digest, origin }: On<ConfigSetEvent, 'RECORD_MANIFEST'>) => ({
+      manifest: digest,
+      ...(origin && { manifestOrigin: origin }),
+    }),
     addVersion: (context, event: On<ConfigSetEvent, 'DECLARE'>) => ({
       labels: event.labels,
       ...pushVersion(context, versionEntryOf(context.head.version + 1, event, event.at.wallMs), event.at),

@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 33
+export const FOLD_VERSION = 34
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -219,6 +219,8 @@ export const SINCE = {
   // Version 33. A group can accept risks. A report can state that only one-off programs read the group.
   // A deployment can repeat a task after an outage of its Git host.
   // An empty job displaces no real change. A request check can have medians, and two more warnings.
+
+  // Version 34. The record of a manifest has its origin. A group records the layers that a mitigation changed.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

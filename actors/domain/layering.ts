@@ -1,5 +1,6 @@
 // How a group combines its ConfigSets, and which of the resulting bundles a node receives.
 
+import type { CborValue } from './canonical/cbor-value.ts'
 import { type Digest, digestOf } from './canonical/digest.ts'
 import { labelsText, type NodeLabels } from './node-labels.ts'
 
@@ -27,6 +28,12 @@ export interface Layered {
   readonly sets: readonly string[]
   readonly layering?: Layering | undefined
 }
+
+/** One value of a path, `merge` or `order` within a group's layers. */
+export type LayerPart = { readonly part: string; readonly value: CborValue }
+
+/** A part that an undo or an urgent job changed. `value` is the one before that job, which the manifests still have. */
+export type LayerEdit = LayerPart & { readonly job: string }
 
 export type BundleRef = { readonly digest: Digest; readonly sizeBytes: number }
 

@@ -8,7 +8,7 @@ import type { Departure } from '../domain/places.ts'
 import type { FlagBaseline } from '../domain/request-counts.ts'
 import type { Revision } from '../domain/revision.ts'
 import type { BrokenRoute } from '../domain/route-counts.ts'
-import type { Layering } from '../domain/layering.ts'
+import type { LayerEdit, Layering } from '../domain/layering.ts'
 import type { AfterSpec, SoakOnsets } from '../domain/group-order.ts'
 
 /**
@@ -101,6 +101,8 @@ export interface GroupContext {
   /** `spec.sets`, followed by the ConfigSets of `spec.overrides`. */
   readonly sets: readonly string[]
   readonly layering?: Layering | undefined
+  /** Absent if there are none. The fold never reads them. Since fold version 34. */
+  readonly layerEdits?: readonly LayerEdit[] | undefined
   /** Name of a declared or built-in policy. */
   readonly policy: string
   readonly labels: Readonly<Record<string, string>>
@@ -262,6 +264,7 @@ export function groupSpecOf({
 
 export type GroupEvent =
   | ({ readonly type: 'RESPEC' } & GroupSpec)
+  | { readonly type: 'RECORD_LAYER_EDITS'; readonly edits: readonly LayerEdit[] }
   | { readonly type: 'REKEY' }
   | { readonly type: 'ROUTES_JUDGED'; readonly routes: readonly BrokenRoute[] }
   /** A node's variant changed. An agent never accepts two bundles under one revision number. */

@@ -120,6 +120,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     entry: 'announceDeclared',
     on: {
       RESPEC: { actions: ['setSpec', 'announceDeclared'] },
+      RECORD_LAYER_EDITS: { actions: 'recordLayerEdits' },
       CLAIM: { actions: 'recordNonOperatorChange' },
       REKEY: { actions: 'advanceKeyGeneration' },
       RETRY: { actions: 'advanceRetryNumber' },
@@ -411,6 +412,9 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     cancelRetry,
     setStalled,
     setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => groupSpecOf(event),
+    recordLayerEdits: (_, { edits }: On<GroupEvent, 'RECORD_LAYER_EDITS'>) => ({
+      layerEdits: edits.length === 0 ? undefined : edits,
+    }),
     recordNonOperatorChange: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     advanceKeyGeneration: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
     advanceRetryNumber: (context, event: On<GroupEvent, 'RETRY'>) => ({

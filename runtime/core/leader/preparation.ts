@@ -75,6 +75,8 @@ export interface JobRequest {
   readonly retries?: { readonly groups: readonly string[]; readonly layers: readonly string[] }
   /** The origin of the ConfigSet version that a promotion declares. */
   readonly promotedFrom?: Origin
+  /** Who submitted the manifests of a change request. Defaults to the caller. */
+  readonly author?: string | undefined
   /** Limits the publication of a change request to the reviewed keys. */
   readonly review?: Review | undefined
 }

@@ -24,8 +24,8 @@ import type { StateView } from '../../kernel/kernel-state.ts'
 import type { Reference } from '../../manifest/references.ts'
 import { declaredPolicy } from '../state-queries.ts'
 import type { Idempotency } from './idempotency.ts'
-import type { Origin } from '../../../../actors/configset/statechart.ts'
-import { type Layering, variantFields } from '../../../../actors/domain/layering.ts'
+import type { ManifestOrigin, Origin } from '../../../../actors/configset/statechart.ts'
+import { type LayerEdit, type Layering, variantFields } from '../../../../actors/domain/layering.ts'
 import type { AfterSpec, GroupOrder } from '../../../../actors/domain/group-order.ts'
 
 /**
@@ -51,6 +51,8 @@ export interface SetChange {
 export interface ManifestRecord {
   readonly path: string
   readonly digest: Digest
+  /** Omitted if it stays, and before fold version 34. */
+  readonly origin?: ManifestOrigin
 }
 
 /** The action of a declaration that copies committed values from another path. */
@@ -67,6 +69,14 @@ export const UNDO_ACTION = 'job.undo'
 
 /** The action that compiles a change request for review. It is never recorded. */
 export const DRAFT_ACTION = 'request.draft'
+
+/** The actions whose whole ConfigSets come from a user's manifests. Every other write is an edit. */
+export const MANIFEST_ACTIONS: ReadonlySet<string> = new Set([
+  'apply',
+  DRAFT_ACTION,
+  'request.publish',
+  'request.break-glass',
+])
 
 /** The action of a declaration that reseals values without changing them. */
 export const SEAL_ACTION = 'config.seal'
@@ -134,6 +144,8 @@ export interface DeclareBody extends Withdrawals {
   readonly sets: readonly SetChange[]
   /** The records that change, with or without a new version. Omitted if empty, and before fold version 27. */
   readonly manifests?: readonly ManifestRecord[]
+  /** The groups whose edited layers change. Omitted if empty, and before fold version 34. */
+  readonly layerEdits?: readonly { readonly group: string; readonly edits: readonly LayerEdit[] }[]
   readonly groups: readonly GroupChange[]
   readonly policies: readonly PolicyChange[]
   /** Omitted if the job adds none, and before fold version 12. */
@@ -192,8 +204,8 @@ export function versionOf(view: StateView, address: Address<'document'>): number
 }
 
 export function recordManifests({ manifests = [] }: Pick<DeclareBody, 'manifests'>): readonly Instruction[] {
-  return manifests.map(({ path, digest }) =>
-    send(configSetAddress(path), { type: 'RECORD_MANIFEST', digest }),
+  return manifests.map(({ path, ...record }) =>
+    send(configSetAddress(path), { type: 'RECORD_MANIFEST', ...record }),
   )
 }
 

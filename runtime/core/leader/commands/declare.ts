@@ -75,6 +75,9 @@ export function declareCommand(hooks: readonly FoldHooks[]): CommandHandler<Decl
         ),
         ...recordManifests(body),
         ...body.groups.map(group => declareGroup(view, group, at, position.foldVersion)),
+        ...(body.layerEdits ?? []).map(({ group, edits }) =>
+          send(groupAddress(group), { type: 'RECORD_LAYER_EDITS', edits }),
+        ),
         ...recordClaims(view, input.by, body.groups, position.foldVersion),
         ...moveNodes(view, moves),
         ...body.retry.map(group => send(groupAddress(group), { type: 'RETRY', ...acceptanceField(body) })),

@@ -24,7 +24,7 @@ import type { ValueReading } from '../preparation.ts'
 import { groupNamed } from '../state-queries.ts'
 import { memoized } from './checks/schema-check.ts'
 import { recordedEntries } from './manifests/manifest-records.ts'
-import { hasCommittedIn, layerWriters } from './manifests/missing-layers.ts'
+import { hasCommittedIn, layerWriters, undoneBy } from './manifests/missing-layers.ts'
 import type { Submission, SubmittedSet } from './manifests/submitted-values.ts'
 import { isWrite, type KeyChange, KeyHistories } from './versions/key-changes.ts'
 import { agreeAt } from './versions/patches.ts'
@@ -73,6 +73,7 @@ interface Comparison {
 /**
  * Judges one ConfigSet in some of the groups that layer it.
  * @param named The keys of the job's edit, or undefined if it submitted a whole document.
+ * @param isEdit Whether the job's values are missing from the last manifest, as those of an urgent apply are.
  */
 export function judgeSet(
   reading: ValueReading,
@@ -80,6 +81,7 @@ export function judgeSet(
   { version, edit }: SubmittedSet,
   named: readonly string[] | undefined,
   groupNames: readonly string[],
+  isEdit: boolean,
 ): Finding[] {
   const { view } = reading
   const versions = versionsAt(view, path)
@@ -89,7 +91,7 @@ export function judgeSet(
     [group.committed, finishedRevision(view, group)].every(one => one?.pins[path]?.digest === own?.digest)
   if (own === versions[0] && !own?.deleted && edit === undefined && groups.every(isCommitted)) return []
   const head = entriesOfVersion(reading, versions[0])
-  const manifest = named === undefined ? recordedEntries(reading, path) : undefined
+  const manifest = isEdit ? undefined : recordedEntries(reading, path)
   // Once the job's version is evicted, the later writes answer for it.
   const declared = own === undefined ? (manifest ?? head) : entriesOfVersion(reading, own)
   const submitted = own && edit ? withEdit(declared, edit.set, edit.remove) : declared
@@ -181,6 +183,7 @@ function judgeLayers(
   const own = writers.findLastIndex(one => one.createdSeq <= job.createdSeq)
   const undoes = writers.at(-1)?.undoes
   if (undoes !== undefined && undoes === (undone ?? writers[own]?.id)) return { state: 'undone', job: undoes }
+  if (undone && undone === undoneBy(view, group.layerEdits)) return { state: 'undone', job: undone }
   if (committed !== null && isSameLayering(group, committed)) return undefined
   // Only a later job's layers are missing.
   const since = writers.slice(undone ? own + 1 : own, -1)

@@ -27,6 +27,7 @@ import { adoptedGroups, refuseOtherKeys } from '../adopted-groups.ts'
 import {
   type AddedReference,
   DRAFT_ACTION,
+  MANIFEST_ACTIONS,
   type SetChange,
   SEAL_ACTION,
   ROLLBACK_ACTION,
@@ -38,7 +39,7 @@ import type { Preparation, Prepared, PreparedOrder, JobRequest } from '../prepar
 import { gateWarnings, refuseDependentUrgency } from './checks/gate.ts'
 import { refuseBadOrder } from './delivery/group-order.ts'
 import { refuseChangedSpec } from './versions/declared-spec.ts'
-import { prunedManifests, prunedSets, refuseEditedPrune } from './manifests/pruned-sets.ts'
+import { prunedManifests, prunedSets } from './manifests/pruned-sets.ts'
 import { declareInput } from '../input-of.ts'
 import { misspelledKeyWarnings } from './checks/misspelled-keys.ts'
 import { validateValues, type Violations } from './checks/validate-values.ts'
@@ -55,7 +56,8 @@ import {
 import { jobOf, prepareDenied } from './plan/job-input.ts'
 import { type NewVersions, newVersions, pathsToRedeclare, refuseChangedVersion } from './plan/new-versions.ts'
 import { canonicalForm } from '../../manifest/canonical-entries.ts'
-import { type PathEntries, recordChanges, recordSealedLike } from './manifests/manifest-records.ts'
+import { layerEditsField, layerEditWarnings } from './manifests/layer-edits.ts'
+import { type PathEntries, recordChanges } from './manifests/manifest-records.ts'
 import {
   manifestsAmong,
   mergeManifests,
@@ -64,7 +66,7 @@ import {
   ownEntriesOf,
   refuseUnkeptEdits,
   refuseUnrecorded,
-  submittedEntries,
+  recordsAfter,
   withKeptEdits,
 } from './manifests/merge-edits.ts'
 import { type LayerMerge, withKeptLayers } from './manifests/missing-layers.ts'
@@ -101,9 +103,6 @@ const MODES: Readonly<Record<string, SealEntriesOptions['sealed']>> = {
   [ROLLBACK_ACTION]: 'keep',
   [UNDO_ACTION]: 'keep',
 }
-
-/** The actions whose whole ConfigSets come from a user's manifests. Every other write is an edit. */
-const MANIFEST_ACTIONS = new Set(['apply', DRAFT_ACTION, 'request.publish', 'request.break-glass'])
 
 /**
  * Turns manifests into one input: new ConfigSet versions, groups, policies, the job and its plan. The plan is compiled
@@ -187,6 +186,7 @@ interface Apply extends Submitted {
   /** The groups in which an edit retries a rejected value. */
   readonly retry: readonly string[]
   readonly pruned: readonly SetChange[]
+  readonly pruneWarnings: readonly string[]
   /** The paths of `pruned`. */
   readonly removed: readonly string[]
   readonly merges: Merges
@@ -221,9 +221,8 @@ function validatedApply(
   refuseTooManyChanges(countNew(view, open))
   refuseFailedChecks(preparation.evaluate, open)
   refuseBadOrder(view, open)
-  const pruned = prunedSets(view, request, given)
+  const { pruned, warnings: pruneWarnings } = prunedSets(preparation, request, given)
   const removed = pruned.map(({ path }) => path)
-  if (request.options.keepEdits === true) refuseEditedPrune(preparation, removed)
   const implied = prunedManifests(view, request, given, removed)
   const { merges, layers, declared } = documentsToDeclare(preparation, request, open, pathRequests, implied)
   // Resealing does not change a value's validity.
@@ -252,6 +251,7 @@ function validatedApply(
     adopted,
     retry,
     pruned,
+    pruneWarnings,
     removed,
     merges,
     layers,
@@ -269,11 +269,14 @@ function mergesOf(
   pruned: readonly PathEntries[],
 ): Merged {
   if (!MANIFEST_ACTIONS.has(request.action))
-    return { merges: new Map(), layers: { resumed: request.retries?.layers ?? [], undone: new Map() } }
+    return {
+      merges: new Map(),
+      layers: { resumed: request.retries?.layers ?? [], kept: new Map(), rolledBack: [] },
+    }
   const { keepEdits = false } = request.options
   const manifests = manifestsAmong(given, pathRequests)
   if (keepEdits) refuseUnrecorded(preparation, manifests)
-  const all = [...manifests, ...pruned]
+  const all = [...manifests, ...pruned.map(one => ({ ...one, isPruned: keepEdits }))]
   const merged = mergeManifests(
     preparation,
     request.caller.principal,
@@ -283,19 +286,6 @@ function mergesOf(
   )
   if (request.review === undefined) return merged
   return { ...merged, merges: limitedMerges(preparation, request.review, all, merged.merges) }
-}
-
-function recordsOf(preparation: Preparation, { request, declared, merges }: Apply): readonly PathEntries[] {
-  const sets = declared.filter(one => one.kind === 'ConfigSet')
-  const resealed = sets.flatMap(one => (merges.has(one.path) ? [] : recordSealedLike(preparation, one)))
-  if (merges.size === 0) return resealed
-  const heads = new Map(sets.map(({ path, entries }) => [path, entries]))
-  const reader = readerOf(preparation.view, request.caller.principal)
-  // A viewer may apply the declared values. That must not end an edit, which the next merge would then revert.
-  const submitted = [...merges]
-    .filter(([path]) => reader.may('editor', path))
-    .map(([path, merge]) => ({ path, entries: submittedEntries(preparation, merge, heads.get(path) ?? {}) }))
-  return [...resealed, ...submitted]
 }
 
 /** The correction of a rejected job must also deliver that job's unchanged manifests. The first plan finds them. */
@@ -385,9 +375,8 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): Vio
     refuseDependentUrgency(preparation, refusals, body.replans?.find(one => one.scope)?.job)
   const warnings = [
     ...violations.warnings,
-    ...[...apply.layers.undone].map(
-      ([group, id]) => `group ${group}: keeping the undo of the layers of job ${id}`,
-    ),
+    ...layerEditWarnings(preparation, apply),
+    ...apply.pruneWarnings,
     ...gateWarnings(preparation, principal, refusals, steps.order),
     ...queueWarnings(view, job),
     ...(job.immediate === 'urgent'
@@ -424,7 +413,7 @@ function declarationOf(
 ): Prepared {
   const { request, kind, pathRequests, declared, orders, retry, pruned, removed, plain, planned } = apply
   const earlier = recordEarlierSpecs(preparation.view, declared)
-  const records = recordChanges(preparation.view, recordsOf(preparation, apply))
+  const records = recordChanges(preparation.view, recordsAfter(preparation, request, declared, apply.merges))
   const sets = [...withOrigin(request, versions.changes), ...pruned]
   const submission = recordSubmission(
     preparation,
@@ -455,6 +444,7 @@ function declarationOf(
     }),
     sets,
     ...records.field,
+    ...layerEditsField(preparation.view, apply),
     groups: declaredGroups(documents),
     policies: declaredPolicies(preparation, documents),
     ...(references.length > 0 && { references }),

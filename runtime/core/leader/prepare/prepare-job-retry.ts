@@ -119,7 +119,9 @@ function retriedSets(
     .flat()
   return sets.map(({ path, head, entries, held }) => {
     const agree = agreeAt(preparation, path)
-    const edits = jobs.filter(({ id }) => editedKeys(view, id, path) !== undefined)
+    const edits = jobs.filter(
+      one => editedKeys(view, one.id, path) !== undefined || one.immediate === 'urgent',
+    )
     const edited = deliveredPatches(preparation, edits, path).flatMap(patch =>
       patch.keys.filter(key => held.has(key) && agree(key, patch.entries, head)),
     )

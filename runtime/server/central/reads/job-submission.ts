@@ -103,11 +103,12 @@ export async function readSubmission(
     await judgeLayersOf(users.flatMap(({ name, committed }) => (committed?.pins[path] ? [] : name)))
     const set = recorded ?? plainSubmittedSet(leader.view, job, path)
     const named = editedKeys(leader.view, job.id, path)
+    const isEdit = named !== undefined || job.immediate === 'urgent'
     // The pipelines of one repository submit mostly the same versions, so they share these findings.
-    const owner = named === undefined && set.edit === undefined ? 'any' : job.id
+    const owner = !isEdit && set.edit === undefined ? 'any' : job.id
     for (const groups of inSteps(users.map(({ name }) => name))) {
       const key = `${owner} ${path} ${set.version} ${groups.join()}`
-      findings.push(await read(key, reading => judgeSet(reading, path, set, named, groups)))
+      findings.push(await read(key, reading => judgeSet(reading, path, set, named, groups, isEdit)))
     }
   }
   const view = submissionView(leader.view, record, [...ofLayers, ...findings].flat(), reader)

@@ -44,6 +44,9 @@ async function* allWarnings(leader: Reading, principal: string, merges: Merges):
   const visible = [...merges.values()].filter(({ path }) => reader.may('viewer', path))
   for (const { path, displaced } of visible.filter(one => one.displaced.length > 0))
     yield `${path}: the manifest replaces the edit of ${keysText(displaced)}, which still runs. To keep it, copy it into the manifest`
+  for (const { path, setBack } of visible)
+    for (const { writer, keys } of setBack)
+      yield `${path}: the manifest sets back the urgent change of ${keysText(keys)} (${originOf(leader.view, writer)})`
   for (const [outcome, verb, advice] of OUTCOMES)
     for (const merge of visible.filter(one => one[outcome].length > 0)) {
       const writers = await writersOf(leader, merge, merge[outcome])

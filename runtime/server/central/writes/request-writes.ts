@@ -294,12 +294,13 @@ function preparePublish(
       }),
     }
   refuseUnexplainedUrgency(submission)
+  const publication = { ...submission, author: context.authors[0] }
   const prepared = isForced
     ? prepareContent(preparation, read, contentOf(preparation, found), {
-        ...submission,
+        ...publication,
         review: submittedReview(preparation, found),
       })
-    : prepareReviewed(preparation, read, found, submission)
+    : prepareReviewed(preparation, read, found, publication)
   const body = declarationOf(prepared.input)
   // In this record the approvals cover the plan. If the job waits for a lock, it is recompiled like any other.
   const job = { ...body.job, planDigest: null }

@@ -14,12 +14,16 @@ import { changedKeys, withEdit } from '../../../manifest/edit-entries.ts'
 import type { ConfigSetDocument, Entries } from '../../../manifest/manifest-document.ts'
 import type { ManifestRecord } from '../../commands/declare-body.ts'
 import { pinnedEntries, valueIn } from '../../committed-values.ts'
-import type { Preparation, ValueReading } from '../../preparation.ts'
+import type { JobRequest, Preparation, ValueReading } from '../../preparation.ts'
 import { declaredSet, deltaHint } from '../versions/documents-to-changes.ts'
 import { withSealed } from '../versions/edited-set.ts'
 import { agreeAt } from '../versions/patches.ts'
+import { authorOf, recordAuthor, urgentCreator } from './urgent-applies.ts'
 
 export type PathEntries = Pick<ConfigSetDocument, 'path' | 'entries'>
+
+/** Without `origin`, the record keeps its origin. */
+export type NewRecord = PathEntries & Pick<ManifestRecord, 'origin'>
 
 function recordDigest(view: StateView, path: string): Digest | undefined {
   return contextAt(view, configSetAddress(path))?.manifest
@@ -46,23 +50,56 @@ export function keysEditedSince(
 /** Returns the part of a declaration that stores these records. It omits the unchanged ones. */
 export function recordChanges(
   view: StateView,
-  records: readonly PathEntries[],
+  records: readonly NewRecord[],
 ): { readonly field: { readonly manifests?: readonly ManifestRecord[] }; readonly blobs: readonly Blob[] } {
   const changed = records
-    .map(({ path, entries }) => ({ path, before: recordDigest(view, path), ...canonicalForm(entries) }))
-    .filter(({ before, digest }) => before !== digest)
+    .map(({ entries, ...one }) => ({
+      ...one,
+      before: recordDigest(view, one.path),
+      ...canonicalForm(entries),
+    }))
+    .filter(
+      ({ path, before, digest, origin }) =>
+        before !== digest || (origin && origin.createdBy !== urgentCreator(view, path)),
+    )
+  const manifests = changed.map(({ path, digest, origin }) => ({ path, digest, ...(origin && { origin }) }))
   return {
-    field: changed.length === 0 ? {} : { manifests: changed.map(({ path, digest }) => ({ path, digest })) },
+    field: changed.length === 0 ? {} : { manifests },
     blobs: changed.map(({ digest, bytes, before }) => ({ digest, bytes, ...deltaHint(before) })),
   }
 }
 
 /** Seals in a path's record the keys that an edit seals, because the record outlives the plaintext versions. */
-export function recordSealedLike(preparation: Preparation, { path, entries }: PathEntries): PathEntries[] {
-  const changed = changedKeys(declaredSet(preparation, path).entries, entries)
-  const keys = [...changed].filter(key => isSealed(valueIn(entries, key)))
+export function recordSealedLike(preparation: Preparation, edited: PathEntries): PathEntries[] {
+  const keys = newlySealed(preparation, edited)
+  const { path } = edited
   const record = keys.length === 0 ? undefined : recordedEntries(preparation, path)
   return record ? [{ path, entries: withSealed(preparation.seals, path, record, keys) }] : []
+}
+
+function newlySealed(preparation: Preparation, { path, entries }: PathEntries): readonly string[] {
+  const changed = changedKeys(declaredSet(preparation, path).entries, entries)
+  return [...changed].filter(key => isSealed(valueIn(entries, key)))
+}
+
+/**
+ * Returns the record beside which the changes of an urgent apply are edits. A ConfigSet without a record gets its
+ * earlier entries as one, or the applied entries if it is new. `applied` is undefined if it ends up deleted.
+ */
+export function recordBesideEdits(
+  preparation: Preparation,
+  request: JobRequest,
+  path: string,
+  applied: Entries | undefined,
+): NewRecord[] {
+  const { view, seals } = preparation
+  const head = declaredSet(preparation, path)
+  const record = recordedEntries(preparation, path) ?? (head.deleted ? applied : head.entries)
+  if (record === undefined) return []
+  const entries = withSealed(seals, path, record, newlySealed(preparation, { path, entries: applied ?? {} }))
+  const createdBy = head.deleted && applied ? request.id : urgentCreator(view, path)
+  const by = recordAuthor(view, path) ?? authorOf(request)
+  return [{ path, entries, origin: { by, ...(createdBy !== undefined && { createdBy }) } }]
 }
 
 /** Returns a path's record under the newest value key, if that changes it. A value whose key is lost stays. */

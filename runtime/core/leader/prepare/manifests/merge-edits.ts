@@ -9,6 +9,7 @@
  * The new head contains a kept edit, but only the edit's own job delivers it.
  */
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
+import type { VersionEntry } from '../../../../../actors/configset/statechart.ts'
 import type { JobScope } from '../../../../../actors/job/context.ts'
 import type { ApplyOptions } from '../../../contract/writes.ts'
 import { readerOf } from '../../../governance/reader.ts'
@@ -18,19 +19,28 @@ import { NO_ENTRIES } from '../../../planner/observed.ts'
 import { keysText } from '../../committed-values.ts'
 import {
   changeOfJob,
+  entriesOfVersion,
   jobsChanging,
   names,
   undeliveredKeys,
   versionOfJob,
   withValuesOf,
 } from '../../job-scope.ts'
-import type { Preparation } from '../../preparation.ts'
+import type { JobRequest, Preparation } from '../../preparation.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
-import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
+import {
+  keysEditedSince,
+  type NewRecord,
+  type PathEntries,
+  recordBesideEdits,
+  recordedEntries,
+  recordSealedLike,
+} from './manifest-records.ts'
 import { type LayerMerge, layerMergeOf, missingLayersOf } from './missing-layers.ts'
 import { heldKeys, type MissingValue, missingValuesOf, runningEdits } from './missing-values.ts'
 import { decideOnValues, type Decision, type MergedValue } from './resume-values.ts'
-import { agreeAt, patchOf } from '../versions/patches.ts'
+import { agreeAt, declaredBefore, patchOf } from '../versions/patches.ts'
+import { authorOf, makesEdits, urgentVersions } from './urgent-applies.ts'
 import { type UserRollback, userRollbacks } from './user-rollbacks.ts'
 
 /** What a manifest does to the edits of its ConfigSet. */
@@ -45,6 +55,8 @@ export interface Merge {
   readonly overwritten: readonly string[]
   /** The keys whose edit a stopped merge overwrote. A group still runs that edit, until this job replaces it. */
   readonly displaced: readonly string[]
+  /** The keys of the pipeline's own urgent applies, for which the manifest has the earlier values. */
+  readonly setBack: readonly { readonly writer: VersionEntry; readonly keys: readonly string[] }[]
   /** With `keepEdits`, the rollbacks that stay in effect. */
   readonly rollbacks: readonly UserRollback[]
   /** With `skipRejected`, the rejected values that the job does not offer again. */
@@ -56,6 +68,9 @@ export interface Merge {
 }
 
 export type Merges = ReadonlyMap<string, Merge>
+
+/** A pruned ConfigSet has an empty manifest, which also changes the keys that an edit added. */
+type Manifest = PathEntries & { readonly isPruned?: boolean }
 
 export interface Merged {
   readonly merges: Merges
@@ -75,7 +90,7 @@ export function manifestsAmong(
 export function mergeManifests(
   preparation: Preparation,
   principal: string,
-  manifests: readonly PathEntries[],
+  manifests: readonly Manifest[],
   options: ApplyOptions,
   groups: readonly GroupDocument[] = [],
 ): Merged {
@@ -85,10 +100,7 @@ export function mergeManifests(
   const reader = readerOf(preparation.view, principal)
   const all = manifests.map(one => compare(preparation, one, reader.may('editor', one.path), keepEdits))
   const isChanged = (path: string): boolean => all.some(one => one.path === path && one.hasNewValue())
-  // Without `skipRejected`, a Group's manifest overrides an undo.
-  const layers = (keepEdits ? groups : [])
-    .flatMap(one => missingLayersOf(preparation.view, one, isChanged))
-    .filter(({ state }) => skipRejected || state === 'held')
+  const layers = (keepEdits ? groups : []).flatMap(one => missingLayersOf(preparation.view, one, isChanged))
   const decisions = decideOnValues(
     preparation,
     [...all.flatMap(({ values }) => values), ...layers],
@@ -100,7 +112,7 @@ export function mergeManifests(
       }),
   )
   const isResuming = redeliver !== undefined || [...decisions.values()].includes('resumed')
-  const merges = all.map(({ path, values, displaced }): Merge => {
+  const merges = all.map(({ path, values, displaced, setBack }): Merge => {
     const decided = (decision: Decision): readonly MergedValue[] =>
       values.filter(one => decisions.get(one) === decision)
     const [unchanged, resumed] = [keysOf(decided('kept')), keysOf(decided('resumed'))]
@@ -120,6 +132,7 @@ export function mergeManifests(
         ),
       ),
       displaced,
+      setBack,
       rollbacks,
       skipped: decided('skipped').filter(({ key, state }) => state !== 'held' || !rolledBack.has(key)),
       resumed: keepEdits ? resumed : [],
@@ -135,7 +148,7 @@ function keysOf(values: readonly MissingValue[]): readonly string[] {
   return values.map(({ key }) => key)
 }
 
-interface Comparison extends Pick<Merge, 'path' | 'displaced'> {
+interface Comparison extends Pick<Merge, 'path' | 'displaced' | 'setBack'> {
   /** The missing values of the last manifest. */
   readonly values: readonly MergedValue[]
   /** Whether the manifest differs from both the last one and the head. */
@@ -145,7 +158,7 @@ interface Comparison extends Pick<Merge, 'path' | 'displaced'> {
 
 function compare(
   preparation: Preparation,
-  { path, entries }: PathEntries,
+  { path, entries, isPruned }: Manifest,
   isEditor: boolean,
   keepEdits: boolean,
 ): Comparison {
@@ -155,7 +168,8 @@ function compare(
   // A comparison by plaintext would confirm a viewer's guess about an earlier secret.
   const isUnchanged = (key: string): boolean =>
     isEditor ? agree(key, last.entries, entries) : !changedKeys(last.entries, entries).has(key)
-  const isNew = (key: string): boolean => !agree(key, entries, head) && !isUnchanged(key)
+  const isNew = (key: string): boolean =>
+    !agree(key, entries, head) && (isPruned === true || !isUnchanged(key))
   const actionOn = ({ key, state }: MissingValue): MergedValue['manifest'] => {
     if (isNew(key)) return 'changes'
     return state !== 'held' && agree(key, entries, head) ? 'adopts' : 'repeats'
@@ -163,7 +177,28 @@ function compare(
   const values = missingValuesOf(preparation, last, held).map(one => ({ ...one, manifest: actionOn(one) }))
   const corrected = values.filter(({ state, manifest }) => state === 'held' && manifest === 'changes')
   const displaced = runningEdits(preparation, { path, entries }, keysOf(corrected))
-  return { path, values, displaced, isNew, hasNewValue: () => [...changedKeys(head, entries)].some(isNew) }
+  const hasNewValue = (): boolean => [...changedKeys(head, entries)].some(isNew)
+  const unedited = [...changedKeys(head, entries)].filter(key => agree(key, last.entries, head))
+  const setBack = isEditor ? setBackKeys(preparation, { path, entries }, unedited) : []
+  return { path, values, displaced, setBack, isNew, hasNewValue }
+}
+
+function setBackKeys(
+  preparation: Preparation,
+  { path, entries }: PathEntries,
+  changed: readonly string[],
+): Merge['setBack'] {
+  const [head, agree] = [declaredSet(preparation, path).entries, agreeAt(preparation, path)]
+  return (changed.length === 0 ? [] : urgentVersions(preparation.view, path)).flatMap(writer => {
+    const [own, before] = [
+      entriesOfVersion(preparation, writer),
+      declaredBefore(preparation, path, writer.version),
+    ]
+    const keys = changed.filter(
+      key => before && !agree(key, head, entries) && agree(key, own, head) && agree(key, before, entries),
+    )
+    return keys.length === 0 ? [] : { writer, keys }
+  })
 }
 
 /** Returns the keys in which the new head does not follow the manifest. */
@@ -191,6 +226,29 @@ export function withKeptEdits(
 /** Returns the entries that a manifest submitted, in their stored form. `merged` is the sealed new head. */
 export function submittedEntries(preparation: Preparation, merge: Merge, merged: Entries): Entries {
   return withValuesOf(merged, recordedEntries(preparation, merge.path) ?? NO_ENTRIES, undeclaredKeys(merge))
+}
+
+/** Returns the records that a job's documents leave behind. */
+export function recordsAfter(
+  preparation: Preparation,
+  request: JobRequest,
+  declared: readonly ManifestDocument[],
+  merges: Merges,
+): readonly NewRecord[] {
+  const sets = declared.filter(one => one.kind === 'ConfigSet')
+  const resealed = sets.flatMap(one => (merges.has(one.path) ? [] : recordSealedLike(preparation, one)))
+  if (merges.size === 0) return resealed
+  const heads = new Map(sets.map(({ path, entries }) => [path, entries]))
+  const reader = readerOf(preparation.view, request.caller.principal)
+  const submitted = [...merges].flatMap(([path, merge]): NewRecord[] => {
+    // A viewer may apply the declared values. That must not end an edit, which the next merge would then revert.
+    if (!reader.may('editor', path)) return []
+    if (makesEdits(preparation.view, request, [path]))
+      return recordBesideEdits(preparation, request, path, heads.get(path))
+    const entries = submittedEntries(preparation, merge, heads.get(path) ?? {})
+    return [{ path, entries, origin: { by: authorOf(request) } }]
+  })
+  return [...resealed, ...submitted]
 }
 
 /** Returns the last manifest with the adopted keys, if there are any. */

@@ -1,25 +1,36 @@
 // A commit can change a group's layers together with values. A merge treats missing layers like one more missing value.
 
 import { groupAddress, jobAddress } from '../../../../../actors/domain/addresses.ts'
-import { isSameLayering, layeringField } from '../../../../../actors/domain/layering.ts'
+import { isSameLayering, type Layered, type LayerEdit } from '../../../../../actors/domain/layering.ts'
 import type { GroupContext } from '../../../../../actors/group/context.ts'
 import { isFailure, type JobContext, outcomeIn } from '../../../../../actors/job/context.ts'
+import { findMap } from '../../../../lib/collections/find-map.ts'
+import { groupBy } from '../../../../lib/collections/group-by.ts'
 import { contextAt, contextOf } from '../../../kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../../../kernel/kernel-state.ts'
 import type { GroupDocument, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import { jobsRelayering, mayStillDeliver } from '../../job-scope.ts'
 import { groupNamed } from '../../state-queries.ts'
+import { agreeOn, changedParts, hasValue, withPartsOf } from './layer-parts.ts'
+import { wasStoppedByUser } from './user-rollbacks.ts'
 import type { Decision, MergedValue } from './resume-values.ts'
 
 /** What manifests do to the missing layers of their groups. */
 export interface LayerMerge {
   /** The groups whose declared layers the job delivers, although it may not change them. */
   readonly resumed: readonly string[]
-  /** The groups whose undone layers stay out, each with the undone job. */
-  readonly undone: ReadonlyMap<string, string>
+  /** By group, the edits that stay. */
+  readonly kept: ReadonlyMap<string, readonly LayerEdit[]>
+  /** The groups whose declared layers stay undelivered, because a user rolled them back. */
+  readonly rolledBack: readonly string[]
 }
 
-type MergedLayers = MergedValue & { readonly group: string }
+interface MergedLayers extends MergedValue {
+  readonly group: string
+  /** The edits for which the manifest repeats the earlier value. */
+  readonly edits: readonly LayerEdit[]
+  readonly isRolledBack?: boolean
+}
 
 const BY_LAYERS: ActorIndex<'job'> = { kind: 'job', keysOf: record => contextOf(record).relayered }
 
@@ -42,31 +53,75 @@ export function areLayersHeld(view: StateView, group: GroupContext): boolean {
   return !jobsRelayering(view, name).some(job => mayStillDeliver(view, job, name))
 }
 
+/** An undo before fold version 34 recorded no edits, so they follow from the plan of the undone job. */
+export function layerEditsOf(view: StateView, group: GroupContext): readonly LayerEdit[] {
+  if (group.layerEdits !== undefined) return group.layerEdits
+  const { id = '', undoes = '' } = layerWriters(view, group.name).at(-1) ?? {}
+  const job = contextAt(view, jobAddress(undoes))
+  // The undo of an urgent apply returns to the layers of the manifests.
+  const undone = job?.immediate ? undefined : job?.plan?.groups.find(one => one.group === group.name)
+  return changedParts(undone ?? group, group).map(one => ({ ...one, job: id }))
+}
+
+/** Returns the edits that are in effect. A group never runs a rejected one, so a merge need not keep that. */
+export function runningLayerEdits(view: StateView, group: GroupContext): readonly LayerEdit[] {
+  const edits = layerEditsOf(view, group)
+  const { committed } = group
+  if (edits.length === 0 || committed === null || !areLayersHeld(view, group)) return edits
+  return edits.filter(one => agreeOn(one, group, committed))
+}
+
 /** `isChanged` tests whether the manifests have a new value for a path. */
 export function missingLayersOf(
   view: StateView,
   document: GroupDocument,
   isChanged: (path: string) => boolean,
 ): MergedLayers[] {
-  const { name } = document
-  const [group, writers] = [groupNamed(view, name), layerWriters(view, name)]
+  const group = groupNamed(view, document.name)
+  if (group === undefined) return []
+  const edited = editedLayers(view, group, document)
+  const kept = edited.flatMap(({ manifest, edits }) => (manifest === 'repeats' ? edits : []))
+  return [...edited, ...heldLayers(view, group, withPartsOf(document, group, kept), isChanged)]
+}
+
+function layersOf({ name }: GroupContext): Pick<MergedLayers, 'group' | 'path' | 'key'> {
+  return { group: name, path: groupAddress(name), key: 'the layers' }
+}
+
+function editedLayers(view: StateView, group: GroupContext, manifest: Layered): MergedLayers[] {
+  return [...groupBy(runningLayerEdits(view, group), ({ job }) => job)].map(([job, all]): MergedLayers => {
+    const value = { ...layersOf(group), edits: all.filter(one => hasValue(manifest, one)) }
+    const undone = undoneBy(view, all)
+    if (undone === undefined) return { ...value, state: 'edited', job, jobs: [], manifest: 'repeats' }
+    // A change of only some undone layers is a correction.
+    const other = value.edits.length === all.length ? 'repeats' : 'changes'
+    const isAdopted = all.every(one => agreeOn(one, group, manifest))
+    return { ...value, state: 'undone', job: undone, jobs: [undone], manifest: isAdopted ? 'adopts' : other }
+  })
+}
+
+function heldLayers(
+  view: StateView,
+  group: GroupContext,
+  manifest: Layered,
+  isChanged: (path: string) => boolean,
+): MergedLayers[] {
+  const { name, committed } = group
+  const writers = layerWriters(view, name)
   const last = writers.at(-1)
-  if (!group?.committed || last === undefined) return []
-  const isDeclared = isSameLayering(group, document)
-  const value = { group: name, path: groupAddress(name), key: 'the layers' }
-  if (areLayersHeld(view, group)) {
-    // A change of a new layer's values would add that layer anyway.
-    const isCorrected =
-      !isDeclared || group.sets.some(path => !group.committed?.pins[path] && isChanged(path))
-    const failed = writers.slice(writers.findLastIndex(one => one !== last && hasCommittedIn(one, name)) + 1)
-    const manifest = isCorrected ? 'changes' : 'repeats'
-    return [{ ...value, state: 'held', job: last.id, jobs: failed.map(({ id }) => id), manifest }]
-  }
-  const job = contextAt(view, jobAddress(last.undoes ?? ''))
-  const undone = job?.plan?.groups.find(one => one.group === name)
-  if (job === undefined || undone === undefined) return []
-  const other = isSameLayering(undone, document) ? 'repeats' : 'changes'
-  return [{ ...value, state: 'undone', job: job.id, jobs: [job.id], manifest: isDeclared ? 'adopts' : other }]
+  if (committed === null || last === undefined || !areLayersHeld(view, group)) return []
+  const failed = writers.slice(writers.findLastIndex(one => one !== last && hasCommittedIn(one, name)) + 1)
+  const parts = changedParts(group, committed)
+  const isRolledBack = parts.every(one => hasValue(manifest, one)) && wasStoppedByUser(view, last.id)
+  const isDeclared = isSameLayering(group, manifest)
+  // A change of a new layer's values would add that layer anyway.
+  const isCorrected =
+    !(isDeclared || isRolledBack) || group.sets.some(path => !committed.pins[path] && isChanged(path))
+  // A group gets all its declared layers at once. Beside another change, the rollback must become an edit.
+  const job = committed.kind === 'rollback' ? committed.job : last.id
+  const edits = isRolledBack && !isDeclared ? parts.map(one => ({ ...one, job })) : []
+  const value = { ...layersOf(group), job: last.id, jobs: failed.map(({ id }) => id), edits, isRolledBack }
+  return [{ ...value, state: 'held', manifest: isCorrected ? 'changes' : 'repeats' }]
 }
 
 /** The revert of undone layers counts as their new writer, so a later commit can declare them again. */
@@ -74,24 +129,35 @@ export function layerMergeOf(
   layers: readonly MergedLayers[],
   decisions: ReadonlyMap<MergedValue, Decision>,
 ): LayerMerge {
-  const decided = (decision: Decision): readonly MergedLayers[] =>
-    layers.filter(one => (decisions.get(one) ?? 'resumed') === decision)
+  const resumed = layers.filter(one => (decisions.get(one) ?? 'resumed') === 'resumed')
+  const others = layers.filter(one => !resumed.includes(one))
+  const kept = groupBy(
+    others.filter(({ edits }) => edits.length > 0),
+    ({ group }) => group,
+  )
   return {
-    resumed: decided('resumed').map(({ group }) => group),
-    undone: new Map(decided('kept').map(({ group, job = '' }) => [group, job])),
+    resumed: [...new Set(resumed.map(({ group }) => group))],
+    kept: new Map([...kept].map(([group, values]) => [group, values.flatMap(({ edits }) => edits)])),
+    rolledBack: others.flatMap(one => (one.isRolledBack && one.edits.length === 0 ? one.group : [])),
   }
 }
 
-/** Replaces the undone layers in the documents with the declared ones. */
+/** Returns the undone job whose layers these edits keep out. */
+export function undoneBy(view: StateView, edits: readonly LayerEdit[] = []): string | undefined {
+  return findMap(edits, ({ job }) => contextAt(view, jobAddress(job))?.undoes)
+}
+
+/** Adds the kept edits to the layers of the documents. */
 export function withKeptLayers(
   view: StateView,
   documents: readonly ManifestDocument[],
-  { undone }: LayerMerge,
+  { kept }: LayerMerge,
 ): readonly ManifestDocument[] {
   return documents.map(document => {
-    if (document.kind !== 'Group' || !undone.has(document.name)) return document
+    if (document.kind !== 'Group' || !kept.has(document.name)) return document
     const { layering: _, ...rest } = document
-    const { sets, layering = {} } = groupNamed(view, document.name) ?? document
-    return { ...rest, sets, ...layeringField(layering) }
+    const group = groupNamed(view, document.name)
+    const running = (group && areLayersHeld(view, group) && group.committed) || group
+    return { ...rest, ...withPartsOf(document, running ?? document, kept.get(document.name) ?? []) }
   })
 }

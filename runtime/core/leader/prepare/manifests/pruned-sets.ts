@@ -16,6 +16,21 @@ import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../planner/observed.ts'
 import { keysText } from '../../committed-values.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
+import { runningLayerEdits } from './missing-layers.ts'
+import { urgentCreator, urgentVersions } from './urgent-applies.ts'
+import { entriesOfVersion } from '../../job-scope.ts'
+import { groupsLayering } from '../../state-queries.ts'
+import { agreeAt } from '../versions/patches.ts'
+
+const SKIPPED_NAMED_MAX = 50
+
+export interface Pruning {
+  readonly pruned: readonly SetChange[]
+  /** Names the ConfigSets that stay for a mitigation. */
+  readonly warnings: readonly string[]
+}
+
+const NO_PRUNING: Pruning = { pruned: [], warnings: [] }
 
 /**
  * Returns the deletions of an apply with `prune`: the ConfigSets at or below the prefix that the documents do not
@@ -23,11 +38,12 @@ import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-r
  * each deletion. Errors have their advice in the message, because the API does not send `help`.
  */
 export function prunedSets(
-  view: StateView,
-  { caller, options: { prune } }: JobRequest,
+  preparation: Preparation,
+  { caller, options: { prune, keepEdits = false } }: JobRequest,
   documents: readonly ManifestDocument[],
-): readonly SetChange[] {
-  if (prune === undefined) return []
+): Pruning {
+  if (prune === undefined) return NO_PRUNING
+  const { view } = preparation
   const isBelow = (path: string): boolean => isInScope(prune, path)
   const declared = new Set(documents.flatMap(one => (one.kind === 'ConfigSet' ? one.path : [])))
   if (![...declared].some(isBelow))
@@ -39,14 +55,41 @@ export function prunedSets(
     .list('configset')
     .map(record => contextOf(record))
     .filter(({ path, head }) => !head.deleted && isBelow(path))
-  if (below.every(({ path }) => declared.has(path))) return []
+  if (below.every(({ path }) => declared.has(path))) return NO_PRUNING
   const reader = readerOf(view, caller.principal)
   const present = below.filter(({ path }) => reader.may('viewer', path) && !isOfDeployment(view, path))
-  const gone = present.filter(({ path }) => !declared.has(path))
+  const undeclared = present.filter(({ path }) => !declared.has(path))
+  const reasons = new Map(
+    undeclared.map(({ path }) => [path, keepEdits ? whyNeeded(preparation, path) : undefined]),
+  )
+  const gone = undeclared.filter(({ path }) => reasons.get(path) === undefined)
   const paths = gone.map(({ path }) => path)
   refuseTooMany(prune, paths, present.length)
   refuseSetsInUse(view, paths, documents, group => reader.mayList(groupAddress(group)))
-  return gone.map(({ path, head }) => ({ path, base: head.version, declare: null }))
+  if (keepEdits) refuseEditedPrune(preparation, paths)
+  return {
+    pruned: gone.map(({ path, head }) => ({ path, base: head.version, declare: null })),
+    warnings: [...reasons]
+      .filter(([, why]) => why !== undefined)
+      .slice(0, SKIPPED_NAMED_MAX)
+      .map(
+        ([path, why]) =>
+          `prune skips ConfigSet ${path}, because ${why}. Add its manifest, or delete it with konor delete configset ${path}`,
+      ),
+  }
+}
+
+/** The files never had what a mitigation added, so they cannot ask for its deletion. */
+function whyNeeded(preparation: Preparation, path: string): string | undefined {
+  const { view } = preparation
+  const creator = urgentCreator(view, path)
+  if (creator !== undefined) return `urgent job ${creator} created it`
+  // The undo of a deletion is an edit, which fails the prune.
+  if (blockingEdits(preparation, path).length > 0) return undefined
+  const edit = groupsLayering(view, path)
+    .flatMap(group => runningLayerEdits(view, group))
+    .find(({ part }) => part === path)
+  return edit && `job ${edit.job} added it to a group`
 }
 
 export function isInScope({ prefix }: PruneOptions, path: string): boolean {
@@ -74,13 +117,21 @@ export function prunedManifests(
   return [...removed, ...deleted.slice(0, DOCUMENTS_MAX)].map(path => ({ path, entries: NO_ENTRIES }))
 }
 
-/** In a ConfigSet without a recorded manifest, every key may be an edit. */
-export function refuseEditedPrune(preparation: Preparation, removed: readonly string[]): void {
+/** In a ConfigSet without a recorded manifest, every key may be an edit. An urgent apply blocks no deletion. */
+function blockingEdits(preparation: Preparation, path: string): readonly string[] {
+  const head = declaredSet(preparation, path).entries
+  // The undo of a new ConfigSet leaves it empty, and the revert of its commit then loses nothing.
+  if (Object.keys(head).length === 0) return []
+  const entries = recordedEntries(preparation, path) ?? NO_ENTRIES
+  const [[urgent], agree] = [urgentVersions(preparation.view, path), agreeAt(preparation, path)]
+  return keysEditedSince(preparation, { path, entries }, head).filter(
+    key => !urgent || !agree(key, entriesOfVersion(preparation, urgent), head),
+  )
+}
+
+function refuseEditedPrune(preparation: Preparation, removed: readonly string[]): void {
   const edited = removed.flatMap(path => {
-    const entries = recordedEntries(preparation, path) ?? NO_ENTRIES
-    const head = declaredSet(preparation, path).entries
-    // The undo of a new ConfigSet leaves it empty, and the revert of its commit then loses nothing.
-    const keys = Object.keys(head).length === 0 ? [] : keysEditedSince(preparation, { path, entries }, head)
+    const keys = blockingEdits(preparation, path)
     return keys.length === 0 ? [] : { path, text: `${path} (${keysText(keys)})` }
   })
   if (edited.length === 0) return

@@ -128,8 +128,9 @@ function isUnchanged(
 }
 
 function runsItsLayers(view: StateView, document: GroupDocument): boolean {
-  const { committed = null, candidate = null } = groupNamed(view, document.name) ?? {}
+  const { committed = null, candidate = null, layerEdits } = groupNamed(view, document.name) ?? {}
   return (
+    layerEdits === undefined &&
     committed !== null &&
     !committed.adopted &&
     [committed, candidate ?? committed].every(one => isSameLayering(document, one)) &&
@@ -146,6 +147,7 @@ function isSettledSet(
   const { path, entries, labels, unseal } = document
   const set = contextAt(view, configSetAddress(path))
   if (set === undefined || set.head.deleted || unseal !== undefined) return false
+  if (set.manifestOrigin?.createdBy !== undefined) return false
   const { digest, version } = set.head
   if (canonicalForm(entries).digest !== digest || set.manifest !== digest || !sameLabels(labels, set.labels))
     return false

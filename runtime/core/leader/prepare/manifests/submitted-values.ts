@@ -12,6 +12,7 @@ import { editTo, versionOfJob, versionsAt } from '../../job-scope.ts'
 import type { Preparation, ValueReading } from '../../preparation.ts'
 import { recordedEntries } from './manifest-records.ts'
 import { type Merged, undeclaredKeys } from './merge-edits.ts'
+import { undoneBy } from './missing-layers.ts'
 
 /** The stored form of one manifest. */
 export type SubmittedSet = {
@@ -47,7 +48,9 @@ export function recordSubmission(
   })
   const groups = declared
     .filter(one => one.kind === 'Group')
-    .flatMap(({ name }) => (versioned.has(name) ? [] : [[name, layers.undone.get(name) ?? null] as const]))
+    .flatMap(({ name }) =>
+      versioned.has(name) ? [] : [[name, undoneBy(preparation.view, layers.kept.get(name)) ?? null] as const],
+    )
   if (sets.length + groups.length === 0) return { field: {}, blobs: [] }
   const record: SubmissionRecord = { sets: Object.fromEntries(sets), groups: Object.fromEntries(groups) }
   const { digest, bytes } = canonicalForm(record)

@@ -24,7 +24,7 @@ import { agreeAt, changeVersions, editedKeys } from './patches.ts'
 const SCANS_MAX = 32
 
 export interface KeyChange {
-  /** A change whose job was evicted counts as a `manifest`. */
+  /** An urgent apply makes an `edit`. A change whose job was evicted counts as a `manifest`. */
   readonly kind: 'manifest' | 'edit' | 'undo' | 'drop'
   readonly version: VersionEntry
   readonly entries: Entries
@@ -103,10 +103,11 @@ export function isWrite({ kind }: Pick<KeyChange, 'kind'>): boolean {
 
 function kindOf(view: StateView, path: string, { job, atMs }: VersionEntry, key: string): KeyChange['kind'] {
   const named = editedKeys(view, job, path)
-  const { undoes, undoneVersions, broughtBack, createdAtMs, reseals } = contextAt(view, jobAddress(job)) ?? {}
+  const { undoes, undoneVersions, broughtBack, createdAtMs, reseals, immediate } =
+    contextAt(view, jobAddress(job)) ?? {}
   if (reseals) return 'drop'
   // A queued edit declares another version when it starts, only to drop values.
   if (named !== undefined && (!named.includes(key) || atMs !== createdAtMs)) return 'drop'
   if ((undoes ?? undoneVersions ?? broughtBack) !== undefined) return 'undo'
-  return named === undefined ? 'manifest' : 'edit'
+  return named === undefined && immediate !== 'urgent' ? 'manifest' : 'edit'
 }
