@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import process from 'node:process'
 import type { Command } from 'commander'
 import { isLoopback } from '../core/contract/rest-terms.ts'
+import { nodeClock } from '../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../lib/ports/node/node-random.ts'
 import { type CliIo, createIo } from './cli-io.ts'
 import { type Body, type Client, createClient } from './client/client.ts'
@@ -58,6 +59,8 @@ export async function openSession(command: Command): Promise<Session> {
       isForText: format === 'table' || format === 'wide',
       traceparent: process.env['TRACEPARENT'],
       timeoutMs: timeoutMs ?? waitMs,
+      // A write begins with its command, which may first read files or wait for a user.
+      startedMs: nodeClock.monotonicMs() - process.uptime() * 1_000,
       random: nodeRandom,
       trace: io.detail,
       onStale: seconds => {

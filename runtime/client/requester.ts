@@ -31,6 +31,8 @@ export interface RequesterOptions {
   /** Timeout of a request, including all its attempts. */
   readonly timeoutMs: number
   readonly retries: RetryRule
+  /** When the user asked for the writes, on `clock.monotonicMs`. Defaults to the first attempt of each. */
+  readonly startedMs?: number | undefined
   /** Default: `fetch`, so that an application's dispatcher and instrumentation apply. */
   readonly transport?: Transport
   readonly clock: Clock
@@ -163,6 +165,7 @@ class Exchange<Answer> {
     this.#request = request
     this.#read = read
     this.#index = request.index
+    this.#firstSentMs = shared.options.startedMs
     this.#timeoutMs = request.timeoutMs ?? timeoutMs
     this.#endMs = clock.monotonicMs() + this.#timeoutMs
     const all = {
@@ -227,7 +230,7 @@ class Exchange<Answer> {
     const { method = 'GET', path, query, body, signal, alsoAnswers = [] } = this.#request
     signal?.throwIfAborted()
     const headers = await withCredential(this.#headers, options)
-    if (method !== 'GET') this.#markRetry(headers)
+    if (method !== 'GET') this.#addAge(headers)
     const address = addressOf(
       base,
       path,
@@ -279,8 +282,8 @@ class Exchange<Answer> {
     }
   }
 
-  /** Central needs the age of a retry, so that an apply ends no kill switch that followed its first attempt. */
-  #markRetry(headers: Map<string, string>): void {
+  /** Central needs the age of a write, so that it ends no kill switch that was set in the meantime. */
+  #addAge(headers: Map<string, string>): void {
     const nowMs = this.#shared.options.clock.monotonicMs()
     if (this.#firstSentMs === undefined) this.#firstSentMs = nowMs
     else headers.set(ELAPSED_HEADER, String(Math.floor(nowMs - this.#firstSentMs)))

@@ -26,8 +26,8 @@ export const engineErrors = errorTable({
     status: 412,
     exit: 4,
     retryable: false,
-    title: 'The resource changed after you read it',
-    help: 'Read the resource again, review the conflict in the error details, and repeat your change on the new version.',
+    title: 'The resource changed after you read it, or after your write began',
+    help: 'Nothing was changed. If the error names an undo or an urgent job (`details.mitigation`), do not repeat the write, because that would end the mitigation. Review it with `konor describe job ID`, and ask its author. Otherwise, read the resource again, and make your change on the new version.',
   },
   KONOR_ENGINE_VERSIONS_DIFFER: {
     status: 409,
@@ -104,7 +104,7 @@ export const engineErrors = errorTable({
     exit: 7,
     retryable: true,
     title: 'Too many requests are waiting',
-    help: 'Central reached the limit shown in the error details. Wait, then retry with the same idempotency key.',
+    help: 'Central reached the limit shown in the error details. Wait, then retry with the same idempotency key. Send `Konor-Elapsed-Ms` too, so that the retry ends no later kill switch.',
   },
   KONOR_ENGINE_LOOKING: {
     status: 409,
@@ -118,7 +118,7 @@ export const engineErrors = errorTable({
     exit: 6,
     retryable: true,
     title: 'No leader is available to accept writes',
-    help: 'Central is starting, is stopping, or has lost access to its journal. Retry with the same idempotency key.',
+    help: 'Central is starting, is stopping, or has lost access to its journal. Retry with the same idempotency key. Send `Konor-Elapsed-Ms` too, so that the retry ends no later kill switch.',
   },
   KONOR_ENGINE_NO_SUCCESSOR: {
     status: 409,
@@ -132,7 +132,7 @@ export const engineErrors = errorTable({
     exit: 6,
     retryable: true,
     title: 'The outcome of the write is unknown',
-    help: 'The leader did not respond, or too many journal servers are unreachable. Check `/health/ready`. A retry with the same idempotency key is safe, because central applies the write only once. If you used no key, wait for recovery and check the result before you retry.',
+    help: 'The leader did not respond, or too many journal servers are unreachable. Check `/health/ready`. A retry with the same idempotency key applies the write only once. With `Konor-Elapsed-Ms`, it also ends no later kill switch. Before any other repeat, wait for recovery, and check `konor get jobs` for this write and for later ones.',
   },
   KONOR_ENGINE_NOT_COMMITTED: {
     status: 422,

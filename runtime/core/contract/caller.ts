@@ -24,7 +24,7 @@ export interface Caller {
 export interface Arrival {
   /** The journal's index when a central got this attempt's headers. */
   readonly index: string
-  /** For a retry, the time of the client's first attempt on the leader's wall clock. */
+  /** If the client reported the write's age, the time at which it began on the leader's wall clock. */
   readonly firstSentMs?: number
 }
 

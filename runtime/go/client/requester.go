@@ -233,7 +233,7 @@ func (r requester) send(ctx context.Context, address string, asked *exchange) (*
 	if asked.firstSent.IsZero() {
 		asked.firstSent = time.Now()
 	} else if given.Method != http.MethodGet {
-		// Central needs the age of a retry, so that an apply ends no kill switch that followed its first attempt.
+		// Central needs the age of a retry, so that a write ends no kill switch that followed its first attempt.
 		request.Header.Set("Konor-Elapsed-Ms", strconv.FormatInt(time.Since(asked.firstSent).Milliseconds(), 10))
 	}
 	if r.config.APIKey != "" {

@@ -155,7 +155,7 @@ declare module 'fastify' {
     bodyLength: number
     /** Monotonic arrival time, for the duration metric. */
     arrivedMs: number
-    /** See `Caller.arrival`. Set only for manifests. */
+    /** See `Caller.arrival`. Set only for writes. */
     arrival: Arrival | undefined
   }
 }

@@ -32,6 +32,7 @@ import {
 } from './parse-request.ts'
 import { forwardToLeader } from './forward-to-leader.ts'
 import { countDenied, limitRate } from './rate-limits.ts'
+import { recordArrivals } from './request-arrival.ts'
 import { prioritizeWrites } from './read-scheduler.ts'
 import type { TlsPair } from './renew-certificate.ts'
 import { enforceAccessRules } from './route-access.ts'
@@ -58,6 +59,7 @@ export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<Fast
   requireAuthentication(app, context)
   limitRate(app, context)
   forwardToLeader(app, context)
+  recordArrivals(app, context)
   enforceReadConsistency(app, context)
   prioritizeWrites(app, context.scheduler)
   acceptJsonBodies(app)

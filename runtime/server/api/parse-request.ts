@@ -14,7 +14,6 @@ import type { ApiContext } from './api-context.ts'
 import { aliasAdder } from './add-aliases.ts'
 import { hashRequest } from './authenticate.ts'
 import { invalidRequest } from './error-handler.ts'
-import { arrivalOf } from './request-arrival.ts'
 import { hasPriority } from './request-priority.ts'
 import { SourcesReader } from './sources-reader.ts'
 
@@ -124,9 +123,6 @@ export function acceptManifestBodies(app: FastifyInstance, context: ApiContext):
   // Set the limit per route, because a follower forwards bodies without running a parser.
   app.addHook('onRoute', route => {
     route.bodyLimit = MANIFEST_BODY_BYTES_MAX
-  })
-  app.addHook('onRequest', async request => {
-    request.arrival = arrivalOf(request, context)
   })
   const giveWay = async (request: FastifyRequest): Promise<void> => {
     if (request.bodyLength >= LARGE_BODY_BYTES_MIN && !hasPriority(request)) await scheduler.pause()

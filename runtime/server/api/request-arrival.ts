@@ -1,6 +1,6 @@
-// Finds when an apply began, across a follower and a client's retries. A mitigation can overtake it from then on.
+// Finds when a write began, across a follower and a client's retries. A mitigation can overtake it from then on.
 
-import type { FastifyRequest } from 'fastify'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { Arrival } from '../../core/contract/caller.ts'
 import { ELAPSED_HEADER } from '../../core/contract/rest-terms.ts'
 import type { ApiContext } from './api-context.ts'
@@ -14,8 +14,14 @@ const FOLLOWER_INDEX_HEADER = 'konor-arrival-index'
  */
 const HELD_MS_MIN = 100
 
-/** Call on the leader, before the body is read. */
-export function arrivalOf(request: FastifyRequest, { clock, control }: ApiContext): Arrival {
+/** Records the arrival of each write that this central handles itself, before its body is read. */
+export function recordArrivals(app: FastifyInstance, context: ApiContext): void {
+  app.addHook('onRequest', async request => {
+    if (request.method !== 'GET' && request.method !== 'HEAD') request.arrival = arrivalOf(request, context)
+  })
+}
+
+function arrivalOf(request: FastifyRequest, { clock, control }: ApiContext): Arrival {
   const forwarded = request.askedFrom === undefined ? '' : String(request.headers[FOLLOWER_INDEX_HEADER])
   // Between two roles, a central's index is 0-0.
   const index = /^[1-9]\d*-\d+$/.test(forwarded) ? forwarded : control.index()

@@ -29,18 +29,16 @@ import {
   undeliveredPathWarnings,
   withWarnings,
 } from './warnings.ts'
-import { jobRequest, submitJob, type WritesContext } from './writes-context.ts'
+import { jobRequest, submitJob, withArrival, type WritesContext } from './writes-context.ts'
 import { type CheckSources, previewingCaller, previewJob, previewWrites } from './preview-writes.ts'
 import { withAttachedFiles } from './parse-ahead.ts'
 import type { Preparation, Prepared, JobRequest } from '../../../core/leader/preparation.ts'
-import type { Arrival, Caller } from '../../../core/contract/caller.ts'
+import type { Caller } from '../../../core/contract/caller.ts'
 import { documentAt, editedSet, pathRequestOf } from '../../../core/leader/prepare/versions/edited-set.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { asSliced, runAtOnce, type Sliced } from '../../../core/kernel/slices.ts'
 import type { ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { type AmendApply, applyOrRequest } from './pipeline-requests.ts'
-import { refuseEndOfLaterEdits } from './later-edits.ts'
-import { indexText } from '../reads/record-index.ts'
 import { loadAhead } from './load-ahead.ts'
 import { baseWarnings } from './base-warnings.ts'
 
@@ -74,21 +72,20 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
     await loadAhead(context, documents)
     return refuseRefuted(documents)
   }
-  const arrivalOf = ({ arrival }: Caller): Arrival => arrival ?? { index: indexText(leader.position) }
   return {
     ...previewWrites(context, checkSources),
-    async apply(sources, options, caller) {
-      const arrival = arrivalOf(caller)
+    async apply(sources, options, given) {
+      const caller = withArrival(context, given)
       const documents = await checkSources(sources, caller)
       const submission = jobRequest(context, caller, 'apply', options)
-      return applyDocuments(context, submission, documents, arrival)
+      return applyDocuments(context, submission, documents)
     },
-    async applyOrRequest(sources, options, caller) {
-      const arrival = arrivalOf(caller)
+    async applyOrRequest(sources, options, given) {
+      const caller = withArrival(context, given)
       const documents = await checkSources(sources, caller)
       const submission = jobRequest(context, caller, 'apply', options)
       return applyOrRequest(context, { submission, sources, documents }, amend =>
-        applyDocuments(context, submission, documents, arrival, amend),
+        applyDocuments(context, submission, documents, amend),
       )
     },
     checkPolicies: async sources =>
@@ -133,7 +130,6 @@ async function applyDocuments(
   context: WritesContext,
   submission: JobRequest,
   documents: readonly ManifestDocument[],
-  arrival: Arrival,
   amend?: AmendApply,
 ): Promise<JobView> {
   const { leader } = context
@@ -144,7 +140,6 @@ async function applyDocuments(
   const job = await submitJob(context, submission, function* (preparation) {
     losses = departureWarningsOf(movesOf(preparation.view, declaredGroups(documents)))
     prepared = yield* prepareApplySliced(preparation, submission, documents)
-    refuseEndOfLaterEdits(preparation, arrival, prepared)
     return amend?.(preparation, prepared) ?? prepared
   })
   const broken = await existingValueWarnings(context, caller, prepared?.from, rules)

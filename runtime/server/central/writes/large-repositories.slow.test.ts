@@ -85,7 +85,7 @@ test('an apply does not end a kill switch that overtakes it', async t => {
     { path: '/shop/app', set: { limit: 0 }, remove: [], urgent: true },
     caller,
   )
-  await t.throwsAsync(plain, { message: /changed limit in \/shop\/app while this apply was running/ })
+  await t.throwsAsync(plain, { message: /changed limit in \/shop\/app after this write began/ })
   await killed
   t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
   await control.apply(sources, {}, caller)

@@ -14,6 +14,7 @@ import type { JobRequest, Preparation } from '../../../core/leader/preparation.t
 import { recordChanges } from '../../../core/leader/prepare/manifests/manifest-records.ts'
 import { adoptedRecord } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 import { type PreparedApply, prepareApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import { refuseEndOfLaterMitigations } from '../../../core/leader/prepare/later-mitigations.ts'
 import { isSubmitted } from '../../../core/leader/prepare/review/reviewed-state.ts'
 import { directDeclaration } from '../../../core/leader/prepare/review/route-apply.ts'
 import { addressOfDocument } from '../../../core/manifest/manifest-document.ts'
@@ -36,7 +37,7 @@ import { changingFiles } from './request-sources.ts'
 import { propose, type Proposed } from './request-writes.ts'
 import { prepareReviewed } from './stale-requests.ts'
 import { plainSecrets, withWarnings } from './warnings.ts'
-import type { WritesContext } from './writes-context.ts'
+import { startOf, type WritesContext } from './writes-context.ts'
 
 const TITLE_LENGTH_MAX = 200
 
@@ -73,14 +74,16 @@ export async function applyOrRequest(
     if (!isKonorError(thrown, 'KONOR_REQUEST_NEEDED') && !wasRequested(leader.view, submission)) throw thrown
   }
   let prepared: PreparedApply | undefined
+  let isDirect = false
   const request = await propose(context, caller, preparation => {
     const current = continuedRedelivery(preparation, apply) ?? apply
     prepared = prepareApply(preparation, current.submission, documents)
-    if (directDeclaration(preparation, prepared) === undefined)
-      return proposalFor(leader.registry, preparation, current, prepared)
+    refuseEndOfLaterMitigations(preparation, submission, startOf(context, caller), prepared)
+    isDirect = directDeclaration(preparation, prepared) !== undefined
+    if (!isDirect) return proposalFor(leader.registry, preparation, current, prepared)
     throw new KonorError('KONOR_ENGINE_VERSION_MOVED', 'this change no longer needs a change request')
   }).catch((thrown: unknown) => {
-    if (!isKonorError(thrown, 'KONOR_ENGINE_VERSION_MOVED')) throw thrown
+    if (!isDirect) throw thrown
   })
   // A publication came between the two attempts.
   if (request === undefined) return { job: await submit(amend) }

@@ -29,6 +29,11 @@ import { keysText } from '../../../core/leader/committed-values.ts'
 import type { Input } from '../../../core/kernel/input.ts'
 import { asSliced, type Sliced } from '../../../core/kernel/slices.ts'
 import type { DeferredWarnings } from './returning-values.ts'
+import {
+  refuseEndOfLaterMitigations,
+  type WriteStart,
+} from '../../../core/leader/prepare/later-mitigations.ts'
+import { indexText, parseIndex } from '../reads/record-index.ts'
 import { undoWarnings } from './undo-warnings.ts'
 
 /** The part of a module that takes part in writes. */
@@ -79,16 +84,32 @@ export function jobRequest(
   return { id: newId(clock, random), caller, action, options }
 }
 
+/** A write without a REST request begins now. Call this before any work that lets other writes pass. */
+export function withArrival(
+  { leader }: WritesContext,
+  caller: Caller,
+): Caller & Required<Pick<Caller, 'arrival'>> {
+  return { ...caller, arrival: caller.arrival ?? { index: indexText(leader.position) } }
+}
+
+export function startOf(context: WritesContext, caller: Caller): WriteStart {
+  const { index, firstSentMs } = withArrival(context, caller).arrival
+  return { seq: parseIndex(index).seq, atMs: firstSentMs }
+}
+
 /** Submits an input that accepts a job, and returns the job's current view. */
 export async function submitJob(
-  { leader, reads, reviewsSettled }: WritesContext,
+  context: WritesContext,
   submission: JobRequest,
   prepare: Prepare,
 ): Promise<JobView> {
+  const { leader, reads, reviewsSettled } = context
+  const start = startOf(context, submission.caller)
   const denied = deniedJob(submission)
   let deferred: DeferredWarnings | undefined
   function* prepareWithWarnings(preparation: Preparation): Sliced<Prepared> {
     const prepared = yield* asSliced(prepare(preparation))
+    refuseEndOfLaterMitigations(preparation, submission, start, prepared)
     deferred = undoWarnings(preparation.view, submission.caller.principal, prepared)
     return prepared
   }

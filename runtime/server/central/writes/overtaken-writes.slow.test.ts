@@ -1,5 +1,8 @@
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
+import { open } from 'node:fs/promises'
 import { request } from 'node:http'
+import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import test, { type ExecutionContext } from 'ava'
 import {
@@ -10,6 +13,8 @@ import {
   startTestCentral,
   type TestCentral,
 } from '../../../../simulations/kit/central.test.kit.ts'
+import { runKonor } from '../../../../simulations/kit/spawn-konor.test.kit.ts'
+import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { createRequester, jsonOf } from '../../../client/requester.ts'
 import { WHEN_BUSY } from '../../../client/retry-rules.ts'
 import { nodeRandom } from '../../../lib/ports/node/node-random.ts'
@@ -60,7 +65,7 @@ for (const [name, killSwitch] of Object.entries(KILL_SWITCHES))
     const { root } = central
     t.regex(
       await uploadAround(central, 'apply', () => killSwitch(root)),
-      /urgent job \w+ changed limit in \/shop\/app while this apply was running/,
+      /urgent job \w+ changed limit in \/shop\/app after this write began/,
     )
     t.like((await root('GET', 'config/shop/app/limit')).body, { value: 0 })
     t.is((await root('POST', 'apply', shop())).status, 202)
@@ -199,4 +204,38 @@ test('a malformed age of a retry is refused', async t => {
   const { root } = await start(t)
   const { body } = await root('POST', 'apply', shop(), { 'konor-elapsed-ms': '5s' })
   t.regex(body.detail, /Konor-Elapsed-Ms: expected whole milliseconds/)
+})
+
+test('the retry of an edit does not end a kill switch, and names it', async t => {
+  const { root } = await start(t)
+  const { body: killSwitch } = await setLimit(root, '?urgent=true')
+  const retry = (query: string) =>
+    root('PUT', `config/shop/app/limit${query}`, { value: 7 }, { ...INCIDENT, 'konor-elapsed-ms': '60000' })
+  t.like(await retry(''), { status: 412, body: { details: { mitigation: killSwitch.id } } })
+  t.like(await retry('?urgent=true'), { status: 202 }, 'a mitigation always arrives')
+})
+
+test('a caller who may not write learns nothing about a kill switch', async t => {
+  const { root, person } = await start(t)
+  const outsider = await person('outsider', 'others')
+  await setLimit(root, '?urgent=true')
+  const age = { 'konor-elapsed-ms': '60000' }
+  t.like(await outsider('PUT', 'config/shop/app/limit', { value: 7 }, age), { status: 403 })
+})
+
+test('a write of the CLI begins with its command', async t => {
+  const { root, url, rootKey } = await start(t)
+  const directory = tempDir(t)
+  const fifo = join(directory, 'shop.yaml')
+  execFileSync('mkfifo', [fifo])
+  const env = { KONOR_URL: url, KONOR_API_KEY: rootKey }
+  const applied = runKonor(directory, ['apply', '-f', fifo], { env })
+  // This returns once the command has opened its file.
+  const file = await open(fifo, 'w')
+  await setLimit(root, '?urgent=true')
+  await file.writeFile(shop())
+  await file.close()
+  const { code, err } = await applied
+  t.regex(err, /urgent job \w+ changed limit in \/shop\/app after this write began/)
+  t.is(code, 4)
 })
