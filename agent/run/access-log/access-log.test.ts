@@ -7,8 +7,10 @@ import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { RequestCounter } from '../../sdk/request-counter.ts'
 import { AccessLog } from './access-log.ts'
 import { BYTES_PER_SECOND_MAX } from './log-lines.ts'
+import { RECENT_LINES_MAX, RECENT_MS, UNREAD_LINES_MIN } from './unread-share.ts'
 
 const [GOOD, BAD] = ['GET /a 200\n', 'GET /a 500\n']
+const UNREADABLE = '"GET /secret HTTP/1.1" took=3 answer:500\n'
 
 async function follow(t: ExecutionContext, source: 'file' | 'output', accessLogFormat?: string) {
   const file = join(tempDir(t), 'access.log')
@@ -172,4 +174,25 @@ test('a success is timed by a field with a known unit', async t => {
   for (const field of ['"duration":2', '"request_time":"-"', '"latency_ms":-2', '"query":{"latency_ms":2}'])
     t.is(await durationsOf(`{${request},${field}}`), undefined, field)
   t.is(await durationsOf('method=GET path=/a status=404 duration_ms=2'), undefined)
+})
+
+test('a log has unread lines while over a tenth of its recent requests are unreadable', async t => {
+  const { count, log, notes } = await follow(t, 'output')
+  await count(`${GOOD.repeat(9)}${UNREADABLE}`.repeat(20))
+  t.false(log.hasUnreadLines)
+  for (let poll = 0; poll < 3; poll++) await count(UNREADABLE)
+  t.true(log.hasUnreadLines)
+  t.is(notes.filter(note => note.includes('--access-log-format')).length, 1)
+  t.notRegex(notes.join(), /secret/)
+  await count(GOOD.repeat(RECENT_LINES_MAX))
+  t.false(log.hasUnreadLines)
+})
+
+test('the stray lines of a quiet log do not add up', async t => {
+  const { count, log, clock } = await follow(t, 'output')
+  for (let hour = 0; hour < 3; hour++) {
+    await count(UNREADABLE.repeat(UNREAD_LINES_MIN - 1))
+    t.false(log.hasUnreadLines)
+    clock.advanceBy(RECENT_MS)
+  }
 })

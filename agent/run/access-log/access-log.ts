@@ -8,6 +8,8 @@ import { FileLines } from './file-lines.ts'
 import { type LoggedRequest, UNANSWERED } from './log-entry.ts'
 import { LogParser } from './log-parser.ts'
 import { OutputLines } from './output-lines.ts'
+import { requestIndexOf } from './text-line.ts'
+import { UnreadShare } from './unread-share.ts'
 
 const LINES_BEFORE_NOTE = 100
 const NOTE_PAUSE_MS = 3_600_000
@@ -39,6 +41,7 @@ export class AccessLog {
   readonly #output: OutputLines | undefined
   readonly #probes = { path: '', awaited: 0 }
   readonly #printedMs = new Map<string, number>()
+  readonly #unread = new UnreadShare()
   #hasRequests = false
   #lines = 0
   #note = ''
@@ -48,6 +51,11 @@ export class AccessLog {
     this.#options = options
     this.#parser = new LogParser(options.accessLogFormat)
     this.#output = path === '-' ? new OutputLines(options.clock) : undefined
+  }
+
+  /** Whether over a tenth of the recent lines that look like requests were unreadable. Probes are left out. */
+  get hasUnreadLines(): boolean {
+    return this.#unread.isTooHigh(this.#options.clock.monotonicMs())
   }
 
   readonly open: OpenRequestSource = counter => {
@@ -103,6 +111,7 @@ export class AccessLog {
 
   /** Revision 0 counts nothing. Its lines still start requests, and account for probes. */
   #count(lines: readonly string[], counter: RequestCounter, revision: number): void {
+    const [nowMs, hadUnreadLines] = [this.#options.clock.monotonicMs(), this.hasUnreadLines]
     let hasCounted = false
     for (const line of lines) {
       const request = this.#parser.read(line)
@@ -113,7 +122,11 @@ export class AccessLog {
             ? `recognized no request in ${LINES_BEFORE_NOTE} lines, so only uptime judges a change. Turn on the program's request log, or describe its lines with --access-log-format`
             : `matched none of ${LINES_BEFORE_NOTE} lines with the given format, so only uptime judges a change. A format must match from the start of a line`,
         )
-      if (request === undefined || this.#isProbe(request) || revision === 0) continue
+      if (request === undefined && requestIndexOf(line) >= 0 && !this.isRequestLine(line))
+        this.#unread.add(true, nowMs)
+      if (request === undefined || this.#isProbe(request)) continue
+      this.#unread.add(false, nowMs)
+      if (revision === 0) continue
       const { status, method, path, durationMs = NaN } = request
       const count = countOf(status === UNANSWERED ? 'failed' : httpOutcome(status))
       counter.add(count, revision)
@@ -122,6 +135,10 @@ export class AccessLog {
       hasCounted = true
     }
     if (hasCounted) this.#print(`counts requests from ${this.#output ? "the command's output" : this.#path}`)
+    if (this.hasUnreadLines && !hadUnreadLines)
+      this.#print(
+        'cannot read over a tenth of the lines that look like requests, so it may miss failures. Describe the lines with --access-log-format',
+      )
   }
 
   /** Without a user agent, one line is subtracted for each probe. Ignoring their path would hide real requests. */
