@@ -13,12 +13,16 @@ async function startHeldApi(t: ExecutionContext) {
     'Group staging { sets: [/shop/base], policy: eventual }',
     'Group prod { sets: [/shop/base], policy: eventual, after: { groups: [staging], soak: 2h } }',
   ])
-  const counts = { requests: 0, overviews: 0 }
+  const counts = { requests: 0, overviews: 0, readers: 0 }
   const control: Control = {
     ...central.control,
     principalOf(holder) {
       counts.requests++
       return central.control.principalOf(holder)
+    },
+    readerOf(principal) {
+      counts.readers++
+      return central.control.readerOf(principal)
     },
     nodeBriefs() {
       counts.overviews++
@@ -45,6 +49,14 @@ async function startHeldApi(t: ExecutionContext) {
     },
     untilArrived: (requests: number) =>
       pollUntil('the reads pause', async () => counts.requests >= requests && held.length > 0),
+    /** Lets a read pass its first pause, after which it has its permissions, and holds it at the second. */
+    async untilSecondPause() {
+      const before = counts.readers
+      await pollUntil('the read has its permissions', async () => {
+        if (counts.readers === before) held.shift()?.()
+        return counts.readers > before && held.length > 0
+      })
+    },
     release() {
       isHeld = false
       for (const fire of held.splice(0)) fire()
@@ -74,13 +86,14 @@ test("one caller's concurrent polls share a response, which is its own and inclu
 })
 
 test('a list that pauses shows nothing that the caller lost access to meanwhile', async t => {
-  const { root, readerIn, untilArrived, release } = await startHeldApi(t)
+  const { root, readerIn, untilArrived, untilSecondPause, release } = await startHeldApi(t)
   const open = 'approvals: 0, roles: { viewer: [everyone] }'
   await root.apply(`Namespace /shop { ${open} }`, `Namespace /bank { ${open} }`)
   const guest = await readerIn('guests')
   const seesPins = async () => /"pins":\{"\/shop/.test(await guest('groups'))
   const paused = seesPins()
   await untilArrived(1)
+  await untilSecondPause()
   t.is((await root.apply('Namespace /shop { approvals: 0 }')).body.state, 'succeeded')
   release()
   t.false(await paused)
