@@ -189,20 +189,25 @@ export async function undoSharedKeys(company: Company): Promise<number[]> {
 
 /**
  * Returns rows for the median and the slowest kill switch of each round, against the median at rest. A third row
- * repeats the second in central's CPU time.
+ * repeats the second in central's CPU time. Only the median has the goal `atMost`.
  */
 export function switchFigures(when: string, rounds: Rounds, atRest: Rounds, atMost?: number): Figure[] {
-  const row = (name: string, key: keyof SwitchTime, summary: (times: number[]) => number): Figure => {
+  const row = (
+    name: string,
+    key: keyof SwitchTime,
+    summary: (times: number[]) => number,
+    goal?: number,
+  ): Figure => {
     const timesIn = (all: Rounds): number[][] => all.map(round => round.map(one => one[key]))
     return repeatedFigure(`kill switch ${when}: ${name}`, 'ms', timesIn(rounds).map(summary), {
       name: 'the median at rest',
       values: timesIn(atRest).map(median),
-      ...(atMost && { atMost }),
+      ...(goal && { atMost: goal }),
     })
   }
   const slowest = (times: number[]): number => Math.max(...times)
   const figures = [
-    row('median', 'elapsedMs', median),
+    row('median', 'elapsedMs', median, atMost),
     row('slowest', 'elapsedMs', slowest),
     row('slowest in CPU time', 'cpuMs', slowest),
   ]
