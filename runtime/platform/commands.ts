@@ -22,7 +22,12 @@ export function platformCommands(declare: CommandHandler<DeclareBody>) {
       apply: controlStackCommand,
       isControl: true,
     },
-    'steer-upgrade': { scope: 'admin', authorize: checkUpgrade, apply: controlUpgradeCommand },
+    'steer-upgrade': {
+      scope: 'admin',
+      authorize: checkUpgrade,
+      apply: controlUpgradeCommand,
+      isControl: true,
+    },
 
     'stack-facts': { scope: 'system', apply: stackFactsCommand(declare) },
     sync: { scope: 'system', apply: syncCommand },

@@ -8,7 +8,7 @@ import { Draft } from './draft.ts'
 import type { Audit, FoldResult, Input, Output, Reply, CommandHandler } from './input.ts'
 import type { Position, StateView } from './kernel-state.ts'
 import type { ActorStep } from './step.ts'
-import type { Sliced } from './slices.ts'
+import { type Sliced, type SliceLimit, sliceSize } from './slices.ts'
 
 /** Maximum number of effects in the outbox. Since fold version 7, the limit is at least one per actor. */
 export const OUTBOX_MAX = 10_000
@@ -23,7 +23,7 @@ const MESSAGES_PER_ACTOR_MAX = 16
 /** A slice of this many messages takes a few tens of milliseconds. */
 const MESSAGES_PER_SLICE = 1_000
 
-export interface FoldContext {
+export interface FoldContext extends SliceLimit {
   readonly statecharts: StatechartRegistry
   readonly commands: Readonly<Record<string, CommandHandler<never>>>
   /** Called for each message between actors, for inspection tools. */
@@ -91,7 +91,6 @@ class Fold {
   #unhandledMessage: string | undefined
   #audit: Audit | undefined
   #messages = 0
-  #sliceEnd = MESSAGES_PER_SLICE
   /** The current actor and event, for the fault report. */
   where = { address: '', event: '' }
 
@@ -144,9 +143,7 @@ class Fold {
     for (const message of this.#queue) {
       if (++this.#messages > this.#messagesMax) throw RUNAWAY
       this.#deliver(message)
-      if (this.#messages < this.#sliceEnd) continue
-      this.#sliceEnd = this.#messages + MESSAGES_PER_SLICE
-      yield
+      if (this.#messages % sliceSize(MESSAGES_PER_SLICE, this.#context) === 0) yield
     }
     this.#queue.length = 0
   }

@@ -9,7 +9,7 @@ import type { FoldResult, Input, CommandHandler } from './input.ts'
 import { KernelState, type Position } from './kernel-state.ts'
 import { decodeBatch, encodeOutputs } from './record-codec.ts'
 import { decodeState } from './state-codec.ts'
-import { runAtOnce, type Sliced } from './slices.ts'
+import { runAtOnce, type Sliced, type SliceLimit } from './slices.ts'
 
 /** The fields of a journal record that the kernel needs to fold it. */
 export type FoldableRecord = Omit<JournalRecord, 'id' | 'prevHash' | 'hash'>
@@ -83,8 +83,14 @@ export class Kernel {
   }
 
   /** Like `fold`, in slices. Nothing may be committed between them. */
-  foldSliced(draft: Draft, input: Input, at: RecordTime, position: Position): Sliced<FoldResult> {
-    return foldInput(this.#context, draft, input, at, position)
+  foldSliced(
+    draft: Draft,
+    input: Input,
+    at: RecordTime,
+    position: Position,
+    { sliceSizeMax }: SliceLimit = {},
+  ): Sliced<FoldResult> {
+    return foldInput({ ...this.#context, sliceSizeMax }, draft, input, at, position)
   }
 
   /** Applies a draft to the state once its records are durable. */

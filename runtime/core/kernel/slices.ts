@@ -4,6 +4,15 @@ export type Sliced<Result> = Generator<void, Result, void>
 /** Lets other work run. */
 export type YieldControl = () => Promise<void>
 
+export interface SliceLimit {
+  /** Lowers the size of every slice. The simulator sets it, so that a small cluster pauses as a large one does. */
+  readonly sliceSizeMax?: number | undefined
+}
+
+export function sliceSize(usual: number, { sliceSizeMax = Infinity }: SliceLimit): number {
+  return Math.min(usual, sliceSizeMax)
+}
+
 /** Lets a caller accept either a sliced computation or its finished result. */
 export function* asSliced<Result extends object>(work: Result | Sliced<Result>): Sliced<Result> {
   return Symbol.iterator in work ? yield* work as Sliced<Result> : work

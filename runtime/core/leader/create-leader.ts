@@ -16,10 +16,11 @@ import { LEASE_MS } from './lease.ts'
 import type { LeaderOptions, RecordedInput, RunningLeader } from './leader.ts'
 import { Evaluations, KeyedMutex } from './evaluations.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
-import { runYielding, runAtOnce } from '../kernel/slices.ts'
+import { runYielding, runAtOnce, sliceSize, type SliceLimit } from '../kernel/slices.ts'
 import { replyToRepeatedFact } from './repeated-facts.ts'
 import { RightOfWay } from './right-of-way.ts'
 import { BaseLeader } from './base-leader.ts'
+import { Pacer } from '../../lib/pacer.ts'
 
 /** Maximum number of queued inputs. Beyond it, senders get a retryable error (backpressure). */
 export const INPUTS_WAITING_MAX = 10_000
@@ -29,8 +30,6 @@ const CONTROLS_WAITING_MAX = 1_000
 const BATCH_MAX = 512
 /** A request that changes this many actors gets its reply in a later turn than its commit. */
 const LARGE_REQUEST_CHANGES_MIN = 1_000
-/** After its commit, a control needs about this long to reach the first nodes. */
-export const DELIVERY_MS = 50
 const LOST_ROLE = 'this central stopped being the leader while it wrote'
 
 /** Starts the leader. The journal's head must already have this leader's epoch. */
@@ -39,6 +38,7 @@ export function createLeader(options: LeaderOptions): RunningLeader {
 }
 
 class EmbeddedLeader extends BaseLeader implements RunningLeader {
+  readonly pacer: Pacer
   readonly #options: LeaderOptions
   readonly #deadlines: DeadlineTimer
   readonly #time: JournalClock
@@ -51,11 +51,11 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
   #isDeposed = false
   /** The start of the last successful append, which proved that no other central was the leader. */
   #appendedAtMs = -Infinity
-  #controlledAtMs = -Infinity
 
   constructor(options: LeaderOptions) {
     super(options)
     this.#options = options
+    this.pacer = options.pacer ?? new Pacer(options.clock)
     this.#order = { timeline: options.timeline, epoch: options.epoch }
     this.#time = new JournalClock(options.clock, options.kernel.position.timeMs)
     this.#deadlines = new DeadlineTimer({
@@ -94,14 +94,9 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
       return evaluations.settle(attempt, this.#mutex)
     }
     if (!isControl) return this.#rightOfWay.request(prepare, submit)
-    const noteCommit = (): void => void (this.#controlledAtMs = this.#options.clock.monotonicMs())
     const answered = submit(prepare)
-    answered.then(noteCommit, () => {})
+    this.pacer.stopFor(answered)
     return this.#rightOfWay.control(answered)
-  }
-
-  pauseForControls(): () => Promise<void> {
-    return this.#rightOfWay.pauseForControls()
   }
 
   submitFact(input: Input, rebuild = (): Input => input): Promise<RecordedInput> {
@@ -160,15 +155,6 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     this.#deadlines.stop()
     for (const waiting of this.#queue.splice(0)) waiting.reject(this.#stopped)
     this.#options.onDeposed(cause)
-  }
-
-  get isWriting(): boolean {
-    return this.#running !== undefined
-  }
-
-  get isMitigating(): boolean {
-    const sinceMs = this.#options.clock.monotonicMs() - this.#controlledAtMs
-    return this.#rightOfWay.hasControls || sinceMs < DELIVERY_MS
   }
 
   async stop(): Promise<void> {
@@ -301,7 +287,7 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     const last = pending.at(-1)
     if (last !== undefined) kernel.commit(draft, last.position)
     faults.hit('engine.before-reply')
-    const wide = pending.filter(isLargeRequest)
+    const wide = pending.filter(record => isLargeRequest(record, this.#options))
     for (const record of pending) {
       if (!wide.includes(record)) sendReplies(record)
       this.#publish(record)
@@ -398,8 +384,11 @@ async function wasStored(journal: Journal, { records: [first] }: AppendRequest):
   }
 }
 
-function isLargeRequest({ changed, replies }: PendingRecord): boolean {
-  return changed.size >= LARGE_REQUEST_CHANGES_MIN && replies.some(({ waiting }) => !waiting.fact)
+function isLargeRequest({ changed, replies }: PendingRecord, limit: SliceLimit): boolean {
+  return (
+    changed.size >= sliceSize(LARGE_REQUEST_CHANGES_MIN, limit) &&
+    replies.some(({ waiting }) => !waiting.fact)
+  )
 }
 
 function sendReplies({ position: { timeline, seq }, replies, refused }: PendingRecord): void {

@@ -18,7 +18,7 @@ import { BlobsNeeded, type FoldedStep, type LeaderOptions, type RecordedInput } 
 import type { NeededBlobs } from './blobs.ts'
 import { evaluateInline } from '../manifest/evaluation.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
-import { type Sliced, asSliced } from '../kernel/slices.ts'
+import { type Sliced, asSliced, sliceSize } from '../kernel/slices.ts'
 
 /** Soft size limit of one append. The rest of the batch goes into the next append. */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024
@@ -73,11 +73,14 @@ export class FoldAhead {
   readonly draft: Draft
   readonly load = new AppendLoad()
   readonly pending: PendingRecord[] = []
-  readonly #options: Pick<LeaderOptions, 'registry' | 'kernel' | 'clock' | 'random' | 'seals'>
+  readonly #options: Pick<
+    LeaderOptions,
+    'registry' | 'kernel' | 'clock' | 'random' | 'seals' | 'sliceSizeMax'
+  >
   readonly #leaderState: LeaderState
 
   constructor(
-    options: Pick<LeaderOptions, 'registry' | 'kernel' | 'clock' | 'random' | 'seals'>,
+    options: Pick<LeaderOptions, 'registry' | 'kernel' | 'clock' | 'random' | 'seals' | 'sliceSizeMax'>,
     leaderState: LeaderState,
   ) {
     this.#options = options
@@ -125,13 +128,14 @@ export class FoldAhead {
   }
 
   #preparationOf({ needed }: WaitingInput): Preparation {
-    const { registry, clock, seals } = this.#options
+    const { registry, clock, seals, sliceSizeMax } = this.#options
     return {
       view: this.draft,
       position: this.#position,
       wallMs: clock.wallMs(),
       registry,
       seals,
+      sliceSizeMax,
       evaluate: evaluateInline,
       blob: digest => {
         const bytes =
@@ -155,7 +159,7 @@ export class FoldAhead {
   /** Returns false, and folds nothing, if the record does not fit in this append. */
   *#foldRecord(prepared: readonly PreparedWaiting[]): Sliced<boolean> {
     const blobs = prepared.flatMap(one => one.blobs ?? [])
-    const isWide = blobs.length >= MANY_BLOBS_MIN
+    const isWide = blobs.length >= sliceSize(MANY_BLOBS_MIN, this.#options)
     if (isWide) yield
     const { kernel, clock, random } = this.#options
     const { timeline, epoch } = this.#leaderState.order
@@ -173,7 +177,7 @@ export class FoldAhead {
     const layer = new Draft(this.draft)
     const folded: (FoldResult & { readonly waiting: WaitingInput })[] = []
     for (const { waiting, input } of prepared)
-      folded.push({ waiting, ...(yield* kernel.foldSliced(layer, input, at, position)) })
+      folded.push({ waiting, ...(yield* kernel.foldSliced(layer, input, at, position, this.#options)) })
     if (isWide) yield
     const outputs = folded.flatMap(one => one.outputs)
     const encoded = encodeOutputs(outputs)

@@ -8,7 +8,7 @@ const UNDO_ACTIONS: ReadonlySet<string | undefined> = new Set([
 
 /**
  * Whether a write asks for an undo, a rollback or an urgent change. The answer needs no state, so it is known before
- * the body is read. The planner decides later whether the job skips waves, and stores that as the job's `immediate`.
+ * the write is queued. The planner decides later whether the job skips waves, and stores that as the job's `immediate`.
  */
 export function isMitigation(write: {
   readonly action: string | undefined

@@ -17,7 +17,8 @@ import type { Random } from '../../lib/ports/random.ts'
 import type { Evaluator } from '../manifest/evaluation.ts'
 import type { Registry } from './module.ts'
 import type { Preparation, Prepare, Prepared } from './preparation.ts'
-import type { YieldControl } from '../kernel/slices.ts'
+import { type YieldControl, type SliceLimit } from '../kernel/slices.ts'
+import type { Pacer } from '../../lib/pacer.ts'
 
 /** The result of an input whose record is durable. */
 export interface RecordedInput {
@@ -55,17 +56,14 @@ export interface Leader {
   /** The durable state. */
   readonly view: StateView
   readonly position: Position
-  /** Whether an input is queued, or is being folded or appended. */
-  readonly isWriting?: boolean
-  /** Whether a control is pending, or was answered so recently that its delivery may be in progress. */
-  readonly isMitigating?: boolean
   /**
    * Folds the input that `prepare` builds from the immediately preceding state, so no write can intervene. Resolves
    * when the record is durable. Rejects with the fold's error as a `KonorError`, with `KONOR_ENGINE_QUEUE_FULL`, or
    * with `KONOR_ENGINE_NO_LEADER`.
    *
-   * Controls have reserved queue capacity, because one may end the overload. They also overtake a large request. An
-   * input that needs the evaluator leaves the queue meanwhile, so later inputs may overtake it.
+   * Mitigations and controls (`isControl`) have reserved queue capacity, because one may end the overload. They also
+   * overtake a large request, and stop the pacer. An input that needs the evaluator leaves the queue meanwhile, so
+   * later inputs may overtake it.
    */
   submit(prepare: Prepare, isControl?: boolean): Promise<RecordedInput>
   /**
@@ -90,6 +88,8 @@ export interface Leader {
 /** A leader that also supports previews, which write nothing. */
 export interface SealingLeader extends Leader {
   readonly seals: Seals
+  /** Paces long work outside the write queue. */
+  readonly pacer: Pacer
   /** As in `LeaderOptions`. */
   readonly evaluator?: Evaluator | undefined
   /**
@@ -97,8 +97,6 @@ export interface SealingLeader extends Leader {
    * rejects as `submit` would.
    */
   dryRun<Result extends Prepared>(prepare: (preparation: Preparation) => Result): Promise<Result>
-  /** Returns a pause for one long task, which waits for pending controls a limited number of times. */
-  pauseForControls(): () => Promise<void>
 }
 
 /** The source for reads: a state and its journal position. A leader's state advances, and a replayed one does not. */
@@ -122,7 +120,7 @@ export interface Appended {
   readonly inputs: readonly number[]
 }
 
-export interface LeaderOptions {
+export interface LeaderOptions extends SliceLimit {
   /** The registry that created `kernel`. */
   readonly registry: Registry
   readonly kernel: Kernel
@@ -136,6 +134,8 @@ export interface LeaderOptions {
   readonly evaluator?: Evaluator | undefined
   /** Called between the slices of a large fold. Without it, the fold runs at once. */
   readonly yieldControl?: YieldControl
+  /** The leader stops it for each control. Defaults to a new one. */
+  readonly pacer?: Pacer
   readonly timeline: number
   readonly epoch: number
   /** No journaled deadline fires during this initial grace period, so that agents can reconnect and respond first. */

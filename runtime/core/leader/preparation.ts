@@ -12,7 +12,7 @@ import type { ManifestSource, ManifestDocument } from '../manifest/manifest-docu
 import type { JobInput, KeyEdit } from '../../../actors/job/context.ts'
 import type { PlacedOrder } from './commands/declare-body.ts'
 import type { Origin } from '../../../actors/configset/statechart.ts'
-import type { Sliced } from '../kernel/slices.ts'
+import { type Sliced, type SliceLimit } from '../kernel/slices.ts'
 import type { Review } from './prepare/review/review.ts'
 
 /** An input and the blobs that it references. They become durable together with its record. */
@@ -27,7 +27,7 @@ export type Prepare<Result extends Prepared = Prepared> = (
 ) => Result | Sliced<Result>
 
 /** The context of `prepare`: the state immediately before the input is folded, and the blobs in memory. */
-export interface Preparation {
+export interface Preparation extends SliceLimit {
   readonly registry: {
     readonly commands: ReadonlyMap<string, Command>
     readonly applyHooks: readonly ApplyHooks[]

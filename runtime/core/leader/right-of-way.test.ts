@@ -1,10 +1,9 @@
-import { setImmediate } from 'node:timers/promises'
 import test from 'ava'
 import { setText } from './growth.test.kit.ts'
 import { TestCore } from './core.test.kit.ts'
 import { prepareApplySliced, prepareEntriesSliced } from './prepare/prepare-apply.ts'
 import { documentAt } from './prepare/versions/edited-set.ts'
-import { GIVE_WAYS_MAX, RightOfWay } from './right-of-way.ts'
+import { GIVE_WAYS_MAX } from './right-of-way.ts'
 
 /** Returns how many of the controls, which each arrive during a pause of the apply, were recorded before it. */
 async function overtaking(documents: number, controlsMax: number): Promise<number> {
@@ -41,17 +40,17 @@ test('a stream of controls cannot starve a large apply', async t => {
   t.is(await overtaking(100, 100), GIVE_WAYS_MAX)
 })
 
-test('long work outside the queue waits for pending controls, but only a limited number of times', async t => {
-  const rightOfWay = new RightOfWay()
-  const pause = rightOfWay.pauseForControls()
-  await pause()
-  let waits = 0
-  for (let step = 0; step < GIVE_WAYS_MAX + 2; step++) {
-    let isAnswered = false
-    const control = rightOfWay.control(setImmediate().then(() => (isAnswered = true)))
-    await pause()
-    waits += Number(isAnswered)
-    await control
+test('a leader stops its pacer for a control, but not for an ordinary write', async t => {
+  const core = await TestCore.start()
+  await core.apply(setText('/switch'))
+  const { leader, clock } = core
+  const isStoppedAfter = async (n: number, isControl: boolean): Promise<boolean> => {
+    const [request, change] = [core.request('config.set'), { path: '/switch', set: { n }, remove: [] }]
+    await leader.submit(one => prepareEntriesSliced(one, request, change), isControl)
+    return Promise.race([leader.pacer.pause().then(() => false), core.quiet().then(() => true)])
   }
-  t.is(waits, GIVE_WAYS_MAX)
+  t.false(await isStoppedAfter(-1, false))
+  clock.advanceBy(1)
+  t.true(await isStoppedAfter(-2, true))
+  await core.stop()
 })

@@ -15,10 +15,6 @@ type Submit<Result> = (prepare: Prepare) => Promise<Result>
 export class RightOfWay {
   readonly #controls = new Set<Promise<unknown>>()
 
-  get hasControls(): boolean {
-    return this.#controls.size > 0
-  }
-
   control<Result>(submitted: Promise<Result>): Promise<Result> {
     const answered: Promise<unknown> = submitted.catch(() => {}).then(() => this.#controls.delete(answered))
     this.#controls.add(answered)
@@ -35,14 +31,6 @@ export class RightOfWay {
       await Promise.all(this.#controls)
     }
     return submit(prepare)
-  }
-
-  /** For long work outside the write queue. Await the returned function between its steps. */
-  pauseForControls(): () => Promise<void> {
-    let count = 0
-    return async () => {
-      if (this.#controls.size > 0 && count++ < GIVE_WAYS_MAX) await Promise.all(this.#controls)
-    }
   }
 
   *#untilControl(slices: Sliced<Prepared>): Sliced<Prepared> {

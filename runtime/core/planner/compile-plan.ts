@@ -33,7 +33,7 @@ import {
   isSameLayering,
 } from '../../../actors/domain/layering.ts'
 import { type Digest, digestOf } from '../../../actors/domain/canonical/digest.ts'
-import { runAtOnce, type Sliced } from '../kernel/slices.ts'
+import { runAtOnce, type Sliced, sliceSize } from '../kernel/slices.ts'
 
 /**
  * Compiles a job into a plan. It is a pure function of its arguments, and the order of documents, paths and keys does
@@ -68,10 +68,11 @@ export function* compilePlanSliced(
     const isChanged = !isSettled(move)
     if (desired.needsRevision?.(name, move, isChanged) ?? isChanged) moves.push(move)
     else unchanged.push(name)
-    if ((moves.length + unchanged.length) % GROUPS_PER_SLICE === 0) yield
+    if ((moves.length + unchanged.length) % sliceSize(GROUPS_PER_SLICE, observed) === 0) yield
   }
   return yield* finishPlan({
     kind: 'apply',
+    sliceSizeMax: observed.sliceSizeMax,
     heads: heads.planned,
     documents: desired.planned ?? [],
     moves,

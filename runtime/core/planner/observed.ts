@@ -6,6 +6,7 @@ import type { Pin, Pins, Revision } from '../../../actors/domain/revision.ts'
 import type { Entries, ManifestDocument } from '../manifest/manifest-document.ts'
 import type { Layered, Layering } from '../../../actors/domain/layering.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
+import type { SliceLimit } from '../kernel/slices.ts'
 
 /** The newest declared version of a path: the digest of its entries, or a tombstone. */
 export type Head =
@@ -44,7 +45,7 @@ export interface ObservedGroup {
 }
 
 /** The state that a plan starts from. Key order does not affect the plan. */
-export interface Observed {
+export interface Observed extends SliceLimit {
   readonly heads: Readonly<Record<string, Head>>
   /** The running versions of paths whose head was rolled back. A group that adds such a path gets this version. */
   readonly standing?: Readonly<Record<string, Head>>

@@ -24,7 +24,7 @@ import {
 import { type VariantDiff, type ResolvedVariants, resolveVariants, diffVariants } from './resolve-variants.ts'
 import type { Layering } from '../../../actors/domain/layering.ts'
 import type { Seals } from '../../lib/sealing/seals.ts'
-import type { Sliced } from '../kernel/slices.ts'
+import { type Sliced, type SliceLimit, sliceSize } from '../kernel/slices.ts'
 
 /** Planning this many groups takes about ten milliseconds. A plan with fewer groups never pauses. */
 export const GROUPS_PER_SLICE = 200
@@ -60,7 +60,7 @@ export interface GroupMove extends PinVector, Pick<PlannedGroup, 'group' | 'touc
   readonly policy: ResolvedPolicy
 }
 
-export interface Planning {
+export interface Planning extends SliceLimit {
   readonly kind: PlanKind
   readonly heads: readonly PlannedHead[]
   readonly documents?: readonly JobDocument[]
@@ -103,7 +103,7 @@ export function* finishPlan(planning: Planning): Sliced<Compiled> {
     groups.push(planGroup(move, bundle, variants.length === 0 ? diff : oncePerKey(diffs)))
     groupPlans.push(groupPlanOf(move, bundle))
     explanations.push({ group: move.group, diff, variants, before, after, layering })
-    if (groups.length % GROUPS_PER_SLICE === 0) yield
+    if (groups.length % sliceSize(GROUPS_PER_SLICE, planning) === 0) yield
   }
   const { documents = [] } = planning
   const plan = finalizePlan({

@@ -2,7 +2,7 @@ import type { AlertContent } from '../../../actors/alert/statechart.ts'
 import { nodeAddress, subscriptionAddress } from '../../../actors/domain/addresses.ts'
 import { pathAfterKind } from '../../../actors/domain/address.ts'
 import type { Address } from '../../../actors/domain/address.ts'
-import type { FoldedRecord, Leader } from '../../core/leader/leader.ts'
+import type { FoldedRecord, SealingLeader } from '../../core/leader/leader.ts'
 import { contextOf, isDone, isInState, stateValueOf, liveAt } from '../../core/kernel/actor-record.ts'
 import { runAtOnce, type Sliced } from '../../core/kernel/slices.ts'
 import type { CancelTimer, Clock } from '../../lib/ports/clock.ts'
@@ -26,14 +26,9 @@ import { type HealthStore, RESOLUTION_MS } from './health-store.ts'
 
 /** Maximum number of pending bucket writes. Further buckets are dropped. */
 const WRITES_WAITING_MAX = 3
-/** An evaluation rests this many times as long as its last step took, so that a write waits for only one step. */
-const REST_PER_WORK = 4
-const REST_MS_MAX = 200
-/** A bucket's write waits for the clock, and so for mitigations, only this long. It must end before the next one. */
-const PAUSING_MS_MAX = 3_000
 
 export interface AnalyticsOptions {
-  readonly leader: Leader
+  readonly leader: SealingLeader
   readonly fleet: HealthFleet
   readonly store: HealthStore
   readonly clock: Clock
@@ -126,29 +121,23 @@ class RunningAnalytics implements Analytics {
   }
 
   #scheduleNext(afterMs = RESOLUTION_MS['10s']): void {
-    const { clock } = this.#options
-    this.#cancel = clock.startTimer(afterMs, () => this.#step(this.#evaluate(), clock.monotonicMs()))
+    this.#cancel = this.#options.clock.startTimer(afterMs, () => void this.#evaluateInSteps())
   }
 
-  /** An evaluation scans every group several times. Its rests do not postpone the next one. */
-  #step(steps: Sliced<void>, begunMs: number): void {
-    const { clock } = this.#options
-    const fromMs = clock.monotonicMs()
-    const { done } = steps.next()
-    if (this.#stopped) return
-    const nowMs = clock.monotonicMs()
-    const restMs = Math.min(REST_PER_WORK * (nowMs - fromMs), REST_MS_MAX)
-    if (done === true) this.#scheduleNext(Math.max(restMs, begunMs + RESOLUTION_MS['10s'] - nowMs))
-    else this.#cancel = clock.startTimer(restMs, () => this.#step(steps, begunMs))
+  /** An evaluation scans every group several times. Its pauses do not postpone the next one. */
+  async #evaluateInSteps(): Promise<void> {
+    const { clock, leader } = this.#options
+    const nextMs = clock.monotonicMs() + RESOLUTION_MS['10s']
+    const steps = this.#evaluate()
+    do await leader.pacer.pause()
+    while (!this.#stopped && steps.next().done !== true)
+    if (!this.#stopped) this.#scheduleNext(Math.max(0, nextMs - clock.monotonicMs()))
   }
 
   *#evaluate(): Sliced<void> {
     const { clock, leader, logger, silenceFromMs, conditions = [] } = this.#options
     const nowMs = clock.monotonicMs()
-    const rows = this.#store(async () => {
-      if (clock.monotonicMs() - nowMs < PAUSING_MS_MAX)
-        await new Promise<void>(resolve => void clock.startTimer(0, resolve))
-    })
+    const rows = this.#store(leader.pacer.pause)
     this.#nodes.observeBucket(rows, nowMs, node => this.#nodeExists(node))
     const listenedMs = nowMs - this.#startedAtMs
     const canJudge = listenedMs >= Math.max(silenceFromMs, this.#config.silent.silentAfterMs)

@@ -12,10 +12,10 @@ import type { Tracer } from '../../lib/tracing/tracer.ts'
 import type { StreamLimits } from './event-stream.ts'
 import type { Rehearsals } from '../../core/rehearsals/rehearsals.ts'
 import type { PageFiles } from './page-files.ts'
-import type { ReadScheduler } from './read-scheduler.ts'
 import type { SharedRuns } from './shared-polls.ts'
 import type { Metrics } from './metrics/create-metrics.ts'
 import type { Sessions } from './sessions/sessions.ts'
+import type { Pacer } from '../../lib/pacer.ts'
 
 /** Why a request was never sent. */
 export interface UnsentReason {
@@ -88,6 +88,8 @@ export interface ApiDependencies {
   readonly pages?: PageFiles
   /** Defaults to sessions that end with this process. */
   readonly sessions?: Sessions
+  /** The pacer that the leader stops for a mitigation. Defaults to one that never stops. */
+  readonly pacer?: Pacer
   readonly options: ApiOptions
 }
 
@@ -98,6 +100,6 @@ export interface ApiContext extends ApiDependencies {
   /** Aborted when the server closes, which ends event streams and waits. */
   readonly closing: AbortSignal
   readonly streams: StreamLimits
-  readonly scheduler: ReadScheduler
+  readonly pacer: Pacer
   readonly polls: SharedRuns
 }

@@ -151,8 +151,6 @@ declare module 'fastify' {
     traceId: string
     /** The idempotency digest of a request with a body. */
     digest: Digest | undefined
-    /** In bytes. Set only for manifests. */
-    bodyLength: number
     /** Monotonic arrival time, for the duration metric. */
     arrivedMs: number
     /** See `Caller.arrival`. Set only for writes. */

@@ -33,7 +33,6 @@ import {
 import { forwardToLeader } from './forward-to-leader.ts'
 import { countDenied, limitRate } from './rate-limits.ts'
 import { recordArrivals } from './request-arrival.ts'
-import { prioritizeWrites } from './read-scheduler.ts'
 import type { TlsPair } from './renew-certificate.ts'
 import { enforceAccessRules } from './route-access.ts'
 import { ADMIN_AUDIT } from './routes/admin.ts'
@@ -61,7 +60,6 @@ export async function buildApp(context: ApiContext, tls?: TlsPair): Promise<Fast
   forwardToLeader(app, context)
   recordArrivals(app, context)
   enforceReadConsistency(app, context)
-  prioritizeWrites(app, context.scheduler)
   acceptJsonBodies(app)
   for (const declare of routes) await app.register(async scope => declare(scope, context))
   await app.ready()
@@ -112,7 +110,6 @@ function observeRequests(app: FastifyInstance, { clock, logger, metrics, random 
   app.decorateRequest('traceparent', '')
   app.decorateRequest('traceId', '')
   app.decorateRequest('digest', undefined)
-  app.decorateRequest('bodyLength', 0)
   app.decorateRequest('arrivedMs', 0)
   app.decorateRequest('arrival', undefined)
   app.addHook('onRequest', async (request, reply) => {

@@ -97,19 +97,19 @@ export async function readsAt(
  * each later call of a read gets the caller's new permissions.
  */
 export async function pausableReads(
-  context: Pick<ApiContext, 'control' | 'closing' | 'scheduler'>,
+  context: Pick<ApiContext, 'control' | 'closing' | 'pacer'>,
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<{ readonly reads: StateReads; readonly pause: Pause }> {
-  const { control, scheduler } = context
-  await scheduler.pause()
+  const { control, pacer } = context
+  await pacer.pauseRead()
   let index = control.index()
   const reads = Object.create(await readsAt(context, request, reply)) as StateReads
   const isPast = 'at' in (request.query as object)
   return {
     reads,
     async pause() {
-      await scheduler.pause()
+      await pacer.pauseRead()
       if (isPast || index === control.index()) return
       index = control.index()
       Object.setPrototypeOf(reads, await readsAt(context, request, reply))

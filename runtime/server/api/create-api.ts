@@ -6,10 +6,10 @@ import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './event-stream.ts'
 import { isLoopback } from '../../core/contract/rest-terms.ts'
 import { type Connections, trackConnections } from '../../lib/ports/node/drain-connections.ts'
-import { ReadScheduler } from './read-scheduler.ts'
 import { renewCertificate, type TlsFiles } from './renew-certificate.ts'
 import { SharedRuns } from './shared-polls.ts'
 import { Sessions } from './sessions/sessions.ts'
+import { Pacer } from '../../lib/pacer.ts'
 
 /** How long a central that stops waits for pending requests. */
 export const SHUTDOWN_MS_MAX = 9_000
@@ -37,7 +37,7 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
       dependencies.sessions ?? new Sessions({ ...dependencies, secret: dependencies.random.bytes(32) }),
     closing: closing.signal,
     streams: createStreamLimits(),
-    scheduler: new ReadScheduler(dependencies.clock),
+    pacer: dependencies.pacer ?? new Pacer(dependencies.clock),
     polls: new SharedRuns(),
   }
   const apps: FastifyInstance[] = []

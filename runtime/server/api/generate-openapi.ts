@@ -5,10 +5,10 @@ import type { Control } from '../../core/contract/control.ts'
 import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './event-stream.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
-import { ReadScheduler } from './read-scheduler.ts'
 import { SharedRuns } from './shared-polls.ts'
 import { Sessions } from './sessions/sessions.ts'
 import type { Kind } from '../../core/kinds/kind.ts'
+import { Pacer } from '../../lib/pacer.ts'
 
 /** Generates the OpenAPI 3.1 document of all routes, as the text of `docs/reference/openapi.json`. */
 export async function generateOpenApi(version: string, kinds: readonly Kind[]): Promise<string> {
@@ -33,7 +33,7 @@ export async function generateOpenApi(version: string, kinds: readonly Kind[]): 
     options: {},
     closing: AbortSignal.abort(),
     streams: createStreamLimits(),
-    scheduler: new ReadScheduler(nodeClock),
+    pacer: new Pacer(nodeClock),
     polls: new SharedRuns(),
   })
   try {

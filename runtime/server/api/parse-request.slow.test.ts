@@ -9,11 +9,11 @@ import { createStreamLimits } from './event-stream.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
-import { ReadScheduler } from './read-scheduler.ts'
 import { SharedRuns } from './shared-polls.ts'
 import { Sessions } from './sessions/sessions.ts'
 import { KINDS } from '../../kinds.ts'
 import { startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
+import { Pacer } from '../../lib/pacer.ts'
 
 const segment = fc.stringMatching(/^[a-z0-9]([a-z0-9._-]{0,10}[a-z0-9])?$/)
 
@@ -91,7 +91,7 @@ test("every route's request schema compiles", async t => {
     options: {},
     closing: AbortSignal.abort(),
     streams: createStreamLimits(),
-    scheduler: new ReadScheduler(nodeClock),
+    pacer: new Pacer(nodeClock),
     polls: new SharedRuns(),
   }
   for (const declare of routes) await app.register(async scope => declare(scope, context))

@@ -10,11 +10,9 @@ import { SYNTAX_DEPTH_MAX } from '../../core/manifest/manifest-bounds.ts'
 import { MANIFEST_BODY_BYTES_MAX, SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
 import type { Schema } from '../../core/manifest/json-schema.ts'
 import { YAML_TYPE } from './representations.ts'
-import type { ApiContext } from './api-context.ts'
 import { aliasAdder } from './add-aliases.ts'
 import { hashRequest } from './authenticate.ts'
 import { invalidRequest } from './error-handler.ts'
-import { hasPriority } from './request-priority.ts'
 import { SourcesReader } from './sources-reader.ts'
 
 const CONFIG = '/api/v1/config/'
@@ -113,25 +111,18 @@ export function acceptJsonBodies(app: FastifyInstance): void {
   )
 }
 
-/** Parsing, validating and hashing a body of this size each take milliseconds. */
+/** A body of this size is read one file at a time. */
 const LARGE_BODY_BYTES_MIN = 1024 * 1024
 
 /** Accepts manifests as JSON or YAML text, which the manifest parser reads later, or as several named files. */
-export function acceptManifestBodies(app: FastifyInstance, context: ApiContext): void {
-  const { scheduler } = context
+export function acceptManifestBodies(app: FastifyInstance): void {
   app.removeAllContentTypeParsers()
   // Set the limit per route, because a follower forwards bodies without running a parser.
   app.addHook('onRoute', route => {
     route.bodyLimit = MANIFEST_BODY_BYTES_MAX
   })
-  const giveWay = async (request: FastifyRequest): Promise<void> => {
-    if (request.bodyLength >= LARGE_BODY_BYTES_MIN && !hasPriority(request)) await scheduler.pause()
-  }
-  const take = async (request: FastifyRequest, body: Buffer): Promise<Buffer> => {
-    request.bodyLength = body.length
-    await giveWay(request)
+  const take = (request: FastifyRequest, body: Buffer): Buffer => {
     hashRequest(request, body)
-    await giveWay(request)
     return body
   }
   const reader = new SourcesReader(parseSources)
@@ -139,15 +130,13 @@ export function acceptManifestBodies(app: FastifyInstance, context: ApiContext):
     (body.length >= LARGE_BODY_BYTES_MIN ? reader.read(body) : undefined) ?? parseSources(decodeBody(body))
   const types = ['application/json', YAML_TYPE, 'application/x-yaml', 'text/yaml', 'text/plain']
   app.addContentTypeParser(types, { parseAs: 'buffer' }, async (request: FastifyRequest, body: Buffer) => ({
-    sources: [{ file: 'request', text: decodeBody(await take(request, body)) }],
+    sources: [{ file: 'request', text: decodeBody(take(request, body)) }],
   }))
   app.addContentTypeParser(
     SOURCES_MEDIA_TYPE,
     { parseAs: 'buffer' },
-    async (request: FastifyRequest, body: Buffer) => sourcesOf(await take(request, body)),
+    async (request: FastifyRequest, body: Buffer) => sourcesOf(take(request, body)),
   )
-  app.addHook('preValidation', giveWay)
-  app.addHook('preHandler', giveWay)
 }
 
 export interface ManifestBody {

@@ -4,7 +4,6 @@ import { DENIED_PER_MINUTE_MAX, RATE_LIMIT_PER_SECOND_DEFAULT } from '../../core
 import type { Clock } from '../../lib/ports/clock.ts'
 import type { ApiContext } from './api-context.ts'
 import { setNewest } from '../../lib/collections/bounded-map.ts'
-import { hasNoRateLimit } from './request-priority.ts'
 
 declare module 'fastify' {
   interface FastifyInstance {
@@ -18,7 +17,7 @@ export function limitRate(app: FastifyInstance, { options, clock }: ApiContext):
   const most = options.rateLimitPerSecond ?? RATE_LIMIT_PER_SECOND_DEFAULT
   const requests = new RequestCounter(clock, most, 1_000)
   app.addHook('onRequest', async (request, reply) => {
-    if (request.principal === undefined || hasNoRateLimit(request)) return
+    if (request.principal === undefined || request.routeOptions.config.hasNoRateLimit === true) return
     const waitSeconds = requests.count(request.principal.principal)
     if (waitSeconds === undefined) return
     reply.header('Retry-After', waitSeconds)

@@ -14,10 +14,11 @@ declare module 'fastify' {
     needsNoJournal?: boolean
     /** A follower that cannot reach the leader handles the route itself. */
     bypassesLeader?: boolean
-    /** The route stops or resumes work, as a freeze does. It has the priority of an undo, and no rate limit. */
-    isControl?: boolean
-    /** The action of the route's job. Set it if that action is a mitigation. */
-    action?: string
+    /**
+     * The route stops or undoes work, which may come from a script that exhausted the same key's rate limit. An urgent
+     * change stays limited, because any caller can add `?urgent=true`.
+     */
+    hasNoRateLimit?: boolean
     /** The body may contain values to seal, so the journal must not store a digest that allows guessing them. */
     holdsValues?: boolean
     /** The route previews a change without making it. Each call is written to the audit log. */

@@ -17,6 +17,7 @@ import { SeededRandom } from '../../lib/ports/seeded-random.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { startAnalytics } from './analytics.test.kit.ts'
 import { openAnalytics } from './open-analytics.ts'
+import { STOP_MS_MAX } from '../../lib/pacer.ts'
 
 const PAGE = { limit: 100 }
 
@@ -168,19 +169,12 @@ test('a condition raises an alert while it holds, and an unknown result changes 
   await core.stop()
 })
 
-test('an evaluation rests after a slow step, and the next one still begins on time', async t => {
+test('an evaluation waits for a mitigation, and the next one still begins on time', async t => {
   const core = await TestCore.start()
-  let workedMs = 0
-  const monotonicMs = () => core.clock.monotonicMs() + workedMs
-  const clock = {
-    monotonicMs,
-    wallMs: () => core.clock.wallMs(),
-    startTimer: core.clock.startTimer.bind(core.clock),
-  }
+  const { clock } = core
   const evaluatedAtMs: number[] = []
   const evaluate = () => {
-    evaluatedAtMs.push(monotonicMs())
-    workedMs += 40
+    evaluatedAtMs.push(clock.monotonicMs())
     return [{ subject: 'cluster/main', summary: 'nearly full' }]
   }
   openAnalytics({ clock, logger: silentLogger }).start(core.leader, 0, [
@@ -191,10 +185,12 @@ test('an evaluation rests after a slow step, and the next one still begins on ti
     await core.quiet()
     return core.leader.view.count('alert')
   }
-  t.is(await alertsAfter(10_100), 0)
-  t.is(await alertsAfter(100), 1)
-  await alertsAfter(10_000)
-  t.deepEqual(evaluatedAtMs, [10_000, 20_000])
+  await alertsAfter(9_950)
+  core.leader.pacer.stopFor(new Promise(() => {}))
+  t.is(await alertsAfter(STOP_MS_MAX - 10), 0)
+  t.is(await alertsAfter(10), 1)
+  await alertsAfter(20_000 - clock.monotonicMs())
+  t.deepEqual(evaluatedAtMs, [9_950 + STOP_MS_MAX, 20_000])
   await core.stop()
 })
 

@@ -30,6 +30,7 @@ import type { OpenChecks } from './open-checks.ts'
 import { newId } from './writes/writes-context.ts'
 import { apiKeyDigest } from '../../core/contract/access-views.ts'
 import { exportAudit } from './operations/export-audit.ts'
+import { Pacer } from '../../lib/pacer.ts'
 
 /** The lease that a leader must hold on a shared journal. */
 export interface SharedLease {
@@ -99,6 +100,8 @@ export async function becomeLeader(parts: BecomeLeaderOptions): Promise<Leadersh
     seals,
     evaluator: options.evaluator,
     yieldControl: () => new Promise(resolve => void clock.startTimer(0, resolve)),
+    sliceSizeMax: options.sliceSizeMax,
+    pacer: options.pacer ?? new Pacer(clock),
     timeline,
     epoch,
     holdDeadlinesMs: boundMs,

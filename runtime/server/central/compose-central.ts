@@ -1,4 +1,3 @@
-import { backgroundClock } from '../../core/leader/background-clock.ts'
 import { INLINE_EVALUATOR } from '../../core/manifest/evaluation.ts'
 import { overdueRotations } from './operations/overdue-rotations.ts'
 import { headRotations } from './reads/config-reads.ts'
@@ -106,6 +105,7 @@ export async function composeLeader(
     isLinked: (node: string) => links.connected(node),
     reads,
     modules: leading,
+    sliceSizeMax: options.sliceSizeMax,
     ...(options.readManifests === undefined ? {} : { readManifests: options.readManifests }),
   }
   const reviews = term.isRecoveryMode ? undefined : new ReviewWatch({ ...context, leader }, logger)
@@ -123,7 +123,8 @@ export async function composeLeader(
     links.clones,
     overdueRotations(
       set => headRotations(schemaReading(leader, options), set),
-      backgroundClock(clock, leader),
+      clock,
+      leader.pacer.pause,
       logger,
     ),
     ...ofModules,

@@ -24,9 +24,11 @@ import type { HealthCheck } from './reads/health-view.ts'
 import type { CentralAnalyticsOptions } from './open-analytics.ts'
 import type { Evaluator } from '../../core/manifest/evaluation.ts'
 import type { ServerRegistry } from './module.ts'
+import type { Pacer } from '../../lib/pacer.ts'
+import type { SliceLimit } from '../../core/kernel/slices.ts'
 
 /** A central's settings and injected dependencies. */
-export interface ComposeOptions {
+export interface ComposeOptions extends SliceLimit {
   /** An open journal that only this central writes to. The caller closes it after everything in `closers`. */
   readonly journal: Journal
   readonly keys: ClusterKeys
@@ -48,6 +50,8 @@ export interface ComposeOptions {
   /** Joins this central to gossip. Without it, only links determine liveness. */
   readonly gossip?: GossipOpener
   readonly registry: ServerRegistry
+  /** Shared with the REST API, so that a mitigation stops its long reads too. */
+  readonly pacer?: Pacer
   /** As in `WritesContext`. */
   readonly readManifests?: ReadManifests
   /** Runs rules and schemas outside the main thread. Without it they run inline. */

@@ -22,7 +22,6 @@ import { startNotifier } from '../../monitoring/notifications/alerts/notifier.ts
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Caller } from '../../core/contract/caller.ts'
 import type { Control } from '../../core/contract/control.ts'
-import { backgroundClock } from '../../core/leader/background-clock.ts'
 import { inputOf } from '../../core/leader/input-of.ts'
 import type { Leader, SealingLeader } from '../../core/leader/leader.ts'
 import type { AlertTestView, AnalyticsReads } from '../../core/contract/analytics-views.ts'
@@ -64,7 +63,7 @@ export interface OpenAnalytics {
     clusterId: string,
   ): Readonly<Record<'webhook' | 'notice' | 'bulletin', WebhookStep>>
   readonly store: HealthStore
-  start(leader: Leader, detectionBoundMs: number, conditions?: readonly Condition[]): StartedAnalytics
+  start(leader: SealingLeader, detectionBoundMs: number, conditions?: readonly Condition[]): StartedAnalytics
 }
 
 export function openAnalytics({
@@ -104,7 +103,7 @@ export function openAnalytics({
         leader,
         fleet,
         store,
-        clock: backgroundClock(clock, leader),
+        clock,
         logger,
         targets: webhooks?.targets.map(({ id }) => id) ?? [],
         conditions,

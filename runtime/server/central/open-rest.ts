@@ -22,6 +22,7 @@ import { readIfExists, writeSecret } from './keys/secret-file.ts'
 import { newId } from './writes/writes-context.ts'
 import { rehearsalSetup } from './reads/rehearsal-setup.ts'
 import type { ServerRegistry } from './module.ts'
+import type { Pacer } from '../../lib/pacer.ts'
 
 const ENDED_FILE = 'ended-sessions'
 
@@ -47,6 +48,7 @@ export interface RestParts {
   readonly metrics: Metrics
   readonly sessions: Sessions
   readonly tls: TlsFiles | undefined
+  readonly pacer?: Pacer
   /** The state that rehearsals start from. Without it, rehearsals are unavailable. */
   readonly state?: Pick<Leader, 'view'>
   /** The other centrals of a shared journal. */

@@ -168,7 +168,7 @@ async function open(
   closers.push(startJournalMaintenance(journal, options))
   feedMetrics(metrics, registry, leader, links)
   if (gossip !== undefined) feedGossipMetrics(metrics, leader, links, gossip)
-  const rest = { control, metrics, sessions, tls, state: leader }
+  const rest = { control, metrics, sessions, tls, state: leader, pacer: leader.pacer }
   const { url: httpUrl } = await openRest(
     { ...options, http: reading.address ?? options.http },
     rest,

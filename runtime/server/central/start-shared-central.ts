@@ -44,6 +44,7 @@ import { type OperationsWatch, watchOperations } from './operations/watch-operat
 import { watchSetup } from './operations/watch-setup.ts'
 import { openSandbox } from './sandbox/sandbox.ts'
 import { threadReaderOption } from './writes/read-in-thread.ts'
+import { Pacer } from '../../lib/pacer.ts'
 
 /** The first claim, after a lease timeout, bootstraps a new cluster. No API key works until then. */
 const BOOTSTRAP_POLL_MS = 50
@@ -162,10 +163,11 @@ class SharedCentral {
     const held = await holdGossipPort(wanted.bind, this.#options.isGossipByDefault)
     const addresses = { ...wanted, bind: held.address }
     closers.push(() => held.close())
-    const rest = await this.#openRest()
+    const pacer = new Pacer(clock)
+    const rest = await this.#openRest(pacer)
     const httpUrl = rest.url
     const url = this.#options.advertiseHttp ?? reachableUrl(httpUrl, this.#options.http, advertise)
-    const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, url)
+    const replica = await this.#compose(relay, { addresses, sockets: held.sockets }, url, pacer)
     closers.push(() => this.#roles.leave(() => rest.close()))
     while (replica.view?.get(CLUSTER) === undefined) {
       if (this.#failure !== undefined) throw this.#failure
@@ -208,7 +210,7 @@ class SharedCentral {
     await close().finally(cancel).finally(cancelLast)
   }
 
-  #openRest(): Promise<OpenRest> {
+  #openRest(pacer: Pacer): Promise<OpenRest> {
     const parts: RestParts = {
       control: this.#roles.control,
       metrics: this.#metrics,
@@ -216,6 +218,7 @@ class SharedCentral {
       tls: this.#operations.tls,
       state: this.#view(),
       centrals: this.#roles.centrals,
+      pacer,
     }
     return openRest(this.#options, parts, this.#parts.closers)
   }
@@ -232,7 +235,7 @@ class SharedCentral {
     })
   }
 
-  async #compose(relay: LinkRelay, port: GossipPort, url: string): Promise<Replica> {
+  async #compose(relay: LinkRelay, port: GossipPort, url: string, pacer: Pacer): Promise<Replica> {
     const { clock, gossipPreset: preset = 'lan' } = this.#options
     const { keys, ring, journal, closers } = this.#parts
     const link = this.#options.advertise ?? relay.address
@@ -244,6 +247,7 @@ class SharedCentral {
         arrival: readStartMode(this.#options, journal),
         keys,
         ring,
+        pacer,
         apiKey: await this.#adminKey.read(),
         ...threadReaderOption(this.#options),
         evaluator: openSandbox(clock, closers),

@@ -44,7 +44,7 @@ import { declareInput } from '../input-of.ts'
 import { misspelledKeyWarnings } from './checks/misspelled-keys.ts'
 import { validateValues, type Violations } from './checks/validate-values.ts'
 import { type LaterWarnings, onPresentState } from './checks/later-warnings.ts'
-import { runAtOnce, type Sliced } from '../../kernel/slices.ts'
+import { runAtOnce, type Sliced, sliceSize } from '../../kernel/slices.ts'
 import { refuseInvalidFlags } from './checks/refuse-invalid-flags.ts'
 import { recordEarlierSpecs } from './versions/earlier-specs.ts'
 import { weakerPolicyWarnings } from './checks/weaker-policies.ts'
@@ -133,7 +133,7 @@ export function* prepareApplySliced(
     request.action === 'apply' && pathRequests.length === 0 && request.options.ifSpec === undefined
   const settled = isMerge ? yield* settledAmong(preparation, given) : new Set<ManifestDocument>()
   // Each pause lets a mitigation go first.
-  const isLarge = given.length >= PAUSING_DOCUMENTS_MIN
+  const isLarge = given.length >= sliceSize(PAUSING_DOCUMENTS_MIN, preparation)
   if (isLarge) yield
   const references = authorizedReferences(
     preparation,

@@ -1,5 +1,4 @@
 import { chmod, rename, rm } from 'node:fs/promises'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import {
   Connection,
@@ -130,9 +129,6 @@ class SqliteHealthStore implements HealthStore {
     const at = bucketStartOf(atMs, '10s') / 1_000
     await this.#nameNodes(at, rows)
     for (let from = 0; from < rows.length; from += ROWS_PER_STATEMENT) {
-      // Rest between statements, so that they do not delay a configuration change in progress.
-      if (from > 0)
-        await sleep(Math.min(STATEMENT_REST_MS, (RESTS_MS_MAX * ROWS_PER_STATEMENT) / rows.length))
       await pause?.()
       const part = rows.slice(from, from + ROWS_PER_STATEMENT)
       await (await this.#insert(part.length)).run(part.flatMap(row => this.#values(at, row)))
@@ -279,9 +275,6 @@ const HEALTH_FORMAT = 1
 
 /** Rows per INSERT. Binding their values blocks the event loop. SQLite allows 32,766 values in one statement. */
 export const ROWS_PER_STATEMENT = 100
-const STATEMENT_REST_MS = 50
-/** The rests of one bucket together. The next bucket follows after ten seconds. */
-const RESTS_MS_MAX = 1_000
 
 export const TABLE: Readonly<Record<Resolution, string>> = {
   '10s': 'health_10s',

@@ -9,7 +9,7 @@ import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 import { type Cause, hasLostNodes, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
 import { type GroupAction, statusOf } from '../../../core/contract/group-status.ts'
-import { readInSteps } from '../read-scheduler.ts'
+import { readInSteps } from '../read-in-steps.ts'
 
 /** A problem that needs attention. Cases with the same kind and cause form one item. */
 export interface Case {

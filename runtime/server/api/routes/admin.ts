@@ -17,7 +17,6 @@ import {
   time,
 } from '../../../core/manifest/json-schema.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
-import { ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import type { ApiContext } from '../api-context.ts'
 import { guardedAudit } from '../guard-audit.ts'
 import { assertConfigPath } from '../parse-request.ts'
@@ -99,7 +98,7 @@ function rollbackRoute(app: FastifyInstance, context: ApiContext): void {
       },
     ),
     answers: jobOrPreviewResponses,
-    config: { isVersioned: true, action: ROLLBACK_ACTION },
+    config: { isVersioned: true, hasNoRateLimit: true },
     async handler(request, reply) {
       const { namespace: path, version: from } = request.body
       requirePathAccess(readerOf(context, request), path)

@@ -34,7 +34,7 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: 'Freeze the cluster: pause all new rollouts',
     answers: responses,
-    config: { isControl: true },
+    config: { hasNoRateLimit: true },
     async handler(request) {
       await control.freeze(callerOf(request))
       return { frozen: control.frozen() }
@@ -46,7 +46,7 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: 'Thaw the cluster',
     answers: { 200: thawSchema },
-    config: { isControl: true },
+    config: { hasNoRateLimit: true },
     async handler(request) {
       // Compare first, because a rollout can commit as soon as the freeze ends.
       const isShown = control.frozen() && readerOf(context, request).seesAll

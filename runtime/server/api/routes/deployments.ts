@@ -194,7 +194,7 @@ function controlRoutes(app: FastifyInstance, context: ApiContext): void {
       params,
       body,
       answers: jobResponses,
-      config: { isControl: action === 'abort' },
+      config: { hasNoRateLimit: action === 'abort' },
       async handler(request, reply) {
         const job = await control.controlDeployment(
           pathOf(request),

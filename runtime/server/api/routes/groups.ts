@@ -1,5 +1,4 @@
 import type { FastifyInstance } from 'fastify'
-import { GROUP_ROLLBACK_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import type { ApiContext } from '../api-context.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { requiredVersion, JSON_TYPE, sendConfiguration, YAML_TYPE } from '../representations.ts'
@@ -133,7 +132,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
       summary: SUMMARIES[action],
       ...(action === 'promote' && { body: promotion }),
       ...(action === 'retry' && { query: query({ ignoreRequests }) }),
-      config: { isControl: action === 'pause' || action === 'resume' || action === 'abort' },
+      config: { hasNoRateLimit: action === 'pause' || action === 'resume' || action === 'abort' },
       async handler(request, reply) {
         const seen = requiredVersion(request.headers)
         const wave = action === 'promote' ? request.body?.wave : undefined
@@ -179,7 +178,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
     params,
     body: nullable(closed({}, { to: integer })),
     answers: jobResponses,
-    config: { action: GROUP_ROLLBACK_ACTION },
+    config: { hasNoRateLimit: true },
     async handler(request, reply) {
       const seen = requiredVersion(request.headers)
       const job = await control.rollback(request.params.name, request.body?.to, callerOf(request), seen)

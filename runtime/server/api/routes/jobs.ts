@@ -5,12 +5,11 @@ import { previewResponse, respondWithJob } from '../respond-with-job.ts'
 import { jobIdSuffix } from '../../../core/contract/short-job-id.ts'
 import type { StateReads } from '../../../core/contract/reads.ts'
 import type { JobView } from '../../../core/contract/views.ts'
-import { UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import type { ApiContext } from '../api-context.ts'
 import { authenticatedCallerOf, callerOf } from '../authenticate.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { atQuery, pausableReads, readerOf, readsAt } from '../consistency.ts'
-import { readInSteps } from '../read-scheduler.ts'
+import { readInSteps } from '../read-in-steps.ts'
 import { sharePoll } from '../shared-polls.ts'
 import { pageOf } from '../schemas/components.ts'
 import {
@@ -37,7 +36,7 @@ const params = { id: text('the ID, or at least its last 6 characters') }
 const states = oneOf('accepted', 'queued', 'running', 'paused', 'succeeded', 'failed', 'cancelled')
 
 export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { scheduler } = context
+  const { pacer } = context
   addRoute(app, 'GET', '/api/v1/jobs', {
     access: 'filtered',
     tag,
@@ -121,10 +120,10 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     answers: { 200: ref('Submission') },
     handler: request =>
       sharePoll(context, request, async () => {
-        await scheduler.pause()
+        await pacer.pauseRead()
         const reader = readerOf(context, request)
         const { id } = context.control.job(request.params.id, reader.seesJob)
-        return context.control.jobSubmission(id, reader, scheduler.pause)
+        return context.control.jobSubmission(id, reader, pacer.pauseRead)
       }),
   })
   undoRoute(app, context)
@@ -141,7 +140,7 @@ function undoRoute(app: FastifyInstance, context: ApiContext): void {
     query: query(dryRunQuery),
     params,
     answers: jobOrPreviewResponses,
-    config: { action: UNDO_ACTION },
+    config: { hasNoRateLimit: true },
     async handler(request, reply) {
       const [id, caller] = [shownId(context, request), callerOf(request)]
       if (request.query.dryRun === true)
@@ -161,7 +160,7 @@ function controlRoutes(app: FastifyInstance, context: ApiContext): void {
     params,
     body: nullable(closed({}, { mode: oneOf('stop-after-current', 'abort-and-observe') })),
     answers: jobResponses,
-    config: { isControl: true },
+    config: { hasNoRateLimit: true },
     async handler(request, reply) {
       const mode = request.body?.mode ?? 'stop-after-current'
       const job = await control.cancelJob(shownId(context, request), mode, callerOf(request))

@@ -82,7 +82,7 @@ function manifestOptions({
 /** Routes for `apply`, `plan` and `diff`, which accept manifests as YAML or JSON. */
 export function manifestRoutes(app: FastifyInstance, context: ApiContext): void {
   const { control } = context
-  acceptManifestBodies(app, context)
+  acceptManifestBodies(app)
   addRoute(app, 'POST', '/api/v1/apply', {
     access: 'command',
     tag,

@@ -66,7 +66,7 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
       context.control.doctor(
         readerOf(context, request),
         request.query.groups?.split(',').filter(Boolean) ?? [],
-        context.scheduler.pause,
+        context.pacer.pauseRead,
       ),
   })
 

@@ -61,7 +61,7 @@ export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
       ...common,
       summary: SUMMARIES[action],
       body,
-      config: { isControl: action === 'abort' || action === 'pause' },
+      config: { hasNoRateLimit: action === 'abort' || action === 'pause' },
       async handler(request) {
         await control.controlUpgrade(request.params.name, action, callerOf(request), request.body ?? {})
         return shown(control, request)

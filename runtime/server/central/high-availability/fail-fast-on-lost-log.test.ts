@@ -1,9 +1,7 @@
-import { setImmediate } from 'node:timers/promises'
 import test from 'ava'
 import type { RecordedInput, SealingLeader } from '../../../core/leader/leader.ts'
 import { throwsCode } from '../../../journal/throws-code.test.kit.ts'
 import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
-import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { failFastOnLostLog } from './fail-fast-on-lost-log.ts'
 
 test('a waiting write fails with an undecided outcome when the log is lost', async t => {
@@ -23,14 +21,4 @@ test('a waiting write fails with an undecided outcome when the log is lost', asy
   const next = submit(prepare)
   journal[2]?.(recorded)
   t.is(await next, recorded, 'it continues when the servers return')
-})
-
-test('a pause for a control waits, and ends when the log is lost', async t => {
-  const leader = { pauseForControls: () => () => new Promise(() => {}) } as unknown as SealingLeader
-  const clock = new VirtualClock()
-  const pause = failFastOnLostLog(leader, { isLost: () => true, clock }).pauseForControls()
-  const paused = pause().then(() => 'ended')
-  t.is(await Promise.race([paused, setImmediate('waiting')]), 'waiting')
-  clock.advanceBy(1_000)
-  t.is(await paused, 'ended')
 })

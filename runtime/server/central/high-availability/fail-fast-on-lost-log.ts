@@ -36,6 +36,7 @@ export function failFastOnLostLog(leader: SealingLeader, { isLost, clock }: Lost
   return {
     registry: leader.registry,
     seals: leader.seals,
+    pacer: leader.pacer,
     evaluator: leader.evaluator,
     get view() {
       return leader.view
@@ -44,11 +45,6 @@ export function failFastOnLostLog(leader: SealingLeader, { isLost, clock }: Lost
       return leader.position
     },
     submit: (prepare, isControl) => failFast(() => leader.submit(prepare, isControl)),
-    pauseForControls() {
-      const pause = leader.pauseForControls()
-      // A lost log only ends the pause. The write that follows reports it.
-      return () => failFast(pause).catch(() => {})
-    },
     submitFact: (input, rebuild) => leader.submitFact(input, rebuild),
     onFolded: listener => leader.onFolded(listener),
     dryRun: prepare => leader.dryRun(prepare),

@@ -15,6 +15,7 @@ import { nodeClock } from '../../../lib/ports/node/node-clock.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { startCheckpointer, startMaintenance } from './journal-maintenance.ts'
 import { REGISTRY } from '../../../modules.ts'
+import { READ_AHEAD_RECORDS } from '../../../core/replay/records-ahead.ts'
 
 const DAY_MS = 86_400_000
 
@@ -165,15 +166,33 @@ test('a write overtakes the encoding of a large checkpoint, which still has the 
   const { leader, kernel, journal, clock } = core
   const { state } = kernel
   const [{ seq }, before] = [state.position, encodeState(state)]
+  leader.pacer.stopFor(Promise.resolve())
   const taken = startCheckpointer({ leader, state, journal, logger: silentLogger, clock, lastSeq: 0 }).take()
   await core.liveness('suspect', 'n999')
   await core.quiet()
   t.is(await journal.getCheckpoint(), undefined)
   for (let slice = 0; slice < 40; slice++) {
-    clock.advanceBy(1)
+    clock.advanceBy(5)
     await core.quiet()
   }
   await taken
   t.true(Buffer.from(before).equals((await journal.getCheckpoint())?.state ?? Buffer.of()))
   t.like(await openKernel(REGISTRY, journal), { fromSeq: seq })
+})
+
+test('an encoding waits for a mitigation, but ends while a replay can still find its record', async t => {
+  const core = await TestCore.start()
+  t.teardown(() => core.stop())
+  await core.apply(declare('one'))
+  await core.join('web', ...Array.from({ length: 1_000 }, (_, index) => `n${index}`))
+  const { leader, kernel, journal } = core
+  leader.pacer.stopFor(new Promise(() => {}))
+  void startCheckpointer({ leader, state: kernel.state, journal, logger: silentLogger, lastSeq: 0 }).take()
+  const endsAfter = async (records: number): Promise<boolean> => {
+    for (let count = 0; count < records; count++) await core.submit(SYSTEM, 'liveness', { changes: [] })
+    await core.quiet()
+    return (await journal.getCheckpoint()) !== undefined
+  }
+  t.false(await endsAfter(READ_AHEAD_RECORDS / 4))
+  t.true(await endsAfter(READ_AHEAD_RECORDS / 2))
 })

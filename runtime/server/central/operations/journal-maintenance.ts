@@ -1,10 +1,11 @@
 import { cutSeqFor, type History, sweepBlobs } from '../../../journal/retention.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
-import type { Leader } from '../../../core/leader/leader.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
 import type { Journal } from '../../../journal/journal.ts'
 import type { KernelState } from '../../../core/kernel/kernel-state.ts'
 import { encodeCheckpoint } from './encode-checkpoint.ts'
+import { READ_AHEAD_RECORDS } from '../../../core/replay/records-ahead.ts'
 
 /** Interval between checks for records to archive or delete. */
 const MAINTENANCE_INTERVAL_MS = 60 * 60 * 1_000
@@ -113,18 +114,21 @@ const QUIET_MS = 1_000
 /** At this many times the changes that make it due, a checkpoint no longer waits. */
 const OVERDUE_FACTOR = 4
 
+/** A replay must find the checkpoint's record soon after its state, so the encoding then no longer pauses. */
+const PAUSING_RECORDS_MAX = READ_AHEAD_RECORDS / 2
+
 /** Checkpoints per retention period. History can outlive the period by at most one checkpoint interval. */
 const CHECKPOINTS_PER_HISTORY = 8
 
 export interface CheckpointerOptions {
-  readonly leader: Leader
+  readonly leader: SealingLeader
   readonly state: KernelState
   readonly journal: Journal
   readonly logger: Logger
   /** Sequence number of the newest checkpoint, or 0. */
   readonly lastSeq: number
   readonly everyRecords?: number
-  /** Without it, changes of actors cause a checkpoint only once it is overdue, and its encoding never pauses. */
+  /** Without it, changes of actors cause a checkpoint only once it is overdue. */
   readonly clock?: Clock
   /**
    * See `MaintenanceOptions.keepHistoryMs`. History is truncated only at checkpoints, so an idle journal needs them
@@ -154,16 +158,13 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
   let cancelQuiet: (() => void) | undefined
   let underWay: Promise<void> | undefined
   let isStopped = false
-  const pace = {
-    clock: options.clock,
-    isWriting: () => leader.isWriting === true,
-    isMitigating: () => leader.isMitigating === true,
-    isStopped: () => isStopped,
-  }
+  let encoding: { readonly seq: number; hurry(): void } | undefined
   const take = async (): Promise<void> => {
     changes = 0
     const { timeMs } = state.position
-    const checkpoint = await encodeCheckpoint(state, pace)
+    const hurried = new Promise<void>(hurry => void (encoding = { seq: state.position.seq, hurry }))
+    if (isStopped) encoding?.hurry()
+    const checkpoint = await encodeCheckpoint(state, () => Promise.race([hurried, leader.pacer.pause()]))
     const { seq, stateHash } = checkpoint
     await leader.submit(() => ({
       input: { route: 'checkpoint', by: 'system', scopes: ['system'], body: { seq, stateHash } },
@@ -190,6 +191,7 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
   const hasManyChanges = (factor = 1): boolean =>
     changes >= factor * CHANGES_MIN && changes >= factor * CHANGES_PER_ACTOR * state.actorCount()
   const unsubscribe = leader.onFolded(({ changed }) => {
+    if (encoding && state.position.seq - encoding.seq > PAUSING_RECORDS_MAX) encoding.hurry()
     changes += changed.size
     if (isDue() || hasManyChanges(OVERDUE_FACTOR)) return start()
     if (!hasManyChanges() || (cancelQuiet !== undefined && changed.size < BURST_CHANGES_MIN)) return
@@ -206,6 +208,7 @@ export function startCheckpointer(options: CheckpointerOptions): Checkpointer {
     },
     stop() {
       isStopped = true
+      encoding?.hurry()
       unsubscribe()
       cancelQuiet?.()
     },

@@ -4,7 +4,7 @@ import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
 import { overdueRotations } from './overdue-rotations.ts'
 
-test('a slow scan of the ConfigSets rests, and then reaches all of them', async t => {
+test('a scan of the ConfigSets waits for a mitigation, and then reaches all of them', async t => {
   const core = await TestCore.start()
   await core.apply(
     manifests(
@@ -15,12 +15,12 @@ test('a slow scan of the ConfigSets rests, and then reaches all of them', async 
     ),
   )
   const paths: string[] = []
-  const slowRead = async ({ path }: { path: string }) => {
+  const read = async ({ path }: { path: string }) => {
     paths.push(path)
-    core.clock.advanceBy(10)
+    if (paths.length === 1) core.leader.pacer.stopFor(Promise.resolve())
     return []
   }
-  overdueRotations(slowRead, core.clock, silentLogger).evaluate(core.leader.view)
+  overdueRotations(read, core.clock, core.leader.pacer.pause, silentLogger).evaluate(core.leader.view)
   await core.quiet()
   t.deepEqual(paths, ['/app/a'])
   core.clock.advanceBy(100)

@@ -10,12 +10,10 @@ import type { Logger } from '../../../lib/ports/logger.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
 import type { Condition, Finding } from '../../../monitoring/health/watch-conditions.ts'
 import type { Rotation } from '../reads/value-warnings.ts'
+import type { Pause } from '../../../core/contract/reads.ts'
 
 const KIND = 'overdue-rotation'
 const NAMED_KEYS_MAX = 5
-/** The first scan reads every Schema in full, so it rests between short slices. */
-const SLICE_MS = 5
-const REST_MS = 20
 
 interface Known {
   readonly version: number
@@ -30,6 +28,7 @@ interface Known {
 export function overdueRotations(
   read: (set: ConfigSetContext) => Promise<readonly Rotation[]>,
   clock: Clock,
+  pause: Pause,
   logger: Logger,
 ): Condition {
   let known: ReadonlyMap<string, Known> | undefined
@@ -37,12 +36,8 @@ export function overdueRotations(
   const refresh = async (view: StateView): Promise<void> => {
     const next = new Map<string, Known>()
     const sets = view.count('schema') === 0 ? [] : liveContexts(view.list('configset'))
-    let sliceFromMs = clock.monotonicMs()
     for (const set of sets) {
-      if (clock.monotonicMs() - sliceFromMs >= SLICE_MS) {
-        await new Promise<void>(resolve => void clock.startTimer(REST_MS, resolve))
-        sliceFromMs = clock.monotonicMs()
-      }
+      await pause()
       const [{ path, head }, schema] = [set, schemaFor(view, set.path)?.schema]
       if (head.deleted || schema === undefined || !hasAnnotations(schema)) continue
       const last = known?.get(path)

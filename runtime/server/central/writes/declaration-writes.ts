@@ -63,7 +63,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
   const checkSources: CheckSources = async (sources, { scopes }) => {
     const documents = withAttachedFiles(
       leader.registry,
-      await documentsOf(sources, leader.pauseForControls()),
+      await documentsOf(sources, leader.pacer.pause),
       sources,
     )
     // Skip model checking for a caller without write access. The fold rejects that caller.

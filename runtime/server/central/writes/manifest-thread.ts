@@ -1,9 +1,9 @@
+import { serialize } from 'node:v8'
 import { parentPort, workerData } from 'node:worker_threads'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { canonicalForm } from '../../../core/manifest/canonical-entries.ts'
 import { parseFiles } from '../../../core/manifest/parse-manifests.ts'
 import type { ThreadMessage, ThreadRequest } from './read-in-thread.ts'
-import { encodeForThread } from './thread-values.ts'
 import type { Kind } from '../../../core/kinds/kind.ts'
 
 /** A worker thread that parses the manifests of one request and exits. */
@@ -14,7 +14,7 @@ async function read({ kindsUrl, sources }: ThreadRequest): Promise<ThreadMessage
       const forms = declared.map(({ document }) =>
         document.kind === 'ConfigSet' ? canonicalForm(document.entries) : undefined,
       )
-      return encodeForThread({ declared, forms })
+      return serialize({ declared, forms })
     })
     return { files }
   } catch (thrown) {

@@ -1,3 +1,4 @@
+import { deserialize } from 'node:v8'
 import { Worker } from 'node:worker_threads'
 import type { ErrorCode } from '../../../../actors/domain/errors/index.ts'
 import { type ErrorDetail, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
@@ -14,7 +15,6 @@ import type { Kind } from '../../../core/kinds/kind.ts'
 import type { Registry } from '../../../core/leader/module.ts'
 import { ParsedFiles } from './parsed-files.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
-import { decodeFromThread } from './thread-values.ts'
 
 /** Longer texts are parsed in a worker thread. A shorter text parses faster than a thread starts. */
 const THREAD_LENGTH_MIN = 256 * 1024
@@ -101,7 +101,7 @@ async function readInThread(
   }
   const files: (readonly Declared[])[] = []
   for (const bytes of answer.files) {
-    const { declared, forms } = decodeFromThread(bytes) as ThreadFile
+    const { declared, forms } = deserialize(bytes) as ThreadFile
     for (const [index, { document }] of declared.entries()) {
       const form = forms[index]
       // The decoded bytes are a view of the whole file.
@@ -109,8 +109,7 @@ async function readInThread(
         rememberForm(document.entries, { ...form, bytes: form.bytes.slice() })
     }
     files.push(declared)
-    await yieldToEventLoop()
-    await pause?.()
+    await (pause ?? yieldToEventLoop)()
   }
   return files
 }

@@ -27,7 +27,7 @@ import { groupAddress } from '../../../../actors/domain/addresses.ts'
 import { readerOf } from '../../../core/governance/reader.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 import type { Input } from '../../../core/kernel/input.ts'
-import { asSliced, type Sliced } from '../../../core/kernel/slices.ts'
+import { asSliced, type Sliced, type SliceLimit } from '../../../core/kernel/slices.ts'
 import type { DeferredWarnings } from './returning-values.ts'
 import {
   refuseEndOfLaterMitigations,
@@ -55,7 +55,7 @@ export interface PreviewedApply {
   readonly orders: readonly PreparedOrder[]
 }
 
-export interface WritesContext {
+export interface WritesContext extends SliceLimit {
   readonly leader: SealingLeader
   readonly clock: Clock
   readonly random: Random

@@ -21,7 +21,7 @@ import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
 import { readerOf } from '../../../governance/reader.ts'
 import { contextAt, liveContextAt } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
-import { runAtOnce, type Sliced } from '../../../kernel/slices.ts'
+import { runAtOnce, type Sliced, sliceSize } from '../../../kernel/slices.ts'
 import { changedKeys } from '../../../manifest/edit-entries.ts'
 import { type Compiled, type GroupExplanation, GROUPS_PER_SLICE } from '../../../planner/planning.ts'
 import type { Layer } from '../../../planner/resolve-bundle.ts'
@@ -103,7 +103,7 @@ function* refusalsOf(
     const values = valuesOf(preparation.view, explanation)
     const cause = check(values)
     if (cause !== undefined) refusals.push({ job, values, cause })
-    if ((index + 1) % GROUPS_PER_SLICE === 0) yield
+    if ((index + 1) % sliceSize(GROUPS_PER_SLICE, preparation) === 0) yield
   }
   return refusals
 }

@@ -14,7 +14,7 @@ import { webhooksOf } from '../../../governance/webhooks.ts'
 import { schemaFor } from '../../../governance/schemas.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
 import type { Position, StateView } from '../../../kernel/kernel-state.ts'
-import type { Sliced } from '../../../kernel/slices.ts'
+import { type Sliced, sliceSize } from '../../../kernel/slices.ts'
 import { canonicalForm } from '../../../manifest/canonical-entries.ts'
 import { DOCUMENTS_MAX, tooLarge } from '../../../manifest/manifest-bounds.ts'
 import {
@@ -44,7 +44,7 @@ const lastResults = new WeakMap<
 >()
 
 export function* settledAmong(
-  { view, position }: Pick<Preparation, 'view' | 'position'>,
+  { view, position, sliceSizeMax }: Pick<Preparation, 'view' | 'position' | 'sliceSizeMax'>,
   documents: readonly ManifestDocument[],
 ): Sliced<Set<ManifestDocument>> {
   const last = lastResults.get(documents)
@@ -52,7 +52,7 @@ export function* settledAmong(
   const isSettled = settledTest(view, documents)
   const settled: ManifestDocument[] = []
   for (const [index, document] of documents.entries()) {
-    if (index > 0 && index % DOCUMENTS_PER_SLICE === 0) yield
+    if (index > 0 && index % sliceSize(DOCUMENTS_PER_SLICE, { sliceSizeMax }) === 0) yield
     if (isSettled(document)) settled.push(document)
   }
   lastResults.set(documents, { position, settled })

@@ -36,7 +36,7 @@ import { pinnedEntries } from '../../committed-values.ts'
 import type { Pin } from '../../../../../actors/domain/revision.ts'
 import { eventualPolicy, urgentPolicy } from './immediate-jobs.ts'
 import { needsImmediateRevision } from './replacing-plans.ts'
-import { runAtOnce, type Sliced } from '../../../kernel/slices.ts'
+import { runAtOnce, type Sliced, sliceSize } from '../../../kernel/slices.ts'
 
 /** A job's plan, ready for an input: the part that the state retains, and the blobs that must be durable with it. */
 export interface CompiledJob {
@@ -98,7 +98,7 @@ export function* compileJobSliced(preparation: Preparation, request: CompileRequ
   const sets = request.documents.flatMap(one => (one.kind === 'ConfigSet' ? [one.entries] : []))
   const pins = request.delivery && new PartialPins(preparation, request.delivery, sets)
   const unordered = yield* compileUnordered(preparation, request, pins)
-  const isWide = unordered.groupPlans.length >= GROUPS_PER_SLICE
+  const isWide = unordered.groupPlans.length >= sliceSize(GROUPS_PER_SLICE, preparation)
   if (isWide) yield
   const { order, ...compiled } =
     request.skipsWait === true
@@ -152,11 +152,11 @@ function* compileUnordered(
   request: CompileRequest,
   pins?: PartialPins,
 ): Sliced<Compiled> {
-  const { view } = preparation
+  const { view, seals, sliceSizeMax } = preparation
   const { documents, touched, removed, relayered, planned, redeclared, retry, delivery } = request
   const immediate = delivery?.job.immediate
-  const observed = { ...observedFor(view, request), seals: preparation.seals }
-  if (Object.keys(observed.groups).length >= GROUPS_PER_SLICE) yield
+  const observed = { ...observedFor(view, request), seals, sliceSizeMax }
+  if (Object.keys(observed.groups).length >= sliceSize(GROUPS_PER_SLICE, preparation)) yield
   const groups = documents.filter(document => document.kind === 'Group')
   const desired: Desired = {
     documents,
