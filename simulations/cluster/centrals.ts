@@ -46,7 +46,7 @@ export class Centrals {
       count,
       kind,
       ...options
-    }: Pick<SimulatedCentralOptions, 'gossip' | 'alerts' | 'checkpointRecords'> & {
+    }: Pick<SimulatedCentralOptions, 'gossip' | 'alerts' | 'checkpointRecords' | 'sliceSizeMax'> & {
       readonly count: number
       readonly kind: SharedLogKind
     },

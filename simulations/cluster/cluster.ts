@@ -81,7 +81,7 @@ export class Cluster {
     this.network = new Network(world)
     const { gossip: preset } = topology
     const gossip = preset && { preset, log: this.gossip }
-    const { checkpointRecords } = topology
+    const { checkpointRecords, sliceSizeMax } = topology
     const { receivers: targets } = topology
     const receiver =
       targets === undefined ? undefined : new SimulatedReceiver(this.network, this.machine('receiver'))
@@ -90,6 +90,7 @@ export class Cluster {
       ...(targets !== undefined && receiver && { alerts: { receiver, targets } }),
       ...(gossip && { gossip }),
       ...(checkpointRecords === undefined ? {} : { checkpointRecords }),
+      sliceSizeMax,
     }
     this.central = new Centrals(this.network, name => this.machine(name), {
       count: topology.centrals ?? 1,

@@ -23,6 +23,7 @@ import { observableWebhook, type SimulatedReceiver, webhooksOf } from './simulat
 import { centralGossip } from './gossip-ports.ts'
 import { SharedRun, type Work } from './shared-run.ts'
 import { REGISTRY } from '../../runtime/modules.ts'
+import type { SliceLimit } from '../../runtime/core/kernel/slices.ts'
 
 export const LINK_PORT = 7601
 /** Timeout of an admin request. It is shorter than the fault phase, so that the admin retries during it. */
@@ -49,7 +50,7 @@ export interface CentralGossip {
 }
 
 /** Dependencies of one central, and its non-default options. */
-export interface SimulatedCentralOptions {
+export interface SimulatedCentralOptions extends SliceLimit {
   readonly keys: ClusterKeys
   /** The central's own journal, or the journal of the shared log. */
   readonly store: JournalStore
@@ -256,7 +257,7 @@ export class SimulatedCentral {
   /** Returns all options except the journal. */
   #parts(program: Program): Omit<ComposeOptions, 'journal'> {
     const { clock, random, logger } = program
-    const { keys, gossip, checkpointRecords, advertise } = this.#options
+    const { keys, gossip, checkpointRecords, sliceSizeMax, advertise } = this.#options
     return {
       registry: REGISTRY,
       keys,
@@ -278,6 +279,7 @@ export class SimulatedCentral {
         },
       }),
       ...(checkpointRecords === undefined ? {} : { checkpointRecords }),
+      sliceSizeMax,
     }
   }
 

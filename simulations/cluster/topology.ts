@@ -127,6 +127,8 @@ export interface Topology {
   readonly gossip?: PresetName
   /** Number of records between checkpoints. Defaults to central's own default. */
   readonly checkpointRecords?: number
+  /** Lowers the size of central's slices of work. */
+  readonly sliceSizeMax?: number
   /** Number of webhooks that receive alerts. Defaults to none. */
   readonly receivers?: number
 }

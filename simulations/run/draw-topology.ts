@@ -27,8 +27,8 @@ export function drawTopology(random: SeededRandom, options: SimulationOptions): 
   const members = options.drills
     ? (options.churn ? drawChurnFleet : drawDrillFleet)(random, options.nodes)
     : (options.releaseCount > 0 ? drawFleet : drawPlainFleet)(random, names, options)
-  const { gossip, checkpointRecords, centrals, log, receivers } = options
-  const drawn = { ...members, centrals, log, checkpointRecords }
+  const { gossip, checkpointRecords, sliceSizeMax, centrals, log, receivers } = options
+  const drawn = { ...members, centrals, log, checkpointRecords, sliceSizeMax }
   return { ...drawn, ...(centrals === 1 ? { receivers } : {}), ...(gossip === 'off' ? {} : { gossip }) }
 }
 

@@ -67,6 +67,8 @@ export interface SimulationOptions {
   readonly restartsInCalm: boolean
   /** Number of records between checkpoints. A low value makes restarts load a checkpoint. */
   readonly checkpointRecords: number
+  /** The most groups, documents or messages that central processes between two pauses. */
+  readonly sliceSizeMax: number
   /** Number of centrals. One has its own journal, and several share a log. */
   readonly centrals: number
   /** Kind of the shared log. */
@@ -79,6 +81,8 @@ export interface SimulationOptions {
 
 /** Checkpoint intervals, from very short to the production default. */
 const CHECKPOINT_CHOICES = [5, 20, 60, CHECKPOINT_RECORDS]
+/** Slice sizes, from 1 to one that changes nothing. */
+const SLICE_CHOICES = [1, 1, 2, 3, 8, 1_000, 1_000, 1_000]
 /** Numbers of centrals. Repeated entries have more weight. */
 const CENTRAL_CHOICES = [1, 1, 1, 1, 1, 1, 1, 2, 2, 3]
 /** Kinds of shared log. Repeated entries have more weight. */
@@ -122,6 +126,7 @@ const DRILL_OPTIONS: ReadonlySet<string> = new Set([
   'log',
   'gossip',
   'checkpointRecords',
+  'sliceSizeMax',
   'only',
 ])
 /** The options that a small run scales down. */
@@ -154,6 +159,7 @@ export function optionsOfSeed(seed: number, given: Partial<SimulationOptions> = 
     centrals,
     log: random.pick(LOG_CHOICES),
     checkpointRecords: random.pick(CHECKPOINT_CHOICES),
+    sliceSizeMax: new SeededRandom(`slices ${seed}`).pick(SLICE_CHOICES),
     largeOneIn: random.pick(LARGE_CHOICES),
     receivers: random.integer(RECEIVERS_END),
     haste: random.fraction() < 0.5 ? 1 : 2 + random.integer(TIMEOUT_DIVISOR_MAX - 1),
@@ -322,6 +328,7 @@ const COUNTS: Readonly<Record<string, readonly [least: number, most: number]>> =
   receivers: [0, 10],
   haste: [1, 100],
   checkpointRecords: [1, 1_000_000],
+  sliceSizeMax: [1, 1_000],
   centrals: [1, 7],
 }
 
