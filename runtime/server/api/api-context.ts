@@ -12,7 +12,6 @@ import type { Tracer } from '../../lib/tracing/tracer.ts'
 import type { StreamLimits } from './event-stream.ts'
 import type { Rehearsals } from '../../core/rehearsals/rehearsals.ts'
 import type { PageFiles } from './page-files.ts'
-import type { SharedRuns } from './shared-polls.ts'
 import type { Metrics } from './metrics/create-metrics.ts'
 import type { Sessions } from './sessions/sessions.ts'
 import type { Pacer } from '../../lib/pacer.ts'
@@ -101,5 +100,4 @@ export interface ApiContext extends ApiDependencies {
   readonly closing: AbortSignal
   readonly streams: StreamLimits
   readonly pacer: Pacer
-  readonly polls: SharedRuns
 }

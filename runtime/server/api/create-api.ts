@@ -7,7 +7,6 @@ import { createStreamLimits } from './event-stream.ts'
 import { isLoopback } from '../../core/contract/rest-terms.ts'
 import { type Connections, trackConnections } from '../../lib/ports/node/drain-connections.ts'
 import { renewCertificate, type TlsFiles } from './renew-certificate.ts'
-import { SharedRuns } from './shared-polls.ts'
 import { Sessions } from './sessions/sessions.ts'
 import { Pacer } from '../../lib/pacer.ts'
 
@@ -38,7 +37,6 @@ export async function createApi(dependencies: ApiDependencies): Promise<Api> {
     closing: closing.signal,
     streams: createStreamLimits(),
     pacer: dependencies.pacer ?? new Pacer(dependencies.clock),
-    polls: new SharedRuns(),
   }
   const apps: FastifyInstance[] = []
   const listeners: Connections[] = []

@@ -5,7 +5,6 @@ import type { Control } from '../../core/contract/control.ts'
 import { buildApp } from './build-app.ts'
 import { createStreamLimits } from './event-stream.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
-import { SharedRuns } from './shared-polls.ts'
 import { Sessions } from './sessions/sessions.ts'
 import type { Kind } from '../../core/kinds/kind.ts'
 import { Pacer } from '../../lib/pacer.ts'
@@ -34,7 +33,6 @@ export async function generateOpenApi(version: string, kinds: readonly Kind[]): 
     closing: AbortSignal.abort(),
     streams: createStreamLimits(),
     pacer: new Pacer(nodeClock),
-    polls: new SharedRuns(),
   })
   try {
     return `${JSON.stringify(app.swagger(), null, 2)}\n`

@@ -9,7 +9,6 @@ import { createStreamLimits } from './event-stream.ts'
 import { createMetrics } from './metrics/create-metrics.ts'
 import { routes } from './routes/index.ts'
 import { componentsOf } from './schemas/components.ts'
-import { SharedRuns } from './shared-polls.ts'
 import { Sessions } from './sessions/sessions.ts'
 import { KINDS } from '../../kinds.ts'
 import { startTestCentral } from '../../../simulations/kit/central.test.kit.ts'
@@ -92,7 +91,6 @@ test("every route's request schema compiles", async t => {
     closing: AbortSignal.abort(),
     streams: createStreamLimits(),
     pacer: new Pacer(nodeClock),
-    polls: new SharedRuns(),
   }
   for (const declare of routes) await app.register(async scope => declare(scope, context))
   await app.ready()

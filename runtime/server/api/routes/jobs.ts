@@ -10,7 +10,6 @@ import { authenticatedCallerOf, callerOf } from '../authenticate.ts'
 import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { atQuery, pausableReads, readerOf, readsAt } from '../consistency.ts'
 import { readInSteps } from '../read-in-steps.ts'
-import { sharePoll } from '../shared-polls.ts'
 import { pageOf } from '../schemas/components.ts'
 import {
   dryRunQuery,
@@ -78,24 +77,23 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     query: query({ ...diffQuery, ...atQuery }),
     params,
     answers: { 200: ref('Job') },
-    handler: (request, reply) =>
-      sharePoll(context, request, async () => {
-        // The steps pause, because each one takes milliseconds in a job with hundreds of groups.
-        const { reads, pause } = await pausableReads(context, request, reply)
-        const stored = await reads.jobInSteps(request.params.id, pause)
-        await pause()
-        const progress = reads.withProgress([stored])[0] ?? stored
-        await pause()
-        const found = await reads.withDelivery(progress)
-        await pause()
-        const job = await withSummary(reads, await reads.withRestartKeys(found))
-        await pause()
-        const diff =
-          request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true, pause }) : undefined
-        await pause()
-        const denied = context.control.deniedJobActions(authenticatedCallerOf(request).principal, job.id)
-        return { ...job, ...(diff && { diff }), ...(denied.length > 0 && { denied }) }
-      }),
+    async handler(request, reply) {
+      // The steps pause, because each one takes milliseconds in a job with hundreds of groups.
+      const { reads, pause } = await pausableReads(context, request, reply)
+      const stored = await reads.jobInSteps(request.params.id, pause)
+      await pause()
+      const progress = reads.withProgress([stored])[0] ?? stored
+      await pause()
+      const found = await reads.withDelivery(progress)
+      await pause()
+      const job = await withSummary(reads, await reads.withRestartKeys(found))
+      await pause()
+      const diff =
+        request.query.diff === true ? await reads.jobDiff(job.id, { hasEffects: true, pause }) : undefined
+      await pause()
+      const denied = context.control.deniedJobActions(authenticatedCallerOf(request).principal, job.id)
+      return { ...job, ...(diff && { diff }), ...(denied.length > 0 && { denied }) }
+    },
   })
 
   addRoute(app, 'GET', '/api/v1/jobs/:id/plan', {
@@ -118,13 +116,12 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
       'Check whether every group has committed the values that a job submitted, including repeated ones',
     params,
     answers: { 200: ref('Submission') },
-    handler: request =>
-      sharePoll(context, request, async () => {
-        await pacer.pauseRead()
-        const reader = readerOf(context, request)
-        const { id } = context.control.job(request.params.id, reader.seesJob)
-        return context.control.jobSubmission(id, reader, pacer.pauseRead)
-      }),
+    async handler(request) {
+      await pacer.pauseRead()
+      const reader = readerOf(context, request)
+      const { id } = context.control.job(request.params.id, reader.seesJob)
+      return context.control.jobSubmission(id, reader, pacer.pauseRead)
+    },
   })
   undoRoute(app, context)
   controlRoutes(app, context)

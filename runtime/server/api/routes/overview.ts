@@ -14,7 +14,6 @@ import { type NeedsInput, collectNeeds } from '../overview/needs.ts'
 import { buildOverview } from '../overview/overview.ts'
 import { NEWEST_MAX, search } from '../overview/search.ts'
 import { query, addRoute } from '../schemas/route-schema.ts'
-import { sharePoll } from '../shared-polls.ts'
 import { withBlockers } from './requests.ts'
 import { maySeeSource } from './sources.ts'
 
@@ -31,11 +30,10 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     summary: 'List the problems that need attention, most severe first, with one item per cause',
     query: query(atQuery),
     answers: { 200: needsSchema },
-    handler: (request, reply) =>
-      sharePoll(context, request, async () => {
-        const { reads, pause } = await pausableReads(context, request, reply)
-        return collectNeeds(await collectNeedsInput(context, request, reads), pause)
-      }),
+    async handler(request, reply) {
+      const { reads, pause } = await pausableReads(context, request, reply)
+      return collectNeeds(await collectNeedsInput(context, request, reads), pause)
+    },
   })
 
   addRoute(app, 'GET', '/api/v1/overview', {
@@ -44,11 +42,10 @@ export function overviewRoutes(app: FastifyInstance, context: ApiContext): void 
     summary: 'List the jobs, rollouts and deployments in progress, with counts for the rest',
     query: query(atQuery),
     answers: { 200: overviewSchema },
-    handler: (request, reply) =>
-      sharePoll(context, request, async () => {
-        const { reads, pause } = await pausableReads(context, request, reply)
-        return buildOverview(reads, pause)
-      }),
+    async handler(request, reply) {
+      const { reads, pause } = await pausableReads(context, request, reply)
+      return buildOverview(reads, pause)
+    },
   })
 
   addRoute(app, 'GET', '/api/v1/doctor', {

@@ -2,7 +2,6 @@ import test, { type ExecutionContext } from 'ava'
 import { serveApi } from '../../../simulations/kit/central.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import type { Control } from '../../core/contract/control.ts'
-import type { OverviewView } from '../../core/contract/overview-views.ts'
 import { twoTeams } from '../../core/governance/two-teams.test.kit.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 
@@ -13,20 +12,12 @@ async function startHeldApi(t: ExecutionContext) {
     'Group staging { sets: [/shop/base], policy: eventual }',
     'Group prod { sets: [/shop/base], policy: eventual, after: { groups: [staging], soak: 2h } }',
   ])
-  const counts = { requests: 0, overviews: 0, readers: 0 }
+  const counts = { readers: 0 }
   const control: Control = {
     ...central.control,
-    principalOf(holder) {
-      counts.requests++
-      return central.control.principalOf(holder)
-    },
     readerOf(principal) {
       counts.readers++
       return central.control.readerOf(principal)
-    },
-    nodeBriefs() {
-      counts.overviews++
-      return central.control.nodeBriefs()
     },
   }
   let [nowMs, isHeld] = [0, true]
@@ -40,15 +31,12 @@ async function startHeldApi(t: ExecutionContext) {
   const { call } = await serveApi(t, { control, rootKey: central.rootKey }, { clock })
   return {
     root: central.root,
-    counts,
     /** Returns a function that reads a route with a new key of that team. */
     async readerIn(team: string) {
       const { key } = (await central.root.ask('POST', 'keys', { name: `of-${team}`, teams: [team] })).body
       return async (route: string) =>
         (await call(`/api/v1/${route}`, { headers: { 'x-api-key': key } })).text()
     },
-    untilArrived: (requests: number) =>
-      pollUntil('the reads pause', async () => counts.requests >= requests && held.length > 0),
     /** Lets a read pass its first pause, after which it has its permissions, and holds it at the second. */
     async untilSecondPause() {
       const before = counts.readers
@@ -64,35 +52,13 @@ async function startHeldApi(t: ExecutionContext) {
   }
 }
 
-test("one caller's concurrent polls share a response, which is its own and includes earlier writes", async t => {
-  const { root, counts, readerIn, untilArrived, release } = await startHeldApi(t)
-  const [shop, bank] = [await readerIn('shop-publisher'), await readerIn('bank-admin')]
-  const early = shop('overview')
-  await untilArrived(1)
-  await root.ask('PUT', 'config/shop/base/a', { value: 2 }, { prefer: 'wait=0' })
-  const phase = async () => (await root.ask('GET', 'groups/prod')).body.statuses[0].phase
-  await pollUntil('the change soaks', async () => (await phase()) === 'soaking')
-  const polls = [shop, bank, shop, bank, shop, shop].map(async read => {
-    const [status] = (JSON.parse(await read('overview')) as OverviewView).groups.items[0]?.statuses ?? []
-    return `${status?.actions.join()} ${status?.reason}`
-  })
-  await untilArrived(7)
-  release()
-  const own = 'skip-wait,undo,abort soaking for 2h in staging (no nodes in staging)'
-  const foreign = ' details are visible only to readers of the group'
-  t.deepEqual(await Promise.all(polls), [own, foreign, own, foreign, own, own])
-  await early
-  t.is(counts.overviews, 4)
-})
-
 test('a list that pauses shows nothing that the caller lost access to meanwhile', async t => {
-  const { root, readerIn, untilArrived, untilSecondPause, release } = await startHeldApi(t)
+  const { root, readerIn, untilSecondPause, release } = await startHeldApi(t)
   const open = 'approvals: 0, roles: { viewer: [everyone] }'
   await root.apply(`Namespace /shop { ${open} }`, `Namespace /bank { ${open} }`)
   const guest = await readerIn('guests')
   const seesPins = async () => /"pins":\{"\/shop/.test(await guest('groups'))
   const paused = seesPins()
-  await untilArrived(1)
   await untilSecondPause()
   t.is((await root.apply('Namespace /shop { approvals: 0 }')).body.state, 'succeeded')
   release()
