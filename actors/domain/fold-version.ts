@@ -221,6 +221,7 @@ export const SINCE = {
   // An empty job displaces no real change. A request check can have medians, and two more warnings.
 
   // Version 34. The record of a manifest has its origin. A group records the layers that a mitigation changed.
+  // A report can state how a service loads a change, and its traffic. A group remembers when a service was busy.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

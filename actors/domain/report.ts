@@ -1,6 +1,7 @@
 import type { Digest } from './canonical/digest.ts'
 import type { RequestCount } from './request-counts.ts'
 import type { Revision } from './revision.ts'
+import type { Traffic } from './traffic.ts'
 import type { ProcessOutcome } from './process-outcome.ts'
 
 /**
@@ -56,6 +57,16 @@ export type RequestCounting = (typeof REQUEST_COUNTING)[number]
 export const CANARY_STATES = ['ready', 'judged'] as const
 export type CanaryState = (typeof CANARY_STATES)[number]
 
+/**
+ * How the program of `konor run` loads a change:
+ * - `restart`: it restarts.
+ * - `verified`: it gets a file or a reload, and `--verify` confirms the load.
+ * - `unverified`: the same without that confirmation.
+ * - `never`: it has only variables, and keeps running.
+ */
+export const LOAD_MODES = ['restart', 'verified', 'unverified', 'never'] as const
+export type LoadMode = (typeof LOAD_MODES)[number]
+
 export const PROCESS_ENDS = ['clean', 'abrupt'] as const
 export type ProcessEnd = (typeof PROCESS_ENDS)[number]
 
@@ -100,6 +111,12 @@ export interface ProcessReport {
   readonly requests?: RequestCounting
   /** With `idle`: when it last counted a request, by the agent's clock. Agents up to release 0.7.0 omit it. */
   readonly idleSinceMs?: number
+  /** Set once it has counted a request. Agents up to release 0.8.0 omit it. */
+  readonly traffic?: Traffic
+  /** With `uncounted`: it has lost its access log or its metrics. */
+  readonly lostSource?: true
+  /** Over a tenth of the requests in its access log are unreadable. */
+  readonly unreadLines?: true
   /** It has counted no request for a minute, since a change or a restart that came amid traffic. */
   readonly countsStopped?: true
   /** An instance has counted successes, and never a route. */
@@ -113,6 +130,10 @@ export interface ProcessReport {
   readonly ends?: ProcessEnd
   /** The client is `konor run`, which acts for another program. */
   readonly wrapper?: true
+  /** Set by `konor run` for a service. Releases up to 0.8.0 omit it. */
+  readonly loads?: LoadMode
+  /** `konor run` does not start the program. */
+  readonly withoutCommand?: true
   readonly canary?: CanaryState
   /** The agent has flagged the process name: since this change, its requests are clearly worse than before. */
   readonly failingSince?: Revision

@@ -97,6 +97,8 @@ export interface CountedRequests {
   readonly fromLog?: true
   /** That log has been unreadable for longer than a rotation takes. */
   readonly unreadable?: true
+  /** Over a tenth of its recent requests have lines that cannot be read. */
+  readonly unreadLines?: true
 }
 
 /** The requests of all instances of one process name on one node. Both lists have their newest slot first. */

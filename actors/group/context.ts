@@ -7,6 +7,7 @@ import type { RevisionContent, GroupPlan, GroupOutcome, RestoredContent } from '
 import type { Departure } from '../domain/places.ts'
 import type { FlagBaseline } from '../domain/request-counts.ts'
 import type { Revision } from '../domain/revision.ts'
+import type { BusyTime } from '../domain/traffic.ts'
 import type { BrokenRoute } from '../domain/route-counts.ts'
 import type { LayerEdit, Layering } from '../domain/layering.ts'
 import type { AfterSpec, SoakOnsets } from '../domain/group-order.ts'
@@ -184,6 +185,8 @@ export interface GroupContext {
   }[]
   /** What the watchers need to judge those counts, and the record in which that last changed. */
   readonly soak?: { readonly onsets: SoakOnsets; readonly changedSeq: number }
+  /** For `konor doctor`. The fold never reads them. Since fold version 34. */
+  readonly busyTimes?: readonly BusyTime[]
   /** Newest first. Since fold version 30. */
   readonly brokenRoutes?: readonly BrokenRoute[]
   /** A user declared that the failed requests of the changes up to this revision are intended. */
@@ -357,6 +360,7 @@ export type GroupEvent =
       readonly departure?: Departure
     }
   | { readonly type: 'RESTARTS_CHANGED' }
+  | { readonly type: 'WAS_BUSY'; readonly times: readonly BusyTime[] }
   /** `isOld` means that the crash loop predates the node's revision. */
   | ({ readonly type: 'CRASHED'; readonly revision?: Revision; readonly isOld?: true } & Crash)
   /** A job was stopped while it waited for the lock. */

@@ -44,6 +44,7 @@ import { awaitsRetry, batchInstructions, cancelRetry, isCarried, splitField } fr
 import { crashGuards, crashInstructions, crashUpdates } from './crashes.ts'
 import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { interruptsStalled, setStalled, stallInstructions } from './stalled-mitigations.ts'
+import { factUpdates } from './remembered-facts.ts'
 import { trackSurvivors } from './lost-waves.ts'
 import { recordStartedProcesses, recountGroupServices, recountNewcomers } from './broken-services.ts'
 import { recountOnsets, recountRunning, withRunTime } from './run-time.ts'
@@ -121,6 +122,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     on: {
       RESPEC: { actions: ['setSpec', 'announceDeclared'] },
       RECORD_LAYER_EDITS: { actions: 'recordLayerEdits' },
+      WAS_BUSY: { actions: 'recordBusyTimes' },
       CLAIM: { actions: 'recordNonOperatorChange' },
       REKEY: { actions: 'advanceKeyGeneration' },
       RETRY: { actions: 'advanceRetryNumber' },
@@ -409,12 +411,10 @@ export const groupStatechart = defineStatechart<GroupContext>()({
     ...watcherUpdates,
     ...crashUpdates,
     ...pauseUpdates,
+    ...factUpdates,
     cancelRetry,
     setStalled,
     setSpec: (_, event: On<GroupEvent, 'RESPEC'>) => groupSpecOf(event),
-    recordLayerEdits: (_, { edits }: On<GroupEvent, 'RECORD_LAYER_EDITS'>) => ({
-      layerEdits: edits.length === 0 ? undefined : edits,
-    }),
     recordNonOperatorChange: (_, { at }: On<GroupEvent, 'CLAIM'>) => ({ claimedSeq: at.seq }),
     advanceKeyGeneration: ({ rekeyed = 0 }) => ({ rekeyed: rekeyed + 1 }),
     advanceRetryNumber: (context, event: On<GroupEvent, 'RETRY'>) => ({

@@ -15,6 +15,7 @@ import { emit, type Stamp, send } from '../domain/instruction.ts'
 import type { Fault } from '../domain/node-condition.ts'
 import type { Departure } from '../domain/places.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
+import { newBusyTimes } from './busy-times.ts'
 import { conditionOf, faultsAfter, finishedAfter, isCrashLoop, serviceOf } from './derive-condition.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 import { outcomesOf } from './reported-outcomes.ts'
@@ -82,6 +83,7 @@ type SubscriptionInput = Pick<SubscriptionContext, 'group' | 'node' | 'via'> & {
 const ON_REPORT = [
   'reportCrashes',
   'reportChangedRestarts',
+  'reportBusyTimes',
   'recordReport',
   'recordFinishedBake',
   'reportStatusChange',
@@ -138,6 +140,7 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
               actions: [
                 'reportCrashes',
                 'reportChangedRestarts',
+                'reportBusyTimes',
                 'recordReport',
                 'announceRejected',
                 'reportStatusChange',
@@ -314,6 +317,10 @@ export const subscriptionStatechart = defineStatechart<SubscriptionContext>()({
       return before === after || digestOf(before ?? null) === digestOf(after ?? null)
         ? []
         : send(groupAddress(context.group), { type: 'RESTARTS_CHANGED' })
+    },
+    reportBusyTimes({ group, known = [] }, { report: { programs = [] }, at }: Report) {
+      const times = newBusyTimes(known, programs, at.wallMs)
+      return times.length === 0 ? [] : send(groupAddress(group), { type: 'WAS_BUSY', times })
     },
     reportPendingRestarts: ({ group, pendingRestarts }) =>
       pendingRestarts === undefined ? [] : send(groupAddress(group), { type: 'RESTARTS_CHANGED' }),

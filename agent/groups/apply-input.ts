@@ -77,6 +77,8 @@ export function applyInput(draft: Draft, input: GroupInput): void {
       return change(draft, { hung: input.processes })
     case 'COUNTING_CHANGED':
       return change(draft, { countingGaps: input.gaps })
+    case 'TRAFFIC_CHANGED':
+      return change(draft, { traffic: input.traffic })
     case 'RAN_ONCE':
       return onRanOnce(draft)
     case 'REQUESTS_JUDGED':

@@ -1,3 +1,4 @@
+import type { Traffic } from '../../actors/domain/traffic.ts'
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
 import type { Generation } from '../../actors/domain/revision.ts'
@@ -30,6 +31,8 @@ export interface CountingGaps {
   readonly withoutDurations: readonly string[]
   /** Their counts ended together with a change or a restart. */
   readonly stopped: readonly string[]
+  /** Their access log has many unreadable requests. */
+  readonly withUnreadLines: readonly string[]
 }
 
 /** The inputs of a group's state machine. */
@@ -81,6 +84,7 @@ export type GroupInput =
   | { readonly type: 'DISK_RECOVERED' }
   /** The processes that no longer answer have changed. It also arrives outside a bake. */
   | { readonly type: 'HUNG'; readonly processes: readonly string[] }
+  | { readonly type: 'TRAFFIC_CHANGED'; readonly traffic: ReadonlyMap<string, Traffic> }
   | { readonly type: 'COUNTING_CHANGED'; readonly gaps: CountingGaps }
   | { readonly type: 'RAN_ONCE' }
   /** The baseline or the flag of a process has changed. */

@@ -1,5 +1,5 @@
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
-import type { CanaryState } from '../../actors/domain/report.ts'
+import type { LoadMode, CanaryState } from '../../actors/domain/report.ts'
 import type { CountedRequests } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
@@ -38,6 +38,10 @@ export interface Registration {
   readonly requests?: true
   /** It acts for another program, as `konor run` does. */
   readonly wrapper?: true
+  /** How that program loads a change. */
+  readonly loads?: LoadMode
+  /** Another supervisor starts that program. */
+  readonly withoutCommand?: true
   /** It is a one-off program. */
   readonly once?: true
 }

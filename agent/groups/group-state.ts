@@ -1,5 +1,6 @@
 // The state of a group on this node, selectors for its next goal, and the draft that a step modifies.
 
+import type { Traffic } from '../../actors/domain/traffic.ts'
 import { isDeepStrictEqual } from 'node:util'
 import type { Digest } from '../../actors/domain/canonical/digest.ts'
 import type { DesiredState } from '../../actors/domain/desired-state.ts'
@@ -76,6 +77,8 @@ export interface GroupState {
   readonly hung: readonly string[]
   /** From the last `COUNTING_CHANGED`. */
   readonly countingGaps: CountingGaps
+  /** By process name, since the agent started. */
+  readonly traffic: ReadonlyMap<string, Traffic>
   readonly ends: ProcessEnds
   readonly readBy: GroupRecord['readBy']
   /** From the last `REQUESTS_JUDGED`. Before that, from the record. */
@@ -173,7 +176,14 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     programs: EMPTY_PROCESS_TABLE,
     crashes: new Map(),
     hung: [],
-    countingGaps: { withoutSource: [], withoutRoutes: [], withoutDurations: [], stopped: [] },
+    countingGaps: {
+      withoutSource: [],
+      withoutRoutes: [],
+      withoutDurations: [],
+      stopped: [],
+      withUnreadLines: [],
+    },
+    traffic: new Map(),
     ends: new Map(),
     readBy: record.readBy,
     requests: record.requests,

@@ -1,4 +1,4 @@
-import type { ProcessReport } from '../../actors/domain/report.ts'
+import type { LoadMode, ProcessReport } from '../../actors/domain/report.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { ProcessOutcome } from '../../actors/domain/process-outcome.ts'
 import type { Now } from './group-input.ts'
@@ -64,6 +64,8 @@ export interface MissingProcess {
   readonly slow?: true
   readonly restartsOnChange?: true
   readonly wrapper?: true
+  readonly loads?: LoadMode
+  readonly withoutCommand?: true
 }
 
 /** The status of the processes that read a group on this node. */
@@ -80,13 +82,21 @@ interface Instance {
   readonly slow?: true
   readonly restartsOnChange?: true
   readonly wrapper?: true
+  readonly loads?: LoadMode
+  readonly withoutCommand?: true
 }
 
 /** How a process applies a revision, from its `hello`. */
-type Traits = Pick<Instance, 'slow' | 'restartsOnChange' | 'wrapper'>
+type Traits = Pick<Instance, 'slow' | 'restartsOnChange' | 'wrapper' | 'loads' | 'withoutCommand'>
 
-function traitsOf({ slow, restartsOnChange, wrapper }: Traits): Traits {
-  return { ...(slow && { slow }), ...(restartsOnChange && { restartsOnChange }), ...(wrapper && { wrapper }) }
+function traitsOf({ slow, restartsOnChange, wrapper, loads, withoutCommand }: Traits): Traits {
+  return {
+    ...(slow && { slow }),
+    ...(restartsOnChange && { restartsOnChange }),
+    ...(wrapper && { wrapper }),
+    ...(loads && { loads }),
+    ...(withoutCommand && { withoutCommand }),
+  }
 }
 
 /** Records that an instance connected or reconnected. */

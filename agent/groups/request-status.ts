@@ -1,6 +1,7 @@
 // Reports whether each process counts requests, and whether it is flagged.
 
 import type { ProcessReport } from '../../actors/domain/report.ts'
+import { NO_TRAFFIC } from '../../actors/domain/traffic.ts'
 import type { GroupState } from './group-state.ts'
 
 export function withRequestStatus(
@@ -13,23 +14,32 @@ export function withRequestStatus(
     isPolled.set(process, requests ?? isPolled.get(process) ?? false)
   // Central counts a node's oldest flag, and that of an urgent change stalls no soak.
   const hasFlag = state.requests.some(({ process, flag }) => flag !== undefined && isPolled.has(process))
-  return listed.map(one => {
-    if (one.state === 'gone') return one
+  const { withoutSource, withoutRoutes, withoutDurations, stopped, withUnreadLines } = state.countingGaps
+  return listed.map(given => {
+    if (given.state === 'gone') return given
+    const one: ProcessReport = {
+      ...given,
+      ...(withUnreadLines.includes(given.process) && { unreadLines: true }),
+    }
+    const uncounted: ProcessReport = {
+      ...one,
+      requests: 'uncounted',
+      ...(withoutSource.includes(one.process) && { lostSource: true }),
+    }
     if (isPolled.get(one.process) === false) return { ...one, requests: 'unsupported' }
     const known = state.requests.find(({ process }) => process === one.process)
-    if (known === undefined) return { ...one, requests: 'uncounted' }
-    const { withoutSource, withoutRoutes, withoutDurations, stopped } = state.countingGaps
+    if (known === undefined) return uncounted
     const counting: ProcessReport = {
       ...one,
       requests: known.isIdle ? 'idle' : 'counted',
+      traffic: state.traffic.get(one.process) ?? NO_TRAFFIC,
       ...(known.idleSinceMs !== undefined && { idleSinceMs: known.idleSinceMs }),
       ...(withoutRoutes.includes(one.process) && { withoutRoutes: true }),
       ...(withoutDurations.includes(one.process) && { withoutDurations: true }),
       ...(stopped.includes(one.process) && { countsStopped: true }),
     }
     const flag = known.flag ?? (hasFlag ? undefined : known.urgentFlag)
-    if (flag === undefined)
-      return withoutSource.includes(one.process) ? { ...one, requests: 'uncounted' } : counting
+    if (flag === undefined) return uncounted.lostSource ? uncounted : counting
     const { onset, baseline, beganAtMs, rule } = flag
     return {
       ...counting,
@@ -43,6 +53,7 @@ export function withRequestStatus(
 /** A new baseline changes no report. */
 export function hasRequestStatusChanged(before: GroupState, after: GroupState): boolean {
   if (isWatched(before) !== isWatched(after) || before.countingGaps !== after.countingGaps) return true
+  if (before.traffic !== after.traffic) return true
   return before.requests !== after.requests && statusKey(before) !== statusKey(after)
 }
 

@@ -17,6 +17,7 @@ import { RegressionWatch } from './regression-watch.ts'
 import { restartingProcesses } from './restart-turns.ts'
 import { StoppedCounts } from './stopped-counts.ts'
 import { RouteWatch } from './route-watch.ts'
+import { TrafficMeter } from './traffic-meter.ts'
 import { WorkHistory } from './work-history.ts'
 
 const POLL_MS = 1_000
@@ -56,6 +57,7 @@ interface PolledInstance {
   fromLog?: boolean
   /** It has lost its access log, or has not reached its metrics for `SOURCE_LOST_POLLS` polls. */
   hasLostSource?: boolean
+  hasUnreadLines?: boolean
   hasSuccesses?: boolean
   hasRoutes?: boolean
   hasDurations?: boolean
@@ -64,6 +66,7 @@ interface PolledInstance {
 interface ServedProcess {
   readonly history: RequestHistory
   readonly counts: StoppedCounts
+  readonly meter: TrafficMeter
   leftMs: number
 }
 
@@ -125,12 +128,13 @@ export class RequestWatch {
   /** Records an answer, or the last counts of a process that leaves. Only an answer proves liveness. */
   record(
     registration: Registration,
-    { counts, unreachable, deferred, fromLog, unreadable }: CountedRequests,
+    { counts, unreachable, deferred, fromLog, unreadable, unreadLines }: CountedRequests,
   ): void {
     const key = instanceKey(registration)
     const [instance, askedMs] = [this.#instances.get(key), this.#askedMs.get(key)]
     if (instance === undefined) return
     instance.fromLog = fromLog === true
+    instance.hasUnreadLines = unreadLines === true
     instance.hasLostSource =
       unreadable === true || (unreachable === true && instance.pollsWithoutCounts >= SOURCE_LOST_POLLS)
     if (unreachable !== true) for (const count of counts) this.#count(instance, count)
@@ -300,6 +304,7 @@ export class RequestWatch {
     }
     this.#reportHangs()
     this.#reportGaps()
+    this.#reportTraffic()
     this.#reportLiveness()
     this.#regressions.judge()
     this.#ask([...this.#instances.keys()].filter(key => !this.#askedMs.has(key)))
@@ -330,11 +335,22 @@ export class RequestWatch {
       withoutSource: namesOf(one => one.hasLostSource).filter(name =>
         this.#instancesOf(name).every(one => one.hasLostSource),
       ),
+      withUnreadLines: namesOf(one => one.hasUnreadLines),
       withoutRoutes: without('hasRoutes'),
       withoutDurations: without('hasDurations'),
     }
     if (!isDeepStrictEqual(gaps, this.#host.state.countingGaps))
       this.#host.dispatch({ type: 'COUNTING_CHANGED', gaps })
+  }
+
+  #reportTraffic(): void {
+    const [nowMs, wallMs] = [this.#clock.monotonicMs(), this.#clock.wallMs()]
+    const traffic = new Map(
+      [...this.#served].map(([process, { meter }]) => [process, meter.read(nowMs, wallMs)]),
+    )
+    const known = this.#host.state.traffic
+    if (traffic.size !== known.size || [...traffic].some(([process, one]) => known.get(process) !== one))
+      this.#host.dispatch({ type: 'TRAFFIC_CHANGED', traffic })
   }
 
   /** The least responsive instance represents its process. */
@@ -380,6 +396,7 @@ export class RequestWatch {
     this.#regressions.add(instance.process, count)
     const history = this.#served.get(instance.process)?.history ?? this.#openHistory(instance)
     this.#served.get(instance.process)?.counts.counted(this.#clock.monotonicMs())
+    this.#served.get(instance.process)?.meter.add(count, this.#clock.monotonicMs())
     history?.advanceTo(this.#second)
     if (count.revision === this.#candidate?.generation.revision)
       history?.add(count, Math.max(instance.nextSecond, secondOf(this.#candidate.sinceMs)), true)
@@ -397,7 +414,7 @@ export class RequestWatch {
     }
     const history = new RequestHistory(firstSecond)
     if (this.#candidate !== undefined) history.startCandidate(secondOf(this.#candidate.sinceMs))
-    this.#served.set(process, { history, counts: new StoppedCounts(), leftMs: 0 })
+    this.#served.set(process, { history, counts: new StoppedCounts(), meter: new TrafficMeter(), leftMs: 0 })
     return history
   }
 }

@@ -1,3 +1,4 @@
+import type { LoadMode } from '../../actors/domain/report.ts'
 import { constants } from 'node:os'
 import { basename, extname, join, resolve } from 'node:path'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
@@ -110,6 +111,16 @@ export function deliveryOf(options: RunCommandOptions): Delivery {
     onChange: reload === undefined ? parseOnChange(onChange) : { does: 'reload' },
     stopSignal: stopSignal === undefined ? undefined : parseStopSignal(stopSignal),
   }
+}
+
+/** A signal alone loads nothing, because a running program cannot get other variables. */
+export function loadModeOf(
+  { files, onChange }: Pick<Delivery, 'files' | 'onChange'>,
+  verify: string | undefined,
+): LoadMode {
+  if (onChange.does === 'restart') return 'restart'
+  if (files.length === 0 && onChange.does !== 'reload') return 'never'
+  return verify === undefined ? 'unverified' : 'verified'
 }
 
 /** Returns the files, followed by the templates and the folders. Throws `KONOR_RUN_USAGE`. */

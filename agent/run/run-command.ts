@@ -9,7 +9,13 @@ import { NO_ACK } from '../sdk/client-core.ts'
 import { type SocketClient, type ConnectInternals, connectClient } from '../sdk/connect.ts'
 import type { Snapshot } from '../sdk/snapshot.ts'
 import { createAccessLog } from './access-log/access-log.ts'
-import { type Delivery, deliveryOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
+import {
+  loadModeOf,
+  type Delivery,
+  deliveryOf,
+  printRunNote,
+  type RunCommandOptions,
+} from './run-command-options.ts'
 import { describeLastRun, readLastRunVariables } from './last-variables.ts'
 import { inheritedEnvironment } from './dev-variables.ts'
 import { OldFault } from './old-fault.ts'
@@ -266,6 +272,7 @@ class CommandRun {
         requests: this.#requests,
         restartsOnChange: this.#delivery.onChange.does === 'restart',
         wraps: 'service',
+        program: { loads: loadModeOf(this.#delivery, this.#options.verify) },
       },
     )
     return opening

@@ -13,7 +13,13 @@ import { OldFault } from './old-fault.ts'
 import { entriesInUse } from './process-variables.ts'
 import { recoverFiles } from './recover-files.ts'
 import { isSameRevision, type RenderedRevision, RevisionApplier, type Target } from './revision-applier.ts'
-import { type FileSpec, fileSpecsOf, printRunNote, type RunCommandOptions } from './run-command-options.ts'
+import {
+  loadModeOf,
+  type FileSpec,
+  fileSpecsOf,
+  printRunNote,
+  type RunCommandOptions,
+} from './run-command-options.ts'
 import { stalenessText } from './running-command.ts'
 import { templateText } from './templates/template-spec.ts'
 import { scrapedRequests } from './request-scraper.ts'
@@ -153,6 +159,7 @@ class FileSync {
     const ended = new Promise<unknown>(resolve => (this.#end = resolve))
     signal.addEventListener('abort', () => this.#end(), { once: true })
     await recoverFiles(this.#files, this.#print)
+    const loads = loadModeOf({ files: this.#files, onChange: { does: 'reload' } }, this.#options.verify)
     const address = socket === undefined ? {} : { socket }
     const connecting: Promise<SocketClient> = connectClient(
       { group, process, require: true, connectTimeoutMs: CONNECT_TIMEOUT_MS, ...address },
@@ -170,6 +177,7 @@ class FileSync {
           }),
         onSealed: value => outputMask?.add(value),
         wraps: this.#options.once === true ? 'once' : 'service',
+        program: this.#options.once === true ? undefined : { loads, withoutCommand: true },
         signal,
         secrets,
       },

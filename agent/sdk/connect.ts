@@ -1,3 +1,4 @@
+import type { LoadMode } from '../../actors/domain/report.ts'
 import { basename, extname } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { RevisionMark } from '../../actors/domain/revision-mark.ts'
@@ -79,6 +80,8 @@ export interface ConnectInternals {
   readonly restartsOnChange?: boolean
   /** Set by `konor run`, which acts for a service or for a one-off program. */
   readonly wraps?: 'service' | 'once'
+  /** Set by `konor run` for a service. */
+  readonly program?: { readonly loads: LoadMode; readonly withoutCommand?: true } | undefined
   /** Without this, the agent does not ask the process for request counts. */
   readonly requests?: OpenRequestSource | undefined
   /** Lets the agent skip the prepare round while the process has no validator. */
@@ -193,6 +196,7 @@ export async function connectClient(
     requests: internals.requests,
     restartsOnChange: internals.restartsOnChange,
     wraps: internals.wraps,
+    program: internals.program,
     clock,
     random,
     faults: internals.faults ?? noFaults,

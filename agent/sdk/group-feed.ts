@@ -1,3 +1,4 @@
+import type { LoadMode } from '../../actors/domain/report.ts'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import type { ErrorCode } from '../../actors/domain/errors/index.ts'
 import { inWrittenOrder } from '../../actors/domain/canonical/written-order.ts'
@@ -50,6 +51,7 @@ export interface GroupFeedOptions {
   readonly isSlow?: boolean | undefined
   readonly restartsOnChange?: boolean | undefined
   readonly wraps?: 'service' | 'once' | undefined
+  readonly program?: { readonly loads: LoadMode; readonly withoutCommand?: true } | undefined
   readonly requests?: OpenRequestSource | undefined
   readonly clock: Clock
   readonly random: Random
@@ -341,6 +343,7 @@ export class GroupFeed {
       ...(isSlow === true && { slow: true }),
       ...(this.#options.restartsOnChange === true && { restartsOnChange: true }),
       ...(this.#options.wraps && { wrapper: true }),
+      ...this.#options.program,
       ...(this.#options.wraps === 'once' && { once: true }),
       ...(this.#options.requests && { requests: true }),
       groups: [held === 0 ? { group } : { group, activation: held }],

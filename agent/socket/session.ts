@@ -310,6 +310,8 @@ export class ProcessSession implements RegistrationHolder {
       ...(restartsOnChange && { restartsOnChange }),
       ...(requests && { requests }),
       ...(wrapper && { wrapper }),
+      ...(hello.loads && { loads: hello.loads }),
+      ...(hello.withoutCommand && { withoutCommand: hello.withoutCommand }),
       ...(hello.once && { once: hello.once }),
     }
     const taken = new Set<RegistrationHolder>()

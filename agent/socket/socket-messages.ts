@@ -2,6 +2,8 @@ import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
+  LOAD_MODES,
+  type LoadMode,
   CANARY_STATES,
   type CanaryState,
   DRIFTED_FILES_MAX,
@@ -55,6 +57,8 @@ export type SocketRequest =
       readonly restartsOnChange?: true
       readonly requests?: true
       readonly wrapper?: true
+      readonly loads?: LoadMode
+      readonly withoutCommand?: true
       readonly once?: true
     }
   | { readonly op: 'former-keys'; readonly id: RequestId; readonly group: string }
@@ -185,6 +189,7 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         ...(optional(fields, 'deferred', readFlag) ? { deferred: true } : {}),
         ...(optional(fields, 'fromLog', readFlag) ? { fromLog: true } : {}),
         ...(optional(fields, 'unreadable', readFlag) ? { unreadable: true } : {}),
+        ...(optional(fields, 'unreadLines', readFlag) ? { unreadLines: true } : {}),
       }
     case 'hello':
       return helloOf(fields, id)
@@ -195,6 +200,8 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
 }
 
 function helloOf(fields: Fields, id: RequestId): SocketRequest {
+  // A newer client may know more modes.
+  const loads = LOAD_MODES.find(one => one === fields['loads'])
   return {
     op: 'hello',
     id,
@@ -210,6 +217,8 @@ function helloOf(fields: Fields, id: RequestId): SocketRequest {
     ...(optional(fields, 'restartsOnChange', readFlag) ? { restartsOnChange: true } : {}),
     ...(optional(fields, 'requests', readFlag) ? { requests: true } : {}),
     ...(optional(fields, 'wrapper', readFlag) ? { wrapper: true } : {}),
+    ...(optional(fields, 'withoutCommand', readFlag) ? { withoutCommand: true } : {}),
+    ...(loads && { loads }),
     ...(optional(fields, 'once', readFlag) ? { once: true } : {}),
   }
 }

@@ -445,7 +445,7 @@ export interface Diff {
     /** `fail` means that a change that breaks every request or every process would commit, or that no change can commit */
     readonly level: "fail" | "warn" | "note"
     readonly text: string
-    /** a command, or a line of YAML for the Group's `spec` unless its comment names another place */
+    /** a command, a flag of `konor run`, or a line of YAML for the Group's `spec` unless its comment names another place */
     readonly fix: string
     readonly groups: ReadonlyArray<string>
     readonly replaces?: ReadonlyArray<string>
@@ -518,7 +518,7 @@ export interface Finding {
   /** `fail` means that a change that breaks every request or every process would commit, or that no change can commit */
   readonly level: "fail" | "warn" | "note"
   readonly text: string
-  /** a command, or a line of YAML for the Group's `spec` unless its comment names another place */
+  /** a command, a flag of `konor run`, or a line of YAML for the Group's `spec` unless its comment names another place */
   readonly fix: string
 }
 
@@ -623,6 +623,16 @@ export interface Group {
   readonly acceptRisks?: ReadonlyArray<string>
   /** the findings of `konor doctor`, the most severe first. Lists omit them */
   readonly protection?: ReadonlyArray<Finding>
+  /** what a rollout can observe of each service; at most 64. Lists omit it */
+  readonly evidence?: ReadonlyArray<{
+    readonly process: string
+    /** how the service loads a change, on its weakest node */
+    readonly loads: "never" | "unverified" | "unknown" | "verified" | "restart" | "sdk"
+    /** the mean of the last hour, summed over the online nodes */
+    readonly requestsPerMinute: number
+    /** the most routes with a success that one node had in that hour */
+    readonly routes: number
+  }>
   /** with `watchRequests`, which processes count requests; at most 64 rows, problems first */
   readonly requests?: ReadonlyArray<{
     readonly process: string
@@ -2200,6 +2210,16 @@ export interface GetDoctorAnswer {
   readonly groups: ReadonlyArray<{
     readonly name: string
     readonly protection: ReadonlyArray<Finding>
+    /** what a rollout can observe of each service; at most 64 */
+    readonly evidence?: ReadonlyArray<{
+      readonly process: string
+      /** how the service loads a change, on its weakest node */
+      readonly loads: "never" | "unverified" | "unknown" | "verified" | "restart" | "sdk"
+      /** the mean of the last hour, summed over the online nodes */
+      readonly requestsPerMinute: number
+      /** the most routes with a success that one node had in that hour */
+      readonly routes: number
+    }>
   }>
   readonly central: ReadonlyArray<Finding>
   readonly skipped: ReadonlyArray<string>
@@ -2480,7 +2500,7 @@ export interface PostPromotionsPreviewAnswer {
     /** `fail` means that a change that breaks every request or every process would commit, or that no change can commit */
     readonly level: "fail" | "warn" | "note"
     readonly text: string
-    /** a command, or a line of YAML for the Group's `spec` unless its comment names another place */
+    /** a command, a flag of `konor run`, or a line of YAML for the Group's `spec` unless its comment names another place */
     readonly fix: string
     readonly groups: ReadonlyArray<string>
     readonly replaces?: ReadonlyArray<string>

@@ -6,9 +6,13 @@ import type { PolicyPlan } from '../cluster/topology.ts'
 import type { Value } from './doctor-stage.ts'
 import { type NodeSetup, nodesLike, SERVING, type Setup } from './setup.ts'
 
-type FailCode = {
-  [Code in GroupCode]: (typeof GROUP_CODES)[Code] extends { readonly fail: string } ? Code : never
-}[GroupCode]
+/** The simulator never runs `konor run`, so real programs test `unloaded`. */
+type FailCode = Exclude<
+  {
+    [Code in GroupCode]: (typeof GROUP_CODES)[Code] extends { readonly fail: string } ? Code : never
+  }[GroupCode],
+  'unloaded'
+>
 
 export interface Cause {
   readonly title: string

@@ -82,6 +82,7 @@ export class AccessLog {
         enqueue(collect).then(() => ({
           fromLog: true,
           ...(log.isUnreadable && { unreadable: true as const }),
+          ...(this.hasUnreadLines && { unreadLines: true as const }),
         })),
       stop: () => void enqueue(() => log.close()),
     }

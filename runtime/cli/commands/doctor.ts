@@ -10,7 +10,7 @@ export function declareDoctor(program: CliCommand): void {
     .command('doctor')
     .summary('check whether each group would stop a bad change')
     .description(
-      'Check whether each group would stop a bad change. Without names, also check whether central is set up for production. A `fail` means that a change that breaks every request or every process would commit, or that no change can commit. The exit code is then 1. The command changes nothing, and shows only what you may read. It exits with code 5 if it had to skip a named group. With `-o name`, it lists the groups that cause exit code 1.',
+      'Check whether each group would stop a change that crashes its processes or fails the requests that they count. With names or `-o wide`, also print that evidence for each service. Without names, also check whether central is set up for production. A `fail` means that a change that breaks every request or every process would commit, or that no change can commit. The exit code is then 1. The command changes nothing, and shows only what you may read. It exits with code 5 if it had to skip a named group. With `-o name`, it lists the groups that cause exit code 1.',
     )
     .argument('[group...]', 'the only groups to check')
     .option('--strict', 'also exit with code 1 on a warning')
@@ -32,7 +32,13 @@ export function declareDoctor(program: CliCommand): void {
       await session.print({
         data,
         names: failing.map(({ name }) => name),
-        text: isWide => renderDoctor(data, { io: session.io, isWide, width: outputWidth() }),
+        text: isWide =>
+          renderDoctor(data, {
+            io: session.io,
+            isWide,
+            width: outputWidth(),
+            showsEvidence: names.length > 0,
+          }),
       })
       if (failing.length > 0) throw new ExitWith(1)
       if (data.groups.length < new Set(groups.split(',').filter(Boolean)).size) throw new ExitWith(5)

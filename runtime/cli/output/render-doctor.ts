@@ -1,8 +1,10 @@
 import { FINDING_GROUPS_MAX } from '../../core/contract/preview-warnings.ts'
 import { FINDING_LEVELS, type FindingLevel } from '../../core/contract/protection-codes.ts'
 import type { DoctorView, FindingView } from '../../core/contract/protection-views.ts'
+import { EVIDENCE_LIMIT, evidenceText } from '../../core/contract/service-evidence.ts'
 import { groupBy } from '../../lib/collections/group-by.ts'
 import { formatNames } from '../../lib/text/format-names.ts'
+import { visibleText } from '../../lib/text/printable-text.ts'
 import { type CliIo, wrapLine } from '../cli-io.ts'
 
 /** Maximum different findings that are printed for one code and level. */
@@ -16,6 +18,8 @@ interface Layout {
   /** Prints every finding, every name and the fixes of notes. */
   readonly isWide: boolean
   readonly width: number
+  /** Prints one line for each service. */
+  readonly showsEvidence?: boolean
 }
 
 interface Found extends FindingView {
@@ -37,7 +41,14 @@ export function renderDoctor({ groups, central, skipped }: DoctorView, layout: L
     ].flatMap(same => linesOfCode(same, layout)),
   )
   const hasFixes = groups.some(({ protection }) => protection.some(({ level }) => level !== 'note'))
+  const evidence = (layout.isWide || layout.showsEvidence === true ? groups : []).flatMap(
+    ({ name, evidence: own = [] }) =>
+      own.map(
+        one => `${groups.length > 1 ? `${name}: ` : ''}${visibleText(one.process)}: ${evidenceText(one)}`,
+      ),
+  )
   return [
+    ...(evidence.length > 0 ? [...evidence, EVIDENCE_LIMIT] : []),
     ...lines,
     ...(hasFixes ? [WHERE_TO_FIX] : []),
     ...skipped.map(text => `skipped ${text}`),

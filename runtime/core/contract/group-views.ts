@@ -32,6 +32,7 @@ import {
   type StatusSubject,
 } from './group-status.ts'
 import { findings } from './protection-views.ts'
+import { evidenceList } from './service-evidence.ts'
 import { COVERAGE_TEXTS, type CoverageState } from './request-coverage.ts'
 
 export const heldSchema = object(
@@ -241,6 +242,7 @@ export const groupSchema = object(
       ...findings,
       description: 'the findings of `konor doctor`, the most severe first. Lists omit them',
     },
+    evidence: { ...evidenceList, description: `${evidenceList.description}. Lists omit it` },
     requests: {
       ...array(coverageSchema),
       description: 'with `watchRequests`, which processes count requests; at most 64 rows, problems first',

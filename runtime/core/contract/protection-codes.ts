@@ -33,10 +33,17 @@ export const GROUP_CODES = {
     fail: 'More nodes lack a process of `spec.processes` than the policy tolerates, so changes time out. Waves excuse at most a third.',
     warn: 'The policy tolerates the nodes that lack it.',
   },
+  unloaded: {
+    fail: '`konor run` gives a service no file, and neither restarts it nor has a `--reload`. No SDK with that process name is connected.',
+    warn: 'That holds on only some nodes.',
+  },
+  'unverified-load': {
+    warn: 'A service gets a file or a reload, and neither a restart nor `--verify` confirms the load. Accept this if the program watches its files.',
+  },
   uncounted: {
-    fail: 'A service has counted no request on any of its current nodes in the last day.',
-    warn: 'A service cannot count on some nodes, its counts ended with a change or a restart, or its agents do not report them.',
-    note: 'A service has been idle for an hour, or has no requests on some nodes.',
+    fail: 'In the last day, a service never had the ten requests within three minutes that a rollout needs from one wave.',
+    warn: 'The same in a group that a protected group waits for. Or a service cannot count on some nodes, over a tenth of its logged requests are unreadable, its counts ended with a change or a restart, or its agents do not report them.',
+    note: 'A service has been idle for an hour or since a deploy, or has no requests on some nodes.',
   },
   'empty-upstream': {
     fail: 'A group in `after` lacks the nodes or processes that must run a change, so shared changes never pass it.',
@@ -89,6 +96,8 @@ export const CENTRAL_CODES = {
 
 /** `acceptRisks` can limit these to one process, as in `uncounted:mailer`. */
 export const PROCESS_CODES: readonly string[] = [
+  'unloaded',
+  'unverified-load',
   'uncounted',
   'no-routes',
   'unclean-exit',

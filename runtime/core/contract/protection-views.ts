@@ -2,6 +2,7 @@
 
 import { array, type Infer, object, oneOf, ref, text } from '../manifest/json-schema.ts'
 import { FINDING_LEVELS } from './protection-codes.ts'
+import { evidenceList } from './service-evidence.ts'
 
 const findingFields = {
   code: text('a stable name, such as `requests-ignored`'),
@@ -11,7 +12,9 @@ const findingFields = {
       '`fail` means that a change that breaks every request or every process would commit, or that no change can commit',
   },
   text: text(),
-  fix: text("a command, or a line of YAML for the Group's `spec` unless its comment names another place"),
+  fix: text(
+    "a command, a flag of `konor run`, or a line of YAML for the Group's `spec` unless its comment names another place",
+  ),
 }
 
 export const findingSchema = object(findingFields)
@@ -34,7 +37,7 @@ export const previewFindings = {
 }
 
 export const doctorSchema = object({
-  groups: array(object({ name: text(), protection: findings })),
+  groups: array(object({ name: text(), protection: findings }, { evidence: evidenceList })),
   central: findings,
   skipped: array(text('a sentence that names what was not checked, and why')),
 })

@@ -1,3 +1,4 @@
+import type { ServiceEvidence } from './service-evidence.ts'
 import type { RequestContext } from '../../../actors/request/statechart.ts'
 import type { DoctorView, FindingView } from './protection-views.ts'
 import type { Address } from '../../../actors/domain/address.ts'
@@ -91,6 +92,8 @@ export interface StateReads extends ModuleReads {
   groups(page: PageRequest, keep?: NameFilter): Page<GroupView>
   /** Returns a group's findings, or undefined if the reader may only list the group. */
   protection(name: string, reader?: ValueReader): readonly FindingView[] | undefined
+  /** Returns undefined if the reader may only list the group. */
+  evidence(name: string, reader?: ValueReader): readonly ServiceEvidence[] | undefined
   /** Whether a group has a `fail` that the reader may see. */
   isAtRisk(name: string, reader?: ValueReader): boolean
   groupRevisions(name: string, page: PageRequest): Page<RevisionView>

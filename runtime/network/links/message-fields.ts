@@ -28,9 +28,11 @@ import {
   RESTART_KEY_LENGTH_MAX,
   RESTART_KEYS_MAX,
   CANARY_STATES,
+  LOAD_MODES,
   PROCESS_ENDS,
   REQUEST_COUNTING,
 } from '../../../actors/domain/report.ts'
+import type { Traffic } from '../../../actors/domain/traffic.ts'
 import type { Claim, HistoryMark } from '../../../actors/domain/history.ts'
 import { OUTCOME_CODES, OUTCOMES_MAX, type ProcessOutcome } from '../../../actors/domain/process-outcome.ts'
 import {
@@ -357,7 +359,12 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'withoutRoutes',
       'withoutDurations',
       'wrapper',
+      'withoutCommand',
+      'lostSource',
+      'unreadLines',
     ),
+    ...(fields.has('loads') && { loads: fields.oneOf('loads', LOAD_MODES) }),
+    ...(fields.has('traffic') && { traffic: fields.map('traffic', decodeTraffic) }),
     ...(fields.has('idleSinceMs') && { idleSinceMs: fields.integer('idleSinceMs') }),
     ...(fields.has('ends') && { ends: fields.oneOf('ends', PROCESS_ENDS) }),
     ...(fields.has('requests') && { requests: fields.oneOf('requests', REQUEST_COUNTING) }),
@@ -372,6 +379,15 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('drifted')
       ? { drifted: fields.textList('drifted', DRIFTED_FILES_MAX, 'path', DRIFTED_PATH_LENGTH_MAX) }
       : {}),
+  }
+}
+
+function decodeTraffic(fields: MessageFields): Traffic {
+  return {
+    perMinute: fields.integer('perMinute'),
+    routes: fields.integer('routes'),
+    peak: fields.integer('peak'),
+    peakAtMs: fields.integer('peakAtMs'),
   }
 }
 

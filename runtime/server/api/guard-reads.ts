@@ -100,6 +100,7 @@ function guardFleet(reads: StateReads, reader: Reader): Partial<StateReads> {
   return {
     group: name => redactGroup(reader, reads.group(group(name))),
     groups: page => mapPage(reads.groups(page, listed(reader, 'group')), one => redactGroup(reader, one)),
+    evidence: name => reads.evidence(group(name), reader),
     protection: name => reads.protection(group(name), reader),
     isAtRisk: name => reads.isAtRisk(group(name), reader),
     groupRevisions: (name, page) =>

@@ -30,6 +30,7 @@ import { AFTER_GROUPS_MAX } from './order.ts'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
 import { GROUP_CODES, PROCESS_CODES } from '../../contract/protection-codes.ts'
 import { findingSchema } from '../../contract/protection-views.ts'
+import { evidenceText } from '../../contract/service-evidence.ts'
 import { COVERAGE_TEXTS } from '../../contract/request-coverage.ts'
 
 type GroupSpec = Pick<
@@ -158,7 +159,8 @@ export const group = defineKind<GroupView>({
     list: (control, page) => control.groups(page),
     one(control, name) {
       const [view, protection] = [control.group(name), control.protection(name)]
-      return { ...view, ...(protection && { protection }) }
+      const evidence = control.evidence(name)
+      return { ...view, ...(protection && { protection }), ...(evidence?.length && { evidence }) }
     },
     summaries: {
       list: 'List groups',
@@ -178,6 +180,10 @@ export const group = defineKind<GroupView>({
       { title: 'SET', cell: ({ set }) => set },
     ]),
     tableSection('Held paths', (view: GroupView) => view.held, heldColumns),
+    tableSection('Evidence', (view: GroupView) => view.evidence ?? [], [
+      { title: 'SERVICE', cell: ({ process }) => process },
+      { title: 'EVIDENCE', cell: evidenceText },
+    ]),
     tableSection('Protection', (view: GroupView) => view.protection ?? [], [
       { title: 'LEVEL', cell: ({ level }) => level },
       { title: 'CODE', cell: ({ code }) => code },

@@ -1,4 +1,5 @@
 import { COVERAGE_TEXTS, type RequestCoverage } from '../../../core/contract/request-coverage.ts'
+import { EVIDENCE_LIMIT, evidenceText } from '../../../core/contract/service-evidence.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 import { Finding } from '../../parts/findings.tsx'
@@ -18,11 +19,27 @@ export function FailsLink({ group: { protection = [] } }: { readonly group: Grou
 }
 
 /** Shows the findings in central's order, the most severe first. A user who may only list the group gets none. */
-export function GroupProtection({ group: { protection, requests } }: { readonly group: GroupView }) {
+export function GroupProtection({
+  group: { protection, evidence, requests },
+}: {
+  readonly group: GroupView
+}) {
   if (protection === undefined && requests === undefined) return null
   return (
     <div id={ANCHOR} class="protection">
       <Panel title="Protection">
+        {evidence !== undefined && (
+          <>
+            <ul class="evidence-list" aria-label="Evidence">
+              {evidence.map(one => (
+                <li key={one.process}>
+                  <strong>{one.process}</strong>: {evidenceText(one)}
+                </li>
+              ))}
+            </ul>
+            <p class="quiet">{EVIDENCE_LIMIT}.</p>
+          </>
+        )}
         {protection?.length === 0 && <p class="quiet">No findings.</p>}
         {protection !== undefined && protection.length > 0 && (
           <>

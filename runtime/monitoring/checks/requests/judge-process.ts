@@ -1,13 +1,13 @@
 // Applies the rules to one process name in one pool of nodes. The first rule that matches decides.
 
 import { failureRateOf, successesOf, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
+import { isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
 import type { ProcessMemory } from '../../../../policies/vocabulary/request-record.ts'
 import type { Finding } from '../evaluate-checks.ts'
 import { provenWindows, suspectWindow } from './failure-rates.ts'
 import { ejectionOf, hasRegained, haveOthersKeptPace, haveStopped } from './lost-traffic.ts'
 import {
   isShared,
-  JUDGED_REQUESTS_MIN,
   judgedWindow,
   last,
   MINUTE,
@@ -140,7 +140,7 @@ function passOf(process: ProcessEvidence, { hasPassed }: Rules, warning?: string
     text: `${cause}, so uptime decides`,
     status: 'unjudged',
   })
-  if (total < JUDGED_REQUESTS_MIN) return unjudged(`${process.name} served too few requests (${total})`)
+  if (!isEnoughToJudge(total)) return unjudged(`${process.name} served too few requests (${total})`)
   if (warning !== undefined) return { verdict: 'passed', status: 'warned', text: `warning: ${warning}` }
   const rates = ratesText(process, window)
   const share = Math.round((100 * refused) / total)

@@ -1,12 +1,12 @@
 // Finds a process that has lost its traffic. Its failure rate then proves nothing.
 
 import { REQUEST_SLOTS_MAX, successesOf, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
+import { isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
 import {
   HALF_MINUTE,
   intervalsOf,
   isShared,
   isWorseThan,
-  JUDGED_REQUESTS_MIN,
   last,
   MINUTE,
   paceOf,
@@ -35,7 +35,7 @@ export function haveStopped({ recent, baseline, elsewhere, isBursty, slotCount }
     const window = Math.max(1, Math.min(longest, slotCount))
     const whole = baseline.slice(0, Math.min(3, Math.floor(baseline.length / window)) * window)
     const before = Math.min(...intervalsOf(whole, window).map(({ total }) => total))
-    if (whole.length === 0 || before < JUDGED_REQUESTS_MIN) return false
+    if (whole.length === 0 || !isEnoughToJudge(before)) return false
     const others = elsewhere.slice(0, window).reduce((sum, total) => sum + total, 0)
     const hasBurstEnded = isBursty && elsewhere.length > 0 && others < before * STOPPED_SHARE
     return last(recent, window).total < before * STOPPED_SHARE && !hasBurstEnded

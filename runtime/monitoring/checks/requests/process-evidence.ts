@@ -11,6 +11,7 @@ import {
   successesOf,
   sumOfRequests,
 } from '../../../../actors/domain/request-counts.ts'
+import { isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
 
 /** Newest first. */
 export type Slots = readonly RequestCount[]
@@ -43,7 +44,6 @@ export const PROOF = { z: 3, failures: 5 }
 export const SUSPICION = { z: 2, failures: 2 }
 
 const REFERENCE_REQUESTS_MIN = 5
-export const JUDGED_REQUESTS_MIN = 10
 
 export function evidenceOf(
   name: string,
@@ -110,7 +110,7 @@ export function asReference(count: RequestCount): RequestCount | undefined {
 
 /** Returns the shortest window with enough requests, or else the longest. */
 export function judgedWindow({ recent }: ProcessEvidence): number {
-  return WINDOWS.find(one => last(recent, one).total >= JUDGED_REQUESTS_MIN) ?? REQUEST_SLOTS_MAX
+  return WINDOWS.find(one => isEnoughToJudge(last(recent, one).total)) ?? REQUEST_SLOTS_MAX
 }
 
 /** Returns the successes per slot. */

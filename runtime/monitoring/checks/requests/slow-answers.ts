@@ -23,11 +23,11 @@ import {
   type RequestComparison,
   type RequestCount,
 } from '../../../../actors/domain/request-counts.ts'
+import { isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
 import { provenWindows } from './failure-rates.ts'
 import {
   evidenceOf,
   isWorseThan,
-  JUDGED_REQUESTS_MIN,
   judgedWindow,
   last,
   type ProcessEvidence,
@@ -115,7 +115,7 @@ function pooled(nodes: Nodes, list: List, name: string | undefined, end = Infini
 }
 
 function usableMedianMs(durations: Durations): number | undefined {
-  return countFrom(durations) < JUDGED_REQUESTS_MIN ? undefined : medianMsOf(durations)
+  return !isEnoughToJudge(countFrom(durations)) ? undefined : medianMsOf(durations)
 }
 
 function withSlowAsFailed(nodes: Nodes, name: string, limit: number): Nodes {

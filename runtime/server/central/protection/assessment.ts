@@ -5,6 +5,7 @@ import { isCustomStatechart } from '../../../../policies/kit/policy-statechart.t
 import { chainOf, type DeclaredPolicy } from '../../../../policies/resolve-policy.ts'
 import { FINDING_LEVELS, GROUP_CODES, type GroupCode } from '../../../core/contract/protection-codes.ts'
 import type { FindingView } from '../../../core/contract/protection-views.ts'
+import type { ServiceEvidence } from '../../../core/contract/service-evidence.ts'
 import type { ValueReader } from '../../../core/contract/reads.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
 import type { ActorIndex, StateView } from '../../../core/kernel/kernel-state.ts'
@@ -14,10 +15,16 @@ import { followersOf } from '../../../core/leader/waves/wave-outlook.ts'
 import { FLEET_RULES, isNamedLikeStaging, judgeUpstream } from './fleet-rules.ts'
 import type { AssessedGroup, Fleet, GroupFacts, GroupRule, Verdict } from './group-facts.ts'
 import { POLICY_RULES } from './policy-rules.ts'
-import { hasOnlyOneOffPrograms, PROCESS_RULES } from './process-rules.ts'
-import { surveyServices } from './survey-services.ts'
+import { hasOnlyOneOffPrograms, PROCESS_RULES, watchedServices } from './process-rules.ts'
+import { evidenceViews, listedServices, surveyServices } from './evidence.ts'
+import { EVIDENCE_RULES, isJudgeable } from './evidence-rules.ts'
 
-const RULES: Readonly<Record<GroupCode, GroupRule>> = { ...POLICY_RULES, ...PROCESS_RULES, ...FLEET_RULES }
+const RULES: Readonly<Record<GroupCode, GroupRule>> = {
+  ...POLICY_RULES,
+  ...PROCESS_RULES,
+  ...EVIDENCE_RULES,
+  ...FLEET_RULES,
+}
 const CODES = Object.keys(GROUP_CODES) as readonly GroupCode[]
 const FAIL_CODES = CODES.filter(code => 'fail' in GROUP_CODES[code])
 
@@ -28,6 +35,7 @@ const ABOUT_PROCESSES: ReadonlySet<GroupCode> = new Set([
   'requests-ignored',
   'refusals-ignored',
   'routes-ignored',
+  'uncounted',
   ...(Object.keys(PROCESS_RULES) as GroupCode[]),
 ])
 
@@ -76,6 +84,10 @@ export class Assessment {
     return this.#judge(group, FAIL_CODES).filter(({ level }) => level === 'fail')
   }
 
+  evidenceOf(group: AssessedGroup): readonly ServiceEvidence[] {
+    return evidenceViews(listedServices(group, fleetOf(this.#view, group.name).services))
+  }
+
   /** Returns undefined if the policy does not exist. */
   factsOf(group: AssessedGroup): GroupFacts | undefined {
     const view = this.#view
@@ -96,6 +108,7 @@ export class Assessment {
       isCustom: chain.some(({ chart }) => isCustomStatechart(chart)),
       preset: (declaredPolicy(view, guardedStrict.name) === undefined ? guardedStrict : guarded).name,
       isUpstream: view.totalUnder(BY_UPSTREAM, group.name).count > 0,
+      isBeforeProtectedGroup: () => this.#isBeforeProtectedGroup(group.name),
       firstSibling: () => this.#firstSibling(group),
       upstreamVerdict: (name, hasSoak) => this.#upstreamVerdict(name, hasSoak),
       otherNodesOf: path => this.#otherNodesOf(group.name, path),
@@ -135,6 +148,22 @@ export class Assessment {
     })
   }
 
+  /** The order has no cycle. The result is the same for all readers, so it ignores the findings about other groups. */
+  #isBeforeProtectedGroup(name: string): boolean {
+    return this.#view.listUnder(BY_UPSTREAM, name).some(record => {
+      const group = contextOf(record)
+      return this.#share(`protected ${group.name}`, one => {
+        const facts = one.factsOf(group)
+        const codes = FAIL_CODES.filter(code => code !== 'empty-upstream')
+        const isProtected =
+          facts !== undefined &&
+          watchedServices(facts).some(service => isJudgeable(facts, service)) &&
+          one.#judge(group, codes).every(({ level }) => level !== 'fail')
+        return isProtected || one.#isBeforeProtectedGroup(group.name)
+      })
+    })
+  }
+
   #otherNodesOf(group: string, path: string): number {
     const all = this.#share(`nodes ${path}`, one =>
       groupsLayering(one.#view, path).reduce((sum, { nodes }) => sum + nodes, 0),
@@ -166,7 +195,7 @@ export function liveGroups(view: StateView): GroupContext[] {
 
 export function fleetOf(view: StateView, group: string): Fleet {
   const online = followersOf(view, group).filter(({ offline }) => !offline)
-  return { online, services: surveyServices(online) }
+  return { online, services: surveyServices(view, online) }
 }
 
 export function bySeverity(found: readonly FindingView[]): readonly FindingView[] {

@@ -56,7 +56,7 @@ export async function runDoctor(
     await pause()
     const group = groupNamed(state.view, name)
     if (group === undefined) continue
-    groups.push({ name, protection: assessment.of(group) })
+    groups.push({ name, protection: assessment.of(group), evidence: assessment.evidenceOf(group) })
     const hidden = group.after?.groups.filter(one => !assessment.mayRead(one)) ?? []
     if (hidden.length > 0)
       skipped.push(`a group that ${name} comes after: your roles do not allow you to read it`)

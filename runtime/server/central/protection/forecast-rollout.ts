@@ -55,6 +55,15 @@ export function stagesBaking(facts: GroupFacts, wanted: readonly string[]): read
   return stages.filter(stage => baking.some(({ policy }) => policy === stage))
 }
 
+/** Returns the sets of nodes whose requests a rollout pools: each wave with a bake, and the waves before it. */
+export function bakedPools(facts: GroupFacts): readonly (readonly string[])[] {
+  if (facts.isCustom) return [facts.online.map(({ node }) => node)]
+  const waves = wavesOf(facts, nodesOf(facts, gapsOf(facts)))
+  return waves.flatMap(({ added, hasBake }, index) =>
+    hasBake ? [added, waves.slice(0, index).flatMap(one => one.added)] : [],
+  )
+}
+
 /** Whether rollouts wait for a first wave that matches no node. */
 export function hasEmptyStart(facts: GroupFacts): boolean {
   const [first] = stagesOf(facts)

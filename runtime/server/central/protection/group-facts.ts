@@ -6,7 +6,7 @@ import type { SubscriptionContext } from '../../../../actors/subscription/statec
 import type { FindingView } from '../../../core/contract/protection-views.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
-import type { Service } from './survey-services.ts'
+import type { Service } from './evidence.ts'
 
 /** A group as it is declared, or as a previewed write declares it. */
 export type AssessedGroup = Pick<
@@ -34,6 +34,8 @@ export interface GroupFacts extends Fleet {
   readonly preset: string
   /** Whether another group comes after this one. */
   readonly isUpstream: boolean
+  /** Whether a group that would stop failed requests comes after this one. */
+  isBeforeProtectedGroup(): boolean
   /** Returns the likeliest staging group among those of its Namespace that share a ConfigSet with it. */
   firstSibling(): string | undefined
   /** Judges whether shared changes can pass an upstream group. Returns undefined if it is hidden from the reader. */

@@ -16,7 +16,7 @@ import { Assessment } from './assessment.ts'
 import { type AssessedGroup, nodesText } from './group-facts.ts'
 import { POLICY_RULES, requestJudgeOf } from './policy-rules.ts'
 import { watchedServices } from './process-rules.ts'
-import { requestCoverage } from './survey-services.ts'
+import { requestCoverage } from './evidence.ts'
 
 const WARNINGS_MAX = 10
 

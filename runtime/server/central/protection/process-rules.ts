@@ -1,6 +1,5 @@
 // Judges what the online nodes report about their processes.
 
-import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import type { GroupCode } from '../../../core/contract/protection-codes.ts'
 import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -8,18 +7,10 @@ import { formatNames } from '../../../lib/text/format-names.ts'
 import { visibleText } from '../../../lib/text/printable-text.ts'
 import { optionsOfChain } from '../link-host/desired-state.ts'
 import { gapsOf, isStalled } from './forecast-rollout.ts'
-import {
-  type Fleet,
-  type GroupFacts,
-  type GroupRule,
-  nodesText,
-  quotedName,
-  type Verdict,
-} from './group-facts.ts'
+import { type Fleet, type GroupFacts, type GroupRule, quotedName, type Verdict } from './group-facts.ts'
 import { requestJudgeOf } from './policy-rules.ts'
-import { coverageOf, type Service } from './survey-services.ts'
+import { listedServices, type Service, type ServiceReport } from './evidence.ts'
 
-const DAY_MS = 86_400_000
 const NAMES_MAX = 3
 
 export const PROCESS_RULES = {
@@ -69,12 +60,6 @@ export const PROCESS_RULES = {
       }
     })
   },
-
-  uncounted: facts =>
-    watchedServices(facts).flatMap(service => {
-      const verdict = judgeCounting(facts, service)
-      return verdict ? { ...verdict, process: service.process } : []
-    }),
 
   'no-routes': facts =>
     watchedServices(facts).flatMap(({ process, reports }) => {
@@ -158,9 +143,8 @@ export function hasOnlyOneOffPrograms({ group, online }: GroupFacts): boolean {
   return !group.processes?.length && !hasHadService && online.some(({ ranOnce }) => ranOnce)
 }
 
-/** In a group that lists its services, any other process may be a script. */
-function servicesOf({ group: { processes = [] }, services }: GroupFacts): readonly Service[] {
-  return processes.length === 0 ? services : services.filter(({ process }) => processes.includes(process))
+function servicesOf({ group, services }: GroupFacts): readonly Service[] {
+  return listedServices(group, services)
 }
 
 /** Agents count only under the group's current policy, which a previewed write may replace. */
@@ -170,69 +154,7 @@ export function watchedServices(facts: GroupFacts): readonly Service[] {
   return isCounting && requestJudgeOf(facts) ? servicesOf(facts) : []
 }
 
-function judgeCounting(facts: GroupFacts, { process, reports }: Service): Verdict | undefined {
-  const name = visibleText(process)
-  const stateOf = (one: ProcessReport) =>
-    facts.wallMs - (one.idleSinceMs ?? Infinity) > DAY_MS && coverageOf(one) === 'idle'
-      ? 'uncounted'
-      : coverageOf(one)
-  const having = (...states: readonly string[]) => reports.filter(one => states.includes(stateOf(one)))
-  const [unsupported, without] = [having('unsupported'), having('unsupported', 'uncounted')]
-  const { remedy, fix } = countingAdvice(facts, process, unsupported[0] ?? without[0])
-  if (without.length === reports.length) {
-    const what =
-      unsupported.length > 0
-        ? 'cannot count requests'
-        : 'has counted no request on its current nodes in the last day'
-    const text = `${name} ${what}, so a change that fails every request commits. ${remedy}`
-    return { level: 'fail', text, fix }
-  }
-  if (unsupported.length > 0)
-    return {
-      level: 'warn',
-      text: `${name} cannot count requests on ${nodesText(unsupported.length)}. ${remedy}`,
-      fix,
-    }
-  const stopped = reports.filter(one => one.countsStopped)
-  if (stopped.length > 0 && reports.every(one => one.countsStopped || without.includes(one)))
-    return {
-      level: 'warn',
-      text:
-        `${name} has counted no request since a change or a restart, so a change that fails every request would commit now. ` +
-        countingAdvice(facts, process, stopped[0]).remedy,
-      fix,
-    }
-  if (having('counted', 'canary', 'failing', 'idle').length === 0)
-    return {
-      level: 'warn',
-      text: `the agents have not reported whether ${name} counts requests. Upgrade them`,
-      fix,
-    }
-  if (having('counted', 'canary', 'failing').length === 0)
-    return {
-      level: 'note',
-      text: `${name} has been idle for an hour. Without traffic, only uptime judges a change`,
-      fix,
-    }
-  const text = `${name} has no requests on ${nodesText(without.length)}, so only uptime judges a change there`
-  return without.length === 0 ? undefined : { level: 'note', text, fix }
-}
-
-/** Central cannot change a program, so the only fix in a manifest is to accept the risk. */
-function countingAdvice(facts: GroupFacts, process: string, report: ProcessReport | undefined) {
-  const fix = acceptLine(facts, 'uncounted', `${visibleText(process)} serves no requests`, process)
-  if (report?.slow) return { remedy: 'Give kube-sync a canary pod with scrape', fix }
-  if (report?.requests === 'unsupported')
-    return report.wrapper
-      ? { remedy: 'Give konor run --access-log or --scrape', fix: runCommand(facts, process) }
-      : { remedy: 'Upgrade its SDK, or give konor run --access-log or --scrape', fix }
-  const check = report?.wrapper
-    ? 'check its log level, and what konor run prints about its access log or metrics'
-    : "add the SDK's HTTP middleware, or call countRequest"
-  return { remedy: `Send it a request that is no health probe. If it has traffic, ${check}`, fix }
-}
-
-function timingAdvice(reports: readonly ProcessReport[]): string {
+function timingAdvice(reports: readonly ServiceReport[]): string {
   const timer = 'publish a histogram or a summary such as http_request_duration_seconds'
   if (reports.some(one => one.slow)) return `Upgrade kube-sync, and let the pods ${timer}`
   return reports.some(one => one.wrapper)
@@ -240,7 +162,7 @@ function timingAdvice(reports: readonly ProcessReport[]): string {
     : 'Upgrade its SDK. If it counts requests with its own calls, pass the duration'
 }
 
-function runCommand({ group }: GroupFacts, process: string | undefined): string {
+export function runCommand({ group }: GroupFacts, process: string | undefined): string {
   const name = process === undefined ? 'NAME' : quotedName(process, 'shell')
   return `konor run --group ${group.name} --process ${name} --access-log - -- COMMAND`
 }

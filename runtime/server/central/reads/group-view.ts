@@ -45,7 +45,7 @@ import {
 import { groupStatuses } from './group-statuses.ts'
 import { optionsOfChain } from '../link-host/desired-state.ts'
 import { fleetOf } from '../protection/assessment.ts'
-import { requestCoverage } from '../protection/survey-services.ts'
+import { requestCoverage } from '../protection/evidence.ts'
 
 /**
  * @param wallMs returns the current time, for ages. `now` may be as old as the newest record. A view that calls it

@@ -42,6 +42,7 @@ import { parseCause, parseRejections } from '../../../core/leader/parse-cause.ts
 import { alertedFailure, alreadyFailingText } from '../../../core/leader/suspected-change.ts'
 import { excuseNotes } from './excuse-notes.ts'
 import { requestNotes } from './request-evidence.ts'
+import { untestedServiceNotes } from './untested-services.ts'
 import { revisionCause } from './rollout-view.ts'
 import { requestField } from './published-request.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
@@ -480,6 +481,7 @@ function jobNote(view: StateView, job: JobContext): string | undefined {
     batchNote(view, job),
     job.ignoresRequests && 'failed requests are intended, so they stop no wave and raise no alert',
     alreadyFailingNote(view, job),
+    ...untestedServiceNotes(view, job),
     ...requestNotes(view, job),
     ...excuseNotes(view, job),
     candidateNote(view, job),

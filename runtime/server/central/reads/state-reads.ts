@@ -105,12 +105,16 @@ function valueReads({
 function protectionReads(
   { state, wallMs, version }: StateSources,
   cache: ViewCache,
-): Pick<StateReads, 'protection' | 'isAtRisk'> {
+): Pick<StateReads, 'protection' | 'evidence' | 'isAtRisk'> {
   return {
     protection(name, reader) {
       const group = contextOf(groupRecord(state, name))
       const assessment = new Assessment(state.view, { wallMs: wallMs(), version, reader })
       return assessment.mayRead(name) ? assessment.of(group) : undefined
+    },
+    evidence(name, reader) {
+      const assessment = new Assessment(state.view, { wallMs: wallMs(), reader })
+      return assessment.mayRead(name) ? assessment.evidenceOf(contextOf(groupRecord(state, name))) : undefined
     },
     isAtRisk: (name, reader) =>
       isAtRisk(cache, contextOf(groupRecord(state, name)), { wallMs: wallMs(), version, reader }),

@@ -1,0 +1,51 @@
+// How much traffic a service has. Agents measure it, and `konor doctor` compares it with what a rollout needs.
+
+import { REQUEST_PROCESSES_MAX } from './request-counts.ts'
+
+/** A rollout judges a process name once a wave has served this many requests within the judge's three minutes. */
+export const JUDGED_REQUESTS_MIN = 10
+
+/** For how long a busy period shows that a service has traffic. */
+export const TRAFFIC_MEMORY_MS = 86_400_000
+
+/** A group ignores smaller advances, because each one invalidates its views. */
+const BUSY_PRECISION_MS = 600_000
+
+/** The traffic of one process name on one node. An agent reports only larger changes of it. */
+export interface Traffic {
+  /** The mean of the last hour. */
+  readonly perMinute: number
+  /** The number of routes with a success in that hour. */
+  readonly routes: number
+  /** The most requests within three minutes of the last day, up to `JUDGED_REQUESTS_MIN`. */
+  readonly peak: number
+  /** When it last had that many, by the agent's clock. */
+  readonly peakAtMs: number
+}
+
+export const NO_TRAFFIC: Traffic = { perMinute: 0, routes: 0, peak: 0, peakAtMs: 0 }
+
+/** When one node last had enough requests of a process name. A group remembers that after a deploy has replaced the node. */
+export interface BusyTime {
+  readonly process: string
+  readonly atMs: number
+}
+
+export function isEnoughToJudge(requests: number): boolean {
+  return requests >= JUDGED_REQUESTS_MIN
+}
+
+/** Returns the times, newest first. The result is `known` itself if nothing advances. */
+export function withBusyTimes(
+  known: readonly BusyTime[],
+  reported: readonly BusyTime[],
+): readonly BusyTime[] {
+  const newer = reported.filter(({ process, atMs }) =>
+    known.every(one => one.process !== process || atMs >= one.atMs + BUSY_PRECISION_MS),
+  )
+  if (newer.length === 0) return known
+  return [...newer, ...known.filter(one => newer.every(({ process }) => process !== one.process))].slice(
+    0,
+    REQUEST_PROCESSES_MAX,
+  )
+}

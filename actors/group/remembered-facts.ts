@@ -1,0 +1,14 @@
+// Facts that a group only stores for the leader and its views. No transition depends on them.
+
+import type { On } from '../domain/statechart.ts'
+import { withBusyTimes } from '../domain/traffic.ts'
+import type { GroupContext, GroupEvent } from './context.ts'
+
+export const factUpdates = {
+  recordLayerEdits: (_: GroupContext, { edits }: On<GroupEvent, 'RECORD_LAYER_EDITS'>) => ({
+    layerEdits: edits.length === 0 ? undefined : edits,
+  }),
+  recordBusyTimes: ({ busyTimes = [] }: GroupContext, { times }: On<GroupEvent, 'WAS_BUSY'>) => ({
+    busyTimes: withBusyTimes(busyTimes, times),
+  }),
+}

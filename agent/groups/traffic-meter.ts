@@ -1,0 +1,101 @@
+import {
+  REQUEST_SLOT_MS,
+  REQUEST_SLOTS_MAX,
+  type RevisionCount,
+  successesOf,
+} from '../../actors/domain/request-counts.ts'
+import { ROUTES_MAX } from '../../actors/domain/route-counts.ts'
+import {
+  isEnoughToJudge,
+  JUDGED_REQUESTS_MIN,
+  NO_TRAFFIC,
+  type Traffic,
+  TRAFFIC_MEMORY_MS,
+} from '../../actors/domain/traffic.ts'
+
+const MINUTE_MS = 60_000
+const MEAN_MS = 60 * MINUTE_MS
+/** Central journals each report. A figure must change by this factor, and the pause between reports doubles. */
+const CHANGE_MIN = 1.25
+const PAUSE_MS = { first: 10_000, max: MEAN_MS }
+/** Steady traffic is reported this often, so that central still knows it after a deploy. */
+const REFRESH_MS = TRAFFIC_MEMORY_MS / 4
+
+/** Sums by period, of which only the newest count. */
+class RecentSum {
+  readonly #sums = new Map<number, number>()
+  readonly #periodMs: number
+  readonly #periods: number
+
+  constructor(periodMs: number, periods: number) {
+    this.#periodMs = periodMs
+    this.#periods = periods
+  }
+
+  add(count: number, nowMs: number): void {
+    const period = Math.floor(nowMs / this.#periodMs)
+    this.#sums.set(period, (this.#sums.get(period) ?? 0) + count)
+  }
+
+  total(nowMs: number): number {
+    let total = 0
+    for (const [period, sum] of this.#sums)
+      if (period > nowMs / this.#periodMs - this.#periods) total += sum
+      else this.#sums.delete(period)
+    return total
+  }
+}
+
+/** Measures the traffic of one process name, on any revision. Times are monotonic, unless they are named `wallMs`. */
+export class TrafficMeter {
+  readonly #window = new RecentSum(REQUEST_SLOT_MS, REQUEST_SLOTS_MAX)
+  readonly #hour = new RecentSum(MINUTE_MS, MEAN_MS / MINUTE_MS)
+  /** When each route last had a success. */
+  readonly #routes = new Map<string, number>()
+  #firstMs = Infinity
+  #peak = { peak: 0, peakAtMs: 0 }
+  #reported = NO_TRAFFIC
+  #next = { atMs: -Infinity, pauseMs: PAUSE_MS.first }
+
+  add({ total, routes = [] }: RevisionCount, nowMs: number): void {
+    this.#firstMs = Math.min(this.#firstMs, nowMs)
+    this.#window.add(total, nowMs)
+    this.#hour.add(total, nowMs)
+    for (const { route = '', path = '', ...count } of routes) {
+      const key = `${route} ${path}`
+      if (successesOf(count) > 0 && (this.#routes.size < ROUTES_MAX || this.#routes.has(key)))
+        this.#routes.set(key, nowMs)
+    }
+  }
+
+  /** Returns the same object until the traffic has changed enough for a report. */
+  read(nowMs: number, wallMs: number): Traffic {
+    const peak = Math.min(this.#window.total(nowMs), JUDGED_REQUESTS_MIN)
+    if (peak >= this.#peak.peak || wallMs - this.#peak.peakAtMs > TRAFFIC_MEMORY_MS)
+      this.#peak = { peak, peakAtMs: Math.floor(wallMs) }
+    const reported = this.#reported
+    const isOutdated =
+      this.#peak.peak !== reported.peak || (peak > 0 && this.#peak.peakAtMs - reported.peakAtMs >= REFRESH_MS)
+    if (!isOutdated && nowMs < this.#next.atMs) return reported
+    const traffic = { ...this.#figures(nowMs), ...this.#peak }
+    const hasChanged =
+      differ(traffic.perMinute, reported.perMinute) || differ(traffic.routes, reported.routes)
+    if (!isOutdated && !hasChanged) return reported
+    const pauseMs = isOutdated ? this.#next.pauseMs : Math.min(2 * this.#next.pauseMs, PAUSE_MS.max)
+    this.#next = { atMs: nowMs + pauseMs, pauseMs }
+    return (this.#reported = traffic)
+  }
+
+  #figures(nowMs: number): Pick<Traffic, 'perMinute' | 'routes'> {
+    for (const [key, atMs] of this.#routes) if (nowMs - atMs > MEAN_MS) this.#routes.delete(key)
+    const total = this.#hour.total(nowMs)
+    // A few requests in a few seconds are no rate.
+    const shortestMs = isEnoughToJudge(total) ? REQUEST_SLOT_MS : MINUTE_MS
+    const spanMs = Math.min(Math.max(nowMs - this.#firstMs, shortestMs), MEAN_MS)
+    return { perMinute: Math.round((total * MINUTE_MS) / spanMs), routes: this.#routes.size }
+  }
+}
+
+function differ(one: number, other: number): boolean {
+  return Math.max(one, other) > CHANGE_MIN * Math.min(one, other)
+}

@@ -1,0 +1,154 @@
+// Judges whether a rollout would see a service fail: it must load the change, and serve enough requests.
+
+import { JUDGED_REQUESTS_MIN } from '../../../../actors/domain/traffic.ts'
+import type { GroupCode } from '../../../core/contract/protection-codes.ts'
+import type { Loads } from '../../../core/contract/service-evidence.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
+import { visibleText } from '../../../lib/text/printable-text.ts'
+import {
+  coverageOf,
+  hadEnoughTraffic,
+  isKubeSync,
+  listedServices,
+  peakOf,
+  type Service,
+  type ServiceReport,
+} from './evidence.ts'
+import { bakedPools } from './forecast-rollout.ts'
+import { type GroupFacts, type GroupRule, nodesText, type Verdict } from './group-facts.ts'
+import { acceptLine, runCommand, watchedServices } from './process-rules.ts'
+
+export const EVIDENCE_RULES = {
+  unloaded: facts =>
+    servicesThatLoad(facts, 'never').map(({ process, name, where, isEverywhere }) => ({
+      level: isEverywhere ? 'fail' : 'warn',
+      text: `${name} cannot load a change${where}, because it reads variables only at its start. A value that crashes it commits, and first runs at its next start`,
+      fix: flagLine('--on-change restart', name),
+      process,
+    })),
+
+  'unverified-load': facts =>
+    servicesThatLoad(facts, 'unverified').map(({ process, name, where, reports }) => ({
+      level: 'warn',
+      text:
+        `nothing confirms that ${name} loads a change${where}, so a rollout may watch its old values. ` +
+        (reports.some(one => one.withoutCommand)
+          ? 'Add --verify'
+          : 'Add --verify, or use --on-change restart') +
+        '. If the program watches its files, accept this risk',
+      fix: `${flagLine('--verify COMMAND', name)}. COMMAND must fail unless the program runs the new values`,
+      process,
+    })),
+
+  uncounted: facts =>
+    watchedServices(facts).flatMap(service => {
+      const verdict = judgeCounting(facts, service)
+      return verdict ? { ...verdict, process: service.process } : []
+    }),
+} satisfies Partial<Record<GroupCode, GroupRule>>
+
+function servicesThatLoad({ group, services }: GroupFacts, loads: Loads) {
+  return listedServices(group, services).flatMap(({ process, reports: all }) => {
+    const reports = all.filter(one => one.loads === loads)
+    const isEverywhere = reports.length === all.length
+    const where = isEverywhere ? '' : ` on ${nodesText(reports.length)}`
+    return reports.length === 0 ? [] : { process, name: visibleText(process), reports, where, isEverywhere }
+  })
+}
+
+function flagLine(flag: string, name: string): string {
+  return `${flag} # in the konor run of ${name}`
+}
+
+export function isJudgeable(facts: GroupFacts, service: Service): boolean {
+  const group = groupNamed(facts.view, facts.group.name) ?? {}
+  return hadEnoughTraffic(service, group, facts.wallMs, () => bakedPools(facts))
+}
+
+function judgeCounting(facts: GroupFacts, service: Service): Verdict | undefined {
+  const { process, reports } = service
+  const name = visibleText(process)
+  const having = (...states: readonly string[]) => reports.filter(one => states.includes(coverageOf(one)))
+  const [unsupported, unread] = [having('unsupported'), reports.filter(one => one.unreadLines)]
+  const without = reports.filter(one => coverageOf(one) !== 'unknown' && peakOf(one, facts.wallMs) === 0)
+  const { remedy, fix } = countingAdvice(
+    facts,
+    process,
+    unread[0] ?? unsupported[0] ?? without[0] ?? reports[0],
+  )
+  const warning = (text: string): Verdict => ({ level: 'warn', text, fix })
+  const isEnough = isJudgeable(facts, service)
+  if (!isEnough && having('unknown').length === 0) {
+    const what =
+      unsupported.length > 0 && without.length === reports.length
+        ? 'cannot count requests'
+        : lackText(without.length === reports.length)
+    return facts.isBeforeProtectedGroup()
+      ? warning(
+          `${name} ${what}, so only a later environment stops a change that fails every request. ${remedy}`,
+        )
+      : {
+          level: 'fail',
+          text: `${name} ${what}, so a change that fails every request commits. ${remedy}`,
+          fix,
+        }
+  }
+  if (unread.length > 0) return warning(`${name} may have failures that no rollout sees. ${remedy}`)
+  if (unsupported.length > 0)
+    return warning(`${name} cannot count requests on ${nodesText(unsupported.length)}. ${remedy}`)
+  const stopped = reports.filter(one => one.countsStopped)
+  if (stopped.length > 0 && reports.every(one => one.countsStopped || without.includes(one)))
+    return warning(
+      `${name} has counted no request since a change or a restart, so a change that fails every request would commit now. ` +
+        countingAdvice(facts, process, stopped[0]).remedy,
+    )
+  if (!isEnough) return warning(`the agents have not reported whether ${name} counts requests. Upgrade them`)
+  const note = (text: string): Verdict => ({ level: 'note', text, fix })
+  if (without.length === reports.length)
+    return note(
+      `${name} had traffic in the last day, but none since its last deploy. Until then, only uptime judges a change`,
+    )
+  if (having('counted', 'canary', 'failing').length === 0)
+    return note(`${name} has been idle for an hour. Without traffic, only uptime judges a change`)
+  return without.length === 0
+    ? undefined
+    : note(`${name} has no requests on ${nodesText(without.length)}, so only uptime judges a change there`)
+}
+
+function lackText(hasNone: boolean): string {
+  return hasNone
+    ? 'has counted no request in the last day'
+    : `has never had ${JUDGED_REQUESTS_MIN} requests within three minutes on the nodes of one wave, in the last day`
+}
+
+/** Central cannot change a program, so the only fix in a manifest is to accept the risk. */
+function countingAdvice(facts: GroupFacts, process: string, report: ServiceReport | undefined) {
+  const name = visibleText(process)
+  const fix = acceptLine(facts, 'uncounted', `${name} serves no requests`, process)
+  if (report?.unreadLines)
+    return {
+      remedy:
+        'Over a tenth of the requests in its access log are unreadable. Describe their shape with --access-log-format',
+      fix: `${flagLine("--access-log-format '{method} {path} {status}'", name)}, with the fields in the order of its log`,
+    }
+  if (report && isKubeSync(report)) {
+    const remedy = report.canary
+      ? 'Its pods are idle, or publish no known request counter. Name their counter with canary.metric'
+      : 'Give kube-sync a canary pod with scrape'
+    return { remedy, fix }
+  }
+  if (report?.requests === 'unsupported' && report.wrapper)
+    return {
+      remedy: 'Give konor run --access-log or --scrape',
+      fix: report.withoutCommand ? flagLine('--access-log FILE', name) : runCommand(facts, process),
+    }
+  if (report?.requests === 'unsupported')
+    return { remedy: 'Upgrade its SDK, or give konor run --access-log or --scrape', fix }
+  const check = report?.wrapper
+    ? 'check its log level, and what konor run prints about its access log or metrics'
+    : "add the SDK's HTTP middleware, or call countRequest"
+  return {
+    remedy: `It needs steady traffic that is no health probe, such as a smoke test every few seconds. If it has traffic, ${check}`,
+    fix,
+  }
+}

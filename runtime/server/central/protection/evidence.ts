@@ -1,0 +1,139 @@
+// Derives from the nodes' reports what a rollout can observe of each service: how it loads a change, and its traffic.
+
+import { nodeAddress } from '../../../../actors/domain/addresses.ts'
+import type { ProcessReport } from '../../../../actors/domain/report.ts'
+import { isEnoughToJudge, TRAFFIC_MEMORY_MS } from '../../../../actors/domain/traffic.ts'
+import type { GroupContext } from '../../../../actors/group/context.ts'
+import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
+import {
+  COVERAGE_TEXTS,
+  type CoverageState,
+  type RequestCoverage,
+} from '../../../core/contract/request-coverage.ts'
+import { LOADS, type Loads, type ServiceEvidence } from '../../../core/contract/service-evidence.ts'
+import { versionSkew } from '../../../core/contract/version-skew.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { groupBy } from '../../../lib/collections/group-by.ts'
+
+const ROWS_MAX = 64
+/** An earlier agent does not distinguish `konor run` from an SDK. */
+const REPORTS_WRAPPERS_SINCE = '0.8.0'
+
+/** One process name on one node. */
+export type ServiceReport = Omit<ProcessReport, 'loads'> & { readonly node: string; readonly loads: Loads }
+
+/** One process name. `reports` has one report for each node. */
+export interface Service extends ServiceEvidence {
+  readonly nodes: ReadonlySet<string>
+  readonly reports: readonly ServiceReport[]
+}
+
+/** Returns the process names that run on these nodes, sorted. */
+export function surveyServices(view: StateView, online: readonly SubscriptionContext[]): readonly Service[] {
+  return [
+    ...groupBy(
+      online.flatMap(one => reportsOf(view, one)),
+      ({ process }) => process,
+    ),
+  ]
+    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .map(([process, reports]) => ({
+      process,
+      loads: LOADS.find(loads => reports.some(one => one.loads === loads)) ?? 'unknown',
+      requestsPerMinute: reports.reduce((sum, { traffic }) => sum + (traffic?.perMinute ?? 0), 0),
+      routes: reports.reduce((most, { traffic }) => Math.max(most, traffic?.routes ?? 0), 0),
+      nodes: new Set(reports.map(({ node }) => node)),
+      reports,
+    }))
+}
+
+function reportsOf(view: StateView, { node, known = [] }: SubscriptionContext): readonly ServiceReport[] {
+  const running = groupBy(
+    known.filter(({ state }) => state !== 'gone'),
+    ({ process }) => process,
+  )
+  return [...running.values()].flatMap(instances => {
+    const all = instances.map(one => ({ ...one, node, loads: loadsOf(view, node, one) }))
+    // `konor run` may only supervise a program that reads the group with its SDK.
+    const hasSdk = all.some(({ loads }) => loads === 'sdk')
+    return all
+      .filter(({ loads }) => !hasSdk || loads !== 'never')
+      .sort((one, other) => LOADS.indexOf(one.loads) - LOADS.indexOf(other.loads))
+      .slice(0, 1)
+  })
+}
+
+function loadsOf(view: StateView, node: string, report: ProcessReport): Loads {
+  if (report.loads !== undefined) return report.loads
+  if (report.restartsOnChange || isKubeSync(report)) return 'restart'
+  const version = contextAt(view, nodeAddress(node))?.version ?? ''
+  return report.wrapper || versionSkew(version, REPORTS_WRAPPERS_SINCE) === 'behind' ? 'unknown' : 'sdk'
+}
+
+export function isKubeSync({ process, slow }: Pick<ProcessReport, 'process' | 'slow'>): boolean {
+  return slow === true && process === 'kube-sync'
+}
+
+/** In a group that lists its services, any other process may be a script. */
+export function listedServices(
+  { processes = [] }: Pick<GroupContext, 'processes'>,
+  all: readonly Service[],
+): readonly Service[] {
+  return processes.length === 0 ? all : all.filter(({ process }) => processes.includes(process))
+}
+
+export function evidenceViews(services: readonly Service[]): readonly ServiceEvidence[] {
+  return services
+    .slice(0, ROWS_MAX)
+    .map(({ process, loads, requestsPerMinute, routes }) => ({ process, loads, requestsPerMinute, routes }))
+}
+
+/** Returns the most requests within three minutes of the last day. An older agent reports only whether it had any. */
+export function peakOf(report: ServiceReport, wallMs: number): number {
+  const { traffic, idleSinceMs = wallMs } = report
+  if (traffic !== undefined) return wallMs - traffic.peakAtMs > TRAFFIC_MEMORY_MS ? 0 : traffic.peak
+  const hasCounted = !['unsupported', 'uncounted', 'unknown'].includes(coverageOf(report))
+  return hasCounted && wallMs - idleSinceMs <= TRAFFIC_MEMORY_MS ? Infinity : 0
+}
+
+/**
+ * Whether a rollout could have judged the service's requests at some time in the last day.
+ * @param waves Returns the nodes whose requests each bake pools.
+ */
+export function hadEnoughTraffic(
+  { process, reports }: Service,
+  { busyTimes = [] }: Pick<GroupContext, 'busyTimes'>,
+  wallMs: number,
+  waves: () => readonly (readonly string[])[],
+): boolean {
+  const peaks = new Map(reports.map(one => [one.node, peakOf(one, wallMs)]))
+  const sumOf = (nodes: Iterable<string>): number =>
+    [...nodes].reduce((sum, one) => sum + (peaks.get(one) ?? 0), 0)
+  if ([...peaks.values()].some(isEnoughToJudge)) return true
+  // An earlier node's traffic says nothing about a service that can no longer count.
+  const canCount = reports.some(one => one.requests !== 'unsupported' && !one.lostSource)
+  if (canCount && busyTimes.some(one => one.process === process && wallMs - one.atMs <= TRAFFIC_MEMORY_MS))
+    return true
+  return isEnoughToJudge(sumOf(peaks.keys())) && waves().some(nodes => isEnoughToJudge(sumOf(nodes)))
+}
+
+/** `canary` is the released name of `counted` for a Deployment with a canary pod. */
+export function coverageOf({ requests = 'unknown', failingSince, canary }: CoveredReport): CoverageState {
+  if (failingSince !== undefined) return 'failing'
+  return requests === 'counted' && canary !== undefined ? 'canary' : requests
+}
+
+type CoveredReport = Pick<ProcessReport, 'failingSince' | 'canary'> & { readonly requests?: CoverageState }
+
+/** Returns one row for each process name and state, problems first. */
+export function requestCoverage(services: readonly Service[]): readonly RequestCoverage[] {
+  return (Object.keys(COVERAGE_TEXTS) as CoverageState[])
+    .flatMap(state =>
+      services.flatMap(({ process, reports }) => {
+        const nodes = reports.filter(one => coverageOf(one) === state).length
+        return nodes === 0 ? [] : { process, state, nodes }
+      }),
+    )
+    .slice(0, ROWS_MAX)
+}

@@ -1,0 +1,43 @@
+// Names the services that may not have loaded a job's change. Their acknowledgement shows only that it was delivered.
+
+import type { JobContext } from '../../../../actors/job/context.ts'
+import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
+import type { ActorIndex, StateView } from '../../../core/kernel/kernel-state.ts'
+import { keysText } from '../../../core/leader/committed-values.ts'
+import { groupNamed } from '../../../core/leader/state-queries.ts'
+import { visibleText } from '../../../lib/text/printable-text.ts'
+import { listedServices, surveyServices } from '../protection/evidence.ts'
+
+const REASONS = {
+  never: 'because it loads a change only at its next start',
+  unverified: 'because nothing confirms that it loads a change',
+} as const
+
+/** A job can have thousands of groups, and few have such a service. */
+const WITH_WEAK_LOADS: ActorIndex<'sub'> = {
+  kind: 'sub',
+  keysOf(record) {
+    const { group, offline, known = [] } = contextOf(record)
+    return !isDone(record) && !offline && known.some(({ loads = '' }) => loads in REASONS) ? [group] : []
+  },
+}
+
+/** A service that started after the job had finished is omitted, once the group has another revision. */
+export function untestedServiceNotes(
+  view: StateView,
+  { outcomes, finishedAtMs }: JobContext,
+): readonly string[] {
+  const found = outcomes.flatMap(({ group: name, outcome, revision }) => {
+    const nodes = outcome === 'committed' ? view.listUnder(WITH_WEAK_LOADS, name).map(contextOf) : []
+    const group = nodes.length === 0 ? undefined : groupNamed(view, name)
+    if (group === undefined) return []
+    const untilMs = group.committed?.revision === revision ? Infinity : (finishedAtMs ?? Infinity)
+    return listedServices(group, surveyServices(view, nodes))
+      .filter(({ reports }) => reports.some(({ sinceMs }) => sinceMs <= untilMs))
+      .map(({ process, loads }) => ({ loads, text: `${visibleText(process)} in ${name}` }))
+  })
+  return Object.entries(REASONS).flatMap(([loads, reason]) => {
+    const services = found.flatMap(one => (one.loads === loads ? one.text : []))
+    return services.length === 0 ? [] : `untested: ${keysText(services)}, ${reason}`
+  })
+}
