@@ -66,10 +66,10 @@ import {
   ownEntriesOf,
   refuseUnkeptEdits,
   refuseUnrecorded,
-  recordsAfter,
   withKeptEdits,
 } from './manifests/merge-edits.ts'
 import { type LayerMerge, withKeptLayers } from './manifests/missing-layers.ts'
+import { recordsAfter } from './manifests/records-after.ts'
 import { countChanges, countNew, refuseTooManyChanges, settledAmong } from './manifests/settled-documents.ts'
 import { groupNamed } from '../state-queries.ts'
 import { recordListing, recordSubmission } from './manifests/submitted-values.ts'
@@ -413,7 +413,7 @@ function declarationOf(
 ): Prepared {
   const { request, kind, pathRequests, declared, orders, retry, pruned, removed, plain, planned } = apply
   const earlier = recordEarlierSpecs(preparation.view, declared)
-  const records = recordChanges(preparation.view, recordsAfter(preparation, request, declared, apply.merges))
+  const records = recordChanges(preparation.view, recordsAfter(preparation, apply, intent.changes))
   const sets = [...withOrigin(request, versions.changes), ...pruned]
   const submission = recordSubmission(
     preparation,

@@ -178,16 +178,87 @@ test('an urgent layer survives an edit of its group, a rejected layer and a reje
   t.deepEqual(shop.core.group('prod').committed?.sets, MAINTENANCE.prod.sets)
 })
 
-test('an urgent layer and a created ConfigSet outlast their job', async t => {
+test('after its job is evicted, an urgent apply still stays, and still fails no prune', async t => {
   const { shop, run } = await open(t)
   const { id } = await shop.apply(
-    { sets: { '/new': { checkout: 'off' } }, prod: { sets: ['/base', '/prod', '/new'] } },
+    {
+      sets: { '/new': { checkout: 'off' }, '/extra': { extra: 2 } },
+      prod: { sets: ['/base', '/prod', '/new'] },
+    },
     URGENT,
   )
   await shop.settle()
   for (let count = 0; shop.core.leader.view.get(jobAddress(id)) !== undefined; count++)
     await shop.writes.changeEntries({ path: '/dev/unused', set: { count }, remove: [] }, ON_CALL)
   await shop.writes.remove('configset', '/dev/unused', undefined, ON_CALL)
-  t.regex(await run(shop.merge(REPOSITORY)), new RegExp(`keeping the edit of the layers by job ${id}`))
+  t.regex(await run(shop.merge(without('/extra'))), new RegExp(`keeping the edit of the layers by job ${id}`))
   t.is(await shop.checkout(), 'off')
+})
+
+for (const [name, waiting, speedUp] of [
+  ['key', BASE_OFF, (shop: Incident) => shop.apply(BASE_OFF, URGENT)],
+  ['key, by an edit,', BASE_OFF, (shop: Incident) => shop.edit({ set: { checkout: 'off' }, ...URGENT })],
+  ['layer', { prod: MAINTENANCE.prod }, (shop: Incident) => shop.apply({ prod: MAINTENANCE.prod }, URGENT)],
+] as const)
+  test(`the urgent repeat of an applied ${name} stays`, async t => {
+    const { shop, run } = await open(t)
+    await shop.apply(waiting, {})
+    await run(speedUp(shop))
+    t.regex(await run(shop.merge(REPOSITORY)), /keeping the edit/)
+    t.is(await shop.checkout(), 'off')
+  })
+
+test('Git can revert a merge that was sped up, and the pipeline names the urgent job', async t => {
+  const { shop, run } = await open(t)
+  await shop.merge(OFF)
+  const { id } = await shop.merge(OFF, { ...MERGE, ...URGENT })
+  await shop.settle()
+  t.regex(await run(shop.merge(REPOSITORY)), new RegExp(`sets back the urgent change of checkout .job ${id}`))
+  await shop.merge(OFF)
+  await run(shop.edit({ set: { checkout: 'off' }, ...URGENT }))
+  await run(shop.merge(REPOSITORY))
+  t.is(await shop.checkout(), 'on')
+})
+
+test('the second step of a fix does not make an engineer the pipeline', async t => {
+  const { shop, run } = await open(t)
+  const prod = { sets: ['/base', '/prod', '/new'] }
+  for (const checkout of ['almost', 'off'])
+    await run(shop.apply({ sets: { '/new': { checkout } }, prod }, { ...URGENT, keepEdits: true }))
+  await run(shop.merge(REPOSITORY))
+  t.is(await shop.checkout(), 'off')
+})
+
+test('a prune skips a layer that the undo of a rollout restored', async t => {
+  const { shop, run } = await open(t)
+  for (const git of [MAINTENANCE, REPOSITORY]) await run(shop.merge(git))
+  await run(shop.writes.rollback('prod', undefined, ON_CALL))
+  t.regex(await run(shop.merge(without('/maintenance'))), /prune skips ConfigSet \/maintenance/)
+  t.is(await shop.checkout(), 'off')
+})
+
+test('a prune deletes the ConfigSet of an undone urgent apply', async t => {
+  const { shop, run } = await open(t)
+  const { id } = await shop.apply({ sets: { '/new': { flag: 'off' } } }, URGENT)
+  await run(shop.writes.undoJob(id, ON_CALL))
+  t.regex(await run(shop.merge(REPOSITORY)), /prune deletes ConfigSet \/new/)
+})
+
+test('a merge that moves an undone layer corrects it', async t => {
+  const { shop, run } = await open(t)
+  const { id } = await shop.merge(MAINTENANCE)
+  await shop.settle()
+  await run(shop.writes.undoJob(id, ON_CALL))
+  await run(shop.merge(withLayers(REPOSITORY, '/maintenance', '/base', '/prod')))
+  t.deepEqual(shop.core.group('prod').committed?.sets, ['/maintenance', '/base', '/prod'])
+})
+
+test('a merge that corrects a rejected urgent apply delivers all its keys', async t => {
+  const { shop, run } = await open(t)
+  const git = withKeys(REPOSITORY, { pool: 2, color: 'blue' })
+  await shop.apply(git, URGENT)
+  await shop.reject('prod')
+  await shop.settle()
+  await run(shop.merge(withKeys(git, { pool: 3 })))
+  t.like(await shop.committed('prod'), { pool: 3, color: 'blue' })
 })

@@ -1,8 +1,8 @@
 // The parts of a group's layers that an undo or an urgent apply changed. A merge keeps them, as it keeps edited keys.
 
-import { jobAddress } from '../../../../../actors/domain/addresses.ts'
+import { groupAddress, jobAddress } from '../../../../../actors/domain/addresses.ts'
 import { isSameData } from '../../../../../actors/domain/canonical/same-data.ts'
-import type { Layered, LayerEdit } from '../../../../../actors/domain/layering.ts'
+import { isSameLayering, type Layered, type LayerEdit } from '../../../../../actors/domain/layering.ts'
 import type { GroupContext } from '../../../../../actors/group/context.ts'
 import { groupPaths } from '../../../governance/access.ts'
 import { readerOf } from '../../../governance/reader.ts'
@@ -10,7 +10,7 @@ import { contextAt } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
 import type { GroupDocument, ManifestDocument } from '../../../manifest/manifest-document.ts'
 import type { DeclareBody } from '../../commands/declare-body.ts'
-import { groupLabel, keysText } from '../../committed-values.ts'
+import { keysText } from '../../committed-values.ts'
 import type { JobRequest, Preparation } from '../../preparation.ts'
 import { groupNamed } from '../../state-queries.ts'
 import { layersBefore } from '../versions/ran-before.ts'
@@ -44,7 +44,12 @@ function editsAfter(
   const kept = layers.kept.get(group.name) ?? []
   if (undoes !== undefined || makesEdits(view, request, group.sets)) {
     const edits = layerEditsOf(view, group)
-    const added = changedParts(group, after).filter(({ part }) => edits.every(one => one.part !== part))
+    // An urgent apply may repeat layers that are declared, but still wait.
+    const running = (undoes === undefined && group.committed) || group
+    const changed = new Map(
+      [...changedParts(running, after), ...changedParts(group, after)].map(one => [one.part, one]),
+    )
+    const added = [...changed.values()].filter(({ part }) => edits.every(one => one.part !== part))
     return [
       ...edits.map(one => (agreeOn(one, group, after) ? one : { ...one, job: id })),
       ...added.map(one => ({ ...one, job: id })),
@@ -71,9 +76,10 @@ export function layerEditWarnings(preparation: Preparation, write: LayerWrite): 
     return undone ? `the undo of the layers of job ${undone}` : `the edit of the layers by job ${job}${named}`
   }
   return groupsOf(view, write).flatMap(([group, after]) => {
+    if (!reader.mayList(groupAddress(group.name))) return []
     const lines = (edits: readonly LayerEdit[], verb: string, advice = ''): readonly string[] =>
       [...new Set(edits.map(({ job }) => job))].map(
-        job => `${groupLabel(reader, group.name)}: ${verb} ${name(edits, job)}${advice}`,
+        job => `group ${group.name}: ${verb} ${name(edits, job)}${advice}`,
       )
     const ended = (group.layerEdits ?? []).filter(one => !agreeOn(one, group, after))
     const advice = request.options.keepEdits === true ? '' : '. To keep edits, add --keep-edits'
@@ -86,7 +92,7 @@ export function layerEditWarnings(preparation: Preparation, write: LayerWrite): 
       ),
       ...(layers.rolledBack.includes(group.name)
         ? [
-            `${groupLabel(reader, group.name)}: keeping a user's rollback of the layers. To deliver the declared ones, run konor rollout retry GROUP`,
+            `group ${group.name}: keeping a user's rollback of the layers. To deliver the declared ones, run konor rollout retry GROUP`,
           ]
         : []),
     ]
@@ -100,10 +106,12 @@ function setBackLayers(
   after: Layered,
   ended: readonly LayerEdit[],
 ): readonly LayerEdit[] {
-  const job = layerWriters(preparation.view, group.name).at(-1)
-  if (!isUrgentApply(job) || ended.some(one => one.job === job.id)) return []
-  return changedParts(layersBefore(preparation, group, job) ?? group, group)
-    .filter(one => hasValue(after, one))
+  if (isSameLayering(group, after)) return []
+  const job = layerWriters(preparation.view, group.name).findLast(isUrgentApply)
+  if (job === undefined || ended.some(one => one.job === job.id)) return []
+  const planned = job.plan?.groups.find(one => one.group === group.name) ?? group
+  return changedParts(layersBefore(preparation, group, job) ?? planned, planned)
+    .filter(one => hasValue(after, one) && !hasValue(group, one))
     .map(one => ({ ...one, job: job.id }))
 }
 

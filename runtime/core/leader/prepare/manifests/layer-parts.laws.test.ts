@@ -48,3 +48,10 @@ test('an added layer stays on top of a layer that the manifest adds', t => {
     sets: ['/a', '/b', '/off'],
   })
 })
+
+test('an added layer still overrides a layer that the manifest moves up', t => {
+  const [before, edited] = [{ sets: ['/a', '/b'] }, { sets: ['/a', '/off', '/b'] }]
+  t.deepEqual(withPartsOf({ sets: ['/b', '/a'] }, edited, changedParts(before, edited)), {
+    sets: ['/b', '/a', '/off'],
+  })
+})

@@ -43,7 +43,7 @@ export function agreeOn({ part, value }: LayerPart, one: Layered, other: Layered
   return hasValue(other, { part, value: part === 'order' ? ordered() : valueOf(one, part) })
 }
 
-/** Returns `layered` with these parts of `source`. An added layer stays below those that override it in `source`. */
+/** Returns `layered` with these parts of `source`. An added layer still overrides those that it does in `source`. */
 export function withPartsOf(
   layered: Layered,
   source: Layered,
@@ -58,9 +58,12 @@ export function withPartsOf(
   layers = layers.map(one => (isMoved(one) ? (moved.shift() ?? one) : one))
   for (const [index, layer] of theirs.entries()) {
     if (!isTaken(layer.set)) continue
-    const above = new Set(theirs.slice(index + 1).flatMap(({ set }) => (set === layer.set ? [] : set)))
-    const at = layers.findIndex(({ set, where }) => above.has(set) && !where === !layer.where)
-    layers.splice(at < 0 ? layers.length : at, 0, layer)
+    const placesOf = (others: readonly Layer[]): readonly number[] =>
+      layers.flatMap(({ set, where }, at) =>
+        !where === !layer.where && others.some(one => one.set === set) ? at : [],
+      )
+    const [firstAbove = layers.length] = placesOf(theirs.slice(index + 1))
+    layers.splice(Math.max(firstAbove, (placesOf(theirs.slice(0, index)).at(-1) ?? -1) + 1), 0, layer)
   }
   const overrides = layers.flatMap(({ set, where }) => (where ? { where, set } : []))
   const sets = [...layers.filter(({ where }) => !where), ...overrides].map(({ set }) => set)

@@ -2,6 +2,8 @@
 
 import { configSetAddress } from '../../../../../actors/domain/address.ts'
 import { deploymentStateAddress } from '../../../../../actors/domain/addresses.ts'
+import type { ManifestOrigin } from '../../../../../actors/configset/statechart.ts'
+import { isSameData } from '../../../../../actors/domain/canonical/same-data.ts'
 import type { Digest } from '../../../../../actors/domain/canonical/digest.ts'
 import type { Blob } from '../../../../journal/journal.ts'
 import { isSealed } from '../../../../lib/sealing/sealed-value.ts'
@@ -14,11 +16,11 @@ import { changedKeys, withEdit } from '../../../manifest/edit-entries.ts'
 import type { ConfigSetDocument, Entries } from '../../../manifest/manifest-document.ts'
 import type { ManifestRecord } from '../../commands/declare-body.ts'
 import { pinnedEntries, valueIn } from '../../committed-values.ts'
-import type { JobRequest, Preparation, ValueReading } from '../../preparation.ts'
+import type { Preparation, ValueReading } from '../../preparation.ts'
 import { declaredSet, deltaHint } from '../versions/documents-to-changes.ts'
 import { withSealed } from '../versions/edited-set.ts'
 import { agreeAt } from '../versions/patches.ts'
-import { authorOf, recordAuthor, urgentCreator } from './urgent-applies.ts'
+import { originOf } from './urgent-applies.ts'
 
 export type PathEntries = Pick<ConfigSetDocument, 'path' | 'entries'>
 
@@ -60,13 +62,18 @@ export function recordChanges(
     }))
     .filter(
       ({ path, before, digest, origin }) =>
-        before !== digest || (origin && origin.createdBy !== urgentCreator(view, path)),
+        before !== digest || (origin && hasOtherUrgentParts(origin, originOf(view, path))),
     )
   const manifests = changed.map(({ path, digest, origin }) => ({ path, digest, ...(origin && { origin }) }))
   return {
     field: changed.length === 0 ? {} : { manifests },
     blobs: changed.map(({ digest, bytes, before }) => ({ digest, bytes, ...deltaHint(before) })),
   }
+}
+
+/** An equal manifest does not replace the author of a record. */
+function hasOtherUrgentParts(one: ManifestOrigin, other: ManifestOrigin): boolean {
+  return one.createdBy !== other.createdBy || !isSameData(one.urgentKeys, other.urgentKeys)
 }
 
 /** Seals in a path's record the keys that an edit seals, because the record outlives the plaintext versions. */
@@ -77,29 +84,9 @@ export function recordSealedLike(preparation: Preparation, edited: PathEntries):
   return record ? [{ path, entries: withSealed(preparation.seals, path, record, keys) }] : []
 }
 
-function newlySealed(preparation: Preparation, { path, entries }: PathEntries): readonly string[] {
+export function newlySealed(preparation: Preparation, { path, entries }: PathEntries): readonly string[] {
   const changed = changedKeys(declaredSet(preparation, path).entries, entries)
   return [...changed].filter(key => isSealed(valueIn(entries, key)))
-}
-
-/**
- * Returns the record beside which the changes of an urgent apply are edits. A ConfigSet without a record gets its
- * earlier entries as one, or the applied entries if it is new. `applied` is undefined if it ends up deleted.
- */
-export function recordBesideEdits(
-  preparation: Preparation,
-  request: JobRequest,
-  path: string,
-  applied: Entries | undefined,
-): NewRecord[] {
-  const { view, seals } = preparation
-  const head = declaredSet(preparation, path)
-  const record = recordedEntries(preparation, path) ?? (head.deleted ? applied : head.entries)
-  if (record === undefined) return []
-  const entries = withSealed(seals, path, record, newlySealed(preparation, { path, entries: applied ?? {} }))
-  const createdBy = head.deleted && applied ? request.id : urgentCreator(view, path)
-  const by = recordAuthor(view, path) ?? authorOf(request)
-  return [{ path, entries, origin: { by, ...(createdBy !== undefined && { createdBy }) } }]
 }
 
 /** Returns a path's record under the newest value key, if that changes it. A value whose key is lost stays. */

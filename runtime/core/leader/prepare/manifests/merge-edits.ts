@@ -24,23 +24,17 @@ import {
   names,
   undeliveredKeys,
   versionOfJob,
+  versionsAt,
   withValuesOf,
 } from '../../job-scope.ts'
-import type { JobRequest, Preparation } from '../../preparation.ts'
+import type { Preparation } from '../../preparation.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
-import {
-  keysEditedSince,
-  type NewRecord,
-  type PathEntries,
-  recordBesideEdits,
-  recordedEntries,
-  recordSealedLike,
-} from './manifest-records.ts'
-import { type LayerMerge, layerMergeOf, missingLayersOf } from './missing-layers.ts'
+import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
+import { type LayerMerge, layerMergeOf, type ManifestChanges, missingLayersOf } from './missing-layers.ts'
 import { heldKeys, type MissingValue, missingValuesOf, runningEdits } from './missing-values.ts'
 import { decideOnValues, type Decision, type MergedValue } from './resume-values.ts'
-import { agreeAt, declaredBefore, patchOf } from '../versions/patches.ts'
-import { authorOf, makesEdits, urgentVersions } from './urgent-applies.ts'
+import { agreeAt, patchOf } from '../versions/patches.ts'
+import { urgentVersions } from './urgent-applies.ts'
 import { type UserRollback, userRollbacks } from './user-rollbacks.ts'
 
 /** What a manifest does to the edits of its ConfigSet. */
@@ -99,17 +93,20 @@ export function mergeManifests(
     throw new KonorError('KONOR_ENGINE_INVALID', 'skipRejected and redeliver require keepEdits')
   const reader = readerOf(preparation.view, principal)
   const all = manifests.map(one => compare(preparation, one, reader.may('editor', one.path), keepEdits))
-  const isChanged = (path: string): boolean => all.some(one => one.path === path && one.hasNewValue())
-  const layers = (keepEdits ? groups : []).flatMap(one => missingLayersOf(preparation.view, one, isChanged))
-  const decisions = decideOnValues(
-    preparation,
-    [...all.flatMap(({ values }) => values), ...layers],
-    options,
-    job =>
+  const changes: ManifestChanges = {
+    hasNewValue: path => all.some(one => one.path === path && one.hasNewValue()),
+    changedKeysOf: job =>
       all.flatMap(({ path, isNew }) => {
         const own = versionOfJob(preparation.view, job, path)
         return (own ? patchOf(preparation, path, own).keys : []).filter(isNew).map(key => ({ path, key }))
       }),
+  }
+  const layers = (keepEdits ? groups : []).flatMap(one => missingLayersOf(preparation.view, one, changes))
+  const decisions = decideOnValues(
+    preparation,
+    [...all.flatMap(({ values }) => values), ...layers],
+    options,
+    changes.changedKeysOf,
   )
   const isResuming = redeliver !== undefined || [...decisions.values()].includes('resumed')
   const merges = all.map(({ path, values, displaced, setBack }): Merge => {
@@ -135,13 +132,28 @@ export function mergeManifests(
       setBack,
       rollbacks,
       skipped: decided('skipped').filter(({ key, state }) => state !== 'held' || !rolledBack.has(key)),
-      resumed: keepEdits ? resumed : [],
+      resumed: keepEdits ? [...resumed, ...restOfUrgentApplies(preparation, path, values, changes)] : [],
       adopted: keysOf(
         values.filter(one => one.manifest === 'adopts' && (one.state === 'edited' || !isResuming)),
       ),
     }
   })
   return { merges: new Map(merges.map(one => [one.path, one])), layers: layerMergeOf(layers, decisions) }
+}
+
+/** A correction of a rejected urgent apply also delivers that job's other values, if the manifest copies them. */
+function restOfUrgentApplies(
+  preparation: Preparation,
+  path: string,
+  values: readonly MergedValue[],
+  { changedKeysOf }: ManifestChanges,
+): readonly string[] {
+  const copied = keysOf(values.filter(({ state, manifest }) => state === 'edited' && manifest === 'adopts'))
+  const corrected = (copied.length === 0 ? [] : urgentVersions(preparation.view, path))
+    .filter(({ job }) => changedKeysOf(job).length > 0)
+    .flatMap(version => patchOf(preparation, path, version).keys)
+  const held = corrected.length === 0 ? undefined : heldKeys(preparation, path)
+  return copied.filter(key => corrected.includes(key) && held?.has(key))
 }
 
 function keysOf(values: readonly MissingValue[]): readonly string[] {
@@ -190,9 +202,13 @@ function setBackKeys(
 ): Merge['setBack'] {
   const [head, agree] = [declaredSet(preparation, path).entries, agreeAt(preparation, path)]
   return (changed.length === 0 ? [] : urgentVersions(preparation.view, path)).flatMap(writer => {
+    // An urgent apply that only speeds a change up has the entries of that change.
+    const earlier = versionsAt(preparation.view, path).find(
+      ({ version, digest }) => version < writer.version && digest !== writer.digest,
+    )
     const [own, before] = [
       entriesOfVersion(preparation, writer),
-      declaredBefore(preparation, path, writer.version),
+      earlier && entriesOfVersion(preparation, earlier),
     ]
     const keys = changed.filter(
       key => before && !agree(key, head, entries) && agree(key, own, head) && agree(key, before, entries),
@@ -226,29 +242,6 @@ export function withKeptEdits(
 /** Returns the entries that a manifest submitted, in their stored form. `merged` is the sealed new head. */
 export function submittedEntries(preparation: Preparation, merge: Merge, merged: Entries): Entries {
   return withValuesOf(merged, recordedEntries(preparation, merge.path) ?? NO_ENTRIES, undeclaredKeys(merge))
-}
-
-/** Returns the records that a job's documents leave behind. */
-export function recordsAfter(
-  preparation: Preparation,
-  request: JobRequest,
-  declared: readonly ManifestDocument[],
-  merges: Merges,
-): readonly NewRecord[] {
-  const sets = declared.filter(one => one.kind === 'ConfigSet')
-  const resealed = sets.flatMap(one => (merges.has(one.path) ? [] : recordSealedLike(preparation, one)))
-  if (merges.size === 0) return resealed
-  const heads = new Map(sets.map(({ path, entries }) => [path, entries]))
-  const reader = readerOf(preparation.view, request.caller.principal)
-  const submitted = [...merges].flatMap(([path, merge]): NewRecord[] => {
-    // A viewer may apply the declared values. That must not end an edit, which the next merge would then revert.
-    if (!reader.may('editor', path)) return []
-    if (makesEdits(preparation.view, request, [path]))
-      return recordBesideEdits(preparation, request, path, heads.get(path))
-    const entries = submittedEntries(preparation, merge, heads.get(path) ?? {})
-    return [{ path, entries, origin: { by: authorOf(request) } }]
-  })
-  return [...resealed, ...submitted]
 }
 
 /** Returns the last manifest with the adopted keys, if there are any. */

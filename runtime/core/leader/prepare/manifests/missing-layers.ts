@@ -1,7 +1,12 @@
 // A commit can change a group's layers together with values. A merge treats missing layers like one more missing value.
 
 import { groupAddress, jobAddress } from '../../../../../actors/domain/addresses.ts'
-import { isSameLayering, type Layered, type LayerEdit } from '../../../../../actors/domain/layering.ts'
+import {
+  isSameLayering,
+  type Layered,
+  type LayerEdit,
+  pathsFor,
+} from '../../../../../actors/domain/layering.ts'
 import type { GroupContext } from '../../../../../actors/group/context.ts'
 import { isFailure, type JobContext, outcomeIn } from '../../../../../actors/job/context.ts'
 import { findMap } from '../../../../lib/collections/find-map.ts'
@@ -23,6 +28,13 @@ export interface LayerMerge {
   readonly kept: ReadonlyMap<string, readonly LayerEdit[]>
   /** The groups whose declared layers stay undelivered, because a user rolled them back. */
   readonly rolledBack: readonly string[]
+}
+
+/** What the manifests of ConfigSets change. */
+export interface ManifestChanges {
+  readonly hasNewValue: (path: string) => boolean
+  /** Returns those of a job's keys for which the manifests have a new value. */
+  readonly changedKeysOf: (job: string) => readonly Pick<MergedValue, 'path' | 'key'>[]
 }
 
 interface MergedLayers extends MergedValue {
@@ -64,40 +76,71 @@ export function layerEditsOf(view: StateView, group: GroupContext): readonly Lay
 }
 
 /** Returns the edits that are in effect. A group never runs a rejected one, so a merge need not keep that. */
-export function runningLayerEdits(view: StateView, group: GroupContext): readonly LayerEdit[] {
+function runningLayerEdits(view: StateView, group: GroupContext): readonly LayerEdit[] {
   const edits = layerEditsOf(view, group)
   const { committed } = group
   if (edits.length === 0 || committed === null || !areLayersHeld(view, group)) return edits
   return edits.filter(one => agreeOn(one, group, committed))
 }
 
-/** `isChanged` tests whether the manifests have a new value for a path. */
+/** Returns the mitigation because of which a group has a layer that its manifest lacks. */
+export function keeperOfLayer(view: StateView, group: GroupContext, path: string): string | undefined {
+  const { name, sets, committed } = group
+  if (sets.includes(path)) return runningLayerEdits(view, group).find(({ part }) => part === path)?.job
+  const last = layerWriters(view, name).at(-1)
+  const isRolledBack = last && areLayersHeld(view, group) && wasStoppedByUser(view, last.id)
+  return isRolledBack && committed?.sets.includes(path) ? committed.job : undefined
+}
+
 export function missingLayersOf(
   view: StateView,
   document: GroupDocument,
-  isChanged: (path: string) => boolean,
+  changes: ManifestChanges,
 ): MergedLayers[] {
   const group = groupNamed(view, document.name)
   if (group === undefined) return []
-  const edited = editedLayers(view, group, document)
+  const edited = editedLayers(view, group, document, changes)
   const kept = edited.flatMap(({ manifest, edits }) => (manifest === 'repeats' ? edits : []))
-  return [...edited, ...heldLayers(view, group, withPartsOf(document, group, kept), isChanged)]
+  return [...edited, ...heldLayers(view, group, withPartsOf(document, group, kept), changes.hasNewValue)]
 }
 
 function layersOf({ name }: GroupContext): Pick<MergedLayers, 'group' | 'path' | 'key'> {
   return { group: name, path: groupAddress(name), key: 'the layers' }
 }
 
-function editedLayers(view: StateView, group: GroupContext, manifest: Layered): MergedLayers[] {
-  return [...groupBy(runningLayerEdits(view, group), ({ job }) => job)].map(([job, all]): MergedLayers => {
-    const value = { ...layersOf(group), edits: all.filter(one => hasValue(manifest, one)) }
+function editedLayers(
+  view: StateView,
+  group: GroupContext,
+  manifest: Layered,
+  { changedKeysOf }: ManifestChanges,
+): MergedLayers[] {
+  const running = runningLayerEdits(view, group)
+  const repeated = running.filter(one => hasValue(manifest, one))
+  // A group needs a layer, so the manifest wins if it removes the last one that the edits left.
+  const kept = pathsFor(withPartsOf(manifest, group, repeated)).length === 0 ? [] : repeated
+  return [...groupBy(running, ({ job }) => job)].map(([job, all]): MergedLayers => {
+    const value = { ...layersOf(group), edits: all.filter(one => kept.includes(one)) }
     const undone = undoneBy(view, all)
     if (undone === undefined) return { ...value, state: 'edited', job, jobs: [], manifest: 'repeats' }
-    // A change of only some undone layers is a correction.
-    const other = value.edits.length === all.length ? 'repeats' : 'changes'
+    const isCorrected =
+      value.edits.length < all.length ||
+      isRearranged(view, undone, group, manifest, changedKeysOf(undone).length > 0)
+    const other = isCorrected ? 'changes' : 'repeats'
     const isAdopted = all.every(one => agreeOn(one, group, manifest))
     return { ...value, state: 'undone', job: undone, jobs: [undone], manifest: isAdopted ? 'adopts' : other }
   })
+}
+
+/** Another order corrects an undone job's layers. Beside a corrected key of that job, any other change does too. */
+function isRearranged(
+  view: StateView,
+  undone: string,
+  { name }: GroupContext,
+  manifest: Layered,
+  hasCorrectedKey: boolean,
+): boolean {
+  const planned = contextAt(view, jobAddress(undone))?.plan?.groups.find(({ group }) => group === name)
+  return changedParts(planned ?? manifest, manifest).some(({ part }) => hasCorrectedKey || part === 'order')
 }
 
 function heldLayers(

@@ -16,11 +16,10 @@ import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../planner/observed.ts'
 import { keysText } from '../../committed-values.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import { keysEditedSince, type PathEntries, recordedEntries } from './manifest-records.ts'
-import { runningLayerEdits } from './missing-layers.ts'
-import { urgentCreator, urgentVersions } from './urgent-applies.ts'
-import { entriesOfVersion } from '../../job-scope.ts'
+import { keeperOfLayer } from './missing-layers.ts'
+import { originOf } from './urgent-applies.ts'
+import { findMap } from '../../../../lib/collections/find-map.ts'
 import { groupsLayering } from '../../state-queries.ts'
-import { agreeAt } from '../versions/patches.ts'
 
 const SKIPPED_NAMED_MAX = 50
 
@@ -74,7 +73,7 @@ export function prunedSets(
       .slice(0, SKIPPED_NAMED_MAX)
       .map(
         ([path, why]) =>
-          `prune skips ConfigSet ${path}, because ${why}. Add its manifest, or delete it with konor delete configset ${path}`,
+          `prune skips ConfigSet ${path}, because ${why}. Add its manifest, or end that mitigation`,
       ),
   }
 }
@@ -82,14 +81,14 @@ export function prunedSets(
 /** The files never had what a mitigation added, so they cannot ask for its deletion. */
 function whyNeeded(preparation: Preparation, path: string): string | undefined {
   const { view } = preparation
-  const creator = urgentCreator(view, path)
-  if (creator !== undefined) return `urgent job ${creator} created it`
+  const { createdBy } = originOf(view, path)
+  // An undo leaves a new ConfigSet empty.
+  if (createdBy !== undefined && Object.keys(declaredSet(preparation, path).entries).length > 0)
+    return `urgent job ${createdBy} created it`
   // The undo of a deletion is an edit, which fails the prune.
   if (blockingEdits(preparation, path).length > 0) return undefined
-  const edit = groupsLayering(view, path)
-    .flatMap(group => runningLayerEdits(view, group))
-    .find(({ part }) => part === path)
-  return edit && `job ${edit.job} added it to a group`
+  const job = findMap(groupsLayering(view, path), group => keeperOfLayer(view, group, path))
+  return job && `a group has it as a layer since job ${job}`
 }
 
 export function isInScope({ prefix }: PruneOptions, path: string): boolean {
@@ -123,10 +122,8 @@ function blockingEdits(preparation: Preparation, path: string): readonly string[
   // The undo of a new ConfigSet leaves it empty, and the revert of its commit then loses nothing.
   if (Object.keys(head).length === 0) return []
   const entries = recordedEntries(preparation, path) ?? NO_ENTRIES
-  const [[urgent], agree] = [urgentVersions(preparation.view, path), agreeAt(preparation, path)]
-  return keysEditedSince(preparation, { path, entries }, head).filter(
-    key => !urgent || !agree(key, entriesOfVersion(preparation, urgent), head),
-  )
+  const { urgentKeys = [] } = originOf(preparation.view, path)
+  return keysEditedSince(preparation, { path, entries }, head).filter(key => !urgentKeys.includes(key))
 }
 
 function refuseEditedPrune(preparation: Preparation, removed: readonly string[]): void {

@@ -2,7 +2,7 @@
 
 import { configSetAddress } from '../../../../../actors/domain/address.ts'
 import { jobAddress } from '../../../../../actors/domain/addresses.ts'
-import type { VersionEntry } from '../../../../../actors/configset/statechart.ts'
+import type { ManifestOrigin, VersionEntry } from '../../../../../actors/configset/statechart.ts'
 import type { JobContext } from '../../../../../actors/job/context.ts'
 import { contextAt } from '../../../kernel/actor-record.ts'
 import type { StateView } from '../../../kernel/kernel-state.ts'
@@ -12,6 +12,9 @@ import type { JobRequest } from '../../preparation.ts'
 
 /** Maximum number of a path's urgent applies that a merge is compared with. The newest count. */
 const URGENT_VERSIONS_MAX = 10
+
+/** Maximum number of keys that a record lists as urgent. A further one blocks a prune, as any other edit does. */
+const URGENT_KEYS_MAX = 1_000
 
 export function authorOf({ author, caller }: JobRequest): string {
   return author ?? caller.principal
@@ -28,14 +31,18 @@ export function makesEdits(view: StateView, request: JobRequest, paths: readonly
 }
 
 /** A record from before fold version 34 has no author, but it usually equals the version that its job declared. */
-export function recordAuthor(view: StateView, path: string): string | undefined {
+function recordAuthor(view: StateView, path: string): string | undefined {
   const { manifest, manifestOrigin, versions = [] } = contextAt(view, configSetAddress(path)) ?? {}
-  return manifestOrigin?.by ?? versions.findLast(({ digest }) => digest === manifest)?.by
+  return manifestOrigin ? manifestOrigin.by : versions.findLast(({ digest }) => digest === manifest)?.by
 }
 
-/** Returns the urgent apply that created a ConfigSet, unless an ordinary manifest has declared it since. */
-export function urgentCreator(view: StateView, path: string): string | undefined {
-  return contextAt(view, configSetAddress(path))?.manifestOrigin?.createdBy
+export function originOf(view: StateView, path: string): ManifestOrigin {
+  const by = recordAuthor(view, path)
+  return contextAt(view, configSetAddress(path))?.manifestOrigin ?? (by === undefined ? {} : { by })
+}
+
+export function urgentKeysField(keys: readonly string[]): Pick<ManifestOrigin, 'urgentKeys'> {
+  return keys.length === 0 ? {} : { urgentKeys: [...new Set(keys)].sort().slice(0, URGENT_KEYS_MAX) }
 }
 
 export function isUrgentApply(job: JobContext | undefined): job is JobContext {
