@@ -25,7 +25,7 @@ export interface Traffic {
 
 export const NO_TRAFFIC: Traffic = { perMinute: 0, routes: 0, peak: 0, peakAtMs: 0 }
 
-/** When one node last had enough requests of a process name. A group remembers that after a deploy has replaced the node. */
+/** When one node last had enough requests of a process name. A group still knows that after a deploy. */
 export interface BusyTime {
   readonly process: string
   readonly atMs: number

@@ -7,7 +7,10 @@ import { findDisagreements } from './examine.ts'
 test('each code that can be a fail has a set-up in which it is the cause', t => {
   t.deepEqual(
     Object.entries(CAUSES).flatMap(([code, causes]) => (causes.length > 0 ? code : [])),
-    Object.entries(GROUP_CODES).flatMap(([code, levels]) => ('fail' in levels ? code : [])),
+    // Only `konor run` causes `unloaded`, so real programs test that code.
+    Object.entries(GROUP_CODES).flatMap(([code, levels]) =>
+      'fail' in levels && code !== 'unloaded' ? code : [],
+    ),
   )
 })
 

@@ -20,6 +20,34 @@ This page is generated from central's table of findings. [\`konor doctor\`](cli.
 \`konor describe group\` and the group's page show the same findings. \`diff\`, \`plan\` and \`--dry-run\` show each \`fail\` of the groups that change,
 and the overview counts those groups. No finding stops a write or raises an alert.
 
+## Evidence
+
+\`\`\`text
+$ konor doctor shop-prod
+shop: restarts on each change; 310 requests a minute on 14 routes
+\`\`\`
+
+The doctor claims only that a change which crashes *those* processes, or fails *those* requests, would stop. It cannot know whether they are the requests that matter.
+\`konor describe group\`, the group's page and \`evidence\` in the API have the same facts.
+
+| \`loads\` | the service |
+|---|---|
+| \`sdk\` | acknowledges each change through its SDK. |
+| \`restart\` | is restarted by \`konor run\` or \`kube-sync\`. |
+| \`verified\` | gets a file or a reload, and has a \`--verify\` command. The doctor cannot know whether that command proves the load. |
+| \`unverified\` | gets a file or a reload, without that command. |
+| \`never\` | has only variables, and keeps running. A signal does not change variables. |
+| \`unknown\` | runs under an agent or a \`konor run\` that is too old to report this. It raises no finding about its loads. |
+
+A job's note names each \`unverified\` and \`never\` service as untested, even if the risk is accepted. The job's state and exit code do not change.
+The note describes the services that run now, so it ends when you fix them.
+
+The rate is the mean of the last hour over all online nodes. It omits health probes. An agent reports a new figure only if it differs by a quarter, and at most once an hour after its first two hours.
+Requests are counted only under \`watchRequests\`.
+
+A rollout judges a service's requests once one wave has had ten of them within three minutes. The doctor applies that threshold to the busiest three minutes of the last day.
+A group remembers such a period on one node for a day, also after a deploy or a restart of the agent. In a quiet hour, a change can still pass on uptime alone, and its job's note then reports that.
+
 ## Groups
 
 Central judges the policy's effective options, also through \`uses\` and \`then\`. A canary counts as a wave.
@@ -27,7 +55,7 @@ A *service* is a process in \`spec.processes\`, or any process if the group list
 
 ${tableOf(GROUP_CODES)}
 
-An agent learns how a service ends only while it runs, and a new pod's agent knows no earlier requests.
+An agent learns how a service ends only while it runs.
 
 ### Accept a risk
 
@@ -43,7 +71,7 @@ Changing the list needs the same rights and approvals as changing \`policy\`.
 ### What central cannot judge
 
 Findings about requests and processes are notes if the policy has a custom statechart or health checks, or if only \`konor run --once\` reads the group.
-A missing listed process still fails with health checks, because it stalls every change.
+A missing listed process still fails with health checks, because it stalls every change. \`unloaded\` and \`unverified-load\` also stay, because no check sees a value that no process runs.
 
 ## Central
 

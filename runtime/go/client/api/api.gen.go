@@ -658,6 +658,36 @@ func (e GetAdminStatusAnswerStatus) Valid() bool {
 	}
 }
 
+// Defines values for GetDoctorAnswerGroupsEvidenceLoads.
+const (
+	GetDoctorAnswerGroupsEvidenceLoadsNever      GetDoctorAnswerGroupsEvidenceLoads = "never"
+	GetDoctorAnswerGroupsEvidenceLoadsRestart    GetDoctorAnswerGroupsEvidenceLoads = "restart"
+	GetDoctorAnswerGroupsEvidenceLoadsSdk        GetDoctorAnswerGroupsEvidenceLoads = "sdk"
+	GetDoctorAnswerGroupsEvidenceLoadsUnknown    GetDoctorAnswerGroupsEvidenceLoads = "unknown"
+	GetDoctorAnswerGroupsEvidenceLoadsUnverified GetDoctorAnswerGroupsEvidenceLoads = "unverified"
+	GetDoctorAnswerGroupsEvidenceLoadsVerified   GetDoctorAnswerGroupsEvidenceLoads = "verified"
+)
+
+// Valid indicates whether the value is a known member of the GetDoctorAnswerGroupsEvidenceLoads enum.
+func (e GetDoctorAnswerGroupsEvidenceLoads) Valid() bool {
+	switch e {
+	case GetDoctorAnswerGroupsEvidenceLoadsNever:
+		return true
+	case GetDoctorAnswerGroupsEvidenceLoadsRestart:
+		return true
+	case GetDoctorAnswerGroupsEvidenceLoadsSdk:
+		return true
+	case GetDoctorAnswerGroupsEvidenceLoadsUnknown:
+		return true
+	case GetDoctorAnswerGroupsEvidenceLoadsUnverified:
+		return true
+	case GetDoctorAnswerGroupsEvidenceLoadsVerified:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for GetFlagsAnswerItemsGroupsStatus.
 const (
 	GetFlagsAnswerItemsGroupsStatusOff     GetFlagsAnswerItemsGroupsStatus = "off"
@@ -1357,6 +1387,36 @@ func (e GroupAfterUntested) Valid() bool {
 	case GroupAfterUntestedPause:
 		return true
 	case GroupAfterUntestedWarn:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for GroupEvidenceLoads.
+const (
+	GroupEvidenceLoadsNever      GroupEvidenceLoads = "never"
+	GroupEvidenceLoadsRestart    GroupEvidenceLoads = "restart"
+	GroupEvidenceLoadsSdk        GroupEvidenceLoads = "sdk"
+	GroupEvidenceLoadsUnknown    GroupEvidenceLoads = "unknown"
+	GroupEvidenceLoadsUnverified GroupEvidenceLoads = "unverified"
+	GroupEvidenceLoadsVerified   GroupEvidenceLoads = "verified"
+)
+
+// Valid indicates whether the value is a known member of the GroupEvidenceLoads enum.
+func (e GroupEvidenceLoads) Valid() bool {
+	switch e {
+	case GroupEvidenceLoadsNever:
+		return true
+	case GroupEvidenceLoadsRestart:
+		return true
+	case GroupEvidenceLoadsSdk:
+		return true
+	case GroupEvidenceLoadsUnknown:
+		return true
+	case GroupEvidenceLoadsUnverified:
+		return true
+	case GroupEvidenceLoadsVerified:
 		return true
 	default:
 		return false
@@ -3755,7 +3815,7 @@ type Diff struct {
 		// Code a stable name, such as `requests-ignored`
 		Code string `json:"code"`
 
-		// Fix a command, or a line of YAML for the Group's `spec` unless its comment names another place
+		// Fix a command, a flag of `konor run`, or a line of YAML for the Group's `spec` unless its comment names another place
 		Fix    string   `json:"fix"`
 		Groups []string `json:"groups"`
 
@@ -3926,7 +3986,7 @@ type Finding struct {
 	// Code a stable name, such as `requests-ignored`
 	Code string `json:"code"`
 
-	// Fix a command, or a line of YAML for the Group's `spec` unless its comment names another place
+	// Fix a command, a flag of `konor run`, or a line of YAML for the Group's `spec` unless its comment names another place
 	Fix string `json:"fix"`
 
 	// Level `fail` means that a change that breaks every request or every process would commit, or that no change can commit
@@ -4032,11 +4092,26 @@ type GetComparisonAnswer struct {
 type GetDoctorAnswer struct {
 	Central []Finding `json:"central"`
 	Groups  []struct {
+		// Evidence what a rollout can observe of each service; at most 64
+		Evidence []struct {
+			// Loads how the service loads a change, on its weakest node
+			Loads   GetDoctorAnswerGroupsEvidenceLoads `json:"loads"`
+			Process string                             `json:"process"`
+
+			// RequestsPerMinute the mean of the last hour, summed over the online nodes
+			RequestsPerMinute int64 `json:"requestsPerMinute"`
+
+			// Routes the most routes with a success that one node had in that hour
+			Routes int64 `json:"routes"`
+		} `json:"evidence,omitempty"`
 		Name       string    `json:"name"`
 		Protection []Finding `json:"protection"`
 	} `json:"groups"`
 	Skipped []string `json:"skipped"`
 }
+
+// GetDoctorAnswerGroupsEvidenceLoads how the service loads a change, on its weakest node
+type GetDoctorAnswerGroupsEvidenceLoads string
 
 // GetEngineStatesPathAnswer defines model for GetEngineStatesPathAnswer.
 type GetEngineStatesPathAnswer struct {
@@ -4901,6 +4976,19 @@ type Group struct {
 		Programs int64 `json:"programs"`
 	} `json:"counts"`
 
+	// Evidence what a rollout can observe of each service; at most 64. Lists omit it
+	Evidence []struct {
+		// Loads how the service loads a change, on its weakest node
+		Loads   GroupEvidenceLoads `json:"loads"`
+		Process string             `json:"process"`
+
+		// RequestsPerMinute the mean of the last hour, summed over the online nodes
+		RequestsPerMinute int64 `json:"requestsPerMinute"`
+
+		// Routes the most routes with a success that one node had in that hour
+		Routes int64 `json:"routes"`
+	} `json:"evidence,omitempty"`
+
 	// Failure set while the group is degraded, or most nodes crash repeatedly, stay unhealthy or fail requests
 	Failure *struct {
 		// CommittedAt ISO 8601, UTC
@@ -5055,6 +5143,9 @@ type Group struct {
 
 // GroupAfterUntested defines model for Group.After.Untested.
 type GroupAfterUntested string
+
+// GroupEvidenceLoads how the service loads a change, on its weakest node
+type GroupEvidenceLoads string
 
 // GroupMerge defines model for Group.Merge.
 type GroupMerge string
@@ -6717,7 +6808,7 @@ type PostPromotionsPreviewAnswer struct {
 		// Code a stable name, such as `requests-ignored`
 		Code string `json:"code"`
 
-		// Fix a command, or a line of YAML for the Group's `spec` unless its comment names another place
+		// Fix a command, a flag of `konor run`, or a line of YAML for the Group's `spec` unless its comment names another place
 		Fix    string   `json:"fix"`
 		Groups []string `json:"groups"`
 

@@ -2,12 +2,20 @@ import test, { type ExecutionContext } from 'ava'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
 import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
 import { TestCore } from '../../../core/leader/core.test.kit.ts'
+import { evidenceText } from '../../../core/contract/service-evidence.ts'
+import { createReads } from '../reads/create-reads.ts'
+import { readsOf } from '../writes/writes.test.kit.ts'
 import { Assessment } from './assessment.ts'
 
 const DAY_MS = 86_400_000
 const NODES = ['n1', 'n2', 'n3', 'n4']
 const WEB = { process: 'web', instance: '1', revision: 1, state: 'running', sinceMs: 0 } as const
 const GOOD = 'Policy good { uses: guarded-strict, with: { failureBudget: 1 } }'
+
+/** The waves of four nodes have one, one and two of them. */
+const withPeak = (peak: number, peakAtMs = 2 * DAY_MS) => ({
+  traffic: { perMinute: peak, routes: 2, peak, peakAtMs },
+})
 
 /** Starts a group without findings. `report` changes the process of the first nodes. */
 async function setup(t: ExecutionContext) {
@@ -38,7 +46,19 @@ test("a service's reports decide the level of its findings", async t => {
     [{ requests: 'unsupported' }, 1, 'warn uncounted'],
     [{ requests: 'idle', idleSinceMs: DAY_MS + 1 }, 4, 'note uncounted'],
     [{ requests: 'idle', idleSinceMs: DAY_MS - 1 }, 4, 'fail uncounted'],
-    [{ requests: 'unsupported', canary: 'ready' }, 4, ''],
+    [{ requests: 'uncounted', canary: 'ready' }, 4, 'fail uncounted'],
+    [{ canary: 'ready' }, 4, ''],
+    [withPeak(1), 4, 'fail uncounted'],
+    [withPeak(3), 4, 'fail uncounted'],
+    [withPeak(5), 4, ''],
+    [withPeak(9, DAY_MS - 1), 4, 'fail uncounted'],
+    [{ unreadLines: true }, 1, 'warn uncounted'],
+    [{ requests: 'uncounted', unreadLines: true }, 4, 'fail uncounted'],
+    [{ wrapper: true, loads: 'never' }, 4, 'fail unloaded'],
+    [{ wrapper: true, loads: 'never' }, 1, 'warn unloaded'],
+    [{ wrapper: true, loads: 'unverified' }, 1, 'warn unverified-load'],
+    [{ wrapper: true, loads: 'verified' }, 4, ''],
+    [{ wrapper: true }, 4, ''],
     [{ countsStopped: true }, 4, 'warn uncounted'],
     [{ countsStopped: true }, 3, ''],
     [{ withoutRoutes: true }, 1, 'warn no-routes'],
@@ -132,4 +152,79 @@ test('the fix for one of two services hides nothing about the other', async t =>
   t.deepEqual(levels(), ['note uncounted'])
   await report('uncounted')
   t.deepEqual(levels(), ['fail uncounted', 'note uncounted'])
+})
+
+test('a deploy does not erase the traffic of the last day, unless the service can no longer count', async t => {
+  const { core, report } = await setup(t)
+  const busyMs = core.clock.wallMs()
+  const levelsAt = (wallMs: number): string =>
+    new Assessment(core.leader.view, { wallMs })
+      .of(core.group('shop'))
+      .map(({ level, code }) => `${level} ${code}`)
+      .join()
+  await report(withPeak(10, busyMs), 1)
+  await report({ requests: 'uncounted' })
+  t.is(levelsAt(busyMs + DAY_MS), 'note uncounted')
+  t.is(levelsAt(busyMs + DAY_MS + 1), 'fail uncounted')
+  for (const fields of [{ requests: 'unsupported' }, { requests: 'uncounted', lostSource: true }] as const) {
+    await report(fields)
+    t.is(levelsAt(busyMs), 'fail uncounted')
+  }
+})
+
+test('an idle group only warns if a group with traffic waits for it', async t => {
+  const { core, declare, report, levels } = await setup(t)
+  const prod = (policy: string) =>
+    `Group prod { sets: [/shop], policy: ${policy}, after: { groups: [shop] } }`
+  const serve = async (requests: 'counted' | 'uncounted') => {
+    core.programs.set('p1', [{ ...WEB, requests }])
+    await core.applied('prod', 1, 'p1')
+  }
+  await declare('policy: good, processes: [web]', prod('good'))
+  await core.join('prod', 'p1')
+  await report({ requests: 'uncounted' })
+  await serve('uncounted')
+  t.deepEqual(levels(), ['fail uncounted'])
+  await serve('counted')
+  t.deepEqual(levels(), ['warn uncounted'])
+  await declare('policy: good, processes: [web]', prod('eventual'))
+  t.deepEqual(levels(), ['fail uncounted'])
+})
+
+test('konor run may only supervise a program that has an SDK', async t => {
+  const { core, levels } = await setup(t)
+  for (const node of NODES) {
+    const sdk = { ...WEB, requests: 'counted' } as const
+    core.programs.set(node, [sdk, { ...sdk, instance: '2', wrapper: true, loads: 'never' }])
+    await core.applied('shop', 1, node)
+  }
+  t.deepEqual(levels(), [])
+})
+
+test('each fix for missing counts fits its service', async t => {
+  const { report, findings } = await setup(t)
+  for (const [fields, expected] of [
+    [{ requests: 'unsupported', wrapper: true }, /konor run .* --access-log - --/],
+    [{ requests: 'unsupported', wrapper: true, withoutCommand: true }, /--access-log FILE #/],
+    [{ requests: 'uncounted', wrapper: true, unreadLines: true }, /--access-log-format '/],
+  ] as const) {
+    await report(fields)
+    t.regex(findings()[0]?.fix ?? '', expected)
+  }
+})
+
+test("the doctor, the group's view and a job's note have the same evidence, also for an accepted risk", async t => {
+  const { core, declare, report, levels } = await setup(t)
+  const reads = createReads(readsOf(core))
+  const { job } = core.group('shop').committed ?? { job: '' }
+  await report({ wrapper: true, loads: 'restart', ...withPeak(10) })
+  t.deepEqual(reads.evidence('shop')?.map(evidenceText), [
+    'restarts on each change; 40 requests a minute on 2 routes',
+  ])
+  t.notRegex(reads.job(job).note ?? '', /untested/)
+  await report({ wrapper: true, loads: 'unverified' }, 1)
+  await declare('policy: good, processes: [web], acceptRisks: ["unverified-load:web"]')
+  t.deepEqual(levels(), ['note unverified-load'])
+  t.like(reads.evidence('shop'), [{ process: 'web', loads: 'unverified' }])
+  t.regex(reads.job(job).note ?? '', /untested: web in shop, because nothing confirms that it loads a change/)
 })

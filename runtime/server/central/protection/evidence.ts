@@ -111,7 +111,7 @@ export function hadEnoughTraffic(
   const sumOf = (nodes: Iterable<string>): number =>
     [...nodes].reduce((sum, one) => sum + (peaks.get(one) ?? 0), 0)
   if ([...peaks.values()].some(isEnoughToJudge)) return true
-  // An earlier node's traffic says nothing about a service that can no longer count.
+  // An earlier node's traffic is no evidence for a service that can no longer count.
   const canCount = reports.some(one => one.requests !== 'unsupported' && !one.lostSource)
   if (canCount && busyTimes.some(one => one.process === process && wallMs - one.atMs <= TRAFFIC_MEMORY_MS))
     return true

@@ -224,7 +224,12 @@ test('a caller who may not write learns nothing about a kill switch', async t =>
 })
 
 test('a write of the CLI begins with its command', async t => {
-  const { root, url, rootKey } = await start(t)
+  const central = await start(t)
+  const { root, rootKey } = central
+  // The age of a write omits its time in transit, so this API's clock stops when the command gets its file.
+  let stoppedMs: number | undefined
+  const clock = { ...nodeClock, wallMs: () => stoppedMs ?? nodeClock.wallMs() }
+  const { url } = await serveApi(t, central, { clock })
   const directory = tempDir(t)
   const fifo = join(directory, 'shop.yaml')
   execFileSync('mkfifo', [fifo])
@@ -233,6 +238,7 @@ test('a write of the CLI begins with its command', async t => {
   // This returns once the command has opened its file.
   const file = await open(fifo, 'w')
   await setLimit(root, '?urgent=true')
+  stoppedMs = nodeClock.wallMs()
   await file.writeFile(shop())
   await file.close()
   const { code, err } = await applied
