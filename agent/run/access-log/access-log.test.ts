@@ -8,6 +8,7 @@ import { RequestCounter } from '../../sdk/request-counter.ts'
 import { AccessLog } from './access-log.ts'
 import { BYTES_PER_SECOND_MAX } from './log-lines.ts'
 import { RECENT_LINES_MAX, RECENT_MS, UNREAD_LINES_MIN } from './unread-share.ts'
+import { HELD_LINES_MAX, HELD_MS } from './writer-shapes.ts'
 
 const [GOOD, BAD] = ['GET /a 200\n', 'GET /a 500\n']
 const UNREADABLE = '"GET /secret HTTP/1.1" took=3 answer:500\n'
@@ -195,4 +196,56 @@ test('the stray lines of a quiet log do not add up', async t => {
     t.false(log.hasUnreadLines)
     clock.advanceBy(RECENT_MS)
   }
+})
+
+const statusFirst = (status: number, size: number, agent = 'Mozilla/5.0'): string =>
+  `10.0.0.7 - - [05/Mar/2026:08:15:02 +0100]  ${status} "GET /a HTTP/1.1" ${size} "-" "${agent}" "-"\n`
+
+test('a held line counts for the revision of its poll, and the shape is printed once', async t => {
+  const { count, write, answer, program, counter, notes } = await follow(t, 'output')
+  counter.countsRoutes = false
+  t.deepEqual(await count(statusFirst(502, 200)), [0, 0])
+  program.revision = 2
+  await count(statusFirst(503, 200))
+  write(statusFirst(200, 4_096))
+  const counts = (await answer()).counts.map(({ revision, total, failed }) =>
+    [revision, total, failed].join(),
+  )
+  t.deepEqual(counts.toSorted(), ['1,1,1', '2,1,0'])
+  t.deepEqual(await count(statusFirst(502, 200) + statusFirst(200, 500, 'kube-probe/1.30')), [1, 1])
+  t.deepEqual(
+    notes.filter(note => note.includes('shape')),
+    ['--access-log reads this shape: text with the status in field 1 before the quoted request'],
+  )
+})
+
+test('lines that stay undecided are unreadable, after a time or at the limit', async t => {
+  const [quiet, busy] = [await follow(t, 'output'), await follow(t, 'output')]
+  await quiet.count(statusFirst(502, 200).repeat(UNREAD_LINES_MIN))
+  t.false(quiet.log.hasUnreadLines)
+  quiet.clock.advanceBy(HELD_MS)
+  t.deepEqual(await quiet.count(), [0, 0])
+  t.true(quiet.log.hasUnreadLines)
+  t.deepEqual(await busy.count(statusFirst(502, 200).repeat(HELD_LINES_MAX + UNREAD_LINES_MIN)), [0, 0])
+  t.true(busy.log.hasUnreadLines)
+})
+
+test('probes are not unreadable, and do not dilute unreadable lines', async t => {
+  const { count, log } = await follow(t, 'output')
+  for (let poll = 0; poll < 2 * UNREAD_LINES_MIN; poll++) {
+    log.expectProbe(new URL('http://localhost/status'))
+    t.deepEqual(
+      await count('200;GET;/status\nGET /status 200\n200;GET;/healthz\n200;GET;/a;kube-probe/1.30\n'),
+      [0, 0],
+    )
+  }
+  t.false(log.hasUnreadLines)
+  await count('GET /healthz 200\n'.repeat(200) + '200;GET;/a;konor-shop\n'.repeat(UNREAD_LINES_MIN))
+  t.true(log.hasUnreadLines)
+})
+
+test('a probe that its user agent reveals hides no other request', async t => {
+  const { count, log } = await follow(t, 'output')
+  log.expectProbe(new URL('http://localhost/a'))
+  t.deepEqual(await count(statusFirst(200, 9, 'konor') + statusFirst(502, 157)), [1, 1])
 })

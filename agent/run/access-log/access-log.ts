@@ -5,16 +5,16 @@ import type { OpenRequestSource, RequestCounter } from '../../sdk/request-counte
 import { countOf, httpOutcome } from '../../sdk/request-outcome.ts'
 import { pathRoute } from '../../sdk/route-names.ts'
 import { FileLines } from './file-lines.ts'
-import { type LoggedRequest, UNANSWERED } from './log-entry.ts'
+import { type Reading, UNANSWERED } from './log-entry.ts'
 import { LogParser } from './log-parser.ts'
 import { OutputLines } from './output-lines.ts'
-import { requestIndexOf } from './text-line.ts'
 import { UnreadShare } from './unread-share.ts'
 
 const LINES_BEFORE_NOTE = 100
 const NOTE_PAUSE_MS = 3_600_000
 /** A buffered log may lag behind by this many `--health` requests. */
 const AWAITED_PROBES_MAX = 32
+const PRINTED_SHAPES_MAX = 8
 const IGNORED_PATHS = ignoredPathPattern()
 
 export interface AccessLogOptions {
@@ -39,7 +39,9 @@ export class AccessLog {
   readonly #options: AccessLogOptions
   readonly #parser: LogParser
   readonly #output: OutputLines | undefined
-  readonly #probes = { path: '', awaited: 0 }
+  /** A probe may cause both a readable and an unreadable line, so each kind awaits its own. */
+  readonly #probes = { path: '', awaited: { read: 0, unread: 0 } }
+  readonly #printedShapes = new Set<string>()
   readonly #printedMs = new Map<string, number>()
   readonly #unread = new UnreadShare()
   #hasRequests = false
@@ -60,7 +62,7 @@ export class AccessLog {
 
   readonly open: OpenRequestSource = counter => {
     const log = this.#output?.follow() ?? new FileLines(this.#path, problem => this.#print(problem))
-    this.#probes.awaited = Math.min(this.#probes.awaited, 1)
+    this.#updateAwaited(awaited => Math.min(awaited, 1))
     // The node's revision also reveals a change that the program tried, and then rejected.
     const phaseNow = (): string => `${counter.revision()} ${this.#options.revision()}`
     let lastPhase: string | undefined
@@ -104,31 +106,38 @@ export class AccessLog {
 
   /** Announces a request of `--health`. Returns a function that withdraws it. */
   expectProbe({ pathname }: URL): () => void {
-    const probes = this.#probes
-    probes.path = pathname
-    probes.awaited = Math.min(probes.awaited + 1, AWAITED_PROBES_MAX)
-    return () => void (probes.awaited = Math.max(probes.awaited - 1, 0))
+    this.#probes.path = pathname
+    this.#updateAwaited(awaited => Math.min(awaited + 1, AWAITED_PROBES_MAX))
+    return () => this.#updateAwaited(awaited => Math.max(awaited - 1, 0))
   }
 
-  /** Revision 0 counts nothing. Its lines still start requests, and account for probes. */
-  #count(lines: readonly string[], counter: RequestCounter, revision: number): void {
-    const [nowMs, hadUnreadLines] = [this.#options.clock.monotonicMs(), this.hasUnreadLines]
+  #updateAwaited(update: (awaited: number) => number): void {
+    const { read, unread } = this.#probes.awaited
+    this.#probes.awaited = { read: update(read), unread: update(unread) }
+  }
+
+  /** Revision 0 counts nothing. Its lines still start requests, show their shape, and account for probes. */
+  #count(lines: readonly string[], counter: RequestCounter, pollRevision: number): void {
+    const [atMs, hadUnreadLines] = [this.#options.clock.monotonicMs(), this.hasUnreadLines]
+    const readings = this.#parser.read(lines, { revision: pollRevision, atMs })
+    this.#hasRequests ||= readings.some(({ status }) => status !== undefined)
+    if (
+      !this.#hasRequests &&
+      this.#lines < LINES_BEFORE_NOTE &&
+      (this.#lines += lines.length) >= LINES_BEFORE_NOTE
+    )
+      this.#print(
+        this.#options.accessLogFormat === undefined
+          ? `recognized no request in ${LINES_BEFORE_NOTE} lines, so only uptime judges a change. Turn on the program's request log, or describe its lines with --access-log-format`
+          : `matched none of ${LINES_BEFORE_NOTE} lines with the given format, so only uptime judges a change. A format must match from the start of a line`,
+      )
     let hasCounted = false
-    for (const line of lines) {
-      const request = this.#parser.read(line)
-      this.#hasRequests ||= request !== undefined
-      if (!this.#hasRequests && ++this.#lines === LINES_BEFORE_NOTE)
-        this.#print(
-          this.#options.accessLogFormat === undefined
-            ? `recognized no request in ${LINES_BEFORE_NOTE} lines, so only uptime judges a change. Turn on the program's request log, or describe its lines with --access-log-format`
-            : `matched none of ${LINES_BEFORE_NOTE} lines with the given format, so only uptime judges a change. A format must match from the start of a line`,
-        )
-      if (request === undefined && requestIndexOf(line) >= 0 && !this.isRequestLine(line))
-        this.#unread.add(true, nowMs)
-      if (request === undefined || this.#isProbe(request)) continue
-      this.#unread.add(false, nowMs)
-      if (revision === 0) continue
-      const { status, method, path, durationMs = NaN } = request
+    for (const request of readings) {
+      if (this.#isProbe(request)) continue
+      this.#unread.add(request.status === undefined, atMs)
+      if (request.status === undefined || request.revision === 0) continue
+      const { status, method, path, durationMs = NaN, revision, shape } = request
+      if (shape !== undefined) this.#printShape(shape)
       const count = countOf(status === UNANSWERED ? 'failed' : httpOutcome(status))
       counter.add(count, revision)
       counter.addDuration(durationMs, successesOf(count), revision)
@@ -143,15 +152,26 @@ export class AccessLog {
   }
 
   /** Without a user agent, one line is subtracted for each probe. Ignoring their path would hide real requests. */
-  #isProbe({ method = 'GET', path, status, userAgent }: LoggedRequest): boolean {
-    if (userAgent !== undefined) return PROBE_USER_AGENT.test(userAgent) || IGNORED_PATHS.test(path ?? '')
+  #isProbe({ method = 'GET', path, status, userAgent }: Reading): boolean {
     const probes = this.#probes
+    const kind = status === undefined ? 'unread' : 'read'
+    if (userAgent !== undefined) {
+      // In some formats, only the user agents of probes are recognized.
+      if (userAgent === 'konor' && probes.awaited[kind] > 0) probes.awaited[kind]--
+      return PROBE_USER_AGENT.test(userAgent) || IGNORED_PATHS.test(path ?? '')
+    }
     const isOwn =
-      probes.awaited > 0 &&
+      probes.awaited[kind] > 0 &&
       method.toUpperCase() === 'GET' &&
-      (path === undefined ? status < 300 : path.split('?', 1)[0] === probes.path)
-    if (isOwn) probes.awaited--
+      (path === undefined ? status !== undefined && status < 300 : path.split('?', 1)[0] === probes.path)
+    if (isOwn) probes.awaited[kind]--
     return isOwn || IGNORED_PATHS.test(path ?? '')
+  }
+
+  #printShape(shape: string): void {
+    if (this.#printedShapes.has(shape) || this.#printedShapes.size >= PRINTED_SHAPES_MAX) return
+    this.#printedShapes.add(shape)
+    this.#options.warn(`--access-log reads this shape: ${shape}`)
   }
 
   /** Prints a note at most once in `NOTE_PAUSE_MS`, and never twice in a row. */

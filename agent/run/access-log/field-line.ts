@@ -1,7 +1,8 @@
 // Reads a line with named fields: JSON or logfmt.
 
-import { type LogEntry, pathOf, statusOf, UNANSWERED } from './log-entry.ts'
-import { QUOTED_END, readTextLine } from './text-line.ts'
+import { isNoResponse, type LogEntry, pathOf, statusOf, UNANSWERED } from './log-entry.ts'
+import { readRequestLike } from './request-like.ts'
+import { QUOTED_END } from './text-line.ts'
 
 /** Field names in lower case, without punctuation. */
 const NAMES = {
@@ -30,6 +31,9 @@ const CACHED_NAMES_MAX = 1_024
 /** A pair, or any other word. A quoted text is one word, even without its closing quote. */
 const LOGFMT_WORD = /(?:([\w.-]{1,40})=)?(?:"((?:[^"\\]|\\.)*)"?|([^ \t]+))/g
 
+/** Reads the text of a field such as `message`. */
+export type MessageReader = (message: string) => LogEntry | undefined
+
 type Role = keyof typeof NAMES
 type JsonObject = Readonly<Record<string, unknown>>
 
@@ -56,11 +60,21 @@ class Fields {
   controller: string | undefined
   durationMs: number | undefined
   hasTwoStatuses = false
+  hasNoResponse = false
+  readonly #shape: string
+  readonly #readMessage: MessageReader
+
+  constructor(shape: string, readMessage: MessageReader) {
+    this.#shape = shape
+    this.#readMessage = readMessage
+  }
 
   add(name: string, value: unknown): void {
     const unitMs = DURATION_UNITS.get(name)
     if (unitMs !== undefined) return this.addDuration(value, unitMs)
     const role = roleOf(name)
+    // A `code` of 0 usually means success.
+    if (role === 'status' && isNoResponse(value)) this.hasNoResponse ||= /status/i.test(name)
     if (role === 'status') return this.#addStatus(statusOf(value))
     if (role === undefined || typeof value !== 'string') return
     if (role === 'requestLine') {
@@ -88,16 +102,18 @@ class Fields {
   }
 
   entry(): LogEntry | undefined {
-    const { status, method, userAgent, message, durationMs } = this
+    const { method, userAgent, message, durationMs } = this
+    const status = this.status ?? (this.hasNoResponse ? UNANSWERED : undefined)
     // lograge names the controller. Outside Rails, `/up` may be an ordinary path.
     const path =
       this.controller === 'Rails::HealthController' || (this.controller !== undefined && this.path === '/up')
         ? '/health'
         : this.path
-    if (this.hasTwoStatuses) return undefined
     if (status !== undefined && method !== undefined && path !== undefined)
-      return { kind: 'request', status, method, path, userAgent, durationMs }
-    return message === undefined ? undefined : readTextLine(message)
+      return this.hasTwoStatuses
+        ? { kind: 'unread', method, path, userAgent }
+        : { kind: 'request', status, method, path, userAgent, durationMs, shape: this.#shape }
+    return message === undefined || this.hasTwoStatuses ? undefined : this.#readMessage(message)
   }
 
   #addStatus(status: number | undefined): void {
@@ -107,33 +123,32 @@ class Fields {
   }
 }
 
-export function readLogfmtLine(line: string): LogEntry | undefined {
-  if (QUOTED_END.test(line)) return undefined
-  const fields = new Fields()
+export function readLogfmtLine(line: string, readMessage: MessageReader): LogEntry | undefined {
+  if (QUOTED_END.test(line)) return readRequestLike(line)
+  const fields = new Fields('logfmt', readMessage)
   let words = 0
   for (const [, name, quoted, bare] of line.matchAll(LOGFMT_WORD))
-    if (++words > LOGFMT_WORDS_MAX) return undefined
+    if (++words > LOGFMT_WORDS_MAX) return readRequestLike(line)
     else if (name !== undefined) fields.add(name, quoted?.replaceAll('\\"', '"') ?? bare?.replace(/,$/, ''))
   return fields.entry()
 }
 
 /** `text` begins with a brace. */
-export function readJsonLine(text: string): LogEntry | undefined {
-  const fields = new Fields()
+export function readJsonLine(text: string, readMessage: MessageReader): LogEntry | undefined {
+  const fields = new Fields('JSON', readMessage)
   let object: JsonObject
   try {
     object = JSON.parse(text)
     fields.addObject(object)
-    if (repeatsStatus(text, object)) return undefined
+    if (repeatsStatus(text, object)) return readRequestLike(text)
   } catch {
-    // A program may print anything, so invalid JSON is only a line without a request.
-    return undefined
+    // A program may print anything, so invalid JSON is at most an unreadable request.
+    return readRequestLike(text)
   }
   const { logger, reqId, pid, httpRequest } = object
-  // Caddy logs an error twice, and an empty answer with status 0.
+  // Caddy logs an error twice.
   if (typeof logger === 'string' && /^http\.(?:log|handlers)\./.test(logger)) {
     if (!logger.startsWith('http.log.access')) return undefined
-    fields.status ??= 200
     fields.addDuration(object.duration, 1_000)
   }
   // Traefik logs nanoseconds.
@@ -157,7 +172,9 @@ function fastifyEntry(id: string, object: JsonObject, fields: Fields): LogEntry 
       ? { ...entry, kind: 'error', id }
       : entry
   }
-  return status !== undefined && path === undefined ? { kind: 'end', id, status, durationMs } : fields.entry()
+  return status !== undefined && path === undefined
+    ? { kind: 'end', id, status, durationMs, shape: 'JSON' }
+    : fields.entry()
 }
 
 /** A server that does not escape quotes lets a client add a second status, and parsing keeps only the last. */

@@ -1,5 +1,5 @@
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { type LogEntry, pathOf, statusOf } from './log-entry.ts'
+import { isNoResponse, type LogEntry, pathOf, statusOf, UNANSWERED } from './log-entry.ts'
 
 const FORMAT_LENGTH_MAX = 1_024
 const FIELDS = ['status', 'method', 'path', '*']
@@ -34,7 +34,8 @@ export function compileFormat(format: string): (line: string) => LogEntry | unde
       at = end + until.length
     }
     const { method, path: target } = values
-    const [status, path] = [statusOf(values.status), pathOf(target ?? '')]
+    const status = isNoResponse(values.status) ? UNANSWERED : statusOf(values.status)
+    const path = pathOf(target ?? '')
     const isValid = (target === undefined || path !== undefined) && /^[A-Za-z]+$/.test(method ?? 'GET')
     return status !== undefined && isValid ? { kind: 'request', status, method, path } : undefined
   }

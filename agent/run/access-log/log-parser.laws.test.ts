@@ -1,8 +1,7 @@
 import test from 'ava'
 import fc from 'fast-check'
 import { LINE_BYTES_MAX, LineSplitter } from './log-lines.ts'
-import { LogParser } from './log-parser.ts'
-import { linesByShape } from './log-shapes.test.kit.ts'
+import { linesByShape, requestsIn as read } from './log-shapes.test.kit.ts'
 
 const RUNS = {
   seed: 1,
@@ -23,11 +22,6 @@ const clientText = fc.array(fragment, { maxLength: 5 }).map(parts => parts.join(
 const answered = {
   method: fc.constantFrom('GET', 'POST', 'DELETE'),
   status: fc.constantFrom(200, 204, 302, 404, 500, 503),
-}
-
-function read(lines: readonly string[], format?: string) {
-  const parser = new LogParser(format)
-  return lines.flatMap(line => parser.read(line) ?? [])
 }
 
 test('each shape yields an ordinary request exactly once', t => {

@@ -1,9 +1,9 @@
 import test from 'ava'
 import { LogParser, UNFINISHED_REQUESTS_MAX } from './log-parser.ts'
+import { requestsIn } from './log-shapes.test.kit.ts'
 
 function read(lines: readonly string[], format?: string): readonly string[] {
-  const parser = new LogParser(format)
-  return lines.flatMap(line => parser.read(line) ?? []).map(({ path = '?', status }) => `${path} ${status}`)
+  return requestsIn(lines, format).map(({ path = '?', status }) => `${path} ${status}`)
 }
 
 test('outgoing calls and other lines are no requests', t => {
@@ -116,4 +116,122 @@ test('an invalid format names its fault', t => {
     ['{status}'.padEnd(2_000), /at most 1024/],
   ] as const)
     t.throws(() => new LogParser(format), { code: 'KONOR_RUN_USAGE', message })
+})
+
+const TIME = '[05/Mar/2026:08:15:02 +0100]'
+const common = (fields: string): string => `10.0.0.7 - - ${TIME} "GET /a HTTP/1.1" ${fields}`
+const statusFirst = (status: number, size: number): string =>
+  `10.0.0.7 - - ${TIME} ${status} "GET /b HTTP/1.1" ${size}`
+const gitea = (text: string): string =>
+  `2026/03/05 08:15:02 HTTPRequest [I] router: ${text} @ web/a.go:404(web.A)`
+const caddy = (status: number): string =>
+  JSON.stringify({ logger: 'http.log.access', request: { method: 'GET', uri: '/a' }, status })
+
+/** Each line arrives in its own poll. `-` is a poll without a result, and `?` an unreadable line. */
+function readByLine(lines: readonly string[], format?: string): string {
+  const parser = new LogParser(format)
+  const polls = lines.map(line => parser.read([line], { revision: 1, atMs: 0 }))
+  return polls.map(readings => readings.map(({ status }) => status ?? '?').join('+') || '-').join(' ')
+}
+
+for (const [title, lines, expected] of [
+  ['a size is no status', [statusFirst(502, 157), statusFirst(200, 512)], '502 200'],
+  ['a size is no status after a plain request', ['502 GET /a 157', '200 GET /a 404'], '502 200'],
+  [
+    'a size is no status beside a quoted or named one',
+    ['512 "200"', '512 status=502'].map(common),
+    '200 502',
+  ],
+  ['a line with two readings waits for the shape', [statusFirst(502, 200), statusFirst(200, 9)], '- 200+502'],
+  [
+    'an invented status does not move the shape',
+    ['200 9', '555 200', '999 200', '500 200'].map(common),
+    '200 555 - 500',
+  ],
+  [
+    'a line that contradicts the common format waits',
+    ['512 200', '404 200', '157 502'].map(common),
+    '- - 502+200+200',
+  ],
+  [
+    'invented statuses do not add up in a log that repeats the status',
+    [555, 556, 557].flatMap(status => ['200 9 200', `${status} 200 ${status}`]).map(common),
+    '200 555 200 556 200 557',
+  ],
+  ['a repeated status is one reading', [statusFirst(502, 502)], '502'],
+  [
+    'each writer has its own shape',
+    [statusFirst(200, 9), common('200 9'), statusFirst(502, 200), common('502 200')],
+    '200 200 502 502',
+  ],
+  ['a new format replaces the shape', ['200 9', '157 502', '200 503'].map(common), '200 502 503'],
+  [
+    'two writers with one layout leave a line with two readings undecided',
+    ['200 9', '9 200', '200 9', '200 502', '9 502'].map(common),
+    '200 200 200 - 502',
+  ],
+  [
+    'status 0 means no response',
+    [caddy(0), caddy(200), 'method=GET path=/a status=0', ...['000 0', '200 9', '0 200'].map(common)],
+    '499 200 499 499 200 499',
+  ],
+  [
+    "an application's code 0 is no status",
+    [
+      '{"method":"GET","path":"/a","code":0}',
+      '{"method":"GET","path":"/a","status":0,"res":{"statusCode":200}}',
+    ],
+    '- 200',
+  ],
+  [
+    'Gitea logs a panic instead of a status',
+    ['slow      GET /a for ::1:4100, elapsed 3001.2ms', 'failed    GET /a for ::1:4100, panic in 3.1ms'].map(
+      gitea,
+    ),
+    '- 500',
+  ],
+  [
+    "Gitea's router lines do not repeat its access log",
+    [common('200 9'), gitea('completed GET /a for ::1:4100, 200 OK in 1.2ms')],
+    '200 -',
+  ],
+  [
+    'only the prefix of a start may precede the other lines of Rails',
+    [
+      'job: Completed 500 rows in 3 s',
+      START,
+      'rescued KeyError (a)',
+      'Completed 200 OK in 1ms',
+      `web | ${START}`,
+      'web | KeyError (a):',
+    ],
+    '- - - 200 - 500',
+  ],
+  [
+    'a request without a readable status is unreadable',
+    [
+      '08:15:02;502;GET;/a;3ms',
+      'method:GET\turi:/a\tstatus:502',
+      '"https://shop/" "GET /a HTTP/1.1" 502 9',
+      '{"method":"GET","path":"/a","status":502,"ua":"a"b"}',
+      '{"method":"GET","path":"/a","status":502,"code":200}',
+    ],
+    '? ? ? ? ?',
+  ],
+  [
+    'starts, outgoing calls and error logs are not unreadable',
+    [
+      '08:15:02,503 [312] <-- GET /a from 10.0.0.200',
+      '/app/main.go GET http://stock/items 503',
+      'http://stock:80 "GET /items HTTP/1.1" 503 12',
+      '{"pid":312,"req":{"method":"GET","url":"/a"},"msg":"loaded 200 rows"}',
+      '2026/03/05 08:15:02 [error] 312#312: *5 connect() failed (111: refused) after 200 tries, request: "GET /a HTTP/1.1"',
+    ],
+    '- - - - -',
+  ],
+] as const)
+  test(title, t => void t.is(readByLine(lines), expected))
+
+test('a format reads status 0, and a request that it does not match is unreadable', t => {
+  t.is(readByLine(['0;/a', 'GET /a 502', 'started'], '{status};{path}'), '499 ? -')
 })
