@@ -64,9 +64,13 @@ testInBrowser('the overview leads to the findings of a group, which stay current
   await page.setViewportSize({ width: 390, height: 800 })
   t.deepEqual([...(await findVisualDefects(page)), ...(await person.accessibilityViolations())], [])
 
-  app.countRequest(true)
+  for (let count = 0; count < 10; count++) app.countRequest(true)
   app.countRequest(true, { route: '/cart' })
   await waitForFindings(page, ['note no-durations', 'note one-node'])
+  await page
+    .getByRole('list', { name: 'Evidence' })
+    .getByText(/^app: its SDK acknowledges each change; \d+ requests a minute on 1 route$/)
+    .waitFor()
   app.countRequest(true, { durationMs: 5 })
   await waitForFindings(page, ['note one-node'])
   await person.goTo('/')
