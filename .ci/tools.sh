@@ -17,8 +17,9 @@ install_tools() {
     install_conda linters ruff=0.16 mypy=2 actionlint=1 &&
     install_nats &&
     install_debian age ansible-core binutils busybox-static chromium chromium-headless-shell curl \
-      docker.io git-lfs haproxy iproute2 iptables \
-      nginx openssh-server openssl postgresql prometheus || return
+      docker.io git-lfs gunicorn haproxy iproute2 iptables \
+      nginx openssh-server openssl php-fpm postgresql procps prometheus &&
+    link_php_fpm || return
   [ "${1:-}" = full ] || return 0
   install_conda full kubernetes-node=1.34 coredns &&
     install_debian conntrack containerd containernetworking-plugins debootstrap docker-registry rpm runc \
@@ -35,6 +36,14 @@ install_nats() {
   [ "$("$tools/nats/bin/nats-server" --version 2>/dev/null)" != "nats-server: $version" ] || return 0
   command -v go >/dev/null || { echo "Go is missing, so nats-server is not installed." && return; }
   retry env GOBIN="$tools/nats/bin" go install "github.com/nats-io/nats-server/v2@$version"
+}
+
+# Debian's program has the version of PHP in its name.
+link_php_fpm() {
+  local program
+  for program in /usr/sbin/php-fpm[0-9]*; do
+    [ ! -e "$program" ] || { mkdir -p "$tools/ci/bin" && ln -sf "$program" "$tools/ci/bin/php-fpm"; } || return
+  done
 }
 
 # Only the requested programs get onto the PATH, so an environment's own Python or OpenSSL hides nothing.

@@ -2,10 +2,10 @@
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import type { ExecutionContext } from 'ava'
 import type { ChildProgram } from './child-program.test.kit.ts'
 import { freePort } from './free-port.test.kit.ts'
 import { KONOR_MAIN, spawnKonor, type RunResult, runKonor, type RunOptions } from './spawn-konor.test.kit.ts'
+import type { TeardownContext } from './teardown-context.test.kit.ts'
 import { tempDir } from './temp-dir.test.kit.ts'
 import { journalDirectory, placeJournal } from './test-journal.test.kit.ts'
 
@@ -21,7 +21,7 @@ spec: { sets: [/teams/payments], policy: eventual }
 `
 
 /** Runs a central and agents as separate processes on free loopback ports, until the test ends. */
-export async function startCluster(t: ExecutionContext) {
+export async function startCluster(t: TeardownContext) {
   const home = tempDir(t)
   const [httpPort, linkPort] = [await freePort(), await freePort()]
   const url = `http://127.0.0.1:${httpPort}`

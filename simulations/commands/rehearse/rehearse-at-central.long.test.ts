@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import test from 'ava'
+import test, { type ExecutionContext } from 'ava'
 import { pollUntil } from '../../kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../kit/spawn-konor.test.kit.ts'
 import { testInFull } from '../../kit/test-in-full.test.kit.ts'
@@ -21,7 +21,7 @@ spec: { sets: [/teams/payments], policy: strong }
 `
 
 /** Starts a central with one agent, and writes a manifest that changes its configuration. */
-async function startPayments(t: Parameters<typeof startCluster>[0]) {
+async function startPayments(t: ExecutionContext) {
   const cluster = await startCluster(t)
   const { home, up, agent, konor } = cluster
   await up()
