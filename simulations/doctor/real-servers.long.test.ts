@@ -105,7 +105,7 @@ const PHP_VERIFIED: Setup = {
 
 const UNLOADED = { finding: 'fail unloaded', advice: /^--on-change restart /, harm: 'unloaded' } as const
 const UNVERIFIED = { finding: 'warn unverified-load', advice: /^--verify /, harm: 'unloaded' } as const
-const UNVERIFIED_COMMAND = { ...UNVERIFIED, advice: /^--verify .*\n.*--on-change restart/ } as const
+const UNVERIFIED_COMMAND = { ...UNVERIFIED, advice: /^--on-change restart / } as const
 const NGINX_COUNTED = withCommand('restart', ...LOG_FILE)
 
 /** The slowest come first. */

@@ -204,7 +204,7 @@ test('konor run may only supervise a program that has an SDK', async t => {
 test('each fix for missing counts fits its service', async t => {
   const { report, findings } = await setup(t)
   for (const [fields, expected] of [
-    [{ requests: 'unsupported', wrapper: true }, /konor run .* --access-log - --/],
+    [{ requests: 'unsupported', wrapper: true }, /--access-log - #/],
     [{ requests: 'unsupported', wrapper: true, withoutCommand: true }, /--access-log FILE #/],
     [{ requests: 'uncounted', wrapper: true, unreadLines: true }, /--access-log-format '/],
   ] as const) {

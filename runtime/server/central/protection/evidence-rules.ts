@@ -16,7 +16,7 @@ import {
 } from './evidence.ts'
 import { bakedPools } from './forecast-rollout.ts'
 import { type GroupFacts, type GroupRule, nodesText, type Verdict } from './group-facts.ts'
-import { acceptLine, runCommand, watchedServices } from './process-rules.ts'
+import { acceptLine, watchedServices } from './process-rules.ts'
 
 export const EVIDENCE_RULES = {
   unloaded: facts =>
@@ -28,17 +28,20 @@ export const EVIDENCE_RULES = {
     })),
 
   'unverified-load': facts =>
-    servicesThatLoad(facts, 'unverified').map(({ process, name, where, reports }) => ({
-      level: 'warn',
-      text:
-        `nothing confirms that ${name} loads a change${where}, so a rollout may watch its old values. ` +
-        (reports.some(one => one.withoutCommand)
-          ? 'Add --verify'
-          : 'Add --verify, or use --on-change restart') +
-        '. If the program watches its files, accept this risk',
-      fix: `${flagLine('--verify COMMAND', name)}. COMMAND must fail unless the program runs the new values`,
-      process,
-    })),
+    servicesThatLoad(facts, 'unverified').map(({ process, name, where, reports }) => {
+      // A restart always loads the change. A reload may not, and `--verify` would then reject good changes too.
+      const [remedy, fix] = reports.some(one => one.withoutCommand)
+        ? [
+            'Give konor run a --reload and a --verify',
+            `${flagLine('--verify COMMAND', name)}. COMMAND must fail unless the program runs the new values`,
+          ]
+        : [
+            'Restart it, or add a --verify that fails unless it runs the new values',
+            `${flagLine('--on-change restart', name)}, in place of any --reload`,
+          ]
+      const text = `nothing confirms that ${name} loads a change${where}, so a rollout may watch its old values. ${remedy}. If the program watches its files, accept this risk`
+      return { level: 'warn', text, fix, process }
+    }),
 
   uncounted: facts =>
     watchedServices(facts).flatMap(service => {
@@ -140,7 +143,9 @@ function countingAdvice(facts: GroupFacts, process: string, report: ServiceRepor
   if (report?.requests === 'unsupported' && report.wrapper)
     return {
       remedy: 'Give konor run --access-log or --scrape',
-      fix: report.withoutCommand ? flagLine('--access-log FILE', name) : runCommand(facts, process),
+      fix: report.withoutCommand
+        ? flagLine('--access-log FILE', name)
+        : `${flagLine('--access-log -', name)}. If it logs to a file, name that file`,
     }
   if (report?.requests === 'unsupported')
     return { remedy: 'Upgrade its SDK, or give konor run --access-log or --scrape', fix }

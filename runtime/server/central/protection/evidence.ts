@@ -68,7 +68,8 @@ function loadsOf(view: StateView, node: string, report: ProcessReport): Loads {
   if (report.loads !== undefined) return report.loads
   if (report.restartsOnChange || isKubeSync(report)) return 'restart'
   const version = contextAt(view, nodeAddress(node))?.version ?? ''
-  return report.wrapper || versionSkew(version, REPORTS_WRAPPERS_SINCE) === 'behind' ? 'unknown' : 'sdk'
+  const isOldAgent = report.traffic === undefined && versionSkew(version, REPORTS_WRAPPERS_SINCE) === 'behind'
+  return report.wrapper || isOldAgent ? 'unknown' : 'sdk'
 }
 
 export function isKubeSync({ process, slow }: Pick<ProcessReport, 'process' | 'slow'>): boolean {

@@ -162,7 +162,7 @@ function timingAdvice(reports: readonly ServiceReport[]): string {
     : 'Upgrade its SDK. If it counts requests with its own calls, pass the duration'
 }
 
-export function runCommand({ group }: GroupFacts, process: string | undefined): string {
+function runCommand({ group }: GroupFacts, process: string | undefined): string {
   const name = process === undefined ? 'NAME' : quotedName(process, 'shell')
   return `konor run --group ${group.name} --process ${name} --access-log - -- COMMAND`
 }
