@@ -124,21 +124,27 @@ export function declareRun(program: CliCommand): void {
 function declareExamples(subcommand: CliCommand): void {
   subcommand
     .example(
-      'konor run --group payments-prod -- node server.js',
-      'Run a server and restart it after each change',
+      'konor run --group payments-prod --access-log - -- node server.js',
+      'Restart a server after each change, and count the requests that it logs',
     )
     .example(
-      "konor run --group web --file nginx.conf=/etc/nginx/nginx.conf --check 'nginx -t' --reload 'systemctl reload nginx'",
-      'Validate a file and reload a service that systemd runs',
+      "konor run --group web --file nginx.conf=/etc/nginx/nginx.conf --check 'nginx -t' " +
+        "--reload 'pgrep -P $(cat /run/nginx.pid) > /run/nginx.workers; systemctl reload nginx' " +
+        "--verify 'pgrep -P $(cat /run/nginx.pid) | grep -qvxFf /run/nginx.workers' " +
+        '--settle 5s --access-log /var/log/nginx/access.log',
+      'Reload an nginx that systemd runs, and verify that it started new workers',
     )
     .example(
-      'konor run --group shop --health http://localhost:8080/ready -- ./shop',
-      'Apply a change only when the server is ready with it',
+      'konor run --group shop --health http://localhost:8080/ready --scrape http://localhost:8080/metrics -- ./shop',
+      'Apply a change only when the server is ready with it, and count requests from its metrics',
     )
     .example('konor run --group nightly --once -- ./backup.sh', 'Run a script once and return its exit code')
-    .example('konor run --group web --file /config/site.json', 'Keep a file up to date for another container')
+    .example(
+      'konor run --group web --file /config/site.json --scrape http://localhost:8080/metrics',
+      'Update a file that another container watches. Its Group needs acceptRisks: [unverified-load]',
+    )
     .example('konor run --services /etc/konor/services.yaml', 'Run several services in one process')
-    .next('konor describe group GROUP shows whether the node applied the revision.')
+    .next('konor describe group GROUP shows whether the node applied the revision, and what a rollout tests.')
 }
 
 function declareFileOptions(subcommand: CliCommand): CliCommand {
