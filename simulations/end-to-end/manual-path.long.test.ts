@@ -48,6 +48,12 @@ test("the path's commands work, and the checklist's policy survives a day in pro
   }
   t.regex(printed, /^2 groups checked: 2 ok$/m, 'the path ends with a clean doctor')
   t.notRegex(printed, /^(warn|fail) /m)
+  const drill = JSON.parse(await run('konor job show "$job" -o json')) as JobView
+  t.like(drill.groups, [{ group: 'shop-staging', outcome: 'rolled-back' }])
+  t.is(drill.groups.length, 1, 'the drill does not reach production')
+  t.regex(drill.groups[0]?.reason ?? '', /shop failed [\d.]+% of \d+ requests/)
+  await run('konor config get /shop/staging/database', 'staging-db.internal')
+  await run('curl -fs 127.0.0.1:3004', 'limit=500 checkout=true')
   await run('cat alerts.log', 'key/olga ran konor alert test')
   t.regex(shell.stderr, /limit must be positive/)
   t.regex(shell.stderr, /shop failed [\d.]+% of \d+ requests/)
