@@ -84,7 +84,7 @@ export async function startProduction(t: ExecutionContext, openssl: string): Pro
   writeFileSync(join(home, 'unchanged.yaml'), declarations.join('---\n'))
   await shell.run(`konor apply -f ~/unchanged.yaml --wait
     (cd; ${blockOfReadme('konor backup').replace('/var/lib/konor', 'central')})
-    until konor doctor; do sleep 1; done`)
+    until konor doctor --strict; do sleep 1; done`)
   t.regex(await shell.run(blockOfReadme('konor doctor')), /^\s*(note .*\n){1,3}2 groups checked: 2 ok\n$/)
   await shell.run('konor apply -f config/ --wait; rm ~/central/admin.key ~/shop-secrets/olga.key')
 
