@@ -51,7 +51,8 @@ test("the path's commands work, and the checklist's policy survives a day in pro
   const drill = JSON.parse(await run('konor job show "$job" -o json')) as JobView
   t.like(drill.groups, [{ group: 'shop-staging', outcome: 'rolled-back' }])
   t.is(drill.groups.length, 1, 'the drill does not reach production')
-  t.regex(drill.groups[0]?.reason ?? '', /shop failed [\d.]+% of \d+ requests/)
+  // The shop has one route, so the rule for a broken route can decide before the rule for the total.
+  t.regex(drill.groups[0]?.reason ?? '', /shop failed [\d.]+% of \d+ requests|GET \S+ has failed \d+ times/)
   await run('konor config get /shop/staging/database', 'staging-db.internal')
   await run('curl -fs 127.0.0.1:3004', 'limit=500 checkout=true')
   await run('cat alerts.log', 'key/olga ran konor alert test')
