@@ -87,7 +87,7 @@ function prepareNode(root: string, database: string, databasePort: number): stri
   writeFileSync(
     join(root, 'nginx/nginx.conf'),
     `pid nginx.pid; error_log stderr; events {}
-    http { access_log off; ${temporary.join(' ')} add_header Worker $pid; include conf.d/*.conf; }`,
+    http { access_log access.log; ${temporary.join(' ')} add_header Worker $pid; include conf.d/*.conf; }`,
   )
   for (const name of ['nginx.liquid', 'postgresql.liquid', 'login.liquid'])
     writeFileSync(join(root, name), fromGuide(name))
@@ -95,6 +95,7 @@ function prepareNode(root: string, database: string, databasePort: number): stri
   return fromGuide('services.yaml')
     .replace('nginx -t', `${nginx.join(' ')} -t`)
     .replace('[nginx,', `[${nginx.join(', ')},`)
+    .replace('/var/log/nginx', join(root, 'nginx'))
     .replace('/usr/lib/postgresql/15/bin', postgresFolder())
     .replaceAll('/etc/postgresql/15/main', data)
     .replaceAll('/etc/', `${root}/`)
@@ -150,13 +151,13 @@ async function startShop(t: ExecutionContext, vaultProgram: string) {
   const nodes = await Promise.all([startNode(1), startNode(2), startNode(3)])
   const set = (...entries: string[]) =>
     konor(['config', 'set', '/shop', ...entries, '--wait', '--timeout', '2m'])
-  return { nodes, set }
+  return { nodes, set, konor }
 }
 
 testWithPrograms(
   'a port that is taken on the first node is rolled back before the others see it',
   async (t, vault) => {
-    const { nodes, set } = await startShop(t, vault)
+    const { nodes, set, konor } = await startShop(t, vault)
     const [first, ...others] = nodes
     const allServe = (expected: string) =>
       Promise.all(
@@ -174,6 +175,9 @@ testWithPrograms(
     const good = await set(`upstreams=["${green}"]`, 'work_mem=16MB')
     t.is(good.code, 0, good.err)
     await allServe('green 16MB')
+    const { out: findings } = await konor(['doctor', 'shop'])
+    t.regex(findings, /^postgresql: a --verify command confirms each change/m)
+    t.notRegex(findings, /^(warn|fail) +(unloaded|unverified-load|uncounted +shop: (postgresql|login))/m)
 
     const takenPort = await freePort()
     await serve(t, 'another program', takenPort, first.address)

@@ -79,10 +79,13 @@ withNginx('a site that passes nginx -t and answers 502 stops at one server', asy
   )
   for (const { commands, output } of STEPS) t.true((await run(commands)).endsWith(output), commands)
 
+  t.regex(await run('konor doctor nginx'), /nginx: a --verify command confirms each change; \d+ requests/)
   t.regex(shell.stderr, /Address already in use[^]*access log/)
   const hit = [web1, web2].filter(({ root }) =>
     readFileSync(join(root, 'access.log'), 'utf8').includes('" 502 '),
   )
   t.is(hit.length, 1)
   t.is(await run('curl -sS http://web1:8080 http://web2:8080').then(text => text.trim()), 'shop\nshop')
+  await run(`sed -i 's/, with: { bake: 10s }//' nginx.yaml; konor apply -f . --wait`)
+  t.regex(await run('konor doctor nginx --strict || true'), /^1 group checked: 1 ok$/m)
 })

@@ -1,5 +1,6 @@
 # Recipes for daemons that keep their own systemd units, with the paths of Debian 12.
 # Copy the services that you need to /etc/konor/services.yaml. Each needs a group, and a folder in `entriesFrom`.
+# If a comment has an `acceptRisks` line, add that line to the Group's spec.
 #
 # `reset-failed` lets a restore start a daemon whose crashes have reached systemd's start limit.
 services:
@@ -14,6 +15,7 @@ services:
     access-log: /var/log/nginx/access.log
 
   # The master process counts the reloads that failed since the last good one. This needs socat.
+  # rsyslog writes the log file.
   haproxy:
     group: haproxy
     folder: haproxy=/etc/haproxy
@@ -23,16 +25,21 @@ services:
       echo show proc | socat - /run/haproxy-master.sock | grep -q 'failed: 0]' ||
         { journalctl -u haproxy -o cat -n 20 | grep ALERT | tail -n 2; false; }
     settle: 5s
+    access-log: /var/log/haproxy.log
 
   # `caddy reload` reports the result. A failed `systemctl reload` would leave the unit in the state `reloading`.
+  # Each site needs a `log` directive with `output file /var/log/caddy/access.log`.
+  # acceptRisks: [unverified-load], because the reload command itself fails when the load fails.
   caddy:
     group: caddy
     folder: caddy=/etc/caddy
     reload: |
       systemctl is-active -q caddy || systemctl start caddy
       runuser -u caddy -- caddy reload --force --config /etc/caddy/Caddyfile
+    access-log: /var/log/caddy/access.log
 
   # These views list what PostgreSQL could not apply, including settings that need a restart.
+  # acceptRisks: [uncounted], because a database serves no HTTP requests.
   postgresql:
     group: postgresql
     folder: postgresql=/etc/postgresql/15/main
@@ -46,6 +53,7 @@ services:
     settle: 3s
 
   # PgBouncer reports a failed reload only in its log.
+  # acceptRisks: [uncounted], because a connection pool serves no HTTP requests.
   pgbouncer:
     group: pgbouncer
     folder: pgbouncer=/etc/pgbouncer
@@ -59,6 +67,7 @@ services:
     settle: 3s
 
   # The check runs as the daemon's user, so it also finds a file that Prometheus cannot read. This needs curl.
+  # acceptRisks: [uncounted], because a wrong rule or target fails no request.
   prometheus:
     group: prometheus
     folder: prometheus=/etc/prometheus
@@ -70,6 +79,7 @@ services:
     settle: 5s
 
   # Redis cannot reload its file, so every change restarts it. systemd waits until Redis is ready.
+  # acceptRisks: [uncounted], because a database serves no HTTP requests.
   redis:
     group: redis
     folder: redis=/etc/redis
@@ -77,6 +87,7 @@ services:
     verify: systemctl is-active -q redis-server
 
   # sshd exits at a reload if it cannot listen. systemd then removes /run/sshd, which `sshd -t` needs.
+  # acceptRisks: [uncounted], because sshd serves no HTTP requests.
   sshd:
     group: sshd
     folder: sshd=/etc/ssh
