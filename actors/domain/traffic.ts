@@ -13,17 +13,19 @@ const BUSY_PRECISION_MS = 600_000
 
 /** The traffic of one process name on one node. An agent reports only larger changes of it. */
 export interface Traffic {
-  /** The mean of the last hour. */
-  readonly perMinute: number
+  /** The requests of the last hour, or their rate if the process is younger. */
+  readonly perHour: number
   /** The number of routes with a success in that hour. */
   readonly routes: number
-  /** The most requests within three minutes of the last day, up to `JUDGED_REQUESTS_MIN`. */
+  /** The most requests within three minutes of the last day, up to `JUDGED_REQUESTS_MIN`. Failed ones do not count. */
   readonly peak: number
   /** When it last had that many, by the agent's clock. */
   readonly peakAtMs: number
+  /** The most requests within one hour of the last day. Failed ones do not count. */
+  readonly busiestHour: number
 }
 
-export const NO_TRAFFIC: Traffic = { perMinute: 0, routes: 0, peak: 0, peakAtMs: 0 }
+export const NO_TRAFFIC: Traffic = { perHour: 0, routes: 0, peak: 0, peakAtMs: 0, busiestHour: 0 }
 
 /** When one node last had enough requests of a process name. A group still knows that after a deploy. */
 export interface BusyTime {

@@ -21,14 +21,14 @@ function reportsOf(seconds: number, requestsAt: (second: number) => number): rea
 }
 
 test('one request is no traffic, and a request every 15 seconds is', t => {
-  t.like(reportsOf(HOUR, second => Number(second === 0)).at(-1), { perMinute: 0, peak: 1 })
+  t.like(reportsOf(HOUR, second => Number(second === 0)).at(-1), { peak: 1, busiestHour: 1 })
   t.like(reportsOf(HOUR, second => Number(second % 25 === 0)).at(-1), { peak: 8 })
   t.like(reportsOf(HOUR, second => Number(second % 15 === 0)).at(-1), { peak: 10 })
 })
 
 test('steady traffic has its rate within seconds, and only the routes with a success', t => {
-  const { perMinute = 0, routes } = reportsOf(15, () => 5).at(-1) ?? {}
-  t.true(perMinute >= 300 && perMinute <= 375, String(perMinute))
+  const { perHour = 0, routes } = reportsOf(15, () => 5).at(-1) ?? {}
+  t.true(perHour >= 5 * HOUR && perHour <= 6.25 * HOUR, String(perHour))
   t.is(routes, 3)
 })
 
@@ -41,6 +41,12 @@ test('a daily cycle causes fewer than 40 reports a day, and the last one is at m
 
 test('a busy period counts for a day', t => {
   const busyAtFirst = (second: number): number => Number(second < 10 * MINUTE)
-  t.like(reportsOf(DAY, busyAtFirst).at(-1), { perMinute: 0, routes: 0, peak: 10 })
+  t.like(reportsOf(DAY, busyAtFirst).at(-1), { perHour: 0, routes: 0, peak: 10, busiestHour: 600 })
   t.like(reportsOf(DAY + HOUR, busyAtFirst).at(-1), { peak: 0 })
+})
+
+test('failed requests have a rate, but no peak', t => {
+  const meter = new TrafficMeter()
+  meter.add({ revision: 1, total: 100, failed: 100 }, 0)
+  t.like(meter.read(60_000, 60_000), { perHour: 6_000, peak: 0, busiestHour: 0 })
 })

@@ -46,21 +46,40 @@ class RecentSum {
   }
 }
 
-/** Measures the traffic of one process name, on any revision. Times are monotonic, unless they are named `wallMs`. */
+/** The highest of some values within the last day, and when it last occurred. */
+class DailyPeak {
+  value = 0
+  wallMs = 0
+
+  add(value: number, wallMs: number): void {
+    if (value < this.value && wallMs - this.wallMs <= TRAFFIC_MEMORY_MS) return
+    this.value = value
+    this.wallMs = Math.floor(wallMs)
+  }
+}
+
+/**
+ * Measures the traffic of one process name, on any revision. The peaks omit failed requests, because no change can
+ * look worse than those. Times are monotonic, unless they are named `wallMs`.
+ */
 export class TrafficMeter {
-  readonly #window = new RecentSum(REQUEST_SLOT_MS, REQUEST_SLOTS_MAX)
   readonly #hour = new RecentSum(MINUTE_MS, MEAN_MS / MINUTE_MS)
+  readonly #answered = {
+    window: new RecentSum(REQUEST_SLOT_MS, REQUEST_SLOTS_MAX),
+    hour: new RecentSum(MINUTE_MS, MEAN_MS / MINUTE_MS),
+  }
+  readonly #peak = new DailyPeak()
+  readonly #busiestHour = new DailyPeak()
   /** When each route last had a success. */
   readonly #routes = new Map<string, number>()
   #firstMs = Infinity
-  #peak = { peak: 0, peakAtMs: 0 }
   #reported = NO_TRAFFIC
   #next = { atMs: -Infinity, pauseMs: PAUSE_MS.first }
 
-  add({ total, routes = [] }: RevisionCount, nowMs: number): void {
+  add({ total, failed, routes = [] }: RevisionCount, nowMs: number): void {
     this.#firstMs = Math.min(this.#firstMs, nowMs)
-    this.#window.add(total, nowMs)
     this.#hour.add(total, nowMs)
+    for (const sum of Object.values(this.#answered)) sum.add(total - failed, nowMs)
     for (const { route = '', path = '', ...count } of routes) {
       const key = `${route} ${path}`
       if (successesOf(count) > 0 && (this.#routes.size < ROUTES_MAX || this.#routes.has(key)))
@@ -70,29 +89,27 @@ export class TrafficMeter {
 
   /** Returns the same object until the traffic has changed enough for a report. */
   read(nowMs: number, wallMs: number): Traffic {
-    const peak = Math.min(this.#window.total(nowMs), JUDGED_REQUESTS_MIN)
-    if (peak >= this.#peak.peak || wallMs - this.#peak.peakAtMs > TRAFFIC_MEMORY_MS)
-      this.#peak = { peak, peakAtMs: Math.floor(wallMs) }
-    const reported = this.#reported
-    const isOutdated =
-      this.#peak.peak !== reported.peak || (peak > 0 && this.#peak.peakAtMs - reported.peakAtMs >= REFRESH_MS)
+    const recent = Math.min(this.#answered.window.total(nowMs), JUDGED_REQUESTS_MIN)
+    this.#peak.add(recent, wallMs)
+    this.#busiestHour.add(this.#answered.hour.total(nowMs), wallMs)
+    const [reported, { value: peak, wallMs: peakAtMs }] = [this.#reported, this.#peak]
+    const isOutdated = peak !== reported.peak || (recent > 0 && peakAtMs - reported.peakAtMs >= REFRESH_MS)
     if (!isOutdated && nowMs < this.#next.atMs) return reported
-    const traffic = { ...this.#figures(nowMs), ...this.#peak }
-    const hasChanged =
-      differ(traffic.perMinute, reported.perMinute) || differ(traffic.routes, reported.routes)
+    const traffic = { ...this.#figures(nowMs), peak, peakAtMs, busiestHour: this.#busiestHour.value }
+    const hasChanged = differ(traffic.perHour, reported.perHour) || differ(traffic.routes, reported.routes)
     if (!isOutdated && !hasChanged) return reported
     const pauseMs = isOutdated ? this.#next.pauseMs : Math.min(2 * this.#next.pauseMs, PAUSE_MS.max)
     this.#next = { atMs: nowMs + pauseMs, pauseMs }
     return (this.#reported = traffic)
   }
 
-  #figures(nowMs: number): Pick<Traffic, 'perMinute' | 'routes'> {
+  #figures(nowMs: number): Pick<Traffic, 'perHour' | 'routes'> {
     for (const [key, atMs] of this.#routes) if (nowMs - atMs > MEAN_MS) this.#routes.delete(key)
     const total = this.#hour.total(nowMs)
     // A few requests in a few seconds are no rate.
-    const shortestMs = isEnoughToJudge(total) ? REQUEST_SLOT_MS : MINUTE_MS
+    const shortestMs = isEnoughToJudge(total) ? REQUEST_SLOT_MS : REQUEST_SLOT_MS * REQUEST_SLOTS_MAX
     const spanMs = Math.min(Math.max(nowMs - this.#firstMs, shortestMs), MEAN_MS)
-    return { perMinute: Math.round((total * MINUTE_MS) / spanMs), routes: this.#routes.size }
+    return { perHour: Math.round((total * MEAN_MS) / spanMs), routes: this.#routes.size }
   }
 }
 

@@ -176,7 +176,7 @@ testWithPrograms(
     t.is(good.code, 0, good.err)
     await allServe('green 16MB')
     const { out: findings } = await konor(['doctor', 'shop'])
-    t.regex(findings, /^postgresql: a --verify command confirms each change/m)
+    t.regex(findings, /^postgresql: passes its --verify command after each change/m)
     t.notRegex(findings, /^(warn|fail) +(unloaded|unverified-load|uncounted +shop: (postgresql|login))/m)
 
     const takenPort = await freePort()

@@ -79,7 +79,10 @@ withNginx('a site that passes nginx -t and answers 502 stops at one server', asy
   )
   for (const { commands, output } of STEPS) t.true((await run(commands)).endsWith(output), commands)
 
-  t.regex(await run('konor doctor nginx'), /nginx: a --verify command confirms each change; \d+ requests/)
+  t.regex(
+    await run('konor doctor nginx'),
+    /nginx: passes its --verify command after each change; \d+ requests/,
+  )
   t.regex(shell.stderr, /Address already in use[^]*access log/)
   const hit = [web1, web2].filter(({ root }) =>
     readFileSync(join(root, 'access.log'), 'utf8').includes('" 502 '),

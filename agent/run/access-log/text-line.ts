@@ -114,7 +114,10 @@ function readQuoted(request: Request): LogEntry | undefined {
   const head = earlier === null ? before.slice(0, -1) : `${before.slice(0, earlier.index)} ${earlier[1]}`
   // A dash after the request is an empty field, so the status may be anywhere.
   const isCommon =
-    earlier === null && later !== null && !later[0].includes('" - ') && AFTER_COMMON_STATUS.test(rest)
+    earlier === null &&
+    later !== null &&
+    !later[0].includes('" - ') &&
+    (AFTER_COMMON_STATUS.test(rest) || /status/.test(later[0]))
   const line = fieldsLine(request, fieldsOf(head), fieldsOf(tail), {
     isQuoted: true,
     isCommon,

@@ -7,7 +7,7 @@ export const LOAD_TEXTS = {
   never: 'cannot load a change',
   unverified: 'nothing confirms that it loads a change',
   unknown: 'its agent or konor run is too old to report how it loads a change',
-  verified: 'a --verify command confirms each change',
+  verified: 'passes its --verify command after each change',
   restart: 'restarts on each change',
   sdk: 'its SDK acknowledges each change',
 } as const

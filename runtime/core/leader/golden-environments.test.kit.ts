@@ -105,3 +105,28 @@ export async function recordBatches(core: TestCore): Promise<void> {
   await apply('stop-prod', 'p1')
   if (core.group('stop-prod').committed?.carries?.length !== 1) throw new Error('the batch did not commit')
 }
+
+/** Records an urgent apply that adds a new layer, a merge that keeps it, and a node that reports its traffic. */
+export async function recordKeptLayers(core: TestCore): Promise<void> {
+  const group = (sets: string): string => `Group kept { sets: [${sets}], policy: eventual }`
+  const files = manifests('ConfigSet /kept { entries: { a: 1 } }', group('/kept'))
+  const urgent = manifests('ConfigSet /kept/off { entries: { a: 0 } }', group('/kept, /kept/off'))
+  const writes = writesOf(core)
+  for (const [text, options] of [
+    [files, {}],
+    [urgent, { urgent: true }],
+    [files, { keepEdits: true }],
+  ] as const) {
+    core.clock.advanceBy(1)
+    await writes.apply([{ file: 'kept.yaml', text }], options, { ...ROOT, message: 'incident' })
+    await core.quiet()
+  }
+  await core.joinAs(ROOT, 'kept', 'k1')
+  const traffic = { perHour: 600, routes: 1, peak: 10, peakAtMs: core.clock.wallMs(), busiestHour: 600 }
+  core.programs.set('k1', [
+    { process: 'web', instance: '1', revision: 2, state: 'running', sinceMs: 0, traffic },
+  ])
+  await core.applied('kept', 2, 'k1')
+  const { layerEdits, busyTimes } = core.group('kept')
+  if (layerEdits === undefined || busyTimes === undefined) throw new Error('the group did not store both')
+}

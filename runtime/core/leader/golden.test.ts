@@ -13,6 +13,7 @@ import { runDeliveryScenario } from '../../platform/deployments/controllers/deli
 import {
   recordBatches,
   recordEnvironments,
+  recordKeptLayers,
   recordLinkFaults,
   recordStops,
 } from './golden-environments.test.kit.ts'
@@ -284,6 +285,7 @@ async function generateJournal(): Promise<string> {
   await recordEnvironments(core)
   await recordStops(core)
   await recordBatches(core)
+  await recordKeptLayers(core)
   await recordLostNodes(core)
   await recordLivingFleet(core)
   // By now, only the `leads` team may change that group.

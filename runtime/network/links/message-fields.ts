@@ -384,10 +384,11 @@ function decodeProgram(fields: MessageFields): ProcessReport {
 
 function decodeTraffic(fields: MessageFields): Traffic {
   return {
-    perMinute: fields.integer('perMinute'),
+    perHour: fields.integer('perHour'),
     routes: fields.integer('routes'),
     peak: fields.integer('peak'),
     peakAtMs: fields.integer('peakAtMs'),
+    busiestHour: fields.integer('busiestHour'),
   }
 }
 

@@ -14,7 +14,7 @@ const GOOD = 'Policy good { uses: guarded-strict, with: { failureBudget: 1 } }'
 
 /** The waves of four nodes have one, one and two of them. */
 const withPeak = (peak: number, peakAtMs = 2 * DAY_MS) => ({
-  traffic: { perMinute: peak, routes: 2, peak, peakAtMs },
+  traffic: { perHour: 20 * peak, routes: 2, peak, peakAtMs, busiestHour: 20 * peak },
 })
 
 /** Starts a group without findings. `report` changes the process of the first nodes. */
@@ -51,6 +51,9 @@ test("a service's reports decide the level of its findings", async t => {
     [withPeak(1), 4, 'fail uncounted'],
     [withPeak(3), 4, 'fail uncounted'],
     [withPeak(5), 4, ''],
+    [{ traffic: { ...withPeak(5).traffic, perHour: 0 } }, 4, ''],
+    [{ traffic: { ...withPeak(5).traffic, perHour: 5, busiestHour: 5 } }, 4, 'fail uncounted'],
+    [{ traffic: { ...withPeak(0).traffic, perHour: 6_000 } }, 4, 'fail uncounted'],
     [withPeak(9, DAY_MS - 1), 4, 'fail uncounted'],
     [{ unreadLines: true }, 1, 'warn uncounted'],
     [{ requests: 'uncounted', unreadLines: true }, 4, 'fail uncounted'],
@@ -219,7 +222,7 @@ test("the doctor, the group's view and a job's note have the same evidence, also
   const { job } = core.group('shop').committed ?? { job: '' }
   await report({ wrapper: true, loads: 'restart', ...withPeak(10) })
   t.deepEqual(reads.evidence('shop')?.map(evidenceText), [
-    'restarts on each change; 40 requests a minute on 2 routes',
+    'restarts on each change; 13 requests a minute on 2 routes',
   ])
   t.notRegex(reads.job(job).note ?? '', /untested/)
   await report({ wrapper: true, loads: 'unverified' }, 1)

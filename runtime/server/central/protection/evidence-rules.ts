@@ -15,14 +15,14 @@ import {
   type ServiceReport,
 } from './evidence.ts'
 import { bakedPools } from './forecast-rollout.ts'
-import { type GroupFacts, type GroupRule, nodesText, type Verdict } from './group-facts.ts'
+import { type GroupFacts, type GroupRule, nodesText, quotedName, type Verdict } from './group-facts.ts'
 import { acceptLine, watchedServices } from './process-rules.ts'
 
 export const EVIDENCE_RULES = {
   unloaded: facts =>
     servicesThatLoad(facts, 'never').map(({ process, name, where, isEverywhere }) => ({
       level: isEverywhere ? 'fail' : 'warn',
-      text: `${name} cannot load a change${where}, because it reads variables only at its start. A value that crashes it commits, and first runs at its next start`,
+      text: `${name} cannot load a change${where}, because it reads variables only at its start. A value that crashes it commits, and first runs at its next start${sameProgramHint(facts)}`,
       fix: flagLine('--on-change restart', name),
       process,
     })),
@@ -39,7 +39,7 @@ export const EVIDENCE_RULES = {
             'Restart it, or add a --verify that fails unless it runs the new values',
             `${flagLine('--on-change restart', name)}, in place of any --reload`,
           ]
-      const text = `nothing confirms that ${name} loads a change${where}, so a rollout may watch its old values. ${remedy}. If the program watches its files, accept this risk`
+      const text = `nothing confirms that ${name} loads a change${where}, so a rollout may watch its old values. ${remedy}. If the program watches its files, or its reload fails unless it loads them, accept this risk`
       return { level: 'warn', text, fix, process }
     }),
 
@@ -57,6 +57,14 @@ function servicesThatLoad({ group, services }: GroupFacts, loads: Loads) {
     const where = isEverywhere ? '' : ` on ${nodesText(reports.length)}`
     return reports.length === 0 ? [] : { process, name: visibleText(process), reports, where, isEverywhere }
   })
+}
+
+/** `konor run` is named after its command, such as `node`, and an SDK after its program. */
+function sameProgramHint({ services }: GroupFacts): string {
+  const sdk = services.find(({ loads }) => loads === 'sdk')
+  return sdk
+    ? `. If it is the program ${visibleText(sdk.process)}, give konor run --process ${quotedName(sdk.process, 'shell')} instead`
+    : ''
 }
 
 function flagLine(flag: string, name: string): string {
@@ -85,7 +93,7 @@ function judgeCounting(facts: GroupFacts, service: Service): Verdict | undefined
     const what =
       unsupported.length > 0 && without.length === reports.length
         ? 'cannot count requests'
-        : lackText(without.length === reports.length)
+        : lackText(service, without.length === reports.length)
     return facts.isBeforeProtectedGroup()
       ? warning(
           `${name} ${what}, so only a later environment stops a change that fails every request. ${remedy}`,
@@ -118,7 +126,8 @@ function judgeCounting(facts: GroupFacts, service: Service): Verdict | undefined
     : note(`${name} has no requests on ${nodesText(without.length)}, so only uptime judges a change there`)
 }
 
-function lackText(hasNone: boolean): string {
+function lackText({ requestsPerMinute }: Service, hasNone: boolean): string {
+  if (hasNone && requestsPerMinute > 0) return 'has failed every request that it counted in the last day'
   return hasNone
     ? 'has counted no request in the last day'
     : `has never had ${JUDGED_REQUESTS_MIN} requests within three minutes on the nodes of one wave, in the last day`
@@ -149,6 +158,8 @@ function countingAdvice(facts: GroupFacts, process: string, report: ServiceRepor
     }
   if (report?.requests === 'unsupported')
     return { remedy: 'Upgrade its SDK, or give konor run --access-log or --scrape', fix }
+  if (report?.traffic?.peak === 0 && report.traffic.perHour > 0)
+    return { remedy: 'Repair it, or its log: status 0 counts as no response', fix }
   const check = report?.wrapper
     ? 'check its log level, and what konor run prints about its access log or metrics'
     : "add the SDK's HTTP middleware, or call countRequest"

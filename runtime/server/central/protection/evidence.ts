@@ -2,7 +2,8 @@
 
 import { nodeAddress } from '../../../../actors/domain/addresses.ts'
 import type { ProcessReport } from '../../../../actors/domain/report.ts'
-import { isEnoughToJudge, TRAFFIC_MEMORY_MS } from '../../../../actors/domain/traffic.ts'
+import { REQUEST_SLOT_MS, REQUEST_SLOTS_MAX } from '../../../../actors/domain/request-counts.ts'
+import { isEnoughToJudge, NO_TRAFFIC, TRAFFIC_MEMORY_MS } from '../../../../actors/domain/traffic.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import type { SubscriptionContext } from '../../../../actors/subscription/statechart.ts'
 import {
@@ -17,6 +18,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
 
 const ROWS_MAX = 64
+const WINDOWS_PER_HOUR = 3_600_000 / (REQUEST_SLOTS_MAX * REQUEST_SLOT_MS)
 /** An earlier agent does not distinguish `konor run` from an SDK. */
 const REPORTS_WRAPPERS_SINCE = '0.8.0'
 
@@ -41,7 +43,9 @@ export function surveyServices(view: StateView, online: readonly SubscriptionCon
     .map(([process, reports]) => ({
       process,
       loads: LOADS.find(loads => reports.some(one => one.loads === loads)) ?? 'unknown',
-      requestsPerMinute: reports.reduce((sum, { traffic }) => sum + (traffic?.perMinute ?? 0), 0),
+      requestsPerMinute: Math.round(
+        reports.reduce((sum, { traffic }) => sum + (traffic?.perHour ?? 0), 0) / 60,
+      ),
       routes: reports.reduce((most, { traffic }) => Math.max(most, traffic?.routes ?? 0), 0),
       nodes: new Set(reports.map(({ node }) => node)),
       reports,
@@ -108,15 +112,21 @@ export function hadEnoughTraffic(
   wallMs: number,
   waves: () => readonly (readonly string[])[],
 ): boolean {
-  const peaks = new Map(reports.map(one => [one.node, peakOf(one, wallMs)]))
-  const sumOf = (nodes: Iterable<string>): number =>
-    [...nodes].reduce((sum, one) => sum + (peaks.get(one) ?? 0), 0)
-  if ([...peaks.values()].some(isEnoughToJudge)) return true
+  if (reports.some(one => isEnoughToJudge(peakOf(one, wallMs)))) return true
   // An earlier node's traffic is no evidence for a service that can no longer count.
   const canCount = reports.some(one => one.requests !== 'unsupported' && !one.lostSource)
   if (canCount && busyTimes.some(one => one.process === process && wallMs - one.atMs <= TRAFFIC_MEMORY_MS))
     return true
-  return isEnoughToJudge(sumOf(peaks.keys())) && waves().some(nodes => isEnoughToJudge(sumOf(nodes)))
+  // The peaks of two nodes can be hours apart, so only their rates add up.
+  const shares = new Map(
+    reports.map(one => {
+      const { perHour, busiestHour } = one.traffic ?? NO_TRAFFIC
+      return [one.node, Math.min(peakOf(one, wallMs), Math.max(perHour, busiestHour) / WINDOWS_PER_HOUR)]
+    }),
+  )
+  const sumOf = (nodes: Iterable<string>): number =>
+    [...nodes].reduce((sum, one) => sum + (shares.get(one) ?? 0), 0)
+  return isEnoughToJudge(sumOf(shares.keys())) && waves().some(nodes => isEnoughToJudge(sumOf(nodes)))
 }
 
 /** `canary` is the released name of `counted` for a Deployment with a canary pod. */
