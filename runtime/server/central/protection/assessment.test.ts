@@ -209,6 +209,7 @@ test('each fix for missing counts fits its service', async t => {
   for (const [fields, expected] of [
     [{ requests: 'unsupported', wrapper: true }, /--access-log - #/],
     [{ requests: 'unsupported', wrapper: true, withoutCommand: true }, /--access-log FILE #/],
+    [{ requests: 'uncounted', wrapper: true, lostSource: true }, /--access-log FILE #/],
     [{ requests: 'uncounted', wrapper: true, unreadLines: true }, /--access-log-format '/],
   ] as const) {
     await report(fields)

@@ -126,7 +126,8 @@ function judgeCounting(facts: GroupFacts, service: Service): Verdict | undefined
     : note(`${name} has no requests on ${nodesText(without.length)}, so only uptime judges a change there`)
 }
 
-function lackText({ requestsPerMinute }: Service, hasNone: boolean): string {
+function lackText({ requestsPerMinute, reports }: Service, hasNone: boolean): string {
+  if (reports.every(one => one.lostSource)) return 'has lost its access log or its metrics'
   if (hasNone && requestsPerMinute > 0) return 'has failed every request that it counted in the last day'
   return hasNone
     ? 'has counted no request in the last day'
@@ -141,7 +142,7 @@ function countingAdvice(facts: GroupFacts, process: string, report: ServiceRepor
     return {
       remedy:
         'Over a tenth of the requests in its access log are unreadable. Describe their shape with --access-log-format',
-      fix: `${flagLine("--access-log-format '{method} {path} {status}'", name)}, with the fields in the order of its log`,
+      fix: `${flagLine("--access-log-format '{method} {path} {status}'", name)}. Use the order and the separators of its log, and {*} for any other field`,
     }
   if (report && isKubeSync(report)) {
     const remedy = report.canary
@@ -149,6 +150,11 @@ function countingAdvice(facts: GroupFacts, process: string, report: ServiceRepor
       : 'Give kube-sync a canary pod with scrape'
     return { remedy, fix }
   }
+  if (report?.lostSource)
+    return {
+      remedy: 'The output of konor run names the cause',
+      fix: `${flagLine('--access-log FILE', name)}. Or correct its --scrape`,
+    }
   if (report?.requests === 'unsupported' && report.wrapper)
     return {
       remedy: 'Give konor run --access-log or --scrape',

@@ -12,8 +12,10 @@ import { groupLabel, keysText } from '../../../core/leader/committed-values.ts'
 import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { Merge, Merges } from '../../../core/leader/prepare/manifests/merge-edits.ts'
+import { visibleText } from '../../../lib/text/printable-text.ts'
 
 const WARNINGS_MAX = 50
+const TITLE_LENGTH_MAX = 80
 
 type Reading = Pick<Leader, 'view' | 'getBlob'>
 
@@ -71,8 +73,11 @@ async function* allWarnings(leader: Reading, principal: string, merges: Merges):
 /** The history of a path shows these jobs and authors to each of its viewers. */
 function originOf(view: StateView, writer: VersionEntry | undefined): string {
   if (writer === undefined) return 'the audit log has its job and author'
-  const undone = contextAt(view, jobAddress(writer.job))?.undoes
-  return `job ${writer.job} by ${writer.by}${undone === undefined ? '' : `, which undid job ${undone}`}`
+  const { undoes, immediate } = contextAt(view, jobAddress(writer.job)) ?? {}
+  const origin = `job ${writer.job} by ${writer.by}`
+  if (undoes !== undefined) return `${origin}, which undid job ${undoes}`
+  const title = Array.from(writer.message?.split('\n', 1)[0] ?? '').slice(0, TITLE_LENGTH_MAX)
+  return immediate === 'urgent' ? `${origin}, urgent: ${visibleText(title.join(''))}` : origin
 }
 
 /** Returns the version that last set or removed each key, if it is retained. It reads no values. */

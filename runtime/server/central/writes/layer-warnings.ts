@@ -51,10 +51,31 @@ export function layerWarnings(
   return [
     ...(from.warnings ?? []),
     ...hiddenChangeWarnings(from.compiled.explanations, seals, reader),
+    ...hiddenEditWarnings(from, reader),
     ...mapWarnings(from, seals, reader),
     ...removalWarnings(from.compiled.explanations, reader),
     ...(isNewPath ? nearMatchWarnings(view, head.path, reader) : []),
   ]
+}
+
+/** A merge keeps an edit in its ConfigSet, but can put another value of that key into a later layer. */
+function hiddenEditWarnings(from: From, reader: Reader): readonly string[] {
+  const edited = [...(from.merges?.values() ?? [])].filter(({ kept }) => kept.length > 0)
+  const topOf = (layers: readonly Layer[], key: string): Layer | undefined =>
+    layers.findLast(({ entries }) => Object.hasOwn(entries, key))
+  const warnings = (edited.length === 0 ? [] : stacksOf(from)).flatMap(({ before, after }) =>
+    edited.flatMap(({ path, kept }) =>
+      kept.flatMap(key => {
+        const [was, is] = [topOf(before, key), topOf(after, key)]
+        if (was?.path !== path || is === undefined || is.path === path) return []
+        const isVisible = [path, is.path].every(one => reader.may('viewer', one))
+        return !isVisible || sameValue(was.entries[key] ?? null, is.entries[key] ?? null)
+          ? []
+          : `${is.path} now overrides the edit of ${key} in ${path}. If that edit is a kill switch, this change ends it`
+      }),
+    ),
+  )
+  return [...new Set(warnings)].slice(0, WARNINGS_MAX)
 }
 
 /** Also true for the first version after a deletion. The state may already contain the version. */

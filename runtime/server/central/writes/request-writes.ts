@@ -42,6 +42,7 @@ import type { Preparation, Prepared, JobRequest } from '../../../core/leader/pre
 import { outdatedEvidenceWarnings } from './promotion-evidence.ts'
 import type { JobView } from '../../../core/contract/job-views.ts'
 import { editWarnings } from './edit-warnings.ts'
+import { layerWarnings } from './layer-warnings.ts'
 import { isSubmitted, submittedReview } from '../../../core/leader/prepare/review/reviewed-state.ts'
 import { refuseChangedReview } from '../../../core/leader/prepare/review/review-digest.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
@@ -125,7 +126,7 @@ export function requestWrites(context: WritesContext): RequestWrites {
       }
       return withWarnings(await reads.request(id), [
         ...(job.warnings ?? []),
-        ...(prepared?.from?.warnings ?? []),
+        ...layerWarnings(prepared?.from, context.leader, caller.principal),
         ...(force !== undefined && !urgent && job.finishedAt === undefined ? [STILL_WAITS] : []),
       ])
     },

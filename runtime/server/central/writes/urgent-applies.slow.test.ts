@@ -262,3 +262,20 @@ test('a merge that corrects a rejected urgent apply delivers all its keys', asyn
   await run(shop.merge(withKeys(git, { pool: 3 })))
   t.like(await shop.committed('prod'), { pool: 3, color: 'blue' })
 })
+
+test('a merge names the incident of a kill switch, and warns if a later layer overrides it', async t => {
+  const { shop, run } = await open(t)
+  await run(shop.edit({ set: { checkout: 'off' }, ...URGENT }, { ...ON_CALL, message: 'INC-42\nmore' }))
+  const warnings = await run(shop.merge(withKeys(REPOSITORY, { checkout: 'on' }, '/prod')))
+  t.regex(warnings, /keeping the edit of checkout .job \w+ by \S+, urgent: INC-42\)/)
+  t.regex(warnings, /\/prod now overrides the edit of checkout in \/base/)
+})
+
+test('the publication of a kill switch warns if a later layer hides it', async t => {
+  const { shop, run } = await open(t, true)
+  await run(shop.merge(withKeys(REPOSITORY, { checkout: 'on' }, '/prod')))
+  t.regex(
+    await run(shop.edit({ set: { checkout: 'off' }, ...URGENT })),
+    /\/prod hides the change of checkout/,
+  )
+})
