@@ -5,15 +5,17 @@ import test, { type ExecutionContext } from 'ava'
 import { nodeClock } from '../../runtime/lib/ports/node/node-clock.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { createHealthMonitor, PROBE_TIMEOUT_MS } from './health-monitor.ts'
+import { OutputMask } from './output-mask.ts'
 import { healthUrlOf } from './run-command-options.ts'
 
 /** Starts probing with short pauses. Resolves with the growing list of reports after the first probe. */
-async function monitor(t: ExecutionContext, health: string, timeoutMs = 30_000) {
+async function monitor(t: ExecutionContext, health: string, timeoutMs = 30_000, outputMask?: OutputMask) {
   const reports: (string | undefined)[] = []
   const over = new AbortController()
   t.teardown(() => over.abort())
   await createHealthMonitor({
     health,
+    outputMask,
     clock: {
       ...nodeClock,
       startTimer: (delayMs, fire) =>
@@ -44,6 +46,15 @@ test('a URL is probed continuously, and a failure quotes the status and the body
   t.is(await pollUntil('it fails', () => reports.at(-1)), 'the --health probe returned HTTP 503: no database')
   status = 204
   await pollUntil('it passes again', () => reports.at(-1) === undefined)
+})
+
+test('a mask that withholds a response does not withhold a connection error', async t => {
+  const mask = new OutputMask()
+  mask.add(true)
+  const reasonOf = async (listener: RequestListener) =>
+    (await monitor(t, await serve(t, listener), undefined, mask)).at(0)
+  t.is(await reasonOf(request => request.destroy()), 'the --health probe failed: socket hang up')
+  t.regex((await reasonOf((_, response) => response.writeHead(503).end('failed: x'))) ?? '', /node's log\)$/)
 })
 
 test('a redirect fails the probe and is not followed', async t => {

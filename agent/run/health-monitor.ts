@@ -13,6 +13,7 @@ export const PROBE_TIMEOUT_MS = 5_000
 export const PROBE_PAUSE_MS = { healthy: 2_000, unhealthy: 1_000 }
 /** The delay before a changed reason is reported doubles up to this, because each report costs central a record. */
 const NEW_REASON_MAX_MS = 300_000
+const SUBJECT = 'the --health probe'
 
 export interface HealthOptions {
   /** The argument of `--health`. */
@@ -87,23 +88,30 @@ export class HealthMonitor {
     if (isCancelled) return
     cancelTimer()
     const failure = attempt.signal.aborted ? `did not finish within ${PROBE_TIMEOUT_MS / 1_000} s` : result
-    this.#record(failure && `the --health probe ${failure}`)
+    this.#record(failure && `${SUBJECT} ${failure}`)
     const pauseMs = PROBE_PAUSE_MS[failure === undefined ? 'healthy' : 'unhealthy']
     cancelTimer = clock.startTimer(pauseMs, () => void this.check(environment))
   }
 
   #record(reason: string | undefined): void {
-    const { clock, report, warn, outputMask } = this.#options
+    const { clock, report, warn } = this.#options
     const [last, nowMs] = [this.#failure, clock.monotonicMs()]
     const isTooSoon = reason !== undefined && last !== undefined && nowMs < last.keptUntilMs
     if (reason !== last?.reason && !isTooSoon) {
       const sinceMs = last?.sinceMs ?? nowMs
       const keptUntilMs = nowMs + Math.min(nowMs - sinceMs, NEW_REASON_MAX_MS)
       this.#failure = reason === undefined ? undefined : { reason, sinceMs, keptUntilMs }
-      warn(reason ?? 'the --health probe passes')
+      warn(reason ?? `${SUBJECT} passes`)
     }
     const reported = this.#failure?.reason
-    report(reported && (outputMask?.reportable(reported) ?? reported))
+    report(reported && this.#reportable(reported))
+  }
+
+  #reportable(reason: string): string {
+    const { health = '', outputMask } = this.#options
+    // A connection error has none of the program's output.
+    const isConnectionError = reason.startsWith(`${SUBJECT} failed: `) && healthUrlOf(health) !== undefined
+    return isConnectionError ? reason : (outputMask?.reportable(reason) ?? reason)
   }
 }
 

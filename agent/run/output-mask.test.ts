@@ -52,11 +52,20 @@ test('output is withheld after a template derives anything else from a secret', 
 })
 
 test('output is withheld if a sealed value is too short to recognize', t => {
-  for (const value of [true, 731, { cvc: [7] }, new Uint8Array(8)]) {
+  for (const value of [true, 731, [7], { key: new Uint8Array(8) }, new Uint8Array(8)]) {
     const mask = new OutputMask()
     mask.add(value)
     t.regex(mask.reportable('exited 1: bad value 731'), /node's log\)$/)
   }
+})
+
+test('the ordinary settings of a sealed map withhold nothing, and its short numbers are masked', t => {
+  const mask = new OutputMask()
+  mask.add({ password: SECRET, locked: true, card: { cvc: [731] } })
+  t.is(
+    mask.reportable(`exited 1: port 7310 is in use, cvc=731, ${SECRET}`),
+    'exited 1: port 7310 is in use, •••=•••, •••',
+  )
 })
 
 test('the keys of a sealed map are masked', async t => {

@@ -14,6 +14,7 @@ const NUMBER_BASE = 739_041_000_000
 const NUMBER_PLACEHOLDER = /739041(\d{6})/g
 /** A shorter number would match too many plain entries. */
 const NUMBER_LENGTH_MIN = 4
+const NUMBER = /\d+(?:\.\d+)?/g
 const WITHHELD = "(its output may contain a secret, and is only in the node's log)"
 
 /**
@@ -24,6 +25,8 @@ export class OutputMask {
   readonly #secrets = new RecentSecrets()
   /** The keys of sealed maps. */
   readonly #keys = new RecentSecrets()
+  /** The short numbers in sealed maps, without their signs. There are at most about a thousand. */
+  readonly #shortNumbers = new Set<string>()
   /** The key lists by which `inspect` recognizes those maps. */
   readonly #shapes = new RecentSecrets()
   /** Never reset, because a program can print what it read from an earlier revision. */
@@ -49,9 +52,17 @@ export class OutputMask {
       if (Object.keys(value).length > 0) this.#shapes.add(shapeOf(value))
       for (const [key, member] of Object.entries(value)) {
         if (key !== '') this.#keys.add(key)
-        this.add(member)
+        this.#addMember(member)
       }
     } else this.#isWithholding = true
+  }
+
+  /** A sealed section of a file also has ordinary settings. Its booleans and short numbers withhold nothing. */
+  #addMember(value: CborValue): void {
+    if (Array.isArray(value)) for (const member of value as CborValue[]) this.#addMember(member)
+    else if (typeof value === 'number' && !isMaskable(value))
+      this.#shortNumbers.add(String(value).replace('-', ''))
+    else if (typeof value !== 'boolean') this.add(value)
   }
 
   /** Takes `EVENT` or `EVENT: OUTPUT`. */
@@ -65,7 +76,8 @@ export class OutputMask {
     if (this.#isWithholding || hasUnknown) return `${event} ${WITHHELD}`
     const secrets = [...this.#secrets.values, ...this.#keys.values]
     if (secrets.length === 0) return description
-    return `${event}: ${this.#withoutParts(maskSecrets(description.slice(at + 2), secrets), secrets)}`
+    const output = this.#withoutParts(maskSecrets(description.slice(at + 2), secrets), secrets)
+    return `${event}: ${output.replaceAll(NUMBER, found => (this.#shortNumbers.has(found) ? HIDDEN : found))}`
   }
 
   /**
