@@ -50,6 +50,7 @@ const TESTS = [
     'a commit is deployed*',
     'touches only what changed*',
     'an unhealthy release is rolled back once*',
+    'a failed release names its unset variables*',
   ],
   ['ansible', 'agent/engines/ansible/ansible', 'ansible: creates*', 'a removal is destructive*'],
   ['ansible', 'agent/engines/ansible/bastion', '*a bastion*'],

@@ -24,6 +24,8 @@ const AFFECTS_COMPOSE = /^(COMPOSE_|BUILDX_|BUILDKIT_|DOCKER_DEFAULT_PLATFORM$|S
 export interface ComposeCall {
   /** The arguments of `docker`, up to the Compose subcommand. */
   readonly args: readonly string[]
+  /** The Compose files that `args` names. */
+  readonly files: readonly string[]
   /** The project name that Compose derives from the folder if the files declare none. */
   readonly defaultName: string
   readonly options: Required<Pick<CommandOptions, 'cwd' | 'env'>>
@@ -61,6 +63,7 @@ export async function composeCallOf(folder: string): Promise<ComposeCall | undef
       ...envFiles.flatMap(file => ['--env-file', file]),
       ...files.flatMap(file => ['-f', file]),
     ],
+    files,
     defaultName: basename(project)
       .toLowerCase()
       .replaceAll(/^[^a-z0-9]+|[^\w-]/g, ''),

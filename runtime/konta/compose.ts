@@ -18,6 +18,7 @@ import {
   variablesOf,
 } from './compose-model.ts'
 import { withoutFiles } from './compose-call.ts'
+import { saveFailureOutput } from './failure-output.ts'
 import { appFailedError } from '../lib/git/commit-files.ts'
 import { isWithin, overlaps } from './folder-files.ts'
 import {
@@ -255,13 +256,17 @@ export class Compose {
         traits,
         timeoutMs: settings.healthTimeoutMs,
       }
+      const failed = async (failure: UpFailure): Promise<UpFailure> => {
+        if (request.isRollback !== true) await this.#saveOutput(request, project)
+        return { ...failure, hasOtherImages }
+      }
       const failure = await startServices(compose, waiting, request)
-      if (failure !== undefined) return { ...failure, hasOtherImages }
+      if (failure !== undefined) return await failed(failure)
       // An untouched container may be unhealthy only because another one is briefly missing.
       const isStarted = (one: ObservedContainer) =>
         found.every(({ id, startedAt }) => id !== one.id || startedAt !== one.startedAt)
       const outcome = await untilHealthy(waiting, one => (canRollBack || hasOtherImages) && isStarted(one))
-      if ('problem' in outcome) return { ...outcome, cause: 'unhealthy', hasOtherImages }
+      if ('problem' in outcome) return await failed({ ...outcome, cause: 'unhealthy' })
       const started = (await listContainers(this.#owner, project)).filter(
         one => isOurService(one) && one.service in services,
       )
@@ -280,6 +285,20 @@ export class Compose {
       return { ...outcome, ...note, names: Object.fromEntries(certain), traits: traitsOf(model) }
     } catch (thrown) {
       return { problem: (thrown as Error).message, cause: 'could-not-start', hasOtherImages }
+    }
+  }
+
+  /** Never throws, so that a full disk does not change the cause of the failure. */
+  async #saveOutput({ app, warn }: UpRequest, project: string): Promise<void> {
+    try {
+      const file = await saveFailureOutput(
+        this.#owner.dataDir,
+        app,
+        await listContainers(this.#owner, project),
+      )
+      if (file !== undefined) warn(`the last output of its failed containers is in ${file}`)
+    } catch (thrown) {
+      warn(`cannot save the output of its failed containers: ${(thrown as Error).message}`)
     }
   }
 

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
 import { docker, IMAGE, kontaServer, testWithDocker } from './server.test.kit.ts'
@@ -88,6 +88,45 @@ testWithDocker('an unhealthy release is rolled back once and not retried until i
   t.is((await konta('run')).code, FINE)
   t.is(served(bad), 'ok 3')
 })
+
+testWithDocker(
+  'a failed release names its unset variables, and its output stays in a private file',
+  async t => {
+    const { app, write, commit, konta, status, data } = kontaServer(t)
+    const name = app('web')
+    const release = (script: string) => {
+      const command = ['/bin/busybox', 'sh', '-c', script]
+      const environment = { TOKEN: '${TOKEN}', MODE: '${MODE:-}', PASSWORD: '${PASSWORD}' }
+      const main = { image: IMAGE, network_mode: 'none', stop_grace_period: '1s', command, environment }
+      const files = {
+        'compose.yaml': JSON.stringify({ services: { main } }),
+        '.env': 'PASSWORD=pa$SWORD42\n',
+      }
+      write(name, { files })
+      commit()
+    }
+    const printed = async (code: number, ...args: string[]) => {
+      const result = await konta('run', ...args)
+      t.is(result.code, code, result.stderr)
+      return result.stdout + result.stderr
+    }
+    release('sleep 9999')
+    for (const text of [await printed(TO_DO, '--dry-run'), await printed(FINE)]) {
+      t.is(text.match(/the variable TOKEN is not set/g)?.length, 1, text)
+      t.regex(text, /an env file .* uses a variable that is not set/)
+      t.notRegex(text, /MODE|SWORD42/)
+    }
+    t.notRegex(await printed(FINE), /not set/)
+
+    release('echo unknown option $$((4700 + 11)) >&2; exit 1')
+    const file = join(data, 'failures', `${name}.log`)
+    const text = await printed(FAILED)
+    t.true(text.includes(file), text)
+    t.regex(readFileSync(file, 'utf8'), /^main \| \S+ unknown option 4711\n$/)
+    t.is(statSync(file).mode & 0o077, 0)
+    t.notRegex(text + (await status(name)).reason, /option 4711/)
+  },
+)
 
 testWithDocker('a service without a health check must stay up for a while', async t => {
   const { app, write, commit, konta, status } = kontaServer(t)

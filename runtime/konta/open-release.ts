@@ -1,6 +1,7 @@
 // Reads a release's Compose file, and finds the project, the containers and the storage that belong to it.
 
 import { existsSync } from 'node:fs'
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { KonorError } from '../../actors/domain/errors/konor-error.ts'
@@ -14,6 +15,7 @@ import {
   withoutFiles,
 } from './compose-call.ts'
 import { contentFilesOf, parseModel, variablesOf } from './compose-model.ts'
+import { composeWarnings } from './compose-warnings.ts'
 import { envErrorIn } from './env-file.ts'
 import { isWithin } from './folder-files.ts'
 import { leaveListOf } from './leave-list.ts'
@@ -96,7 +98,7 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
         modelOf: (name, used) =>
           request.preview(name, async copy => (await readModel(owner, name, copy, async () => used)).model),
       })
-  const { call, model, project } = await readModel(owner, app, folder, async declared => {
+  const { call, model, project, warnings } = await readModel(owner, app, folder, async declared => {
     const used = stored.project ?? app
     if (declared === used) return used
     // The volumes' names contain the project, so an application keeps it.
@@ -106,6 +108,7 @@ export async function openRelease(owner: Owner, request: OpenRequest, isDryRun: 
     if (!isRestore) warn(`it keeps the project ${kept} and its volumes, although its files name ${declared}`)
     return kept
   })
+  if (!isRestore) for (const text of warnings) warn(text)
   const found = all.filter(one => one.project === project)
   // A stack that ran before konta shows where its data is only until the user removes its containers.
   const adopted = found.filter(one => one.kind === 'service' && one.maker === 'unknown')
@@ -159,7 +162,7 @@ async function readModel(
   app: string,
   folder: string,
   chooseProject: (declared: string) => Promise<string>,
-): Promise<Pick<Opened, 'call' | 'model' | 'project'>> {
+): Promise<Pick<Opened, 'call' | 'model' | 'project'> & { readonly warnings: readonly string[] }> {
   const base = await composeCallOf(folder)
   if (base === undefined) throw appFailedError('it has no Compose file')
   let project = app
@@ -198,7 +201,9 @@ async function readModel(
     otherVariables().filter(name => !variablesOf(model).includes(name)),
     async names => (await configWith([...own, ...names])).stdout === stdout,
   )
-  return { call: callWith([...own, ...unused]), model, project }
+  const sources = await Promise.all(base.files.map(file => readFile(file, 'utf8')))
+  const warnings = composeWarnings(config.stderr, sources.join('\n'))
+  return { call: callWith([...own, ...unused]), model, project, warnings }
 }
 
 export async function listContainers(owner: Owner, project?: string): Promise<readonly ObservedContainer[]> {
