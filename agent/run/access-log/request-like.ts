@@ -1,4 +1,4 @@
-// Recognizes a text line that records an answer, although no reader can tell its status.
+// Recognizes a text line that logs a response, although no reader can parse its status.
 
 import { PROBE_USER_AGENT } from '../../sdk/ignored-requests.ts'
 import { type LogEntry, METHODS } from './log-entry.ts'
