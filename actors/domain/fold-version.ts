@@ -5,7 +5,7 @@ import { KonorError } from './errors/konor-error.ts'
  * change that could fold the same records to different bytes. Each record stores its fold version and always replays
  * under it. The tests replay a golden journal for every version.
  */
-export const FOLD_VERSION = 34
+export const FOLD_VERSION = 35
 
 /**
  * Maps each behaviour change to the first fold version that has it. Code that preserves old behaviour compares against
@@ -222,6 +222,8 @@ export const SINCE = {
 
   // Version 34. The record of a manifest has its origin. A group records the layers that a mitigation changed.
   // A report can state how a service loads a change, and its traffic. A group remembers when a service was busy.
+
+  // Version 35.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */
