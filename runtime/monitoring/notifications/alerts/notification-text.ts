@@ -117,7 +117,7 @@ const KINDS: Readonly<Record<string, KindText>> = {
   'refused-requests': {
     title: 'change refuses requests',
     advice:
-      'To stop such changes automatically, use guarded-strict or set onRefusals: rollback in the policy.',
+      'With onRefusals: rollback in the policy, such a change stops if successes lose pace while other nodes are left to compare with.',
   },
   'slow-requests': {
     title: 'requests got slower with a change',
