@@ -66,7 +66,7 @@ test('refusals count only with the option, with a baseline, and if they halve th
   const after = (refused: number, options = {}) =>
     start({ refusals: true, ...options }).serve(35, 0, 10, refused)
   t.is(after(6), 2)
-  for (const one of [after(5), after(10, { refusals: false }), after(10, { total: 0 })]) t.is(one, 'clear')
+  for (const one of [after(4), after(10, { refusals: false }), after(10, { total: 0 })]) t.is(one, 'clear')
 })
 
 test('a bad candidate blames no earlier change, and its rollback leaves no trace', t => {

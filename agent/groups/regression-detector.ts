@@ -12,7 +12,9 @@
  * An interval stays open until it has some requests. An idle process therefore keeps the baseline of its last traffic.
  */
 import { usualCountOf } from '../../actors/domain/compare-rates.ts'
+import { NO_PACE, type RequestPace, requestPaceOf } from '../../actors/domain/refusals.ts'
 import {
+  failureRateOf,
   type FlagBaseline,
   NO_REQUESTS,
   REQUEST_SLOT_MS,
@@ -23,9 +25,21 @@ import {
 } from '../../actors/domain/request-counts.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
 import type { Regression, RegressionRule, StoredRequests } from '../store/group-record.ts'
-import { DAY_MS, isBad, isProven, PROOF_Z } from './regression-rule.ts'
+import { PaceTracker } from './pace-tracker.ts'
+import {
+  DAY_MS,
+  doRefusalsHalve,
+  hasMoreFailures,
+  hasMoreRefusals,
+  isFailing,
+  isProven,
+  isStillBad,
+  PROOF_Z,
+} from './regression-rule.ts'
 
 const INTERVAL_REQUESTS_MIN = 5
+/** A longer gap between requests does not lower their pace. Staging may serve only its tests. */
+const PACE_GAP_MS_MAX = 600_000
 export const IDLE_AFTER_MS = 3_600_000
 /** Each relapse on one change doubles the time to recover, because central journals every change of a flag. */
 const RECOVERY_MS_MIN = 15_000
@@ -44,6 +58,8 @@ export interface WatchedChange {
 
 interface Reference extends Omit<WatchedChange, 'cleared' | 'superseded'> {
   readonly baseline: RequestCount
+  /** The pace at the activation, with which a restarted agent begins. */
+  readonly pace: RequestPace
   /** The intervals from which the next baseline is taken, newest first. */
   readonly recent: readonly RequestCount[]
   /** The number of intervals that this revision has added to them. */
@@ -55,7 +71,12 @@ interface Period {
   readonly sinceMs: number
 }
 
-interface Interval extends Period {
+interface TimedPeriod extends Period {
+  /** The sum of the gaps before its requests. */
+  readonly durationMs: number
+}
+
+interface Interval extends TimedPeriod {
   /** The times of the first and the last answer that did not succeed. */
   readonly firstMs: number
   readonly lastMs: number
@@ -72,20 +93,22 @@ export class RegressionDetector {
   /** What a rollback restores. */
   #previous: Reference
   #open: Interval | undefined
+  #pace: PaceTracker
   #streak: Streak | undefined
   #flag: Regression | undefined
   #urgentFlag: Regression | undefined
   /** Applies to `#flag`, or else to `#urgentFlag`. */
-  #recovery: Period | undefined
+  #recovery: TimedPeriod | undefined
   #recoveryMs = RECOVERY_MS_MIN
   #servedMs: number
   /** The revision of its first requests. It is 0 if they are older than this agent, or if it inherited a baseline. */
   #firstRevision: Revision | undefined
 
   constructor(nowMs: number, stored?: StoredRequests) {
-    const { revision = 0, baseline = NO_REQUESTS, flag, urgentFlag, isIdle } = stored ?? {}
-    this.#reference = { revision, isExempt: false, served: 0, baseline, recent: intervalsOf(baseline) }
+    const { revision = 0, baseline = NO_REQUESTS, pace = NO_PACE, flag, urgentFlag, isIdle } = stored ?? {}
+    this.#reference = { revision, isExempt: false, served: 0, baseline, pace, recent: intervalsOf(baseline) }
     this.#previous = this.#reference
+    this.#pace = new PaceTracker(flag?.pace ?? pace)
     this.#flag = flag
     this.#urgentFlag = urgentFlag
     this.#firstRevision = baseline.total > 0 ? 0 : undefined
@@ -93,11 +116,12 @@ export class RegressionDetector {
   }
 
   status(nowMs: number): Omit<StoredRequests, 'process'> {
-    const { revision, baseline } = this.#reference
+    const { revision, baseline, pace } = this.#reference
     const isIdle = nowMs - this.#servedMs >= IDLE_AFTER_MS
     return {
       revision,
       baseline,
+      ...(pace.durationMs > 0 && { pace }),
       isIdle,
       ...(this.#flag && { flag: this.#flag }),
       ...(this.#urgentFlag && { urgentFlag: this.#urgentFlag }),
@@ -121,6 +145,7 @@ export class RegressionDetector {
         isExempt,
         served: 0,
         baseline: usualCountOf(before.recent, PROOF_Z),
+        pace: this.#pace.usual,
       }
       this.#recoveryMs = RECOVERY_MS_MIN
     }
@@ -162,12 +187,20 @@ export class RegressionDetector {
   }
 
   add(count: RequestCount, nowMs: number): void {
-    const open = this.#open ?? { count: NO_REQUESTS, sinceMs: nowMs, firstMs: Infinity, lastMs: -Infinity }
+    const open = this.#open ?? {
+      count: NO_REQUESTS,
+      sinceMs: nowMs,
+      durationMs: 0,
+      firstMs: Infinity,
+      lastMs: -Infinity,
+    }
     const times = successesOf(count) < count.total && {
       firstMs: Math.min(open.firstMs, nowMs),
       lastMs: nowMs,
     }
-    this.#open = { ...open, ...times, count: sumOfRequests([open.count, count]) }
+    const gapMs = nowMs - this.#servedMs
+    const durationMs = open.durationMs + (gapMs > PACE_GAP_MS_MAX ? 0 : gapMs)
+    this.#open = { ...open, ...times, durationMs, count: sumOfRequests([open.count, count]) }
     this.#servedMs = nowMs
     this.#firstRevision ??= this.#reference.revision
   }
@@ -203,7 +236,8 @@ export class RegressionDetector {
 
   /** The failures become the baseline, also after a rollback. Only the baseline from before them ends the flag. */
   #setAside(flag: Regression): void {
-    if (!flag.rule.isLate) this.#urgentFlag = { ...flag, baseline: (this.#urgentFlag ?? flag).baseline }
+    const { baseline, pace = NO_PACE } = this.#urgentFlag ?? flag
+    if (!flag.rule.isLate) this.#urgentFlag = { ...flag, baseline, pace }
     const usual = { baseline: flag.count, recent: [flag.count] }
     this.#reference = { ...this.#reference, ...usual }
     this.#previous = { ...this.#previous, ...usual }
@@ -211,7 +245,7 @@ export class RegressionDetector {
   }
 
   #extendStreak(
-    { count, firstMs, lastMs }: Interval,
+    { count, durationMs, firstMs, lastMs }: Interval,
     rule: RegressionRule | undefined,
     wallOffsetMs: number,
   ): void {
@@ -221,29 +255,45 @@ export class RegressionDetector {
       served: served + 1,
       recent: [count, ...recent].slice(0, REQUEST_SLOTS_MAX),
     }
-    const streak = this.#streak && continued(this.#streak, count, firstMs, revision)
+    // An outage must not become the usual pace, because its fix may refuse the same requests.
+    if (failureRateOf(count) <= 0.5)
+      this.#pace.add(
+        requestPaceOf(count, durationMs),
+        doRefusalsHalve(count, (this.#streak ?? this.#reference).baseline),
+      )
+    const isBad = (reference: RequestCount, by: RegressionRule): boolean =>
+      isFailing(count, reference, by) || (by.refusals && this.#pace.isSuspect)
+    const known = this.#streak
+    const streak =
+      known && isBad(known.baseline, known.rule) ? continued(known, count, firstMs, revision) : undefined
     this.#streak = streak
     if (streak === undefined) {
-      if (rule !== undefined && !isExempt && isBad(count, baseline, rule))
+      if (rule !== undefined && !isExempt && isBad(baseline, rule))
         this.#streak = { onset: revision, baseline, rule, count, atOnset: count, sinceMs: firstMs }
       return
     }
     const { sinceMs, atOnset: _, ...flag } = streak
     if (lastMs - sinceMs < flag.rule.lastsMs) return
-    if (!isProven(flag.count, flag.baseline, flag.rule, flag.rule.failures)) return
-    this.#flag = { ...flag, beganAtMs: Math.floor(sinceMs + wallOffsetMs) }
+    const { refusals, failures } = flag.rule
+    const isRefusing = refusals && this.#pace.isProven && hasMoreRefusals(flag.count, flag.baseline, failures)
+    if (!isRefusing && !hasMoreFailures(flag.count, flag.baseline, failures)) return
+    const beganAtMs = Math.floor(sinceMs + wallOffsetMs)
+    this.#flag = { ...flag, beganAtMs, pace: this.#pace.usual, ...(isRefusing && { isRefusing }) }
     this.#recovery = undefined
-    this.#keepBaseline(flag)
+    this.#keepBaseline(this.#flag)
   }
 
-  #extendRecovery(interval: Interval, { baseline, rule }: Regression): void {
+  #extendRecovery(interval: Interval, flag: Regression): void {
     const count = sumOfRequests([this.#recovery?.count ?? NO_REQUESTS, interval.count])
     const { sinceMs } = this.#recovery ?? interval
-    this.#recovery = isBad(count, baseline, rule) ? undefined : { count, sinceMs }
+    const durationMs = (this.#recovery?.durationMs ?? 0) + interval.durationMs
+    this.#recovery = isStillBad(count, durationMs, flag) ? undefined : { count, sinceMs, durationMs }
   }
 
-  #keepBaseline({ baseline }: Regression): void {
-    this.#reference = { ...this.#reference, baseline, recent: intervalsOf(baseline) }
+  /** An inherited baseline has no pace. Another node has shown that its refusals are harmful. */
+  #keepBaseline({ baseline, pace = NO_PACE }: Regression): void {
+    this.#reference = { ...this.#reference, baseline, pace, recent: intervalsOf(baseline) }
+    this.#pace = new PaceTracker(pace)
   }
 
   #clear(): void {
@@ -258,7 +308,6 @@ function continued(
   firstMs: number,
   revision: Revision,
 ): Streak | undefined {
-  if (!isBad(interval, streak.baseline, streak.rule)) return undefined
   const count = sumOfRequests([streak.count, interval])
   if (streak.count.total === 0) return { ...streak, count, atOnset: count, sinceMs: firstMs }
   if (revision === streak.onset) return { ...streak, count, atOnset: count }

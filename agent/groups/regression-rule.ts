@@ -1,8 +1,15 @@
 // Defines "clearly worse than before the change" for one process after a commit.
 
 import { isElevated, isWorse } from '../../actors/domain/compare-rates.ts'
+import {
+  fateOfSuccesses,
+  isShareHalved,
+  NO_PACE,
+  refusalsAsFailures,
+  requestPaceOf,
+} from '../../actors/domain/refusals.ts'
 import { failureRateOf, type RequestCount, successesOf } from '../../actors/domain/request-counts.ts'
-import type { RegressionRule } from '../store/group-record.ts'
+import type { Regression, RegressionRule } from '../store/group-record.ts'
 
 const MINUTE_MS = 60_000
 export const DAY_MS = 24 * 60 * MINUTE_MS
@@ -23,23 +30,37 @@ export function ruleAt(ageMs: number, refusals: boolean): RegressionRule {
   return { lastsMs, margin, failures, refusals, ...(ageMs >= DAY_MS && { isLate: true }) }
 }
 
-/** Without a baseline, most requests must fail. Refusals then prove nothing, because they may be usual. */
-export function isBad(count: RequestCount, baseline: RequestCount, rule: RegressionRule): boolean {
+/** Without a baseline, most requests must fail. */
+export function isFailing(count: RequestCount, baseline: RequestCount, rule: RegressionRule): boolean {
   if (baseline.total === 0) return failureRateOf(count) > 0.5
-  if (isElevated(count, baseline) && failureRateOf(count) > failureRateOf(baseline) + rule.margin) return true
-  return rule.refusals && successesOf(count) / count.total < successesOf(baseline) / baseline.total / 2
+  return isElevated(count, baseline) && failureRateOf(count) > failureRateOf(baseline) + rule.margin
+}
+
+/** Without a baseline, refusals prove nothing, because they may be usual. */
+export function doRefusalsHalve(count: RequestCount, baseline: RequestCount): boolean {
+  return isShareHalved(refusalsAsFailures(count), refusalsAsFailures(baseline))
+}
+
+/** Whether the requests of this time keep a flag. Refusals without any success show no recovery. */
+export function isStillBad(count: RequestCount, durationMs: number, flag: Regression): boolean {
+  const { baseline, rule, pace = NO_PACE } = flag
+  if (isFailing(count, baseline, rule)) return true
+  if (!rule.refusals || !doRefusalsHalve(count, baseline)) return false
+  return successesOf(count) === 0 || fateOfSuccesses(requestPaceOf(count, durationMs), pace) === 'refused'
 }
 
 /** Whether chance cannot explain the difference, and `count` has at least so many failures. */
-export function isProven(
-  count: RequestCount,
-  reference: RequestCount,
-  rule: RegressionRule,
-  failures = 0,
-): boolean {
-  const exceeds = (one: RequestCount, other: RequestCount): boolean =>
-    one.failed >= failures && (other.total === 0 || isWorse(one, other, PROOF_Z))
-  return exceeds(count, reference) || (rule.refusals && exceeds(withRefusals(count), withRefusals(reference)))
+export function hasMoreFailures(count: RequestCount, reference: RequestCount, failures = 0): boolean {
+  return count.failed >= failures && (reference.total === 0 || isWorse(count, reference, PROOF_Z))
+}
+
+export function hasMoreRefusals(count: RequestCount, reference: RequestCount, refusals = 0): boolean {
+  return hasMoreFailures(withRefusals(count), withRefusals(reference), refusals)
+}
+
+/** Compares two counts by the answers that the rule judges. */
+export function isProven(count: RequestCount, reference: RequestCount, rule: RegressionRule): boolean {
+  return hasMoreFailures(count, reference) || (rule.refusals && hasMoreRefusals(count, reference))
 }
 
 function withRefusals(count: RequestCount): RequestCount {

@@ -2,6 +2,7 @@ import type { BakeRules } from '../../actors/domain/desired-state.ts'
 import type { ProcessFault } from '../../actors/domain/node-condition.ts'
 import type { ProcessReport } from '../../actors/domain/report.ts'
 import type { Generation, Revision } from '../../actors/domain/revision.ts'
+import type { RequestPace } from '../../actors/domain/refusals.ts'
 import type { RequestCount } from '../../actors/domain/request-counts.ts'
 import type { ProcessOutcome } from '../../actors/domain/process-outcome.ts'
 
@@ -102,7 +103,7 @@ export interface RegressionRule {
   readonly margin: number
   /** The least number of failed requests. */
   readonly failures: number
-  /** Whether refusals that halve the share of successes count too. */
+  /** Whether refusals that replace successes count too. See `actors/domain/refusals.ts`. */
   readonly refusals: boolean
 }
 
@@ -114,6 +115,10 @@ export interface Regression {
   readonly count: RequestCount
   /** The wall time of its first failure. Absent in the records of release 0.6.0. */
   readonly beganAtMs?: number
+  /** The pace before that. Absent up to release 0.8.0. */
+  readonly pace?: RequestPace
+  /** Refusals raised the flag. Absent up to release 0.8.0. */
+  readonly isRefusing?: true
 }
 
 /** A process name that has counted requests. See `groups/regression-detector.ts`. */
@@ -122,6 +127,8 @@ export interface StoredRequests {
   /** The change that `baseline` precedes. */
   readonly revision: Revision
   readonly baseline: RequestCount
+  /** The pace before that change. Absent up to release 0.8.0. */
+  readonly pace?: RequestPace
   readonly isIdle: boolean
   /** With `isIdle`: the wall time of its last request. */
   readonly idleSinceMs?: number

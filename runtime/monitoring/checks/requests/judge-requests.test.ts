@@ -89,6 +89,15 @@ const CASES: readonly (readonly [string, string, ...Parameters<typeof judge>])[]
   ['fewer refusals', 'passed', refusing(24), strict],
   ['refusals without other nodes', 'passed', refusing(40), { ...strict, controls: [] }],
   ['a crawler beside the usual successes', 'passed', refusing(450, 500), strict],
+  [
+    'steady refusals on a wave that alone lost its successes',
+    'inconclusive',
+    changed(
+      slots(30, 0, 10).map(one => ({ ...one, refused: 10 })),
+      HEALTHY.map(one => ({ ...one, refused: 10 })),
+    ),
+    strict,
+  ],
   ['failures of an earlier wave', 'failed', changed(slots(30, 0)), { earlier: [failing] }],
   [
     'an earlier wave that became idle',

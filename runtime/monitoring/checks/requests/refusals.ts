@@ -1,16 +1,22 @@
-// Refusals are common in healthy traffic, so they count only if they halve the share of successes.
+// Judges the refusals of a wave, by the definition in `actors/domain/refusals.ts`.
 
 import {
-  failureRateOf,
+  fateOfSuccesses,
+  isShareHalved,
+  refusalsAsFailures,
+  type RequestPace,
+  requestPaceOf,
+} from '../../../../actors/domain/refusals.ts'
+import {
+  REQUEST_SLOT_MS,
   REQUEST_SLOTS_MAX,
-  type RequestCount,
+  sumOfRequests,
 } from '../../../../actors/domain/request-counts.ts'
 import {
   asReference,
   isWorseThan,
   judgedWindow,
   last,
-  paceOf,
   type ProcessEvidence,
   PROOF,
   ratesText,
@@ -21,9 +27,6 @@ import {
   usualOf,
 } from './process-evidence.ts'
 import { provenWindows } from './failure-rates.ts'
-
-/** A crawler can halve the share while users succeed as before. Successes at this share of their pace show that. */
-const UNHARMED_SHARE = 0.75
 
 export interface Refusals {
   readonly text: string
@@ -40,30 +43,39 @@ export function refusalsOf(original: ProcessEvidence, shortest: number): Refusal
   const { recent } = process
   const isHalved = (slots: number, evidence = SUSPICION): boolean => {
     const [own, references] = [last(recent, slots), referencesOf(process, slots)]
-    const isHalf = (one: RequestCount): boolean => 2 * (1 - failureRateOf(own)) <= 1 - failureRateOf(one)
-    return isWorseThan(references, own, evidence) && references.every(isHalf)
+    return isWorseThan(references, own, evidence) && references.every(one => isShareHalved(own, one))
   }
   const proven = provenWindows(process, shortest).find(one => isHalved(one))
   const window = proven ?? [judgedWindow(process), TEN_SECONDS].find(one => isHalved(one))
   if (window === undefined) return undefined
-  const isUnharmed = paceOf(recent.slice(0, window)) >= UNHARMED_SHARE * expectedPace(process, window)
-  const mayStop = referencesOf(process, window).length === 2 && !isUnharmed
+  const fate = fateOfSuccesses(paceIn(original.recent.slice(0, window)), expectedPace(original, window))
+  const mayStop = referencesOf(process, window).length === 2 && fate !== 'kept'
+  // A wave that alone lost its successes may have been ejected, so it waits.
+  const isProven = proven !== undefined && fate === 'refused'
   return {
     text: ratesText(process, window, 'refused'),
     isClear: window > TEN_SECONDS && isHalved(window, PROOF),
-    verdict: mayStop ? (proven === undefined ? 'inconclusive' : 'failed') : 'passed',
+    verdict: mayStop ? (isProven ? 'failed' : 'inconclusive') : 'passed',
   }
 }
 
 /** An older baseline may be from a busier time of day. */
-function expectedPace({ baseline, controls, nodeRatio, slotCount }: ProcessEvidence, window: number): number {
-  const present = slotCount > REQUEST_SLOTS_MAX ? nodeRatio * paceOf(controls.slice(0, window)) : Infinity
-  return Math.min(paceOf(baseline), present)
+function expectedPace(
+  { baseline, controls, nodeRatio, slotCount }: ProcessEvidence,
+  window: number,
+): RequestPace {
+  const [before, others] = [paceIn(baseline), paceIn(controls.slice(0, window))]
+  const present = { ...others, durationMs: others.durationMs / nodeRatio }
+  const isQuieter = present.successes / present.durationMs < before.successes / before.durationMs
+  return slotCount > REQUEST_SLOTS_MAX && isQuieter ? present : before
+}
+
+function paceIn(slots: Slots): RequestPace {
+  return requestPaceOf(sumOfRequests(slots), Math.max(1, slots.length) * REQUEST_SLOT_MS)
 }
 
 function withRefusalsAsFailures(process: ProcessEvidence): ProcessEvidence {
-  const convert = (slots: Slots): Slots =>
-    slots.map(({ total, failed, refused = 0 }) => ({ total: total - failed, failed: refused }))
+  const convert = (slots: Slots): Slots => slots.map(refusalsAsFailures)
   const [recent, baseline, controls] = [
     convert(process.recent),
     convert(process.baseline),
