@@ -23,7 +23,7 @@ export interface Served {
 /** `changedAt` has the second in which each node received the change. The rollout starts at second 0. */
 export type Traffic = (second: number, changedAt: readonly (number | undefined)[]) => readonly Served[]
 
-export interface ModelRollout extends SymptomOptions {
+export interface ModelRollout extends Pick<SymptomOptions, 'onSlow' | 'onStoppedWork'> {
   readonly traffic: Traffic
   /** The number of nodes that have the change in each wave. The last one is the size of the group. */
   readonly waves: readonly number[]
@@ -81,7 +81,12 @@ export function runModelRollout(rollout: ModelRollout): ModelOutcome {
         wave: answers.slice(from, reached),
         unchanged: answers.slice(reached),
       }
-      const verdict = judgeSymptoms(pools, { onSlow, onStoppedWork })
+      const verdict = judgeSymptoms(pools, {
+        onSlow,
+        onStoppedWork,
+        bakeMs: bakeS * 1_000,
+        progressTimeoutMs: TIMEOUT_S * 1_000,
+      })
       for (const [name, text] of Object.entries(verdict.warnings)) warnings.set(name, text)
       const failure = verdict.findings.find(one => one.verdict === 'failed')
       if (failure !== undefined) return end('rolled-back', reached, failure.text)

@@ -30,7 +30,6 @@ import { brokenRouteText, routeHistoryText } from './route-text.ts'
 export type NodeAnswer = NodeRequests | 'unsupported' | 'silent'
 
 export interface RequestEvidence extends SymptomOptions {
-  readonly bakeMs: number
   /** The nodes that the wave added. */
   readonly wave: readonly NodeAnswer[]
   /** The nodes without the candidate. */
@@ -39,7 +38,6 @@ export interface RequestEvidence extends SymptomOptions {
   readonly earlier?: readonly NodeAnswer[]
   /** The routes that roll the candidate back. */
   readonly routes?: readonly RouteVerdict[]
-  readonly progressTimeoutMs?: number | undefined
   readonly onRefusals?: PolicyOptions['onRefusals']
   /** The rollout waits, so the wave is judged like the earlier ones. */
   readonly isWaiting?: boolean

@@ -70,6 +70,33 @@ test('a warm-up, a fix and answers below 100 ms stop nothing', t => {
   )
 })
 
+/** Starts at `fromMs`, and falls steadily to `toMs`. Single answers differ by a factor of up to four. */
+function warmUp(seconds: number, fromMs: number, toMs: number, seed = 0): (answer: Answer) => number {
+  const random = new SeededRandom(seed)
+  return ({ ageS }) =>
+    (ageS < 0 ? 100 : toMs + (fromMs - toMs) * Math.max(0, 1 - ageS / seconds)) *
+    4 ** (random.uint32() / 2 ** 32 - 0.5)
+}
+
+test('a warm-up of five minutes passes, also in a shorter bake', t => {
+  for (const bakeS of [30, 300])
+    for (let seed = 0; seed < 4; seed++)
+      t.is(serve(warmUp(300, 800, 100, seed), { bakeS }).ending, 'committed')
+})
+
+test('a warm-up that ends slow rolls back soon after its end', t => {
+  const { ending, reached, afterS } = serve(warmUp(300, 3_000, 600))
+  t.deepEqual([ending, reached], ['rolled-back', 1])
+  t.true(afterS > 300 && afterS < 600, `after ${afterS} s`)
+})
+
+test('a median that keeps falling rolls back at the progress timeout', t => {
+  t.like(
+    serve(({ ageS }) => (ageS < 0 ? 100 : 60_000 * 0.5 ** (ageS / 240))),
+    { ending: 'rolled-back', reached: 1, afterS: 1_200 },
+  )
+})
+
 test('a slow dependency stops nothing, even if the first host is always three times slower', t => {
   const { ending } = serve(({ node, second }) => (node === 0 ? 3 : 1) * (second < 0 ? 60 : 200))
   t.is(ending, 'committed')

@@ -9,6 +9,8 @@ import { stoppedWorkOf } from './stopped-work.ts'
 import type { Symptom } from './symptom.ts'
 
 export interface SymptomOptions {
+  readonly bakeMs: number
+  readonly progressTimeoutMs?: number | undefined
   readonly onSlow?: PolicyOptions['onSlow']
   readonly onStoppedWork?: PolicyOptions['onStoppedWork']
 }
@@ -22,6 +24,7 @@ interface SymptomVerdict {
 }
 
 export function judgeSymptoms({ wave, earlier, unchanged }: Pools, options: SymptomOptions): SymptomVerdict {
+  const warmUpMs = options.bakeMs + (options.progressTimeoutMs ?? Infinity)
   const slowIn = (changed: readonly NodeRequests[]) =>
     [
       ...new Set(
@@ -30,7 +33,7 @@ export function judgeSymptoms({ wave, earlier, unchanged }: Pools, options: Symp
     ]
       .sort()
       .flatMap(name => {
-        const symptom = slownessOf(name, changed, unchanged)
+        const symptom = slownessOf(name, changed, unchanged, warmUpMs)
         return symptom ? { ...symptom, name } : []
       })
   const asEarlier = (one: Symptom): Symptom => ({ ...one, text: `in an earlier wave, ${one.text}` })
@@ -56,7 +59,11 @@ function outcomeOf(symptoms: readonly Symptom[], option: SymptomOptions['onSlow'
   return {
     findings: symptoms
       .filter(stops)
-      .map(({ text, isProven }): Finding => ({ verdict: isProven ? 'failed' : 'inconclusive', text })),
+      .map(({ text, isProven, isEasing }): Finding =>
+        isEasing
+          ? { verdict: 'inconclusive', text: `${text}. It is improving, so the bake continues` }
+          : { verdict: isProven ? 'failed' : 'inconclusive', text },
+      ),
     warning: symptoms.find(one => one.isProven && !stops(one))?.text,
   }
 }

@@ -4,6 +4,8 @@
  *
  * The limit comes from the wave's own past. If the other nodes were faster then, theirs is lower by the same factor.
  * Otherwise, a slow dependency would show only on a host that is always slow.
+ *
+ * A process whose median still falls may be warming up, so it gets more time.
  */
 import {
   answerTimeText,
@@ -20,6 +22,7 @@ import {
   type NodeRequests,
   type ProcessDurations,
   REQUEST_SLOT_MS,
+  REQUEST_SLOTS_MAX,
   type RequestComparison,
   type RequestCount,
 } from '../../../../actors/domain/request-counts.ts'
@@ -30,6 +33,7 @@ import {
   isWorseThan,
   judgedWindow,
   last,
+  MINUTE,
   type ProcessEvidence,
   referencesOf,
   SUSPICION,
@@ -41,13 +45,24 @@ const SLOW_MS_MIN = 100
 /** By how much the share of slow answers must exceed each reference. */
 const SHARE_MARGIN = 0.2
 
+/** The median falls if its newest minute is below this share of the oldest one that agents retain. */
+const FALLING_SHARE = 0.9
+/** Slow answers stop nothing once the other nodes' earlier minutes are gone, so a warm-up must end before that. */
+const WARM_UP_MS_MAX = (DURATION_MINUTES_MAX - 5) * 60_000
+
 /** The other nodes' minutes that overlap with the wave's baseline. */
 const BEFORE_MINUTES = 4
 
 type Nodes = readonly NodeRequests[]
 type List = keyof ProcessDurations
 
-export function slownessOf(name: string, changed: Nodes, unchanged: Nodes): Symptom | undefined {
+/** @param warmUpMs For how long after the change a falling median defers a rollback. */
+export function slownessOf(
+  name: string,
+  changed: Nodes,
+  unchanged: Nodes,
+  warmUpMs: number,
+): Symptom | undefined {
   const before = usableMedianMs(pooled(changed, 'baseline', name))
   const usualMs = before ?? usableMedianMs(pooled(unchanged, 'recent', name))
   if (usualMs === undefined) return undefined
@@ -56,7 +71,8 @@ export function slownessOf(name: string, changed: Nodes, unchanged: Nodes): Symp
   // This is the usual case, and needs none of the other nodes' slots.
   if (own.every(({ processes }) => processes.every(one => one.recent.every(slot => slot.failed === 0))))
     return undefined
-  const ageMinutes = Math.ceil(Math.max(...changed.map(({ candidateMs }) => candidateMs ?? 0)) / 60_000)
+  const ageMs = Math.max(...changed.map(({ candidateMs }) => candidateMs ?? 0))
+  const ageMinutes = Math.ceil(ageMs / 60_000)
   const othersBefore = usableMedianMs(
     pooled(unchanged, 'minutes', name, ageMinutes + BEFORE_MINUTES, ageMinutes),
   )
@@ -80,6 +96,7 @@ export function slownessOf(name: string, changed: Nodes, unchanged: Nodes): Symp
   return {
     text: `${name} got slower with the change: ${numbers}`,
     isProven: proven !== undefined,
+    isEasing: ageMs < Math.min(warmUpMs, WARM_UP_MS_MAX) && isMedianFalling(name, changed),
     mayStop:
       before !== undefined && ageMinutes < DURATION_MINUTES_MAX && referencesOf(process, window).length === 2,
   }
@@ -96,6 +113,12 @@ export function latestMedians(
     return medianMs === undefined ? [] : [[side, Math.ceil(medianMs)] as const]
   })
   return sides.length === 0 ? {} : { medianMs: Object.fromEntries(sides) }
+}
+
+function isMedianFalling(name: string, changed: Nodes): boolean {
+  const newest = medianMsOf(pooled(changed, 'recent', name, MINUTE))
+  const oldest = medianMsOf(pooled(changed, 'recent', name, REQUEST_SLOTS_MAX, REQUEST_SLOTS_MAX - MINUTE))
+  return newest !== undefined && oldest !== undefined && newest < FALLING_SHARE * oldest
 }
 
 function isSlower(process: ProcessEvidence, window: number): boolean {
