@@ -224,6 +224,7 @@ export const SINCE = {
   // A report can state how a service loads a change, and its traffic. A group remembers when a service was busy.
 
   // Version 35.
+  // A verdict on requests can resume a rollout that paused for lack of one.
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

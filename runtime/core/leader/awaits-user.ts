@@ -27,7 +27,7 @@ export function awaitsPromotion(run: ActorRecord<'policy-run'>): boolean {
   return accepts(states, 'PROMOTE') && !isAsking && !awaitsNodes(states, context)
 }
 
-function accepts(states: readonly StateConfig[], control: string): boolean {
+export function accepts(states: readonly StateConfig[], control: string): boolean {
   return states.some(({ on = {} }) => Object.hasOwn(on, control))
 }
 

@@ -8,6 +8,8 @@ import { watchWaitingRollouts } from './watch-waiting.ts'
 const slots = (count: number, failed = 0, refused = 0) =>
   Array.from({ length: count }, () => ({ total: 50, failed, refused }))
 
+const IDLE = slots(36).map(one => ({ ...one, total: 0 }))
+
 /** The first wave has passed. `serve` sets its newest slots, and lets 20 seconds pass. */
 async function waiting(t: ExecutionContext, options: object = { promote: 'manual' }, custom?: object) {
   const fleet = await TestFleet.start(
@@ -87,11 +89,45 @@ test('refusals that stop nothing raise an alert', async t => {
 
 test('an ejection that follows a suspicion outlasts the counts of the agents', async t => {
   const { fleet, serve } = await waiting(t)
-  const idle = (count: number) => slots(count).map(one => ({ ...one, total: 0 }))
   await serve(slots(1, 2))
-  t.is(await serve([...idle(2), ...slots(1, 50)]), 1)
-  await serve(idle(36))
+  t.is(await serve([...IDLE.slice(0, 2), ...slots(1, 50)]), 1)
+  await serve(IDLE)
   await t.throwsAsync(fleet.control('promote'), { message: /requests may be worse/ })
+})
+
+/** The second wave gets no verdict until its timeout. */
+async function pausedAsUnclear(t: ExecutionContext) {
+  const { fleet, core, serve } = await waiting(t, { progressTimeout: '2m' })
+  core.verdict = 'unknown'
+  await serve(IDLE)
+  await fleet.bake()
+  await fleet.wait(180_000)
+  const isPaused = (): boolean => isInState(core.record(policyRunAddress('fleet', 2)), 'paused')
+  t.true(isPaused())
+  return { fleet, core, serve, isPaused }
+}
+
+test('a wave whose requests stopped stays paused until they return, and then commits', async t => {
+  const { fleet, core, serve, isPaused } = await pausedAsUnclear(t)
+  await serve(IDLE)
+  t.deepEqual([await serve(IDLE), isPaused()], [0, true])
+  core.verdict = 'passed'
+  await serve([...slots(2), ...IDLE.slice(2)])
+  t.false(isPaused())
+  t.is(await fleet.finish(), 'committed')
+})
+
+test('a paused wave whose requests return and fail rolls back', async t => {
+  const { core, serve } = await pausedAsUnclear(t)
+  await serve([...slots(6, 10), ...IDLE.slice(6)])
+  t.is(core.group('fleet').attempt?.outcome, 'rolled-back')
+})
+
+test('requests that pass end no pause of a user, even one that followed their own', async t => {
+  const { fleet, serve, isPaused } = await pausedAsUnclear(t)
+  await fleet.control('pause')
+  await serve([])
+  t.deepEqual([await serve([]), isPaused()], [0, true])
 })
 
 test('a custom policy that pauses on failed requests is not rolled back', async t => {

@@ -1,5 +1,6 @@
 // Judges the requests of a rollout whose policy is not asking, as while it waits for a promotion, a window or a thaw.
 // Such a wait can last for days, so only a changed verdict reaches the journal.
+// A rollout that paused for lack of a verdict is judged as in its bake, and continues on a pass.
 
 import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
 import { REQUEST_SLOT_MS } from '../../../../actors/domain/request-counts.ts'
@@ -11,7 +12,7 @@ import {
   warningsIn,
 } from '../../../../policies/vocabulary/request-record.ts'
 import { contextAt, liveContexts } from '../../../core/kernel/actor-record.ts'
-import type { RequestVerdictBody } from '../../../core/leader/commands/request-verdict.ts'
+import { awaitsRequests, type RequestVerdictBody } from '../../../core/leader/commands/request-verdict.ts'
 import { systemInput } from '../../../core/leader/input-of.ts'
 import type { Leader } from '../../../core/leader/leader.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
@@ -46,12 +47,14 @@ export function watchWaitingRollouts(options: WatchOptions): () => void {
 
 async function judge({ leader, requests }: WatchOptions, run: PolicyContext): Promise<void> {
   const { group, revision, requestsSeq = 0, requests: known } = run
+  const isAwaited = awaitsRequests(leader.view, group, revision)
   const {
     verdict,
     findings: [finding],
     memory,
+    isUnjudged,
     ...rest
-  } = await judgeRollout({ view: leader.view, requests }, run, true)
+  } = await judgeRollout({ view: leader.view, requests }, run, !isAwaited)
   // Without any counts, the last verdict stays.
   if (finding === undefined) return
   // A user may have paused the rollout while its poll waited.
@@ -60,9 +63,19 @@ async function judge({ leader, requests }: WatchOptions, run: PolicyContext): Pr
   const isSuspect = verdict !== 'passed'
   const isNewWarning = REQUEST_WARNINGS.some(name => rest[name] !== undefined && known?.[name] === undefined)
   const isNewEjection = hasEjection(memory) && !hasEjection(known?.memory)
-  if (!hasFailed && !isNewWarning && !isNewEjection && isSuspect === (known?.status === 'suspect')) return
+  // Uptime alone does not show that the requests have returned.
+  const hasPassed = isAwaited && !isSuspect && !isUnjudged
+  const isChanged = isNewWarning || isNewEjection || isSuspect !== (known?.status === 'suspect')
+  if (!hasFailed && !hasPassed && !isChanged) return
   const result = { isSuspect, finding, memory, ...warningsIn(rest) }
-  const body: RequestVerdictBody = { group, revision, requestsSeq, hasFailed, result }
+  const body: RequestVerdictBody = {
+    group,
+    revision,
+    requestsSeq,
+    hasFailed,
+    ...(hasPassed && { hasPassed }),
+    result,
+  }
   await leader.submit(() => ({ input: systemInput('request-verdict', body) }))
 }
 
