@@ -34,6 +34,7 @@ import {
 import { restoredBake, withLiveness } from './bake.ts'
 import { newBootLoopGuard } from './boot-loop-guard.ts'
 import { candidateState, servedState } from './group-views.ts'
+import { followCandidateCrashes, keepCommittedCrashes } from './candidate-crashes.ts'
 import { restoredLoops } from './crash-counts.ts'
 import { restoredExposure } from './exposure.ts'
 import { isolationAtStart, isolationFor } from './lease.ts'
@@ -178,6 +179,7 @@ function refusesConflict(draft: Draft, desire: DesiredState): boolean {
 
 /** Abandons work for other goals, and retries fetches that were waiting for central. */
 function retarget(draft: Draft, desire: DesiredState): void {
+  keepCommittedCrashes(draft)
   change(draft, { bundles: withWaitingFetchesDue(draft) })
   forgetOtherRefusals(draft)
   const { preparing, prepared } = draft.state
@@ -255,6 +257,7 @@ function onPersisted(draft: Draft): void {
       change(draft, { programs: withActivation(draft.state.programs, draft.now) })
       change(draft, { superseded: before.active, applying: null, guard: null, falling: null })
       change(draft, { oldLoops: oldLoopsAfterFallback(draft) })
+      followCandidateCrashes(draft)
       return pushChange(draft, APPLY_TIMEOUT_DEFAULT_MS)
     case 'reserve':
       return startPrepareRound(draft)
@@ -279,6 +282,7 @@ function notifyActivation(draft: Draft, before: GroupRecord): void {
   const absences = unexpiredAbsences(state.absences, now.monotonicMs)
   const applying = openRound(active.activation, deadlineMs, pinned, inherited, absences)
   change(draft, { applying, guard: newBootLoopGuard(now.monotonicMs), inherited: new Map() })
+  followCandidateCrashes(draft)
   recordFaults(draft)
   if (sameGeneration(state.prepared?.candidate ?? null, active)) change(draft, { prepared: null })
   pushChange(draft, applyTimeoutMs)

@@ -19,9 +19,18 @@ interface CrashCount {
   readonly count: number
   /** The monotonic times of the last two crashes. */
   readonly recentMs?: readonly number[]
+  /** The monotonic time of the last crash, even if that was on a candidate which was rolled back. */
+  readonly lastMs?: number
   readonly loopsUntilMs?: number | undefined
   /** A lost connection. It is a crash unless the instance reconnects before `dueMs` (monotonic). */
-  readonly lost?: { readonly instance: string; readonly dueMs: number } | undefined
+  readonly lost?: LostConnection | undefined
+}
+
+interface LostConnection {
+  readonly instance: string
+  readonly dueMs: number
+  /** It ran a candidate that has been rolled back since. */
+  readonly isRolledBack?: true
 }
 
 /** The last instance of a process lost its connection without `bye`. */
@@ -44,19 +53,46 @@ export function withNewConnection(
   const known = counts.get(process)
   if (known?.lost === undefined) return counts
   const isCrash = !isReconnect && known.lost.instance !== instance
-  return new Map(counts).set(
-    process,
-    isCrash ? withCrash(known, known.lost.dueMs) : { ...known, lost: undefined },
+  return new Map(counts).set(process, isCrash ? withCrash(known, known.lost) : { ...known, lost: undefined })
+}
+
+function withCrash(known: CrashCount, { dueMs: atMs, isRolledBack }: LostConnection): CrashCount {
+  const { count, recentMs: [first = -Infinity, last = -Infinity] = [] } = known
+  if (isRolledBack) return { ...known, count: count + 1, lastMs: atMs, lost: undefined }
+  const gapMs = first === -Infinity ? Infinity : Math.max(last - first, atMs - last)
+  const loopsUntilMs = gapMs <= LOOP_GAP_MAX_MS ? atMs + loopEndMs(gapMs) : undefined
+  return { count: count + 1, recentMs: [last, atMs], lastMs: atMs, loopsUntilMs }
+}
+
+/**
+ * After a rollback, the crashes since `before` are part of no loop. The totals stay, because central reads their growth.
+ * @param earlierLoops The processes whose loop began before the candidate.
+ */
+export function withoutCrashesSince(
+  counts: CrashCounts,
+  before: CrashCounts,
+  earlierLoops: readonly string[],
+): CrashCounts {
+  const without = (process: string, known: CrashCount): CrashCount => ({
+    ...known,
+    recentMs: before.get(process)?.recentMs ?? [],
+    loopsUntilMs: undefined,
+    lost: known.lost && { ...known.lost, isRolledBack: true },
+  })
+  return new Map(
+    [...counts].map(([process, known]) => [
+      process,
+      earlierLoops.includes(process) ? known : without(process, known),
+    ]),
   )
 }
 
-function withCrash(
-  { count, recentMs: [first = -Infinity, last = -Infinity] = [] }: CrashCount,
-  atMs: number,
-): CrashCount {
-  const gapMs = first === -Infinity ? Infinity : Math.max(last - first, atMs - last)
-  const loopsUntilMs = gapMs <= LOOP_GAP_MAX_MS ? atMs + loopEndMs(gapMs) : undefined
-  return { count: count + 1, recentMs: [last, atMs], loopsUntilMs }
+/** Like `crashingProcesses`, but one lost connection is no loop. */
+export function loopingProcesses(counts: CrashCounts, sinceMs: number): readonly string[] {
+  return [...counts].flatMap(([process, { lost, loopsUntilMs, recentMs }]) => {
+    const earlierMs = recentMs?.at(lost === undefined || lost.isRolledBack ? -2 : -1) ?? -Infinity
+    return loopsUntilMs !== undefined || earlierMs >= sinceMs ? process : []
+  })
 }
 
 /** Counts the lost connections that are due, and ends loops. Returns the same object if there are none. */
@@ -65,7 +101,7 @@ export function withCrashTime(counts: CrashCounts, now: Now): CrashCounts {
   for (const [process, known] of counts) {
     const { lost, loopsUntilMs = Infinity } = known
     if (lost !== undefined && lost.dueMs <= now.monotonicMs)
-      next = new Map(next).set(process, withCrash(known, lost.dueMs))
+      next = new Map(next).set(process, withCrash(known, lost))
     else if (loopsUntilMs <= now.monotonicMs)
       next = new Map(next).set(process, { ...known, loopsUntilMs: undefined })
   }
@@ -78,8 +114,10 @@ export function crashingProcesses(
   sinceMs = Infinity,
   times: 1 | 2 = 2,
 ): readonly string[] {
-  return [...counts].flatMap(([process, { lost, loopsUntilMs, recentMs }]) =>
-    lost !== undefined || loopsUntilMs !== undefined || (recentMs?.at(-times) ?? -Infinity) >= sinceMs
+  return [...counts].flatMap(([process, { lost, loopsUntilMs, recentMs, lastMs }]) =>
+    lost !== undefined ||
+    loopsUntilMs !== undefined ||
+    ((times === 1 ? lastMs : recentMs?.at(-2)) ?? -Infinity) >= sinceMs
       ? process
       : [],
   )
@@ -95,7 +133,12 @@ export function restoredLoops({ loops }: GroupRecord, { monotonicMs, wallMs }: N
   for (const { process, crashedAtWallMs } of loops) {
     const atMs = monotonicMs - Math.max(0, wallMs - crashedAtWallMs)
     if (monotonicMs - atMs <= LOOP_GAP_MAX_MS)
-      counts.set(process, { count: 0, recentMs: [atMs, atMs], loopsUntilMs: monotonicMs + loopEndMs(0) })
+      counts.set(process, {
+        count: 0,
+        recentMs: [atMs, atMs],
+        lastMs: atMs,
+        loopsUntilMs: monotonicMs + loopEndMs(0),
+      })
   }
   return counts
 }

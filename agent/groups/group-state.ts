@@ -73,6 +73,12 @@ export interface GroupState {
   /** The status of the processes that read the group on this node. */
   readonly programs: ProcessTable
   readonly crashes: CrashCounts
+  /** The crashes and the looping processes at the activation of a candidate, until it commits or is rolled back. */
+  readonly beforeCandidate: {
+    readonly candidate: HeldGeneration
+    readonly crashes: CrashCounts
+    readonly loops: readonly string[]
+  } | null
   /** From the last `HUNG`. */
   readonly hung: readonly string[]
   /** From the last `COUNTING_CHANGED`. */
@@ -175,6 +181,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     registrations: new Map(),
     programs: EMPTY_PROCESS_TABLE,
     crashes: new Map(),
+    beforeCandidate: null,
     hung: [],
     countingGaps: {
       withoutSource: [],
