@@ -10,6 +10,8 @@ export const LOOP_CRASHES = 3
 /** Crashes that are further apart are unrelated. Kubernetes waits up to five minutes before a restart. */
 export const LOOP_GAP_MAX_MS = 15 * 60_000
 const LOOP_END_MIN_MS = 45_000
+/** A service on a new node has this long to connect, and any service has this long for its first acknowledgement. */
+export const START_MAX_MS = 5 * 60_000
 
 /** Returns how long a process must stay up to end a loop whose crashes were at most `gapMs` apart. */
 export function loopEndMs(gapMs: number): number {

@@ -24,6 +24,7 @@ import {
   OVERDUE_MS,
   toActivate,
 } from './group-state.ts'
+import { firstAcksDueAtMs, watchFirstAcks } from './first-acks.ts'
 import type { GroupAction, GroupInput, Now } from './group-input.ts'
 import {
   haveSameStates,
@@ -64,6 +65,7 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   grantRestarts(draft)
   watchProcesses(draft, state.programs)
   watchCrashes(draft)
+  watchFirstAcks(draft)
   excuseOldFaults(draft)
   countExcusedAcks(draft)
   watchExposure(draft)
@@ -119,6 +121,7 @@ export function wakeAtMs(state: GroupState): number | undefined {
     programs,
     lease,
     crashesDueAtMs(state.crashes),
+    firstAcksDueAtMs(state.programs),
     oldFaultsDueAtMs(state),
     ...postponed,
   )

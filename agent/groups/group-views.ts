@@ -12,6 +12,7 @@ import { clipText } from '../../runtime/network/links/clip-text.ts'
 import { LINK_PROGRAMS_MAX, LINK_REASON_LENGTH_MAX } from '../../runtime/network/links/message-bounds.ts'
 import { endedField, withBakeStatus } from './bake-status.ts'
 import { withExits } from './crash-counts.ts'
+import { hungAtStart } from './first-acks.ts'
 import type { ServedState } from './group-service.ts'
 import { candidateOf, committedOf, type GroupState } from './group-state.ts'
 import { markOf } from './mark-revision.ts'
@@ -181,7 +182,11 @@ const MESSAGES_LENGTH_MAX = 16_384
 function processesToReport(state: GroupState): readonly ProcessReport[] {
   const baking = withBakeStatus(listProcesses(state.programs), state)
   const silent = [...state.programs.connected.values()].filter(one => isStillHung(state, one))
-  const hung = new Set([...state.hung, ...silent.map(({ process }) => process)])
+  const hung = new Set([
+    ...state.hung,
+    ...hungAtStart(state.programs),
+    ...silent.map(({ process }) => process),
+  ])
   const counted = withExits(withRequestStatus(baking, state), state.crashes)
   const listed = withEnds(counted, state.ends).map((one): ProcessReport =>
     hung.has(one.process) ? { ...one, hung: true } : one,

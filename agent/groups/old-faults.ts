@@ -20,6 +20,7 @@ import {
 import { type AckRound, unexpiredAbsences, withoutWaitingFor } from './ack-round.ts'
 import { BOOT_LOOP_WINDOW_MS } from './boot-loop-guard.ts'
 import { crashingProcesses, hasCrashedTwiceSince, withExits } from './crash-counts.ts'
+import { hungAtStart } from './first-acks.ts'
 import { candidateOf, change, committedOf, type Draft, type GroupState } from './group-state.ts'
 import { type ConnectedInstance, listProcesses, unhealthyProcesses, withSilence } from './process-table.ts'
 
@@ -68,7 +69,7 @@ function presentFaults({ state, now }: Draft, crashesMin?: 1 | 2): readonly Proc
   const crashing = crashingProcesses(crashes, now.monotonicMs - BOOT_LOOP_WINDOW_MS, crashesMin)
   return [
     ...faultsOf('unhealthy', unhealthyProcesses(programs).keys()),
-    ...faultsOf('hung', [...hung, ...silentProcesses(state, 'isOverdue')]),
+    ...faultsOf('hung', [...hung, ...hungAtStart(programs), ...silentProcesses(state, 'isOverdue')]),
     ...faultsOf('missing', [...programs.missed.keys(), ...stale.map(({ process }) => process)]),
     ...faultsOf('crashing', [...programs.missed.keys(), ...crashing]),
   ]

@@ -38,6 +38,9 @@ export interface ConnectedInstance extends Instance, Silence {
   readonly answered: number
   /** The activation that it accepted while it was unhealthy. That acknowledgement counts once it is healthy. */
   readonly heldBack?: number | undefined
+  /** When it counts as hung unless it has acknowledged any values. `first-acks.ts` maintains both fields. */
+  readonly firstAckDueMs?: number | undefined
+  readonly isHungAtStart?: boolean
   /** From its last successful acknowledgement. */
   readonly restartRequired?: readonly string[] | undefined
 }
