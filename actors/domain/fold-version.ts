@@ -225,6 +225,8 @@ export const SINCE = {
 
   // Version 35.
   // A verdict on requests can resume a rollout that paused for lack of one.
+  /** A subscription records why a service does not run, and which processes a change has reached. */
+  absencesHaveCauses: 35,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

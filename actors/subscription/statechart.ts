@@ -15,15 +15,14 @@ import { emit, type Stamp, send } from '../domain/instruction.ts'
 import type { Fault } from '../domain/node-condition.ts'
 import type { Departure } from '../domain/places.ts'
 import type { GroupReport, ProcessReport } from '../domain/report.ts'
+import { type Absences, absencesAfter } from './absences.ts'
 import { newBusyTimes } from './busy-times.ts'
 import { conditionOf, faultsAfter, finishedAfter, isCrashLoop, serviceOf } from './derive-condition.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 import { outcomesOf } from './reported-outcomes.ts'
 
-export interface SubscriptionContext extends Omit<
-  CountedNode,
-  'baselines' | 'condition' | 'requests' | 'service'
-> {
+export interface SubscriptionContext
+  extends Absences, Omit<CountedNode, 'baselines' | 'condition' | 'requests' | 'service'> {
   readonly group: string
   readonly node: string
   /** Set while only the group's selector subscribes the node. Cleared once a token does. */
@@ -351,6 +350,7 @@ function recordReport(
     ...processes,
     ...rebakeRequirement(rebakeMs),
     ...exitsAfter(exits, received),
+    ...(at.fold >= SINCE.absencesHaveCauses && absencesAfter(context, received, at.wallMs)),
     ...((received.ranOnce ?? context.ranOnce) && { ranOnce: received.ranOnce }),
     ...(at.fold >= SINCE.rejectionsHaveOutcomes && { outcomes: outcomesOf(received) }),
     ...((pendingRestarts !== undefined || received.programs?.some(one => one.restartRequired)) && {

@@ -8,17 +8,20 @@ import { IncidentStage, PATH } from './incidents/incident-stage.ts'
 interface Setup extends PolicyOptions {
   /** Adds production as a downstream group. */
   readonly soak?: string
+  /** The group's `spec.processes`. */
+  readonly listed?: readonly string[]
 }
 
 /** Runs a script on three nodes. Each counts the route `mail` every six seconds, and has done so for a minute. */
 export function scenario(
   title: string,
-  { soak, ...options }: Setup,
+  { soak, listed, ...options }: Setup,
   script: (t: ExecutionContext, shop: Shop) => unknown,
 ) {
   test.serial(title, async t => {
     const world = new World(title, { eventsPerSecondMax: 10_000 })
-    const group: GroupPlan = { name: 'shop', sets: [PATH], policy: { uses: 'guarded', with: options } }
+    const policy = { uses: 'guarded', with: options } as const
+    const group: GroupPlan = { name: 'shop', sets: [PATH], policy, ...(listed && { processes: listed }) }
     const next = soak === undefined ? [] : [{ ...group, name: 'next', after: { groups: ['shop'], soak } }]
     const processes = [{ name: 'app', group: 'shop', requestsPerSecond: 10, routeEveryS: 6 }]
     const nodes = ['n1', 'n2', 'n3'].map(name => ({ name, groups: ['shop'], processes }))

@@ -29,8 +29,10 @@ export interface GroupFailure extends Partial<SuspectedChange> {
   readonly group: string
   /** The revision on which most nodes began to fail. */
   readonly onset: Revision
-  /** For example, `processes crash repeatedly on 3 of 4 nodes`. It never quotes a process. */
+  /** For example, `web processes crash repeatedly on 3 of 4 nodes`. It never quotes a process. */
   readonly symptom: string
+  /** The commonest reason that the processes reported. It may quote a value, so central does not log it. */
+  readonly reason?: string
   /** The process name that fails on most of its nodes. Absent if most of the group fails. */
   readonly service?: string
   /** The longest time between two crashes of one process. */
@@ -105,8 +107,12 @@ export function alertedFailure(view: StateView, group: GroupContext): GroupFailu
   return { ...rest, symptom: `${failure.symptom}; job ${job} was undone`, undoneIn }
 }
 
+export function problemText({ symptom, reason }: Pick<GroupFailure, 'symptom' | 'reason'>): string {
+  return reason === undefined ? symptom : `${symptom}. Reason: "${reason}"`
+}
+
 export function failureSummary(failure: GroupFailure, wallMs: number): string {
-  return withSuspects(`${failure.group} is failing: ${failure.symptom}`, failure, wallMs)
+  return withSuspects(`${failure.group} is failing: ${problemText(failure)}`, failure, wallMs)
 }
 
 export function suspectOf({

@@ -18,26 +18,15 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { nearbyJobs } from '../../core/leader/nearby-jobs.ts'
 import { policyNamed } from '../../core/leader/prepare/versions/policy-named.ts'
 import { isSoakingIn } from '../../core/leader/stalled-waits.ts'
-import { type GroupFailure, lastChange } from '../../core/leader/suspected-change.ts'
+import { type GroupFailure, lastChange, problemText } from '../../core/leader/suspected-change.ts'
 import { formatNames } from '../../lib/text/format-names.ts'
 import type { Anomaly, AnomalyKind } from './anomalies/anomaly.ts'
-import type { Symptom } from './anomalies/failing-process.ts'
+import type { ProcessSymptom, Symptom } from './anomalies/failing-process.ts'
+import { describeSymptoms } from './symptom-text.ts'
 
 const DAY_MS = 86_400_000
 /** How long more nodes than the failure budget may fail without a warning. */
 const OVER_BUDGET_MAX_MS = 5 * 60_000
-
-const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
-  crashing: 'crash repeatedly',
-  unhealthy: 'stay unhealthy',
-  hung: 'hang',
-  missing: 'are not running',
-  flagged: 'fail more requests than before',
-}
-
-export interface ProcessSymptom extends Symptom {
-  readonly process: string
-}
 
 /** An online node that has processes. */
 export interface JudgedNode {
@@ -151,11 +140,6 @@ function exceedsBudget({ view, group }: Evaluation, nodes: readonly JudgedNode[]
   return failing > budgetOf({ ...NO_COUNTS, nodes: nodes.length }, policy ? failureBudgetOf(policy) : 0)
 }
 
-function symptomText(nodes: readonly JudgedNode[]): string {
-  const kinds = new Set(nodes.flatMap(({ symptoms }) => symptoms.map(({ is }) => SYMPTOM_TEXTS[is])))
-  return `processes ${[...kinds].sort().join(' or ')} on ${nodes.filter(isFailing).length} of ${nodes.length} nodes`
-}
-
 /** Returns when each failing node began to fail, earliest first. */
 function startsOf(nodes: readonly JudgedNode[], field: 'onset' | 'beganMs'): readonly number[] {
   return nodes
@@ -171,13 +155,15 @@ function warningOf(
 ): Anomaly {
   const names = nodes.filter(isFailing).map(({ node }) => node)
   const change = lastChange(view, group, startsOf(nodes, 'onset').at(-1))
-  const problem = `${group.name}: ${symptomText(nodes)} (${formatNames(names, NODES_NAMED_MAX)})`
+  const { symptom, ...reason } = describeSymptoms(nodes)
+  const text = problemText({ symptom: `${symptom} (${formatNames(names, NODES_NAMED_MAX)})`, ...reason })
+  const named = { nodes: names.slice(0, NODES_NAMED_MAX), count: names.length }
   return {
     kind,
     subject: groupAddress(group.name),
     severity: 'warning',
-    summary: withSuspects(problem, change ?? {}, wallMs),
-    evidence: { group: group.name, nodes: names.slice(0, NODES_NAMED_MAX), count: names.length, ...change },
+    summary: withSuspects(`${group.name}: ${text}`, change ?? {}, wallMs),
+    evidence: { group: group.name, ...named, ...reason, ...change },
   }
 }
 
@@ -196,7 +182,7 @@ function failureOf(
   const failure = {
     group: group.name,
     onset,
-    symptom: service === undefined ? symptomText(nodes) : `${service} ${symptomText(nodes)}`,
+    ...describeSymptoms(nodes),
     ...(service !== undefined && { service }),
     crashIntervalMs: Math.ceil(all.reduce((longest, { intervalMs }) => Math.max(longest, intervalMs), 0)),
     ...lastChange(view, group, onset),

@@ -89,14 +89,14 @@ class RunningAnalytics implements Analytics {
     this.#alerts = new AlertReconciler({ leader, logger, targets, clearReasons })
     const open = this.#alerts.open()
     for (const alert of open) this.#adopt(alert as Anomaly)
-    this.#failures = new FailureWatch(leader.view, this.#startedAtMs)
+    this.#failures = new FailureWatch(leader.view, this.#startedAtMs, clock.wallMs())
     this.#rollouts = runAtOnce(this.#watchChanges())
     // Retain these alerts unchanged until the first evaluation.
     this.#programs = open.filter(({ kind }) => kind === 'missing-program') as Anomaly[]
     this.#conditions = open.filter(alert => conditions.some(({ kind }) => kind === alert.kind))
     this.#unsubscribe = leader.onFolded(folded => {
       this.#recordLiveness(folded)
-      this.#failures.observe(leader.view, folded.changed, clock.monotonicMs())
+      this.#failures.observe(leader.view, folded.changed, clock.monotonicMs(), clock.wallMs())
     })
     this.#scheduleNext()
   }
@@ -194,7 +194,7 @@ class RunningAnalytics implements Analytics {
       const joinedAtMs = liveness === 'alive' ? nowMs - (clock.wallMs() - sinceMs) : -Infinity
       const lastSeenMs = fleet.lastSeenMs(name) ?? Math.max(this.#startedAtMs, joinedAtMs)
       const isSilent = nowMs - lastSeenMs >= this.#config.silent.silentAfterMs
-      const member = { node: name, isSilent, isLive: liveness !== 'offline', version }
+      const member = { node: name, isSilent, lastSeenMs, isLive: liveness !== 'offline', version }
       for (const group of Object.keys(belongs)) {
         const subscription = leader.view.get(subscriptionAddress(group, name))
         if (subscription === undefined) continue

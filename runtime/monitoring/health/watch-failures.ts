@@ -1,17 +1,11 @@
 import { type Address, hasKind } from '../../../actors/domain/address.ts'
 import { alertAddress, groupAddress } from '../../../actors/domain/addresses.ts'
-import {
-  faultOf,
-  isWidespread,
-  momentaryFaultOf,
-  works,
-  worksNow,
-} from '../../../actors/domain/process-health.ts'
-import type { ProcessReport } from '../../../actors/domain/report.ts'
+import { works, worksNow } from '../../../actors/domain/process-health.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
+import { isOverdue } from '../../../actors/subscription/absences.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
-import { contextAt, contextOf, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
+import { contextAt, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
 import {
   alertedFailure,
@@ -19,11 +13,12 @@ import {
   type GroupFailure,
   isReverted,
 } from '../../core/leader/suspected-change.ts'
+import { followersOf } from '../../core/leader/waves/wave-outlook.ts'
 import type { Anomaly, AnomalyKind } from './anomalies/anomaly.ts'
 import {
   afterUndo,
   type ProcessHistory,
-  type ProcessSample,
+  type ProcessSymptom,
   resumedHistory,
   type Symptom,
   symptomsOf,
@@ -34,18 +29,16 @@ import {
   type Evaluation,
   groupFailure,
   type JudgedNode,
-  type ProcessSymptom,
   unhealthyNodesAlert,
   withSymptoms,
 } from './judge-symptoms.ts'
+import { type GroupFacts, groupFacts, stateOf } from './process-states.ts'
 
 /** Maximum number of process names with a history, per node and group. */
 const PROCESSES_MAX = 64
 
 interface NodeHistory extends Pick<SubscriptionContext, 'active'> {
   readonly exits: ReadonlyMap<string, number>
-  /** The listed processes that have connected on the node, or had stopped on most nodes when it joined. */
-  readonly started: readonly string[]
   readonly processes: ReadonlyMap<string, ProcessHistory>
 }
 
@@ -62,40 +55,44 @@ export interface Failures {
 export class FailureWatch {
   /** By group and node. */
   #histories = new Map<string, Map<string, NodeHistory>>()
-  /** By group, the listed processes that had stopped on most nodes at the last evaluation. */
-  readonly #stopped = new Map<string, readonly string[]>()
+  /** By group, the processes that worked at the last evaluation. A report must not cause a scan of all nodes. */
+  readonly #working = new Map<string, GroupFacts['working']>()
 
   /** Crashes from before the start have no known time, so they count only for an alert that is already raised. */
-  constructor(view: StateView, nowMs: number) {
+  constructor(view: StateView, nowMs: number, wallMs: number) {
     for (const group of liveContexts(view.list('group'))) {
       const failure = alertedFailure(view, group)
-      const nodes = membersOf(view, group).map(({ node, active, known = [], exits: counts = {} }) => {
+      const members = followersOf(view, group.name)
+      const facts = groupFacts(view, group, members, wallMs)
+      const nodes = members.map(sub => {
+        const { node, active, known = [], exits: counts = {} } = sub
         const exits = new Map(Object.entries(counts))
         const processes = new Map(
           failure &&
             known.map(({ process }) => {
               const sample = {
                 crashes: exits.get(process) ?? 0,
-                state: stateOf(group, known, process),
+                state: stateOf(facts, sub, process),
                 revision: undefined,
               }
               return [process, resumedHistory(sample, failure.onset, failure.crashIntervalMs, nowMs)]
             }),
         )
-        return [node, { active, exits, started: startedOf(group, known), processes }] as const
+        return [node, { active, exits, processes }] as const
       })
       this.#histories.set(group.name, new Map(nodes))
     }
   }
 
   /** Reads each report when it is recorded, because only then is the revision of a crash known. */
-  observe(view: StateView, changed: Iterable<Address>, nowMs: number): void {
+  observe(view: StateView, changed: Iterable<Address>, nowMs: number, wallMs: number): void {
     for (const address of changed) {
       const sub = hasKind(address, 'sub') ? contextAt(view, address) : undefined
       const group = sub && contextAt(view, groupAddress(sub.group))
       if (sub === undefined || group === undefined) continue
       const nodes = this.#histories.get(sub.group) ?? new Map<string, NodeHistory>()
-      const next = nextHistory(nodes.get(sub.node), group, sub, nowMs, this.#stopped.get(sub.group))
+      const facts = { view, group, wallMs, working: this.#working.get(sub.group) ?? new Set<string>() }
+      const next = nextHistory(nodes.get(sub.node), facts, sub, nowMs)
       this.#histories.set(sub.group, nodes.set(sub.node, next))
     }
   }
@@ -103,24 +100,25 @@ export class FailureWatch {
   evaluate(view: StateView, nowMs: number, wallMs: number): Failures {
     const before = this.#histories
     this.#histories = new Map()
-    this.#stopped.clear()
+    this.#working.clear()
     const alerts: Anomaly[] = []
     const byGroup = new Map<string, GroupFailure>()
     for (const group of liveContexts(view.list('group'))) {
-      const members = membersOf(view, group)
+      const members = followersOf(view, group.name)
+      const facts = groupFacts(view, group, members, wallMs)
       const known = before.get(group.name)
       const alerted = alertedFailure(view, group)
       const undoneIn = alerted?.undoneIn
       const nodes = new Map(
         members.map(sub => {
-          const next = nextHistory(known?.get(sub.node), group, sub, nowMs)
+          const next = nextHistory(known?.get(sub.node), facts, sub, nowMs)
           return [sub.node, undoneIn === undefined ? next : withoutRepaired(next, sub, undoneIn, nowMs)]
         }),
       )
       this.#histories.set(group.name, nodes)
-      this.#stopped.set(group.name, stoppedServices(group, members, nodes))
+      this.#working.set(group.name, facts.working)
       const isRaised = (kind: AnomalyKind): boolean => hasAlert(view, group, kind)
-      const at = { view, group, monotonicMs: nowMs, wallMs, isRaised }
+      const at = { ...facts, monotonicMs: nowMs, isRaised }
       const judged = withSymptoms(
         members.flatMap(sub => judgedNode(at, sub, nodes.get(sub.node)) ?? []),
         ({ is, onset }) => is !== 'flagged' || onset >= (undoneIn ?? 0),
@@ -129,8 +127,8 @@ export class FailureWatch {
         at,
         withSymptoms(judged, one => one.isLasting),
       )
-      // Nodes that went offline have not recovered.
-      const isUnknown = judged.length === 0 && members.some(({ offline }) => offline)
+      // Nodes that went offline have not recovered, and neither has a service that is still starting everywhere.
+      const isUnknown = judged.length === 0 && members.some(one => one.offline || isAnyStarting(one, wallMs))
       // Neither have the pods that replace failing ones, although their symptoms are new.
       const recent = alerted && groupFailure(at, judged)
       const goesOn = recent !== undefined && recent.service === alerted?.service
@@ -166,20 +164,8 @@ function isReplaced(raised: GroupFailure, current: GroupFailure | undefined): bo
   return current.service !== raised.service && current.onset !== raised.onset
 }
 
-/** A deploy must not postpone the alert about these, so its new nodes get no extra time to start them. */
-function stoppedServices(
-  group: GroupContext,
-  members: readonly SubscriptionContext[],
-  histories: ReadonlyMap<string, NodeHistory>,
-): readonly string[] {
-  const online = members.filter(({ offline }) => !offline)
-  return (group.processes ?? []).filter(process => {
-    const stopped = online.filter(({ node }) => {
-      const history = histories.get(node)
-      return history?.processes.get(process)?.unhealthy?.is === 'missing' && history.started.includes(process)
-    })
-    return isWidespread(stopped.length, online.length, 0)
-  })
+function isAnyStarting({ absences = [] }: SubscriptionContext, wallMs: number): boolean {
+  return absences.some(one => one.cause === 'starting' && !isOverdue(one, wallMs))
 }
 
 function withoutRepaired(
@@ -195,8 +181,9 @@ function withoutRepaired(
   return { ...history, processes: new Map(processes) }
 }
 
+/** A service that has never started on a node is evidence for neither side, so that node does not count. */
 function judgedNode(
-  at: Evaluation,
+  at: Evaluation & GroupFacts,
   sub: SubscriptionContext,
   history: NodeHistory | undefined,
 ): JudgedNode | undefined {
@@ -213,11 +200,20 @@ function judgedNode(
   // A policy may roll a revision back after its commit.
   const isKept = ({ onset }: Symptom): boolean =>
     !at.group.revisions.some(({ revision, outcome }) => revision === onset && outcome !== 'committed')
+  const kept = symptoms.filter(isKept)
+  const untested = (sub.absences ?? []).flatMap(({ process, cause }) =>
+    cause === 'starting' &&
+    stateOf(at, sub, process) === 'idle' &&
+    kept.every(one => one.process !== process || !one.isLasting)
+      ? process
+      : [],
+  )
+  if (untested.length > 0 && known.every(({ process }) => untested.includes(process))) return undefined
   return {
     node,
-    processes: [...known.map(({ process }) => process), ...finished],
+    processes: [...known.map(({ process }) => process), ...finished].filter(name => !untested.includes(name)),
     hasRunningProcess: known.some(({ state }) => state === 'running'),
-    symptoms: symptoms.filter(isKept),
+    symptoms: kept.filter(({ process }) => !untested.includes(process)),
   }
 }
 
@@ -272,45 +268,38 @@ function hasAlert(view: StateView, { name }: GroupContext, kind: AnomalyKind): b
   return record !== undefined && isInState(record, 'raised')
 }
 
-function membersOf(view: StateView, { name }: GroupContext): readonly SubscriptionContext[] {
-  return view
-    .listBelow(`sub/${name}/`)
-    .filter(record => isInState(record, 'following'))
-    .map(record => contextOf(record))
-}
-
 function nextHistory(
   before: NodeHistory | undefined,
-  group: GroupContext,
-  { active, known = [], exits: counts, faults = [] }: SubscriptionContext,
+  facts: GroupFacts,
+  sub: SubscriptionContext,
   nowMs: number,
-  stopped: readonly string[] = [],
 ): NodeHistory {
+  const [{ group }, { active, known = [], exits: counts, faults = [] }] = [facts, sub]
   const exits = counts === undefined ? NONE : new Map(Object.entries(counts))
-  const started = startedOf(group, known, before?.started ?? stopped)
   const hasProblem = exits.size > 0 || !known.every(works)
   if (before === undefined || (!hasProblem && before.processes.size === 0))
-    return { active, exits, started, processes: NONE }
+    return { active, exits, processes: NONE }
   // One report may have both a crash on a candidate and the fallback from it.
   const revision =
     active !== null && isCommitted(group, active) && isCommitted(group, before.active) ? active : undefined
   const processes = new Map<string, ProcessHistory>()
   for (const process of new Set([...before.processes.keys(), ...known.map(one => one.process)])) {
     const crashes = Math.max(0, (exits.get(process) ?? 0) - (before.exits.get(process) ?? 0))
-    const state = stateOf(group, known, process, started)
+    const state = stateOf(facts, sub, process)
     // A candidate does not explain a stop that preceded it, and several may follow each other.
     const committed = group.committed?.revision ?? 0
     const isOldStop =
-      state === 'missing' &&
+      (state === 'missing' || state === 'overdue') &&
       crashes === 0 &&
       (active ?? 0) > committed &&
       faults.some(one => one.process === process && one.since <= committed)
-    const sample = { crashes, state, revision: isOldStop ? committed : revision }
+    const reason = known.find(one => one.process === process && one.said !== undefined)?.said
+    const sample = { crashes, state, reason, revision: isOldStop ? committed : revision }
     const next = withSample(before.processes.get(process) ?? {}, sample, nowMs)
     if ((next.loop ?? next.unhealthy) !== undefined && processes.size < PROCESSES_MAX)
       processes.set(process, next)
   }
-  return { active, exits, started, processes }
+  return { active, exits, processes }
 }
 
 function isCommitted({ committed, revisions }: GroupContext, revision: Revision | null): boolean {
@@ -318,46 +307,6 @@ function isCommitted({ committed, revisions }: GroupContext, revision: Revision 
     committed?.revision === revision ||
     revisions.some(one => one.revision === revision && one.outcome === 'committed')
   )
-}
-
-function startedOf(
-  { processes = [] }: GroupContext,
-  known: readonly ProcessReport[],
-  before: readonly string[] = [],
-): readonly string[] {
-  return processes.filter(
-    name => before.includes(name) || known.some(one => one.process === name && one.instance !== ''),
-  )
-}
-
-function stateOf(
-  group: GroupContext,
-  known: readonly ProcessReport[],
-  process: string,
-  started = startedOf(group, known),
-): ProcessSample['state'] {
-  const instances = known.filter(one => one.process === process)
-  if (instances.some(one => momentaryFaultOf(one) === 'hung')) return 'hung'
-  const unhealthy = instances.find(one => one.unhealthy)
-  if (unhealthy !== undefined) return unhealthy.revision === null ? 'starting' : 'unhealthy'
-  if (!instances.some(({ state }) => state === 'gone' || state === 'refused')) return 'healthy'
-  if (!instances.every(one => one.state === 'gone' || faultOf(one) === 'failing')) return 'down'
-  if (started.includes(process)) return 'missing'
-  if (group.processes?.includes(process)) return isAwaited(group, known, process) ? 'awaited' : 'down'
-  const hasCrashed = instances.some(
-    ({ state, unlisted, baking, exits = 0 }) => state === 'gone' && exits > 0 && !unlisted && !baking,
-  )
-  return hasCrashed ? 'missing' : 'down'
-}
-
-/** A name that has never connected may be a one-off command, unless it has replaced all of the group's services. */
-function isAwaited(
-  { processes = [], startedProcesses = [], runTime }: GroupContext,
-  known: readonly ProcessReport[],
-  process: string,
-): boolean {
-  const services = startedProcesses.filter(name => processes.includes(name))
-  return services.length > 0 ? services.includes(process) : runTime !== undefined && !known.some(works)
 }
 
 function alertOf(failure: GroupFailure, wallMs: number): Anomaly {

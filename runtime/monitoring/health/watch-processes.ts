@@ -1,6 +1,8 @@
 import { groupAddress } from '../../../actors/domain/addresses.ts'
-import { contextOf, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
+import { absenceOf, isStartingBesideOthers, workingProcesses } from '../../../actors/subscription/absences.ts'
+import { liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { followersOf } from '../../core/leader/waves/wave-outlook.ts'
 import type { Anomaly } from './anomalies/anomaly.ts'
 
 /** Long enough for a process to restart. */
@@ -14,15 +16,18 @@ export function watchProcesses(view: StateView, wallMs: number): readonly Anomal
 }
 
 function missingIn(view: StateView, group: string, wallMs: number): readonly Anomaly[] {
-  const missing = view
-    .listBelow(`sub/${group}/`)
-    .filter(record => isInState(record, 'following'))
-    .map(record => contextOf(record))
-    // The process state of an offline node is unknown, and another alert reports the node.
-    .filter(({ offline, sinceMs }) => !offline && wallMs - sinceMs >= MISSING_AFTER_MS)
-    .flatMap(({ node, known = [] }) =>
-      known.filter(({ state }) => state === 'gone').map(({ process }) => `${process} on ${node}`),
-    )
+  const members = followersOf(view, group)
+  const working = workingProcesses(members)
+  // The process state of an offline node is unknown, and another alert reports the node.
+  const missing = members.flatMap(sub =>
+    (sub.offline ? [] : (sub.known ?? [])).flatMap(({ process, state }) =>
+      state === 'gone' &&
+      wallMs - (absenceOf(sub, process) ?? sub).sinceMs >= MISSING_AFTER_MS &&
+      !isStartingBesideOthers(sub, process, working, wallMs)
+        ? `${process} on ${sub.node}`
+        : [],
+    ),
+  )
   if (missing.length === 0) return []
   const named = missing.slice(0, NAMES_MAX)
   const more = missing.length > named.length ? `, and ${missing.length - named.length} more` : ''

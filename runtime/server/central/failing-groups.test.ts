@@ -137,7 +137,7 @@ test('a degraded group counts its rejections, names its fallbacks, and hides no 
   const now = { isFrozen: false, alerts: reads.alerts({ limit: 9 }, { state: 'raised' }).items, sources: [] }
   const { items } = await collectNeeds({ reads: createReads(readsOf(core)), requests: [], upgrades: [], now })
   t.like(items, [{ kind: 'group-failing' }, { kind: 'group-degraded' }])
-  t.regex(items[0]?.cases[0]?.reason ?? '', /^processes crash repeatedly/)
+  t.regex(items[0]?.cases[0]?.reason ?? '', /^app processes crash repeatedly/)
 })
 
 test('a change that fails on an unhealthy group names the earlier job', async t => {
@@ -389,7 +389,7 @@ for (const [title, steps, kind] of [
     )
   })
 
-test('a listed name that has never connected is no outage, unlike one that stopped before a restart', async t => {
+test('a listed name that has never connected is no outage, unlike one that crashed before a restart', async t => {
   const { core, pass, alert, restart } = await setup(t)
   const app = { process: 'app', instance: '1', revision: 2, sinceMs: 0, state: 'running' } as const
   const absent = { instance: '', revision: null, state: 'gone' } as const
@@ -402,7 +402,7 @@ test('a listed name that has never connected is no outage, unlike one that stopp
   await pass(320)
   t.deepEqual([alert(), alert('unhealthy-nodes')], [undefined, undefined])
   await report({})
-  await report(absent)
+  await report({ state: 'gone', exits: 1 })
   await restart()
   await pass(320)
   t.regex(alert()?.summary ?? '', /are not running on 3 of 3 nodes/)
@@ -413,7 +413,7 @@ test('new nodes on which the service does not start either do not end its alert'
   const absent = { instance: '', revision: null, state: 'gone' } as const
   await core.apply(manifests('Group web { sets: [/a], policy: eventual, processes: [app] }'))
   await pass(10)
-  await report(ALL, absent)
+  await report(ALL, { state: 'gone', exits: 1 })
   await pass(80)
   const added = ['n4', 'n5', 'n6']
   await core.join('web', ...added)
@@ -425,25 +425,17 @@ test('new nodes on which the service does not start either do not end its alert'
   t.is(alert(), undefined)
 })
 
-for (const isStopped of [true, false])
-  test(`new nodes have ${isStopped ? 'one minute to start a stopped' : 'five minutes to start a working'} service`, async t => {
-    const { core, report, pass, alert } = await setup(t)
-    const absent = { instance: '', revision: null, state: 'gone' } as const
-    await core.apply(manifests('Group web { sets: [/a], policy: eventual, processes: [app] }'))
-    await pass(10)
-    if (isStopped) await report(ALL, absent)
-    await pass(20)
-    const added = ['n4', 'n5', 'n6', 'n7']
-    await core.join('web', ...added)
-    await report(added, absent)
-    await pass(80)
-    t.is(alert() !== undefined, isStopped)
-  })
-
 test('a stop that outlasts its candidate raises the alert during the next one', async t => {
   const { core, pass, alert } = await setup(t)
   const stopOn = async (revision: number) => {
-    const absent = { process: 'app', instance: '', revision: null, sinceMs: 0, state: 'gone' } as const
+    const absent = {
+      process: 'app',
+      instance: '1',
+      revision: 2,
+      sinceMs: 0,
+      state: 'gone',
+      exits: 1,
+    } as const
     await core.quiet()
     for (const node of ['n1', 'n2']) core.programs.set(node, [absent])
     await core.applied('web', revision, 'n1', 'n2')
@@ -466,4 +458,17 @@ test('a renamed service that never connects is an outage', async t => {
   await report(ALL, { process: 'api', instance: '', revision: null, state: 'gone' })
   await pass(320)
   t.regex(alert()?.summary ?? '', /are not running on 3 of 3 nodes/)
+})
+
+test('a page has the commonest reason, which a crash loop reports only between two runs', async t => {
+  const { report, crash, pass, alert, failure } = await setup(t)
+  await crash(2)
+  const output = (node: string) => `exited 1: starting\nError: cannot reach 10.0.0.${node[1]}\n  at main`
+  for (const node of ALL) await report([node], { said: node === 'n1' ? 'out of memory' : output(node) })
+  await crash(1)
+  await pass(10)
+  const text =
+    'app processes crash repeatedly on 3 of 3 nodes. Reason: "Error: cannot reach 10.0.0.2". The last'
+  t.true(alert()?.summary.startsWith(`web is failing: ${text}`), alert()?.summary)
+  t.true(failure()?.summary.startsWith(text))
 })

@@ -6,8 +6,6 @@ import type { Revision } from '../../../../actors/domain/revision.ts'
 /** How long a process may be unhealthy, and how long if it has just started. */
 const UNHEALTHY_MAX_MS = 30_000
 const STARTING_MAX_MS = 60_000
-/** How long a new node may wait for a listed process. */
-const AWAITED_MAX_MS = 5 * 60_000
 /** A shorter healthy period, such as a restart, does not end a lasting problem. */
 const HEALTHY_MIN_MS = 15_000
 /** A hang that returns this soon continues its period. A restarted process looks healthy for 15 polls. */
@@ -20,21 +18,28 @@ const PERIODS = {
   starting: { is: 'unhealthy', maxMs: STARTING_MAX_MS },
   hung: { is: 'hung', maxMs: UNHEALTHY_MAX_MS },
   missing: { is: 'missing', maxMs: STARTING_MAX_MS },
-  awaited: { is: 'missing', maxMs: AWAITED_MAX_MS },
+  overdue: { is: 'missing', maxMs: 0 },
 } as const
 
 export interface ProcessSample {
   /** The number of crashes since the previous sample. */
   readonly crashes: number
-  /** `down` only prolongs an earlier problem, because the process may be a script or may run earlier values. */
-  readonly state: 'healthy' | 'down' | keyof typeof PERIODS
+  /**
+   * `down` and `idle` only prolong an earlier problem. A process that is `down` may be a script, or may run earlier
+   * values. An `idle` service is starting, or has stopped without evidence of harm.
+   */
+  readonly state: 'healthy' | 'down' | 'idle' | keyof typeof PERIODS
   /** The committed revision that the node runs. Undefined on a candidate, which its rollout judges. */
   readonly revision: Revision | undefined
+  /** The reason that the process reports, or its last output. */
+  readonly reason?: string | undefined
 }
 
 export interface ProcessHistory {
   readonly loop?: CrashLoop | undefined
   readonly unhealthy?: UnhealthyPeriod | undefined
+  /** The last reported reason. A process reports none between two crashes. */
+  readonly reason?: string | undefined
 }
 
 /** Times are monotonic. `onset` is the revision of the first crash. */
@@ -67,12 +72,18 @@ export interface Symptom {
   /** False while the evidence is too short for an alert. */
   readonly isLasting: boolean
   readonly intervalMs: number
+  readonly reason?: string | undefined
+}
+
+export interface ProcessSymptom extends Symptom {
+  readonly process: string
 }
 
 export function withSample(before: ProcessHistory, sample: ProcessSample, nowMs: number): ProcessHistory {
   return {
     loop: nextLoop(before.loop, sample, nowMs),
     unhealthy: nextPeriod(before.unhealthy, sample, nowMs),
+    reason: sample.reason ?? before.reason,
   }
 }
 
@@ -89,11 +100,14 @@ export function resumedHistory(
       crashes >= LOOP_CRASHES
         ? { onset, beganMs: nowMs, count: crashes, last, upSinceMs: nowMs, intervalMs }
         : undefined,
-    unhealthy:
-      state === 'healthy' || state === 'down'
-        ? undefined
-        : { is: PERIODS[state].is, onset, beganMs: nowMs, dueMs: nowMs, seenMs: nowMs },
+    unhealthy: isSymptom(state)
+      ? { is: PERIODS[state].is, onset, beganMs: nowMs, dueMs: nowMs, seenMs: nowMs }
+      : undefined,
   }
+}
+
+function isSymptom(state: ProcessSample['state']): state is keyof typeof PERIODS {
+  return state in PERIODS
 }
 
 /** Ends the problems from before an undo as soon as the process works. */
@@ -112,11 +126,11 @@ export function afterUndo(
   return { loop: hasRecovered ? undefined : loop, unhealthy: period }
 }
 
-export function symptomsOf({ loop, unhealthy }: ProcessHistory): readonly Symptom[] {
+export function symptomsOf({ loop, unhealthy, reason }: ProcessHistory): readonly Symptom[] {
   const symptoms: Symptom[] = []
   if (loop !== undefined && loop.count > 1) {
     const { onset, beganMs, count, intervalMs } = loop
-    symptoms.push({ is: 'crashing', onset, beganMs, isLasting: count >= LOOP_CRASHES, intervalMs })
+    symptoms.push({ is: 'crashing', onset, beganMs, isLasting: count >= LOOP_CRASHES, intervalMs, reason })
   }
   if (unhealthy !== undefined && !unhealthy.isDormant) {
     const { onset, beganMs, seenMs, dueMs, is } = unhealthy
@@ -126,6 +140,7 @@ export function symptomsOf({ loop, unhealthy }: ProcessHistory): readonly Sympto
       beganMs,
       isLasting: seenMs >= dueMs,
       intervalMs: 0,
+      reason: is === 'hung' ? undefined : reason,
     })
   }
   return symptoms
@@ -137,7 +152,9 @@ function nextLoop(
   nowMs: number,
 ): CrashLoop | undefined {
   const loop = before === undefined || isOver(before, nowMs) ? undefined : before
-  const isDown = state === 'down' || state === 'missing' || state === 'awaited'
+  const isLoop = (loop?.count ?? 0) >= LOOP_CRASHES
+  const isDown =
+    state === 'down' || state === 'missing' || state === 'overdue' || (state === 'idle' && isLoop)
   if (crashes === 0 && !isDown) return loop
   if (crashes === 0 || revision === undefined) return loop && { ...loop, upSinceMs: nowMs }
   const count = crashes + (loop?.last.revision === revision ? loop.last.count : 0)
@@ -172,9 +189,9 @@ function nextPeriod(
       return { ...before, seenMs: nowMs, isDormant: false }
     return nextPeriod(undefined, sample, nowMs) ?? (isRecent ? before : undefined)
   }
-  if (state === 'healthy' || state === 'down') {
+  if (!isSymptom(state)) {
     if (before === undefined || before.seenMs < before.dueMs) return undefined
-    if (state === 'down') return { ...before, seenMs: nowMs }
+    if (state !== 'healthy') return { ...before, seenMs: nowMs }
     if (nowMs - before.seenMs < HEALTHY_MIN_MS) return before
     return before.is === 'hung' ? { ...before, isDormant: true } : undefined
   }

@@ -41,7 +41,8 @@ export function detectSilent(
   before: SilentState,
   { members, silent }: GroupSilence,
 ): SilentState {
-  const share = members === 0 ? 0 : silent / members
+  // One lost node is no outage of its group, unless it is the only one.
+  const share = silent > 1 || members === 1 ? silent / members : 0
   const contradicts = before.isRaised ? share <= config.shareToClear : share >= config.shareMin
   const against = contradicts ? before.against + 1 : 0
   if (against < config.evaluations) return { ...before, against }

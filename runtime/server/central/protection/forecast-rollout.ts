@@ -4,6 +4,7 @@
 import { budgetOf, NO_COUNTS } from '../../../../actors/domain/counts.ts'
 import type { ResolvedPolicy } from '../../../../actors/domain/group-plan.ts'
 import { isWidespread } from '../../../../actors/domain/process-health.ts'
+import { isStartingBesideOthers, workingProcesses } from '../../../../actors/subscription/absences.ts'
 import { unmatchedWaves } from '../../../../policies/forecast-waves.ts'
 import { type EligibleNode, inSelectionOrder, matching } from '../../../../policies/kit/choose-nodes.ts'
 import { listsOf } from '../../../../policies/kit/expected-waves.ts'
@@ -24,10 +25,15 @@ interface Wave {
   readonly hasBake: boolean
 }
 
-export function gapsOf({ group: { processes = [] }, online, services }: GroupFacts): readonly Gap[] {
+/** A node on which a working service is only starting has no gap. */
+export function gapsOf({ group: { processes = [] }, online, services, wallMs }: GroupFacts): readonly Gap[] {
   return processes.flatMap(process => {
     const running = services.find(one => one.process === process)?.nodes
-    const nodes = online.flatMap(({ node, known }) => (known === undefined || running?.has(node) ? [] : node))
+    const lacking = online.filter(({ node, known }) => known !== undefined && !running?.has(node))
+    const working = workingProcesses(lacking.length === 0 ? [] : online)
+    const nodes = lacking.flatMap(one =>
+      isStartingBesideOthers(one, process, working, wallMs) ? [] : one.node,
+    )
     return nodes.length === 0 ? [] : { process, nodes }
   })
 }

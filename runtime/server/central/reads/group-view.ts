@@ -38,6 +38,7 @@ import { isWidespread, worksNow } from '../../../../actors/domain/process-health
 import { committedRejections, withFallbacks } from '../../../core/leader/committed-rejections.ts'
 import {
   alertedFailure,
+  problemText,
   type GroupFailure,
   lastChange,
   suspectOf,
@@ -120,7 +121,8 @@ function failureOf(
   if (raised === undefined && degraded === undefined) return {}
   const wallMs = readWallMs()
   const alerted = raised && isJustRepaired(view, group, raised, wallMs) ? undefined : raised
-  const problem = degraded === undefined ? alerted?.symptom : withFallbacks(degraded, view, group)
+  const problem =
+    degraded === undefined ? alerted && problemText(alerted) : withFallbacks(degraded, view, group)
   if (problem === undefined) return {}
   const change = alerted === undefined ? lastChange(view, group) : suspectOf(alerted)
   const hasLaterChange = change !== undefined && lastChange(view, group)?.job !== change.job

@@ -1,0 +1,85 @@
+// Classifies one process name on one node. A service that does not run is a failure only with evidence of harm.
+
+import { jobAddress } from '../../../actors/domain/addresses.ts'
+import { faultOf, momentaryFaultOf, works } from '../../../actors/domain/process-health.ts'
+import type { Revision } from '../../../actors/domain/revision.ts'
+import type { GroupContext } from '../../../actors/group/context.ts'
+import {
+  absenceOf,
+  isOverdue,
+  isStartingBesideOthers,
+  workingProcesses,
+} from '../../../actors/subscription/absences.ts'
+import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
+import type { StateView } from '../../core/kernel/kernel-state.ts'
+import { isUndo } from '../../core/leader/suspected-change.ts'
+import type { ProcessSample } from './anomalies/failing-process.ts'
+
+export interface GroupFacts {
+  readonly view: StateView
+  readonly group: GroupContext
+  readonly wallMs: number
+  /** The process names that work on any node. */
+  readonly working: ReadonlySet<string>
+}
+
+export function groupFacts(
+  view: StateView,
+  group: GroupContext,
+  members: readonly SubscriptionContext[],
+  wallMs: number,
+): GroupFacts {
+  return { view, group, wallMs, working: workingProcesses(members) }
+}
+
+export function stateOf(
+  facts: GroupFacts,
+  sub: SubscriptionContext,
+  process: string,
+): ProcessSample['state'] {
+  const instances = sub.known?.filter(one => one.process === process) ?? []
+  if (instances.some(one => momentaryFaultOf(one) === 'hung')) return 'hung'
+  if (isStartingBesideOthers(sub, process, facts.working, facts.wallMs)) return 'idle'
+  const unhealthy = instances.find(one => one.unhealthy)
+  if (unhealthy !== undefined) return unhealthy.revision === null ? 'starting' : 'unhealthy'
+  if (!instances.some(({ state }) => state === 'gone' || state === 'refused')) return 'healthy'
+  if (!instances.every(one => one.state === 'gone' || faultOf(one) === 'failing')) return 'down'
+  if (facts.group.processes?.includes(process)) return absentState(facts, sub, process)
+  const hasCrashed = instances.some(
+    ({ state, unlisted, baking, exits = 0 }) => state === 'gone' && exits > 0 && !unlisted && !baking,
+  )
+  return hasCrashed ? 'missing' : 'down'
+}
+
+function absentState(facts: GroupFacts, sub: SubscriptionContext, process: string): ProcessSample['state'] {
+  const absence = absenceOf(sub, process)
+  // The node has not reported since fold version 35.
+  if (absence === undefined)
+    return sub.known?.some(one => one.process === process && one.instance !== '') ? 'missing' : 'idle'
+  if (absence.cause === 'failed') return 'missing'
+  if (absence.cause === 'stopped') return isOrdinaryChange(facts, absence.after) ? 'missing' : 'idle'
+  return isOverdue(absence, facts.wallMs) && isOutage(facts, sub, process) ? 'overdue' : 'idle'
+}
+
+/** Only the job shows that a revision is an undo. Without it, the stop is too old for a new alert. */
+function isOrdinaryChange({ view, group }: GroupFacts, revision: Revision | undefined): boolean {
+  const change = group.revisions.find(one => one.revision === revision)
+  if (change === undefined || change.kind === 'restore' || change.isUrgent) return false
+  return view.get(jobAddress(change.job)) !== undefined && !isUndo(view, change)
+}
+
+/**
+ * Whether a service that has never started on a node is an outage. A name that has never connected in the group may be
+ * a one-off command, unless it has replaced all of the group's services.
+ */
+function isOutage(
+  { group, working }: GroupFacts,
+  { known = [] }: SubscriptionContext,
+  process: string,
+): boolean {
+  const { processes = [], startedProcesses = [], runTime } = group
+  const isRenamed = known.some(one => one.unlisted && works(one))
+  if (working.has(process) || isRenamed) return false
+  const services = startedProcesses.filter(name => processes.includes(name))
+  return services.length > 0 ? services.includes(process) : runTime !== undefined && !known.some(works)
+}

@@ -1,0 +1,51 @@
+// Describes a failure for the person who is paged: which processes fail, how, and with which reason.
+
+import { isErrorLine } from '../../../actors/domain/reason-excerpt.ts'
+import type { GroupFailure } from '../../core/leader/suspected-change.ts'
+import { groupBy } from '../../lib/collections/group-by.ts'
+import { formatNames } from '../../lib/text/format-names.ts'
+import { visibleText } from '../../lib/text/printable-text.ts'
+import type { ProcessSymptom, Symptom } from './anomalies/failing-process.ts'
+
+const PROCESSES_NAMED_MAX = 3
+const REASON_LENGTH_MAX = 200
+
+const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
+  crashing: 'crash repeatedly',
+  unhealthy: 'stay unhealthy',
+  hung: 'hang',
+  missing: 'are not running',
+  flagged: 'fail more requests than before',
+}
+
+export function describeSymptoms(
+  nodes: readonly { readonly symptoms: readonly ProcessSymptom[] }[],
+): Pick<GroupFailure, 'symptom' | 'reason'> {
+  const symptoms = nodes.flatMap(one => one.symptoms)
+  const names = commonestFirst(symptoms, ({ process }) => process).map(({ process }) => visibleText(process))
+  const kinds = [...new Set(symptoms.map(({ is }) => SYMPTOM_TEXTS[is]))].sort().join(' or ')
+  const failing = nodes.filter(one => one.symptoms.length > 0).length
+  // Times, addresses and process IDs differ between the nodes.
+  const [reason] = commonestFirst(
+    symptoms.flatMap(one => (one.reason ? lineOf(one.reason) : [])),
+    line => line.replaceAll(/\d+/g, '0'),
+  )
+  return {
+    symptom: `${formatNames(names, PROCESSES_NAMED_MAX)} processes ${kinds} on ${failing} of ${nodes.length} nodes`,
+    ...(reason && { reason }),
+  }
+}
+
+/** Returns one item for each key. */
+function commonestFirst<Item>(items: readonly Item[], keyOf: (item: Item) => string): readonly Item[] {
+  return [...groupBy(items, keyOf).values()]
+    .sort((a, b) => b.length - a.length)
+    .flatMap(one => one.slice(0, 1))
+}
+
+/** Of a program's output, returns the first error message, or else the last line. */
+function lineOf(reason: string): string {
+  const lines = reason.split('\n').filter(line => line.trim() !== '')
+  const line = visibleText((lines.find(isErrorLine) ?? lines.at(-1) ?? '').trim())
+  return line.length <= REASON_LENGTH_MAX ? line : `${line.slice(0, REASON_LENGTH_MAX - 1).toWellFormed()}…`
+}
