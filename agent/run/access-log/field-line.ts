@@ -25,6 +25,7 @@ const STATUS_KEY = /(?:status|code)"\s*:/gi
 /** No logger escapes a letter, but a client could disguise a key that way. */
 const ESCAPED_LETTER = /(?<!\\)(?:\\\\)*\\u00(?:[46][1-9a-f]|[57][\da])/i
 const LOGFMT_WORDS_MAX = 512
+const UNHANDLED_MAX_S = 0.01
 const DEPTH_MAX = 3
 const NAME_LENGTH_MAX = 40
 const CACHED_NAMES_MAX = 1_024
@@ -151,6 +152,7 @@ export function readJsonLine(text: string, readMessage: MessageReader): LogEntry
     if (!logger.startsWith('http.log.access')) return undefined
     fields.addDuration(object.duration, 1_000)
   }
+  if (fields.hasNoResponse && isUnhandledByCaddy(object)) fields.status ??= 200
   // Traefik logs nanoseconds.
   if ('DownstreamStatus' in object) fields.addDuration(object.Duration, 1e-6)
   // pino-http logs a status that it may never have sent.
@@ -160,6 +162,15 @@ export function readJsonLine(text: string, readMessage: MessageReader): LogEntry
     fields.path ??= pathOf(httpRequest.requestUrl)
   if (typeof reqId !== 'string' && typeof reqId !== 'number') return fields.entry()
   return fastifyEntry(`${typeof pid === 'number' ? pid : ''} ${reqId}`, object, fields)
+}
+
+/**
+ * Caddy answers a request that no handler serves with an empty 200, and logs status 0. Version 2.11 marks it with `NOP`.
+ * In 2.6, only its duration differs: a client waits longer before it gives up, and `abort` logs a duration of 0.
+ */
+function isUnhandledByCaddy({ msg, duration, resp_headers: headers }: JsonObject): boolean {
+  const isInstant = typeof duration === 'number' && duration > 0 && duration < UNHANDLED_MAX_S
+  return headers !== undefined && (msg === 'NOP' || isInstant)
 }
 
 /** Fastify logs a request's start, any error, and its end. Only the end has the response time. */

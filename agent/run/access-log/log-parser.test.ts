@@ -184,6 +184,25 @@ for (const [title, lines, expected] of [
     '- 200',
   ],
   [
+    'Caddy logs status 0 for a request without a handler, for one that its client left, and for an abort',
+    [
+      ['NOP', 0.02],
+      ['handled request', 0.000011482],
+      ['handled request', 1.004],
+      ['handled request', 0],
+    ].map(([msg, duration]) =>
+      JSON.stringify({
+        logger: 'http.log.access',
+        msg,
+        request: { method: 'GET', uri: '/a' },
+        duration,
+        status: 0,
+        resp_headers: { Server: ['Caddy'] },
+      }),
+    ),
+    '200 200 499 499',
+  ],
+  [
     'Gitea logs a panic instead of a status',
     ['slow      GET /a for ::1:4100, elapsed 3001.2ms', 'failed    GET /a for ::1:4100, panic in 3.1ms'].map(
       gitea,
