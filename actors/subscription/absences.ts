@@ -14,12 +14,13 @@ const NAMES_MAX = 64
 export interface Absence {
   readonly process: string
   /**
-   * - `starting`: the node is new, or the service ended while the agent was down.
+   * - `starting`: the node is new.
    * - `unstarted`: the group has newly listed it, and it has never run on the node.
+   * - `interrupted`: it ended while the agent was down, as in a power cut.
    * - `stopped`: it closed its connection while it was healthy.
    * - `failed`: it crashed, was killed, could not start, or was stopped while it was unhealthy.
    */
-  readonly cause: 'starting' | 'unstarted' | 'stopped' | 'failed'
+  readonly cause: 'starting' | 'unstarted' | 'interrupted' | 'stopped' | 'failed'
   /** The wall-clock time of the first such report. */
   readonly sinceMs: number
   /** With `stopped`: the revision that had just replaced the values which it was running. */
@@ -105,7 +106,7 @@ function causeOf(
     return 'failed'
   if (state !== 'gone') return earlier === 'starting' || active === null ? 'starting' : undefined
   // The agent keeps the instance of a process that did not close its connection.
-  if (instance !== '') return exits > 0 || last?.state === 'refused' ? 'failed' : (earlier ?? 'starting')
+  if (instance !== '') return exits > 0 || last?.state === 'refused' ? 'failed' : (earlier ?? 'interrupted')
   if (last?.instance || (ends === 'clean' && earlier !== 'failed')) return 'stopped'
   if (last !== undefined) return earlier ?? 'stopped'
   return active === null ? 'starting' : 'unstarted'

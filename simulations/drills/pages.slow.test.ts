@@ -173,3 +173,17 @@ for (const added of [false, true])
       t.is(alertKinds(cluster).includes('silent-group'), !added)
     },
   )
+
+scenario('after a power cut, a service has five minutes to start again', LISTED, async (t, shop) => {
+  const { cluster, stage, alerts } = shop
+  for (const name of ['n1', 'n2']) {
+    cluster.losePower(name)
+    await stage.wait(1)
+    cluster.machines.get(name)?.powerOn()
+    cluster.agents.get(name)?.start()
+  }
+  await stage.wait(280)
+  t.deepEqual(alertKinds(cluster), ['missing-program'])
+  await stage.wait(60)
+  t.regex(alerts('failing-group').join(), /app processes are not running on 2 of 3 nodes/)
+})

@@ -58,7 +58,8 @@ function absentState(facts: GroupFacts, sub: SubscriptionContext, process: strin
     return sub.known?.some(one => one.process === process && one.instance !== '') ? 'missing' : 'idle'
   if (absence.cause === 'failed') return 'missing'
   if (absence.cause === 'stopped') return isOrdinaryChange(facts, absence.after) ? 'missing' : 'idle'
-  return isOverdue(absence, facts.wallMs) && isOutage(facts, sub, process) ? 'overdue' : 'idle'
+  if (!isOverdue(absence, facts.wallMs)) return 'idle'
+  return absence.cause === 'interrupted' || isOutage(facts, sub, process) ? 'overdue' : 'idle'
 }
 
 /** Only the job shows that a revision is an undo. Without it, the stop is too old for a new alert. */
