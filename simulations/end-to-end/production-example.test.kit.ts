@@ -132,7 +132,7 @@ function copyExample(home: string, api: number, link: number): void {
   writeFileSync(join(sdk, 'index.js'), `export * from ${JSON.stringify(built)}`)
 }
 
-/** Starts a mock of Slack, and lists it in the receivers file. Returns its messages. */
+/** Starts a mock of Slack, and writes the example's receivers with its address. Returns its messages. */
 async function startReceiver(t: ExecutionContext, file: string): Promise<readonly string[]> {
   const messages: string[] = []
   const server = createServer((request, response) => {
@@ -144,7 +144,12 @@ async function startReceiver(t: ExecutionContext, file: string): Promise<readonl
   t.teardown(() => server.close().closeAllConnections())
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
-  writeFileSync(file, `chat: { type: slack, url: 'http://127.0.0.1:${port}/' }`, { mode: 0o600 })
+  const example = new URL('../../../docs/examples/production/servers/receivers.yaml', import.meta.url)
+  const receivers = readFileSync(example, 'utf8').replaceAll(
+    /^ {2}url: .*|^( {2}routingKey: .*)/gm,
+    `$1\n  url: http://127.0.0.1:${port}/`,
+  )
+  writeFileSync(file, receivers, { mode: 0o600 })
   return messages
 }
 

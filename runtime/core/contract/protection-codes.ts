@@ -71,7 +71,10 @@ export const GROUP_CODES = {
 } as const satisfies Readonly<Record<string, FindingMeanings>>
 
 export const CENTRAL_CODES = {
-  'no-receiver': { warn: 'Central has no alert receiver and no alert webhook.' },
+  'no-receiver': {
+    warn: 'Central has no alert webhook, and no receiver for all or some groups.',
+    note: 'The `groups` of a receiver match no group.',
+  },
   'no-backup': { warn: 'Central knows of no backup, or the last one is older than `--alert-backup-age`.' },
   'no-tls': { warn: 'The API has no certificate, and `--public-url` names no HTTPS proxy.' },
   certificate: { warn: 'The TLS certificate expires soon.' },

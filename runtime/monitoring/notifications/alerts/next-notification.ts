@@ -1,9 +1,11 @@
-import type { AlertContext, AlertSeverity } from '../../../../actors/alert/statechart.ts'
+import type { AlertContext } from '../../../../actors/alert/statechart.ts'
 import type { AlertNotification, Incident, ReceiverContext } from '../../../../actors/receiver/statechart.ts'
 import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { groupBy } from '../../../lib/collections/group-by.ts'
+import { matchesSubject } from './group-filter.ts'
+import type { Receiver } from './receivers.ts'
 
 /** Grouping delay for alerts of one kind. It exceeds the ten-second evaluation interval. */
 const GROUP_WAIT_MS = 12_000
@@ -17,18 +19,21 @@ const CHANGES_NAMED_MAX = 3
 
 /**
  * Returns a receiver's next notification, or `undefined` if it is up to date. Active alerts come before resolved ones,
- * and critical before warning. `least` only filters new alerts: an alert that the receiver no longer subscribes to is
+ * and critical before warning. The filters only apply to new alerts: an alert that the receiver no longer subscribes to is
  * not reported as resolved.
  */
 export function nextNotification(
   view: StateView,
   receiver: ReceiverContext,
   alerts: readonly AlertContext[],
-  least: AlertSeverity,
+  { severity: least, groups }: Pick<Receiver, 'severity' | 'groups'>,
   nowMs: number,
 ): AlertNotification | undefined {
-  const kinds = byKind(alerts)
-  const isWanted = ({ severity }: AlertContext): boolean => least === 'warning' || severity === least
+  // An incident is a range of records. Other groups' alerts in that range must not keep it open.
+  const named = new Set(groups && receiver.open.flatMap(({ subjects }) => subjects))
+  const kinds = byKind(alerts.filter(({ subject }) => matchesSubject(groups, subject) || named.has(subject)))
+  const isWanted = ({ severity, subject }: AlertContext): boolean =>
+    (least === 'warning' || severity === least) && matchesSubject(groups, subject)
   const due = [...kinds.values()]
     .map(alike => alike.filter(alert => isWanted(alert) && isUnreported(alert, receiver, nowMs)))
     .filter(unreported => hasWaited(unreported, nowMs))

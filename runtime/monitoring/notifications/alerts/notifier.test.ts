@@ -266,3 +266,23 @@ test('a receiver with a permanent error gets no request for an hour, or until a 
   await pass(310)
   t.is(world.slack().length, 1)
 })
+
+test("a receiver gets only its groups' alerts and central's, and other groups keep no incident open", async t => {
+  const world = createWorld()
+  const receiver = (groups: string) =>
+    parseReceivers(`slack: { type: slack, url: https://chat.invalid/slack, groups: ${groups} }`, '', () => '')
+  const finding = (subject: string): Finding => ({ subject, summary: `${subject} is ill` })
+  const staging = [finding('group/shop-staging'), finding('rollout/shop-staging/2')]
+  world.receivers = receiver('[db, "shop*prod"]')
+  const { pass } = await lead(t, world)
+  world.findings = [finding('group/db'), ...staging, finding('rollout/shop-eu-prod/2'), finding('cluster')]
+  await pass(40)
+  t.regex(world.slack().join(), /\(3 alerts\)/)
+  world.receivers = receiver('[]')
+  await pass(20)
+  t.is(world.slack().length, 1, 'a narrower filter resolves nothing')
+  world.findings = staging
+  await pass(20)
+  t.regex(world.slack()[1] ?? '', /Resolved/)
+  t.notRegex(world.slack().join(), /staging/)
+})

@@ -61,11 +61,12 @@ function warnOfRemoved(view: StateView, receivers: readonly Receiver[], logger: 
 
 function changesFor(view: StateView, receivers: readonly Receiver[], nowMs: number): ReceiverChange[] {
   const alerts = view.list('alert').map(record => contextOf(record))
-  const changes = receivers.flatMap(({ name, severity }): ReceiverChange[] => {
+  const changes = receivers.flatMap((settings): ReceiverChange[] => {
+    const { name } = settings
     const receiver = contextAt(view, receiverAddress(name))
     if (receiver === undefined) return [{ change: 'add', name }]
     if (receiver.owed !== null) return []
-    const notification = nextNotification(view, receiver, alerts, severity, nowMs)
+    const notification = nextNotification(view, receiver, alerts, settings, nowMs)
     return notification === undefined ? [] : [{ change: 'tell', name, bulletin: notification }]
   })
   if (view.count('receiver') <= RECEIVERS_KEPT_MAX) return changes

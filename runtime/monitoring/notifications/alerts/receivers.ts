@@ -4,6 +4,7 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { chatAdapter } from './adapters/chat.ts'
 import { mailAdapter } from './adapters/mail.ts'
 import { pagerDutyAdapter } from './adapters/pagerduty.ts'
+import { type GroupFilter, groupsField } from './group-filter.ts'
 import type { Channel } from './receiver-adapter.ts'
 import { choiceField, type ReceiverFields } from './receiver-fields.ts'
 import { isMap } from '../../../../actors/domain/is-map.ts'
@@ -30,6 +31,7 @@ export interface Receiver extends Channel {
   readonly type: ReceiverType
   /** The minimum severity to notify. */
   readonly severity: AlertSeverity
+  readonly groups?: GroupFilter
 }
 
 type Refuse = (why: string) => never
@@ -72,9 +74,9 @@ function parseReceiversYaml(text: string, refuse: Refuse): unknown {
 function receiverOf(name: string, fields: ReceiverFields): Receiver {
   const type = choiceField(fields, 'type', RECEIVER_TYPES)
   const adapter = RECEIVER_ADAPTERS[type]
-  const known = ['type', 'severity', ...adapter.fields]
+  const known = ['type', 'severity', 'groups', ...adapter.fields]
   if (Object.keys(fields.values).some(field => !known.includes(field)))
     fields.refuse(`unknown field. The fields of type ${type} are ${known.join(', ')}`)
   const severity = choiceField(fields, 'severity', ['warning', 'critical'], 'warning')
-  return { name, type, severity, ...adapter.parse(fields) }
+  return { name, type, severity, groups: groupsField(fields), ...adapter.parse(fields) }
 }

@@ -28,8 +28,8 @@ export function watchSetup(
   let scrapedMs = clock.monotonicMs()
   metrics.onScrape(() => void (scrapedMs = clock.monotonicMs()))
   return () => ({
-    hasReceiver:
-      (analytics.notifications?.receivers().length ?? 0) + (analytics.webhooks?.targets.length ?? 0) > 0,
+    receivers: (analytics.notifications?.receivers() ?? []).map(({ name, groups }) => ({ name, groups })),
+    hasWebhook: (analytics.webhooks?.targets.length ?? 0) > 0,
     hasTls: options.tls !== undefined || analytics.notices?.publicUrl?.startsWith('https:') === true,
     hasAuditLog: options.auditLog !== undefined,
     hasLabel: options.environment !== undefined,

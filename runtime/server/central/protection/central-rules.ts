@@ -3,10 +3,11 @@
 import type { CentralCode } from '../../../core/contract/protection-codes.ts'
 import { declaredDocuments, isStrict } from '../../../core/governance/access.ts'
 import { isRootKey } from '../../../core/governance/user.ts'
-import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isInState, liveContexts } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { formatNames } from '../../../lib/text/format-names.ts'
+import { type GroupFilter, matchesGroup } from '../../../monitoring/notifications/alerts/group-filter.ts'
 import type { Verdict } from './group-facts.ts'
 
 const WEEK_MS = 7 * 86_400_000
@@ -17,7 +18,9 @@ const CLUSTER_ALERTS: readonly string[] = ['lost-central', 'log-storage', 'log-r
 
 /** The settings of one central, and what it has observed since its start. */
 export interface CentralSetup {
-  readonly hasReceiver: boolean
+  readonly receivers: readonly { readonly name: string; readonly groups: GroupFilter }[]
+  /** A webhook gets every alert. */
+  readonly hasWebhook: boolean
   /** Central or a proxy in front of it serves HTTPS. */
   readonly hasTls: boolean
   readonly hasAuditLog: boolean
@@ -49,8 +52,24 @@ const note = (text: string, fix: string): Verdict => ({ level: 'note', text, fix
 const setting = (line: string): string => `${line} # under up: in central's konor.yaml`
 
 export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
-  'no-receiver': ({ hasReceiver }) =>
-    !hasReceiver && warn('alerts have no receiver', setting('alert-receivers: /etc/konor/receivers.yaml')),
+  'no-receiver': ({ view, receivers, hasWebhook }) => {
+    if (receivers.length === 0 && !hasWebhook)
+      return warn('alerts have no receiver', setting('alert-receivers: /etc/konor/receivers.yaml'))
+    const names = liveContexts(view.list('group')).map(({ name }) => name)
+    const unmatched = names.filter(name => !receivers.some(({ groups }) => matchesGroup(groups, name)))
+    if (unmatched.length > 0 && !hasWebhook)
+      return warn(
+        `alerts about ${formatNames(unmatched, NAMES_MAX)} have no receiver`,
+        `groups: [${unmatched[0]}] # add to a receiver in the receivers file`,
+      )
+    const unused = receivers.find(
+      ({ groups }) => groups?.length && names.length > 0 && !names.some(name => matchesGroup(groups, name)),
+    )
+    return (
+      unused &&
+      note(`the receiver ${unused.name} matches no group`, 'konor get groups # compare with its groups')
+    )
+  },
 
   'no-backup': ({ nats, hasBackup, dataDir, problems }) => {
     const text = hasBackup
