@@ -27,6 +27,8 @@ const outage = { controls: [unchanged(slots(180, 50))] }
 const ejected = (seconds: number) => changed([...slots(seconds - 5, 0, 10), ...slots(5, 3, 13)])
 const refusing = (refused: number, total = 50) =>
   changed(slots(30, 0, total).map(one => ({ ...one, refused })))
+const refusedSlots = (refused: number, total: number) =>
+  slots(180, 0, total).map(one => ({ ...one, refused }))
 const strict = { onRefusals: 'rollback' } as const
 const afterBurst: NodeAnswer = {
   candidateMs: 30_000,
@@ -70,6 +72,9 @@ const CASES: readonly (readonly [string, string, ...Parameters<typeof judge>])[]
   ['a shared outage', 'unknown', changed(slots(60, 50)), outage],
   ['requests that stopped', 'unknown', changed(slots(30, 0, 0))],
   ['requests that stopped after a while', 'unknown', changed([...slots(10, 0, 0), ...slots(20, 0)])],
+  ['a crawler that left', 'passed', changed(slots(30, 0), refusedSlots(950, 1_000))],
+  ['a crawler and the users that left', 'unknown', changed(slots(30, 0, 0), refusedSlots(950, 1_000))],
+  ['redirects that stopped', 'unknown', changed(slots(30, 0, 0), refusedSlots(50, 50))],
   ['a burst that ended everywhere', 'inconclusive', afterBurst, { controls: [idle(null)] }],
   [
     'a burst that also ended in an earlier wave',

@@ -1,6 +1,11 @@
 // Finds a process that has lost its traffic. Its failure rate then proves nothing.
 
-import { REQUEST_SLOTS_MAX, successesOf, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
+import {
+  type RequestCount,
+  REQUEST_SLOTS_MAX,
+  successesOf,
+  sumOfRequests,
+} from '../../../../actors/domain/request-counts.ts'
 import { isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
 import {
   HALF_MINUTE,
@@ -29,17 +34,25 @@ const KEPT_SHARE = 0.75
 /**
  * One batch of requests predicts no further ones, so a process was busy only if it had three busy intervals.
  * A burst can last that long. It has merely ended if the other nodes' traffic has ended too.
+ * The end of a crawler is no stop, so the requests that were not refused must have stopped too.
  */
 export function haveStopped({ recent, baseline, elsewhere, isBursty, slotCount }: ProcessEvidence): boolean {
   return [TEN_SECONDS, HALF_MINUTE, MINUTE].some(longest => {
     const window = Math.max(1, Math.min(longest, slotCount))
     const whole = baseline.slice(0, Math.min(3, Math.floor(baseline.length / window)) * window)
-    const before = Math.min(...intervalsOf(whole, window).map(({ total }) => total))
+    const intervals = intervalsOf(whole, window)
+    const before = Math.min(...intervals.map(({ total }) => total))
     if (whole.length === 0 || !isEnoughToJudge(before)) return false
     const others = elsewhere.slice(0, window).reduce((sum, total) => sum + total, 0)
     const hasBurstEnded = isBursty && elsewhere.length > 0 && others < before * STOPPED_SHARE
-    return last(recent, window).total < before * STOPPED_SHARE && !hasBurstEnded
+    const now = last(recent, window)
+    const isStillServing = servedOf(now) > Math.min(...intervals.map(servedOf)) * STOPPED_SHARE
+    return now.total < before * STOPPED_SHARE && !isStillServing && !hasBurstEnded
   })
+}
+
+function servedOf({ total, refused = 0 }: RequestCount): number {
+  return total - refused
 }
 
 export interface Ejection {
