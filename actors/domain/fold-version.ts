@@ -227,6 +227,9 @@ export const SINCE = {
   // A verdict on requests can resume a rollout that paused for lack of one.
   /** A subscription records why a service does not run, and which processes a change has reached. */
   absencesHaveCauses: 35,
+
+  /** A soak starts again when a deploy replaces a broken upstream service. */
+  replacementsRestartSoaks: 35,
 } as const
 
 /** Returns the `createdSeq` field for an actor that this record creates. */

@@ -73,4 +73,6 @@ export interface GroupStatus extends SoakOnsets {
   readonly mayNeedRestart?: true
   /** Set if the processes run only this later revision, which may hide a committed value. */
   readonly candidate?: Revision | undefined
+  /** Set in the one status that reports the end of a process that was hung or unhealthy since this revision. */
+  readonly replacedSince?: Revision
 }

@@ -39,11 +39,19 @@ function talliedCondition(node: CountedNode | null, from: Revision): NodeConditi
   return node?.offline === false && (node.active ?? 0) >= from ? node.condition : undefined
 }
 
+/** Tracks the processes that start or end during an outage. Neither is a recovery. */
+export function trackTurnover(
+  context: GroupContext,
+  event: On<GroupEvent, 'SUB_CHANGED'>,
+): Pick<GroupContext, 'newcomers' | 'replacement'> {
+  return { ...recountNewcomers(context, event), ...recordReplacement(context, event) }
+}
+
 /**
  * Counts the nodes that join a service while it fails on two thirds of its nodes. They have yet to show the fault, so
  * they are no evidence that the values work. The recovery of any node is such evidence, and ends the count.
  */
-export function recountNewcomers(
+function recountNewcomers(
   { services, newcomers: known = [] }: GroupContext,
   { before, after, at }: On<GroupEvent, 'SUB_CHANGED'>,
 ): Pick<GroupContext, 'newcomers'> {
@@ -64,6 +72,21 @@ export function recountNewcomers(
     return hasRecovered ? [] : (earlier ?? [])
   })
   return newcomers.length + known.length === 0 ? {} : { newcomers }
+}
+
+/** Records for the group's watchers that a hung or unhealthy process has ended. Crashes have their own limit. */
+function recordReplacement(
+  { watchers }: GroupContext,
+  { before, after, at }: On<GroupEvent, 'SUB_CHANGED'>,
+): Pick<GroupContext, 'replacement'> {
+  if (at.fold < SINCE.replacementsRestartSoaks || watchers === undefined) return {}
+  const [was, is] = [before, after].map(node => (node?.offline === false ? node.condition : undefined))
+  const hasEnded = (process: string): boolean =>
+    !allOutcomes(is).has(process) || missingOutcomes(is).has(process)
+  const onsets = (was?.faults ?? []).flatMap(({ cause, process, since }) =>
+    (cause === 'hung' || cause === 'unhealthy') && process !== undefined && hasEnded(process) ? since : [],
+  )
+  return onsets.length === 0 ? {} : { replacement: { since: Math.max(...onsets), seq: at.seq } }
 }
 
 /** Returns the services that only some nodes have run, for the rollout of `revision`. */

@@ -185,6 +185,8 @@ export interface GroupContext {
   }[]
   /** What the watchers need to judge those counts, and the record in which that last changed. */
   readonly soak?: { readonly onsets: SoakOnsets; readonly changedSeq: number }
+  /** The last record in which a hung or unhealthy process ended, and the onset of its fault. */
+  readonly replacement?: { readonly since: Revision; readonly seq: number }
   /** For `konor doctor`. The fold never reads them. Since fold version 34. */
   readonly busyTimes?: readonly BusyTime[]
   /** Newest first. Since fold version 30. */

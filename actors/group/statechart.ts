@@ -46,7 +46,7 @@ import { havePausesChanged, pauseUpdates } from './pauses.ts'
 import { interruptsStalled, setStalled, stallInstructions } from './stalled-mitigations.ts'
 import { factUpdates } from './remembered-facts.ts'
 import { trackSurvivors } from './lost-waves.ts'
-import { recordStartedProcesses, recountGroupServices, recountNewcomers } from './broken-services.ts'
+import { recordStartedProcesses, recountGroupServices, trackTurnover } from './broken-services.ts'
 import { recountOnsets, recountRunning, withRunTime } from './run-time.ts'
 import { acceptedFailures, keepBaselines, keepUrgentOnsets, recountFailedBefore } from './request-flags.ts'
 
@@ -581,7 +581,7 @@ function updateNodeCounts(
     ...recountOnsets(context, 'requests', before, after),
     ...recountOnsets(context, 'service', before, after),
     ...recountGroupServices(context, before, after),
-    ...recountNewcomers(context, event),
+    ...trackTurnover(context, event),
     ...recountFailedBefore(context, before, after),
     ...keepBaselines(context, event),
     ...keepUrgentOnsets(context, event),

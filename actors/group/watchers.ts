@@ -25,28 +25,29 @@ export const watcherInstructions = {
   notifyNewWatcher: (context: GroupContext, { watcher }: Watch): readonly Instruction[] =>
     notify(context, [watcher]),
   notifyWatchers: (context: GroupContext): readonly Instruction[] => notify(context, context.watchers),
-  notifyIfRunTimeChanged: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
-    context.runTime?.changedSeq === at.seq || context.soak?.changedSeq === at.seq
-      ? notify(context, context.watchers)
-      : [],
+  notifyIfRunTimeChanged(context: GroupContext, { at }: Stamped): readonly Instruction[] {
+    const { runTime, soak, replacement, watchers } = context
+    if (replacement?.seq === at.seq) return notify(context, watchers, { replacedSince: replacement.since })
+    return runTime?.changedSeq === at.seq || soak?.changedSeq === at.seq ? notify(context, watchers) : []
+  },
   /** Under `strong`, no node runs a revision when it commits. */
   notifyIfCommittedNotRunning: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
     at.fold >= SINCE.commitsStallSoaks && !isRunning(context) ? notify(context, context.watchers) : [],
   notifyOfRejections: (context: GroupContext, { at }: Stamped): readonly Instruction[] =>
     at.fold >= SINCE.soaksNeedHalf ? notify(context, context.watchers) : [],
   notifyOfDeletion: (context: GroupContext): readonly Instruction[] =>
-    notify(context, context.watchers, 'deleted'),
+    notify(context, context.watchers, { state: 'deleted' }),
 }
 
 function notify(
   context: GroupContext,
   watchers: readonly string[] = [],
-  state = watchedStateOf(context),
+  news: Partial<Pick<GroupStatus, 'state' | 'replacedSince'>> = {},
 ): readonly Instruction[] {
   const { name, committed } = context
   const status: GroupStatus = {
     group: name,
-    state,
+    state: watchedStateOf(context),
     revision: committed?.revision ?? null,
     restores: committed?.restores ?? null,
     pins: committed?.pins ?? {},
@@ -55,6 +56,7 @@ function notify(
     ...context.soak?.onsets,
     ...(context.mayNeedRestart && { mayNeedRestart: true }),
     ...(context.runTime?.candidate && { candidate: context.runTime.candidate }),
+    ...news,
   }
   const event = { type: 'GROUP_STATUS', ...status } as const
   return watchers.map(watcher => send(waitAddress(watcher), event))

@@ -6,6 +6,7 @@ import { emit, type Instruction, send } from '../domain/instruction.ts'
 import { includesVersion, type Revision } from '../domain/revision.ts'
 import { type StartOptions, startGroup } from '../domain/start-group.ts'
 import { defineStatechart, type On, type Stamped } from '../domain/statechart.ts'
+import { trackOutages, type UpstreamOutages } from './restart-soak.ts'
 import {
   checkTrouble,
   type Crash,
@@ -38,7 +39,7 @@ export function pinsDigest(pins: GroupStatus['pins']): Digest {
 /** The upstream group of a check for restart keys, or null for the check for hidden keys. */
 type KeyCheck = string | null
 
-export interface WaitContext extends WaitInput, UpstreamTrouble {
+export interface WaitContext extends WaitInput, UpstreamTrouble, UpstreamOutages {
   /** A batch has included the job. It may have ended since. */
   readonly wasCarried?: true
   /** Set only in the state `blocked`. */
@@ -326,7 +327,10 @@ export const waitStatechart = defineStatechart<WaitContext>()({
       const { group, revision: committed, candidate } = status
       if (evidence?.groups.includes(group) !== true) return {}
       const own = { group, revision: candidate ?? committed, isRunning: runsChange(context, status) }
-      return { statuses: [...statuses.filter(one => one.group !== group), own] }
+      return {
+        statuses: [...statuses.filter(one => one.group !== group), own],
+        ...trackOutages(context, status, ownRevision(context, status)),
+      }
     },
     setHiddenKeys: ({ failedChecks }, { hidden }: On<WaitEvent, 'KEYS_CHECKED'>) => ({
       hidden,
@@ -456,11 +460,15 @@ export function idleGroups({ statuses = [] }: WaitContext): readonly string[] {
 }
 
 /** Whether the time counts for this change. That depends on which of the group's failures are older than it. */
-function runsChange({ finished, evidence }: WaitContext, status: GroupStatus): boolean {
+function runsChange(context: WaitContext, status: GroupStatus): boolean {
   const { group, brokenSince = -1, flaggedUpTo = Infinity } = status
-  const own = finished.find(([name]) => name === group)?.[1] ?? status.revision ?? 0
-  const shared = evidence?.shared?.find(one => one.group === group)?.revision ?? 0
+  const own = ownRevision(context, status)
+  const shared = context.evidence?.shared?.find(one => one.group === group)?.revision ?? 0
   return brokenSince < own && (status.isRunning || flaggedUpTo <= Math.min(shared, own - 1))
+}
+
+function ownRevision({ finished }: WaitContext, { group, revision }: GroupStatus): Revision {
+  return finished.find(([name]) => name === group)?.[1] ?? revision ?? 0
 }
 
 function requestCheck(

@@ -46,6 +46,34 @@ test('a rare service that stops working stalls a soak, also through a later comm
   t.true(await arrives())
 })
 
+for (const [title, brokenMs, ending, isRestarted] of [
+  ['starts again when its hung service is replaced', 5 * MINUTE, 'replaced', true],
+  ['starts again when new nodes outnumber its hung service, which then ends', 5 * MINUTE, 'surge', true],
+  ['continues when its hung service recovers', 5 * MINUTE, 'recovered', false],
+  ['continues when its service hangs only while it shuts down', MINUTE / 2, 'replaced', false],
+] as const)
+  test(`a soak ${title}`, async t => {
+    const { pipeline, report, change, arrives } = await setup(t)
+    const { core } = pipeline
+    await change()
+    await report()
+    const mailer = core.programs.get('s1') ?? []
+    await pipeline.wait(20 * MINUTE)
+    await report(2, { hung: true })
+    await pipeline.wait(brokenMs)
+    if (ending === 'surge') {
+      await core.join('staging', 'new1', 'new2')
+      for (const node of ['new1', 'new2']) core.programs.set(node, mailer)
+      await core.applied('staging', core.group('staging').lastRevision, 'new1', 'new2')
+      await pipeline.wait(2 * MINUTE)
+    }
+    if (ending !== 'recovered') await report(2, { process: 'shop' })
+    await report()
+    await pipeline.wait(11 * MINUTE)
+    t.is((await pipeline.values('prod')).pool === 2, !isRestarted)
+    t.true(await arrives())
+  })
+
 for (const [title, count, fault, isExcused] of [
   ['a rare service that already hung', 2, { hung: true }, true],
   ['old failed requests on a third of the nodes', 2, { failingSince: 1 }, true],
