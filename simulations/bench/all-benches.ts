@@ -27,6 +27,7 @@ import { logBench } from './benches/log.ts'
 import { logBytesBench } from './benches/log-bytes.ts'
 import { manyServicesBench } from './benches/many-services.ts'
 import { mapBench } from './benches/map.ts'
+import { noiseBench } from './benches/noise.ts'
 import { outagesBench } from './benches/outages.ts'
 import { podDeployBench } from './benches/pod-deploy.ts'
 import { largeProgressBenches, progressBench } from './benches/progress.ts'
@@ -90,6 +91,7 @@ export const allBenches: readonly Bench[] = [
   outagesBench,
   progressBench,
   ...largeProgressBenches,
+  noiseBench,
   inspectorBench,
   mapBench,
   deploymentsBench,

@@ -5,6 +5,8 @@ import type { Figure } from './figure.ts'
 export interface BenchContext extends TeardownContext {
   /** Prints a progress line to standard error. */
   log(line: string): void
+  /** The values of `--seed`, if any. */
+  readonly seeds?: readonly number[] | undefined
 }
 
 /** One benchmark: a set of rows that are measured together. */

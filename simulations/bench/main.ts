@@ -6,21 +6,31 @@ import { describeMachine, machineLine } from './machine.ts'
 import { renderMarkdown, renderTable } from './render-table.ts'
 import { withinScope } from './bench.ts'
 
-// npm run bench -- [NAME…] [--json FILE] [--markdown FILE]
+// npm run bench -- [NAME…] [--seed N]… [--json FILE] [--markdown FILE]
 //
 // Runs benchmarks, prints tables to standard output, and writes the results as JSON and Markdown.
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
-  options: { json: { type: 'string' }, markdown: { type: 'string' }, help: { type: 'boolean', short: 'h' } },
+  options: {
+    seed: { type: 'string', multiple: true },
+    json: { type: 'string' },
+    markdown: { type: 'string' },
+    help: { type: 'boolean', short: 'h' },
+  },
 })
 const known = new Map(allBenches.map(bench => [bench.name, bench]))
-const unknownNames = positionals.filter(name => !known.has(name))
+const mistakes = [
+  ...positionals.filter(name => !known.has(name)).map(name => `Unknown benchmark ${name}.\n`),
+  ...(values.seed ?? [])
+    .filter(seed => !/^\d{1,9}$/.test(seed))
+    .map(seed => `The seed ${seed} is not a whole number of up to nine digits.\n`),
+]
 
-if (values.help === true || unknownNames.length > 0) {
+if (values.help === true || mistakes.length > 0) {
   const lines = allBenches.map(({ name, about }) => `  ${name.padEnd(10)} ${about}`)
-  const wrong = unknownNames.map(name => `Unknown benchmark ${name}.\n`).join('')
-  console.error(`${wrong}npm run bench -- [NAME…] [--json FILE] [--markdown FILE]\n${lines.join('\n')}`)
+  const usage = 'npm run bench -- [NAME…] [--seed N]… [--json FILE] [--markdown FILE]'
+  console.error(`${mistakes.join('')}${usage}\n${lines.join('\n')}`)
   process.exitCode = values.help === true ? 0 : 2
 } else {
   await measure()
@@ -36,7 +46,7 @@ async function measure(): Promise<void> {
     console.error(`${bench.name}: ${bench.about}`)
     const figures = await withinScope(
       line => console.error(`  ${line}`),
-      context => bench.run(context),
+      context => bench.run({ ...context, seeds: values.seed?.map(Number) }),
     )
     console.log(`\n${renderTable(bench.name, figures)}`)
     results.push({ bench: bench.name, figures: figures.map(complete) })

@@ -33,6 +33,7 @@ import {
   markerKeyOf,
   manifestDocument,
 } from './topology.ts'
+import type { LoadEffect } from './varied-traffic.ts'
 
 /** Time for which a process must run with its initial values before they count as applied. */
 const SETTLE_MS = 200
@@ -72,6 +73,8 @@ export class Cluster {
   readonly fallbacks: Fallback[] = []
   /** Machines that restarted with an empty disk. */
   readonly rebuilt: { readonly node: string; readonly atMs: number }[] = []
+  /** They apply in order, to each process with varied traffic. */
+  readonly loadEffects = new Set<LoadEffect>()
   /** Called when a process reads values, before it acknowledges them. */
   onRead: NonNullable<ProcessOptions['onReaction']> = () => {}
 
@@ -168,6 +171,7 @@ export class Cluster {
         name,
         ...(shared === undefined ? {} : { process: shared }),
         ...traffic,
+        loadEffects: this.loadEffects,
         settleMs: SETTLE_MS,
         restartMs: RESTART_MS,
         behaviour: behaviour ?? (({ values }) => behaviourOf(values, machine.name, shared ?? name)),

@@ -5,6 +5,7 @@ import type { Machine } from '../world/machine.ts'
 import { Program } from '../world/program.ts'
 import { SOCKET_PATH } from './simulated-agent.ts'
 import { ERROR_METRIC } from './topology.ts'
+import { countLoad, type Load, type LoadEffect, USUAL_REFUSAL_RATE } from './varied-traffic.ts'
 
 /**
  * How a process reacts to a change. As in a real program, the values that it reads decide.
@@ -16,6 +17,7 @@ import { ERROR_METRIC } from './topology.ts'
  * - `unhealthy`: accepts the change, and reports that it is unhealthy while it runs it.
  * - `fail-route`: accepts the change, and fails the one route that it counts.
  * - `stop-work`, `answer-slowly`: accepts the change, and no longer counts that route, or takes 5 s for each request.
+ * - `refuse-requests`: accepts the change, and refuses every request. It needs varied traffic.
  * - `errors`, `mute`: accepts the change, and reports a high error rate or none at all.
  */
 export type Behaviour =
@@ -34,6 +36,7 @@ export type Behaviour =
   | 'fail-route'
   | 'stop-work'
   | 'answer-slowly'
+  | 'refuse-requests'
   | 'errors'
   | 'mute'
 
@@ -70,7 +73,9 @@ export interface ProcessOptions {
   readonly requestsPerSecond?: number
   readonly failureRate?: number
   readonly routeEveryS?: number
+  readonly hasVariedTraffic?: true
   readonly require?: boolean
+  readonly loadEffects?: Iterable<LoadEffect>
   /** Called with every snapshot that the process sees, in order. */
   readonly onObservation: (observation: Observation) => void
   /** Called when each reaction starts. */
@@ -89,6 +94,7 @@ export class SimulatedProcess {
   #passesProbe = true
   #isHung = false
   #runs = 0
+  #startMs = 0
   #program: Program | undefined
   #client: SocketClient | undefined
   #isWanted = false
@@ -117,6 +123,7 @@ export class SimulatedProcess {
     const { name, restartMs } = this.options
     const program = new Program(this.machine, `${this.machine.name}/${name}`, ++this.#runs)
     this.#program = program
+    this.#startMs = this.machine.world.nowMs
     this.#client = undefined
     this.#isBackingOff = false
     this.#isHung = false
@@ -185,7 +192,10 @@ export class SimulatedProcess {
         dial: machine.sockets.dialAs(program),
         pid: lifetime,
         ...(requestsPerSecond !== undefined && {
-          requests: counter => this.#serve(program, counter),
+          requests: counter =>
+            this.options.hasVariedTraffic
+              ? this.#serveVaried(program, counter)
+              : this.#serve(program, counter),
         }),
         // Write warnings to the trace, so that the simulator's own process does not emit them.
         warn: message => machine.world.record(program.name, message),
@@ -239,10 +249,45 @@ export class SimulatedProcess {
             failed: Math.floor(total * rate + random.fraction()),
             refused: Math.floor(total * refusalRate),
           })
-        if (total > 0) counter.addDuration(behaves === 'answer-slowly' ? 5_300 : 200, total)
+        if (total > 0) counter.addDuration(behaves === 'answer-slowly' ? SLOW_ANSWER_MS : ANSWER_MS, total)
         return {}
       },
       stop: () => {},
+    }
+  }
+
+  #serveVaried(program: Program, counter: RequestCounter): RequestSource {
+    const random = program.random.fork('requests')
+    const { world, name: node } = this.machine
+    const { loadEffects = [], behaviour } = this.options
+    const startMs = this.#startMs
+    let loaded: { readonly revision: number; readonly atMs: number } | undefined
+    return {
+      collect: async () => {
+        const snapshot = this.#client?.snapshot
+        if (snapshot === undefined) return {}
+        const { revision } = snapshot
+        if (loaded?.revision !== revision) loaded = { revision, atMs: loaded ? world.nowMs : startMs }
+        const uptimeS = (world.nowMs - startMs) / 1_000
+        const target = { node, snapshot, uptimeS, revisionAgeS: (world.nowMs - loaded.atMs) / 1_000 }
+        let load = this.#usualLoad()
+        for (const effect of loadEffects) load = { ...load, ...effect(load, target) }
+        countLoad(counter, { ...load, ...harmOf(behaviour(snapshot), load) }, uptimeS, random)
+        return {}
+      },
+      stop: () => {},
+    }
+  }
+
+  #usualLoad(): Load {
+    const { perSecond, failureRate, isRouteDown = false } = this.traffic
+    return {
+      perSecond,
+      failureRate,
+      refusalsPerSecond: perSecond * USUAL_REFUSAL_RATE,
+      medianMs: ANSWER_MS,
+      workPerSecond: 1 / (this.options.routeEveryS ?? Infinity),
+      isRouteDown,
     }
   }
 
@@ -327,6 +372,8 @@ export class SimulatedProcess {
 
 const USUAL_FAILURE_RATE = 0.005
 const HARMED_FAILURE_RATE = 0.3
+const ANSWER_MS = 200
+const SLOW_ANSWER_MS = 5_300
 const REPORT_MS = 2_000
 /** Usually, but not always, short enough for three crashes within the agent's counting window. */
 const LIFETIME_MS_MEAN = 1_200
@@ -334,6 +381,21 @@ const LIFETIME_MS_MAX = 30_000
 /** At most two restarts fit into the window of the boot-loop guard. */
 const BACKOFF_MS = 15_000
 const DELAYED_CRASHES: ReadonlySet<Behaviour> = new Set(['crash-later', 'crash-slowly', 'fail-probe'])
+
+function harmOf(behaviour: Behaviour, { perSecond, refusalsPerSecond }: Load): Partial<Load> {
+  switch (behaviour) {
+    case 'fail-route':
+      return { isRouteDown: true }
+    case 'stop-work':
+      return { workPerSecond: 0 }
+    case 'answer-slowly':
+      return { medianMs: SLOW_ANSWER_MS }
+    case 'refuse-requests':
+      return { perSecond: 0, refusalsPerSecond: refusalsPerSecond + perSecond }
+    default:
+      return {}
+  }
+}
 
 /** Returns the immediate reaction to a change. */
 function immediateBehaviour(behaviour: Behaviour): Behaviour {

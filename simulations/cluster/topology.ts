@@ -94,6 +94,8 @@ export interface ProcessPlan {
   readonly failureRate?: number
   /** The process also counts the route `mail`, once in so many seconds. */
   readonly routeEveryS?: number
+  /** These numbers are only means, and `Cluster.loadEffects` change them. See `varied-traffic.ts`. */
+  readonly hasVariedTraffic?: true
   /** The SDK's option: without an agent, the process exits instead of starting with its defaults. */
   readonly require?: boolean
 }

@@ -27,7 +27,11 @@ const CRASH_S = 5
 const FAILURE_RATE = 0.5
 
 /** Returns a function that ends the affliction, and restarts the services that hang or have stopped. */
-export function afflict(cluster: Cluster, checker: PromiseChecker, affliction: Affliction): () => void {
+export function afflict(
+  cluster: Cluster,
+  checker: Pick<PromiseChecker, 'hung'>,
+  affliction: Affliction,
+): () => void {
   const {
     symptom,
     groups,

@@ -95,7 +95,7 @@ export class DrillRunner {
         fleet.terminate(node)
         this.#deadCount++
         await this.#wait(stepMs)
-        return fleet.add()
+        return void (await fleet.add())
       case 'scale-to-zero':
         return void (await Promise.all(members.map(name => fleet.evict(name))))
       case 'scale-to-zero-and-back':

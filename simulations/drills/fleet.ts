@@ -28,9 +28,9 @@ export class Fleet {
 
   /**
    * Starts a machine with an empty disk, and with the labels and processes of `like`. That defaults to the first
-   * machine. The name defaults to a new one.
+   * machine. The name defaults to a new one, and is returned.
    */
-  async add(options: { readonly like?: string; readonly reusesName?: boolean } = {}): Promise<void> {
+  async add(options: { readonly like?: string; readonly reusesName?: boolean } = {}): Promise<string> {
     const like = options.like === undefined ? this.initial[0] : this.#plans.get(options.like)
     if (like === undefined) throw new Error(`${this.group} has no machine to copy`)
     const name = options.reusesName ? like.name : like.name.replace(/\d+$/, String(this.#plans.size + 1))
@@ -39,6 +39,7 @@ export class Fleet {
     this.members.add(name)
     this.ended.delete(name)
     this.broken.delete(name)
+    return name
   }
 
   /** Returns the long-running processes of a machine, including stopped ones. */

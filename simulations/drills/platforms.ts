@@ -19,13 +19,14 @@ export const PLATFORM_EVENTS = {
 } as const satisfies Readonly<Record<string, readonly OrdinaryEvent[]>>
 export type Platform = keyof typeof PLATFORM_EVENTS
 
+const REQUESTS_PER_SECOND = 10
 const NODES_PER_WORKER = 10
 const PODS_PER_SPARE_HOST = 4
 
 /** Returns `count` nodes that run the service, and the spare hosts of a DaemonSet. The third node has a worker. */
 export function platformNodes(platform: Platform, group: string, count: number, prefix = 'n'): NodePlan[] {
   const spare = platform === 'daemon-set' ? Math.ceil(count / PODS_PER_SPARE_HOST) : 0
-  const service = { name: SERVICE, group, requestsPerSecond: 10, routeEveryS: 4 }
+  const service = { name: SERVICE, group, requestsPerSecond: REQUESTS_PER_SECOND, routeEveryS: 4 }
   const worker = { name: WORKER, group, requestsPerSecond: 0 }
   return Array.from({ length: count + spare }, (_, index) => ({
     name: `${prefix}${index + 1}`,
@@ -33,5 +34,17 @@ export function platformNodes(platform: Platform, group: string, count: number, 
     labels: { zone: `z${(index % ZONES) + 1}` },
     processes: index >= count ? [] : [service, ...(index % NODES_PER_WORKER === 2 ? [worker] : [])],
     ...(platform === 'pods' && { isEphemeral: true }),
+  }))
+}
+
+/** Gives the service on these nodes traffic that every rule of `guarded-strict` can judge. */
+export function withVariedTraffic(
+  nodes: readonly NodePlan[],
+  requestsPerSecond = REQUESTS_PER_SECOND,
+): NodePlan[] {
+  const traffic = { requestsPerSecond, routeEveryS: 2, hasVariedTraffic: true } as const
+  return nodes.map(node => ({
+    ...node,
+    processes: node.processes.map(one => (one.name === SERVICE ? { ...one, ...traffic } : one)),
   }))
 }

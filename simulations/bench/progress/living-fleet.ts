@@ -5,7 +5,8 @@ import { type PolicyPlan, type Topology } from '../../cluster/topology.ts'
 import { drillWrite } from '../../drills/drill.ts'
 import { Fleet } from '../../drills/fleet.ts'
 import { OrdinaryEvents } from '../../drills/ordinary-events.ts'
-import { platformNodes, SERVICE, ZONES } from '../../drills/platforms.ts'
+import { platformNodes, SERVICE, withVariedTraffic, ZONES } from '../../drills/platforms.ts'
+import { repeatTrafficEvents } from '../../drills/traffic-events.ts'
 import { Injector } from '../../faults/injector.ts'
 import { renderTrace } from '../../trace/render-trace.ts'
 import { runTrace } from '../../trace/run-trace.ts'
@@ -26,10 +27,7 @@ const POLL_MS = 5_000
 /** A person would have acted by this multiple of the nominal time. */
 const NOMINAL_TIMES_MAX = 3
 
-const STAGING_POLICY: PolicyPlan = {
-  uses: 'guarded',
-  with: { waves: ['100%'], bake: `${STAGING_BAKE_MINUTES}m` },
-}
+const STAGING_POLICY: PolicyPlan = { uses: 'guarded-strict', with: {} }
 
 /** These fields determine a whole run. */
 export interface FleetOptions {
@@ -50,7 +48,7 @@ export interface ChangeOutcome {
 /** A simulated staging group and production group, with request traffic and ordinary events. */
 export class LivingFleet {
   readonly cluster: Cluster
-  /** Staging's bake, the soak, and one bake for each wave that adds a node to the initial fleet. */
+  /** Staging's bakes, the soak, and one bake for each wave that adds a node to the initial fleet. */
   readonly nominalMs: number
   readonly #situation: Situation
   readonly #admins: Admins
@@ -65,8 +63,9 @@ export class LivingFleet {
     )
     this.#admins = new Admins(this.cluster)
     const zones = Math.min(ZONES, nodes)
-    const waves = new Set([1, zones, Math.max(zones, Math.ceil(nodes / 4)), nodes]).size
-    const stagingMinutes = speed === 1 ? STAGING_BAKE_MINUTES + SOAK_MINUTES : 0
+    const quarters = [1, 2, 3, 4].map(count => Math.max(zones, Math.ceil((count * nodes) / 4)))
+    const waves = new Set([1, zones, ...quarters]).size
+    const stagingMinutes = speed === 1 ? STAGING_NODES * STAGING_BAKE_MINUTES + SOAK_MINUTES : 0
     this.nominalMs = ((stagingMinutes + waves * BAKE_MINUTES) * MINUTE_MS) / speed
   }
 
@@ -108,33 +107,25 @@ export class LivingFleet {
     const injector = new Injector(cluster)
     const deploys = events.filter(kind => kind === 'deploy-in-place' || kind === 'pod-deploy')
     new OrdinaryEvents(new Fleet(cluster, 'staging'), injector).start(deploys)
-    new OrdinaryEvents(new Fleet(cluster, 'production'), injector, this.#speed).start(events)
+    const production = new OrdinaryEvents(new Fleet(cluster, 'production'), injector, this.#speed)
+    production.start(events)
+    void repeatTrafficEvents(production)
     await cluster.admin.wait(WARM_UP_MS)
   }
 }
 
-/** The options of `guarded-strict`, without its waves of 50 % and 75 %. */
+/** As in the production checklist, production only bakes longer. */
 function productionPolicy(speed: number): PolicyPlan {
   return {
-    uses: 'guarded',
-    with: {
-      waves: [1, { perLabel: 'zone', count: 1 }, '25%', '100%'],
-      bake: `${BAKE_MINUTES / speed}m`,
-      failureBudget: '5%',
-      progressTimeout: `${PROGRESS_TIMEOUT_MINUTES / speed}m`,
-      onTimeout: 'rollback',
-      onRefusals: 'rollback',
-      onBrokenRoute: 'rollback',
-      onSlow: 'rollback',
-      onStoppedWork: 'rollback',
-    },
+    uses: 'guarded-strict',
+    with: { bake: `${BAKE_MINUTES / speed}m`, progressTimeout: `${PROGRESS_TIMEOUT_MINUTES / speed}m` },
   }
 }
 
 function topologyOf({ platform, events }: Situation, size: number, speed: number): Topology {
   const common = { sets: [PATH], ...(platform !== 'daemon-set' && { processes: [SERVICE] }) }
   const production = { ...common, name: 'production', policy: productionPolicy(speed) }
-  const nodes = platformNodes(platform, 'production', size)
+  const nodes = withVariedTraffic(platformNodes(platform, 'production', size))
   const centrals = events.includes('failover') ? 2 : 1
   if (speed !== 1) return { groups: [production], nodes, centrals }
   return {
@@ -142,12 +133,13 @@ function topologyOf({ platform, events }: Situation, size: number, speed: number
       { ...common, name: 'staging', policy: STAGING_POLICY },
       { ...production, after: { groups: ['staging'], soak: `${SOAK_MINUTES}m` } },
     ],
-    nodes: [...platformNodes(platform, 'staging', STAGING_NODES, 's'), ...nodes],
+    nodes: [...withVariedTraffic(platformNodes(platform, 'staging', STAGING_NODES, 's')), ...nodes],
     centrals,
   }
 }
 
-function problemOf(job: JobView | undefined): string | undefined {
+/** Returns the job's state and reasons, unless it has succeeded. */
+export function problemOf(job: JobView | undefined): string | undefined {
   if (job === undefined) return 'no central is the leader'
   if (job.state === 'succeeded') return undefined
   const reasons = job.groups.flatMap(({ group, reason }) => (reason ? `${group}: ${reason}` : []))

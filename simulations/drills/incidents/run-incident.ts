@@ -30,13 +30,22 @@ export interface IncidentResult {
 }
 
 /** Runs one incident drill in its own cluster. The seed varies the delays and the order of the nodes. */
-export async function runIncident(incident: Incident, seed = 1): Promise<IncidentResult> {
-  const world = new World(`${incident.name} ${seed}`, { eventsPerSecondMax: EVENTS_PER_SECOND_MAX })
-  const cluster = new Cluster(world, topologyOf(incident))
+export function runIncident(incident: Incident, seed = 1): Promise<IncidentResult> {
+  return runScript(`${incident.name} ${seed}`, topologyOf(incident), cluster => play(cluster, incident))
+}
+
+/** Runs a script in a new cluster, which the script must start. */
+export async function runScript(
+  seed: string,
+  topology: Topology,
+  script: (cluster: Cluster) => Promise<void>,
+): Promise<IncidentResult> {
+  const world = new World(seed, { eventsPerSecondMax: EVENTS_PER_SECOND_MAX })
+  const cluster = new Cluster(world, topology)
   const traceLines = () => traceOf(cluster)
   try {
     let hasEnded = false
-    const playing = play(cluster, incident)
+    const playing = script(cluster)
     void Promise.allSettled([playing]).then(() => (hasEnded = true))
     if (!(await world.run(DRILL_MS_MAX, () => hasEnded))) throw new DrillFailure('the drill did not end')
     await playing
