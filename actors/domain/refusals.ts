@@ -53,6 +53,12 @@ export function fateOfSuccesses(now: RequestPace, before: RequestPace, z = 0): '
   return gained > Math.min(lost / 2, expected('refused')) && differs('refused') ? 'refused' : 'lost'
 }
 
+/** Whether refusals lost pace, by more than `z` standard deviations. */
+export function haveRefusalsFallen(now: RequestPace, before: RequestPace, z: number): boolean {
+  const isSlower = now.refused * before.durationMs < before.refused * now.durationMs
+  return isSlower && gStatistic(now, before, 'refused') > z * z
+}
+
 type Answers = 'successes' | 'refused'
 
 /** The G-test of two Poisson rates. */

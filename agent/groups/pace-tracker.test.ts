@@ -48,6 +48,14 @@ const HARMLESS: Record<string, readonly [successes: number, refused: number, ...
   'a scanner': [2, 0, [20, 2, 0], [600, 2, 5]],
   'a scanner on a quiet service': [0.2, 0, [600, 0.2, 5]],
   'steady refusals after the users went home': [10, 1, [60, 10, 1], [HOUR, 0, 1]],
+  'a scanner that comes and goes': [
+    2,
+    0,
+    ...SEEDS.flatMap((): Phase[] => [
+      [60, 2, 20],
+      [20, 2, 0],
+    ]),
+  ],
   'a crawler at night': [10, 0, [HOUR, 5, 0], [HOUR, 1, 0], [HOUR, 1, 20]],
   'a crawler that outlasts the users': [10, 0, [HOUR, 10, 20], [HOUR, 1, 20]],
 }
@@ -67,6 +75,7 @@ const HARMFUL: typeof HARMLESS = {
   'a wrong key whose users give up': [10, 0.1, [60, 0, 1]],
   'a wrong key beside many usual refusals': [4, 6, [90, 0, 10]],
   'a wrong key during a scan': [5, 0, [300, 5, 10], [120, 0, 15]],
+  'a wrong key soon after a scan': [5, 0, [300, 5, 40], [30, 5, 0], [60, 0, 5]],
   'a wrong key after hours without requests': [10, 0, [3 * HOUR, 0, 0], [1_000, 0, 10]],
   'a key that expires at night': [10, 0, [3 * HOUR, 1, 0], [1_000, 0, 1]],
   'sessions that expire over half an hour': [10, 0, ...SEEDS.map((step): Phase => [180, 9 - step, 1 + step])],

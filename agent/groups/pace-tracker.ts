@@ -1,7 +1,12 @@
 // Follows the pace of one process name's successes and refusals. The baseline cannot give it, because that may be from
 // another time of day.
 
-import { fateOfSuccesses, NO_PACE, type RequestPace } from '../../actors/domain/refusals.ts'
+import {
+  fateOfSuccesses,
+  haveRefusalsFallen,
+  NO_PACE,
+  type RequestPace,
+} from '../../actors/domain/refusals.ts'
 import { REQUEST_SLOT_MS, REQUEST_SLOTS_MAX } from '../../actors/domain/request-counts.ts'
 
 /** The usual pace covers as long as the baseline of a bake. It covers longer if it would have too few answers. */
@@ -41,7 +46,14 @@ export class PaceTracker {
       return
     }
     // Without the intervals that were slow by chance, the usual pace would be too high.
-    const usual = sumOfPaces(this.#usual, this.isProven ? interval : sum)
+    const added = this.isProven ? interval : sum
+    // A scan that has ended must not hide the next refusals.
+    if (!isHalved && haveRefusalsFallen(interval, this.#usual, PACE_Z))
+      this.#usual = {
+        ...this.#usual,
+        refused: (interval.refused * this.#usual.durationMs) / interval.durationMs,
+      }
+    const usual = sumOfPaces(this.#usual, added)
     const share = Math.max(USUAL_MS / usual.durationMs, USUAL_ANSWERS_MIN / (usual.successes + usual.refused))
     this.#usual = mapped(usual, value => value * Math.min(1, share))
     this.#suspect = undefined
