@@ -139,6 +139,10 @@ export interface ProcessReport {
   readonly failingSince?: Revision
   /** When those requests began to fail, by the agent's clock. Older agents omit it. */
   readonly failingAtMs?: number
+  /** The percentage of failed requests that raised the flag, from 1 to 100. Releases up to 0.8.0 omit it. */
+  readonly failingPercent?: number
+  /** Refusals raised the flag, and `failingPercent` is theirs. */
+  readonly refusing?: true
   /** The requests before `failingSince`, if there were any. Older agents omit it. */
   readonly baseline?: RequestCount
   /** The process needs minutes to apply a revision, so its node gets a longer apply timeout. */

@@ -65,7 +65,7 @@ function withCrash(known: CrashCount, { dueMs: atMs, isRolledBack }: LostConnect
 }
 
 /**
- * After a rollback, the crashes since `before` are part of no loop. The totals stay, because central reads their growth.
+ * After a rollback, the crashes since `before` are part of no loop. The totals stay, because central compares them.
  * @param earlierLoops The processes whose loop began before the candidate.
  */
 export function withoutCrashesSince(

@@ -101,7 +101,10 @@ test('refusals that began long before the commit are flagged after it, also by a
 })
 
 test('a restarted agent keeps the pace, and learns it if the stored baseline has none', t => {
-  const withoutPace = ({ pace: _, ...stored }: StoredRequests): StoredRequests => stored
+  const withoutPace = (stored: StoredRequests): StoredRequests => {
+    const { pace: _, ...rest } = stored
+    return rest
+  }
   const isFlagged = (edit: typeof withoutPace | undefined, ...phases: Phase[]): boolean => {
     const { commit, serve, restart } = start(1, 10, 0)
     commit()

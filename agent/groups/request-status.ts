@@ -40,11 +40,15 @@ export function withRequestStatus(
     }
     const flag = known.flag ?? (hasFlag ? undefined : known.urgentFlag)
     if (flag === undefined) return uncounted.lostSource ? uncounted : counting
-    const { onset, baseline, beganAtMs, rule } = flag
+    const { onset, baseline, beganAtMs, rule, count, isRefusing } = flag
+    const percent = Math.round((100 * (isRefusing ? (count.refused ?? 0) : count.failed)) / count.total)
     return {
       ...counting,
       failingSince: onset,
       ...(beganAtMs && { failingAtMs: beganAtMs }),
+      // An older agent may have stored a flag for refusals, which it did not mark.
+      ...(percent > 0 && { failingPercent: percent }),
+      ...(isRefusing && { refusing: true }),
       ...(baseline.total > 0 && !rule.isLate && { baseline }),
     }
   })

@@ -297,7 +297,7 @@ test('a node without a baseline inherits one, and is flagged only if its own req
     node.shop.serve(seconds, 10, failed)
     return reportOfGroup(node.runtime.state).programs?.[0]
   }
-  t.like(after(40, 4), { failingSince: 2, baseline: count })
+  t.like(after(40, 4), { failingSince: 2, baseline: count, failingPercent: 40, refusing: undefined })
   for (const one of [
     after(60, 1),
     after(20, 4),

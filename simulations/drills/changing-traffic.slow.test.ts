@@ -49,6 +49,6 @@ scenario(
     await stage.wait(180)
     setTraffic(cluster, 10, 1)
     await stage.wait(180)
-    t.is(alerts('failing-group').length, 1)
+    t.regex(alerts('failing-group').join(), /app processes refuse \d+% of their requests on 3 of 3 nodes/)
   },
 )

@@ -23,7 +23,10 @@ export function describeSymptoms(
 ): Pick<GroupFailure, 'symptom' | 'reason'> {
   const symptoms = nodes.flatMap(one => one.symptoms)
   const names = commonestFirst(symptoms, ({ process }) => process).map(({ process }) => visibleText(process))
-  const kinds = [...new Set(symptoms.map(({ is }) => SYMPTOM_TEXTS[is]))].sort().join(' or ')
+  const rates = ratesOf(symptoms)
+  // A rate also describes the flags of older agents.
+  const others = symptoms.filter(({ is }) => is !== 'flagged' || rates.length === 0)
+  const kinds = [...rates, ...new Set(others.map(({ is }) => SYMPTOM_TEXTS[is]))].sort().join(' or ')
   const failing = nodes.filter(one => one.symptoms.length > 0).length
   // Times, addresses and process IDs differ between the nodes.
   const [reason] = commonestFirst(
@@ -34,6 +37,15 @@ export function describeSymptoms(
     symptom: `${formatNames(names, PROCESSES_NAMED_MAX)} processes ${kinds} on ${failing} of ${nodes.length} nodes`,
     ...(reason && { reason }),
   }
+}
+
+/** Describes the failures and the refusals, each by its median over the flags. */
+function ratesOf(symptoms: readonly ProcessSymptom[]): readonly string[] {
+  const flags = symptoms.flatMap(({ requests }) => requests ?? [])
+  return [...groupBy(flags, ({ areRefused }) => (areRefused ? 'refuse' : 'fail'))].map(([verb, own]) => {
+    const percents = own.map(({ percent }) => percent).sort((a, b) => a - b)
+    return `${verb} ${percents[Math.floor(percents.length / 2)]}% of their requests`
+  })
 }
 
 /** Returns one item for each key. */

@@ -249,17 +249,19 @@ function flagsOf(
   { known = [] }: SubscriptionContext,
   { monotonicMs, wallMs }: Evaluation,
 ): readonly ProcessSymptom[] {
-  return known.flatMap(({ process, failingSince: onset, failingAtMs = wallMs }) =>
-    onset === undefined
-      ? []
-      : {
-          process,
-          is: 'flagged',
-          onset,
-          beganMs: monotonicMs - Math.max(0, wallMs - failingAtMs),
-          isLasting: true,
-          intervalMs: 0,
-        },
+  return known.flatMap(
+    ({ process, failingSince: onset, failingAtMs = wallMs, failingPercent: percent, refusing }) =>
+      onset === undefined
+        ? []
+        : {
+            process,
+            is: 'flagged',
+            ...(percent !== undefined && { requests: { percent, areRefused: refusing === true } }),
+            onset,
+            beganMs: monotonicMs - Math.max(0, wallMs - failingAtMs),
+            isLasting: true,
+            intervalMs: 0,
+          },
   )
 }
 

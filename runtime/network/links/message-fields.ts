@@ -362,6 +362,7 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'withoutCommand',
       'lostSource',
       'unreadLines',
+      'refusing',
     ),
     ...(fields.has('loads') && { loads: fields.oneOf('loads', LOAD_MODES) }),
     ...(fields.has('traffic') && { traffic: fields.map('traffic', decodeTraffic) }),
@@ -371,6 +372,7 @@ function decodeProgram(fields: MessageFields): ProcessReport {
     ...(fields.has('canary') && { canary: fields.oneOf('canary', CANARY_STATES) }),
     ...(fields.has('failingSince') && { failingSince: fields.integer('failingSince', 1) }),
     ...(fields.has('failingAtMs') && { failingAtMs: fields.integer('failingAtMs') }),
+    ...(fields.has('failingPercent') && { failingPercent: fields.integer('failingPercent', 1, 100) }),
     ...(fields.has('baseline') && { baseline: fields.map('baseline', decodeCount) }),
     ...(fields.has('exits') ? { exits: fields.integer('exits') } : {}),
     ...(fields.has('restartRequired') && {

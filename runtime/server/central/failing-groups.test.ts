@@ -211,6 +211,19 @@ test('flags on most nodes name the job of their onset, through a later change an
   t.is(alert(), undefined)
 })
 
+test('a page about requests starts with the process and the median rate, and names refusals', async t => {
+  for (const verb of ['fail', 'refuse']) {
+    const { report, pass, alert } = await setup(t)
+    for (const [node, failingPercent] of Object.entries({ n1: 90, n2: 9, n3: 60 }))
+      await report([node], { failingSince: 2, failingPercent, ...(verb === 'refuse' && { refusing: true }) })
+    await pass(10)
+    t.regex(
+      alert()?.summary ?? '',
+      RegExp(`^web is failing: app processes ${verb} 60% of their requests on 3 of 3`),
+    )
+  }
+})
+
 test('hung processes on most nodes raise the alert until they answer', async t => {
   const { bad, report, pass, alert } = await setup(t)
   await report(['n1', 'n2'], { hung: true })

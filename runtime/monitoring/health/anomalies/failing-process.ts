@@ -77,6 +77,8 @@ export interface Symptom {
 
 export interface ProcessSymptom extends Symptom {
   readonly process: string
+  /** The requests that raised a flag. Older agents omit it. */
+  readonly requests?: { readonly percent: number; readonly areRefused: boolean }
 }
 
 export function withSample(before: ProcessHistory, sample: ProcessSample, nowMs: number): ProcessHistory {

@@ -103,6 +103,8 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       canary: _canary,
       failingSince: _failingSince,
       failingAtMs: _failingAtMs,
+      failingPercent: _failingPercent,
+      refusing: _refusing,
       baseline: _baseline,
       ...one
     } = report
