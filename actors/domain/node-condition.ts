@@ -52,6 +52,10 @@ export type NodeCondition = {
   readonly isUnstable?: true
   /** The node's last process stopped cleanly during a bake, and has not returned. */
   readonly isVacated?: true
+  /** The node has only idle processes, such as a cluster whose Deployments have no replicas. */
+  readonly isIdle?: true
+  /** A paused workload keeps the active mitigation from its pods. */
+  readonly isPaused?: true
 }
 
 /** A node that a rollout does not wait for, with its first fault. */

@@ -135,6 +135,10 @@ export interface ProcessReport {
   /** `konor run` does not start the program. */
   readonly withoutCommand?: true
   readonly canary?: CanaryState
+  /** It acts for workloads that run no pod, so it tests nothing. Releases up to 0.8.0 omit it. */
+  readonly idle?: true
+  /** A paused workload keeps the active mitigation from its pods. Releases up to 0.8.0 omit it. */
+  readonly paused?: true
   /** The agent has flagged the process name: since this change, its requests are clearly worse than before. */
   readonly failingSince?: Revision
   /** When those requests began to fail, by the agent's clock. Older agents omit it. */

@@ -12,6 +12,8 @@ const CURRENT = {
     reason === outcome ? outcome : `${outcome} (${reason})`,
   restoreRejected: (nodes: number) => `${countNodes(nodes)} rejected the restored values`,
   restoreUnanswered: (nodes: number) => `${countNodes(nodes)} did not apply the restored values in time`,
+  workloadPaused: (group: string, nodes: readonly string[]) =>
+    `${group} committed, but a paused workload on ${nodes.slice(0, 3).join(', ')}${nodes.length > 3 ? ` and ${nodes.length - 3} more` : ''} keeps the earlier values`,
   planChanged: 'the plan changed',
   planDigestDiffers: 'the plan no longer has the digest that was approved',
   groupKeptChanging: 'the group changed during every attempt to plan the job',

@@ -331,6 +331,8 @@ export type GroupEvent =
       readonly unanswered: number
       /** Those nodes fail no undo, because they fit its failure budget. */
       readonly isTolerated?: true
+      /** As in `Mitigation`. */
+      readonly paused?: readonly string[]
     }
   /** The number of nodes that reject a settled revision changed. */
   | { readonly type: 'ROLLOUT_TRACKED'; readonly revision: Revision; readonly rejected: number }

@@ -56,7 +56,13 @@ export function reportToWaitingJobs(
 /** Reports to the jobs that waited for restored content. A requested rollback fails if a live node did not apply it. */
 export function reportRestoreResult(
   { name, waiting, committed }: GroupContext,
-  { rejected = 0, unanswered = 0, isTolerated, at }: Partial<On<GroupEvent, 'ROLLOUT_SETTLED'>> & Stamped,
+  {
+    rejected = 0,
+    unanswered = 0,
+    isTolerated,
+    paused,
+    at,
+  }: Partial<On<GroupEvent, 'ROLLOUT_SETTLED'>> & Stamped,
 ): Instruction[] {
   const { restoreRejected, restoreUnanswered } = storedText(at)
   const isFailed = at.fold >= SINCE.rollbackNeedsEvidence && (rejected > 0 || unanswered > 0) && !isTolerated
@@ -64,7 +70,25 @@ export function reportRestoreResult(
   const ends = waiting.map(one =>
     isFailed && one.outcome === 'committed' ? { ...one, outcome: 'failed' as const, reason } : one,
   )
-  return reportToWaitingJobs(name, ends, committed?.revision ?? null)
+  return [
+    ...waiting.flatMap(({ job, split }) => (split === undefined ? reportPausedNodes(name, job, paused) : [])),
+    ...reportToWaitingJobs(name, ends, committed?.revision ?? null),
+  ]
+}
+
+export function reportCommitted(
+  { name, holder, committed }: GroupContext,
+  { paused }: On<GroupEvent, 'ROLLOUT_SETTLED'>,
+): Instruction[] {
+  const revision = committed?.revision ?? null
+  return [
+    ...reportPausedNodes(name, holder, paused),
+    ...sendToJob(holder, { type: 'GROUP_ENDED', group: name, revision, outcome: 'committed', reason: null }),
+  ]
+}
+
+function reportPausedNodes(group: string, job: string | null, nodes?: readonly string[]): Instruction[] {
+  return nodes === undefined ? [] : sendToJob(job, { type: 'WORKLOADS_PAUSED', group, nodes })
 }
 
 /**

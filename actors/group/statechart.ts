@@ -1,5 +1,6 @@
 import {
   reportToWaitingJobs,
+  reportCommitted,
   reportRestoreResult,
   outcomeOf,
   rollBackJobRevision,
@@ -522,14 +523,7 @@ export const groupStatechart = defineStatechart<GroupContext>()({
       tracked === null || at.fold < SINCE.degradedOutlastsUndo
         ? []
         : send(rolloutAddress(name, tracked), { type: 'RECALL' }),
-    reportCommitted: ({ name, holder, committed }) =>
-      sendToJob(holder, {
-        type: 'GROUP_ENDED',
-        group: name,
-        revision: committed?.revision ?? null,
-        outcome: 'committed',
-        reason: null,
-      }),
+    reportCommitted,
     reportNoRollbackTarget: ({ name, committed }, { job, at }: RollbackEvent) =>
       sendToJob(job, {
         type: 'GROUP_ENDED',

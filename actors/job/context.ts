@@ -283,6 +283,8 @@ export interface JobContext {
   readonly finishedAtMs: number | null
   /** For each ordered group, the changed keys that still needed a restart upstream when it last waited. */
   readonly untested?: readonly { readonly group: string; readonly keys: readonly string[] }[]
+  /** The nodes on which a paused workload kept this mitigation from its pods. The job fails, and no group rolls back. */
+  readonly pausedNodes?: readonly { readonly group: string; readonly nodes: readonly string[] }[]
 }
 
 /** Returns the groups that the job's plan rolls out, in plan order. */
@@ -333,6 +335,7 @@ export type JobEvent =
   | { readonly type: 'GROUP_DUE'; readonly group: string }
   | { readonly type: 'GROUP_PAUSED'; readonly group: string; readonly reason: string }
   | { readonly type: 'GROUP_RESUMED'; readonly group: string }
+  | { readonly type: 'WORKLOADS_PAUSED'; readonly group: string; readonly nodes: readonly string[] }
   | ({ readonly type: 'GROUP_ENDED' } & JobOutcome)
   /** Another job discards this job's changes. */
   | { readonly type: 'REPLACED'; readonly by: string }

@@ -57,13 +57,15 @@ export function outcomesWithSkipped({ outcomes, skipped = [] }: JobContext): rea
   ]
 }
 
-export function failureText(outcomes: readonly JobOutcome[], text: StoredText): string {
+export function failureText({ outcomes, pausedNodes = [] }: JobContext, text: StoredText): string {
+  const paused = pausedNodes.map(({ group, nodes }) => text.workloadPaused(group, nodes))
   return outcomes
     .filter(({ outcome }) => outcome !== 'committed' && outcome !== 'unchanged')
     .map(
       ({ group, outcome, reason }) =>
         `${group} ${reason === null ? outcome : text.outcomeWithReason(outcome, reason)}`,
     )
+    .concat(paused)
     .join(', ')
 }
 

@@ -209,6 +209,7 @@ export const jobStatechart = defineStatechart<Context>()({
           GROUP_BLOCKED: {
             actions: ['markGroupsShared', 'releaseBlockedGroupLock', 'releaseEndedGroupLocks'],
           },
+          WORKLOADS_PAUSED: { actions: 'recordPausedNodes' },
           GROUP_UNTESTED: { actions: 'setUntestedKeys' },
           GROUP_DUE: [
             { guard: 'legacyHoldsAllLocks', actions: ['legacyMarkGroupDue', 'requestFreezeCheckOnce'] },
@@ -321,7 +322,9 @@ export const jobStatechart = defineStatechart<Context>()({
     areOnlyDeploymentsLeft: ({ stacks, outcomes }) => stacks !== undefined && tallyOf(outcomes).pending === 0,
     allDeploymentsEnded: context => unfinishedDeployments(context).length === 0,
     allDeploymentsAndGroupsSucceeded: context =>
-      allDeploymentsEndedAs(context, 'succeeded') && tallyOf(context.outcomes).failed === 0,
+      allDeploymentsEndedAs(context, 'succeeded') &&
+      tallyOf(context.outcomes).failed === 0 &&
+      context.pausedNodes === undefined,
     hasOnlyCancelledDeployments: context =>
       allDeploymentsEndedAs(context, 'cancelled') && context.outcomes.length === 0,
     isGroupDeletion: ({ kind }) => kind === 'delete-group',
@@ -329,8 +332,8 @@ export const jobStatechart = defineStatechart<Context>()({
     differsFromExpectedPlan: ({ planDigest }, { plan }: On<JobEvent, 'COMPILED'>) =>
       planDigest !== null && plan.digest !== planDigest,
     allGroupsEnded: ({ outcomes }) => tallyOf(outcomes).pending === 0,
-    allGroupsSucceeded: ({ outcomes, skipped }) =>
-      skipped === undefined && tallyOf(outcomes).pending + tallyOf(outcomes).failed === 0,
+    allGroupsSucceeded: ({ outcomes, skipped, pausedNodes }) =>
+      (skipped ?? pausedNodes) === undefined && tallyOf(outcomes).pending + tallyOf(outcomes).failed === 0,
     // Fires only once. Each rolled-back sibling also reports a failure, which would notify all the others again.
     mustRollBackOtherGroups: ({ onFailure, isGoingBack }, { outcome }: On<JobEvent, 'GROUP_ENDED'>) =>
       onFailure === 'rollback-all' && isFailure(outcome) && isGoingBack !== true,
@@ -411,8 +414,11 @@ export const jobStatechart = defineStatechart<Context>()({
     setPauseReason: (_, { reason }: On<JobEvent, 'GROUP_PAUSED'>) => ({ reason }),
     setGroupFailureReason(context, { at }: Stamped) {
       const outcomes = outcomesWithSkipped(context)
-      return { outcomes, reason: failureText(outcomes, storedText(at)) }
+      return { outcomes, reason: failureText({ ...context, outcomes }, storedText(at)) }
     },
+    recordPausedNodes: ({ pausedNodes = [] }, { group, nodes }: On<JobEvent, 'WORKLOADS_PAUSED'>) => ({
+      pausedNodes: [...pausedNodes.filter(one => one.group !== group), { group, nodes }],
+    }),
     recordDeploymentOutcome: (
       { stackOutcomes = [] },
       { path, outcome, reason, rollout }: On<JobEvent, 'STACK_ENDED'>,
@@ -424,10 +430,11 @@ export const jobStatechart = defineStatechart<Context>()({
         ? logs.map(one => (one.id === part.id ? part : one))
         : [...logs, part],
     }),
-    setDeploymentFailureReason: ({ outcomes, stackOutcomes = [] }, { at }: Stamped) => {
+    setDeploymentFailureReason: (context, { at }: Stamped) => {
+      const { stackOutcomes = [] } = context
       const reasons = stackOutcomes.flatMap(one => (one.reason === null ? [] : `${one.path}: ${one.reason}`))
       return {
-        reason: [failureText(outcomes, storedText(at)), ...reasons.slice(0, 5)].filter(Boolean).join('; '),
+        reason: [failureText(context, storedText(at)), ...reasons.slice(0, 5)].filter(Boolean).join('; '),
       }
     },
     markFinishedAndCompact: (context, { at }: { readonly at: Stamp }) => ({

@@ -41,6 +41,8 @@ export interface Mitigation {
   readonly rejections: number
   /** The number of excused nodes on which a hung process keeps the undone values. */
   readonly hung: number
+  /** The excused nodes on which a paused workload keeps the earlier values. They fail the job. */
+  readonly paused?: readonly string[]
   /** Only an urgent change has one, shortly after its start. */
   readonly census?: ProcessTally & SkippedNodes
 }

@@ -54,7 +54,7 @@ export function isExcusedFromMitigation(mitigation: RevisionRef, status: Counted
   const { progress, condition } = status
   const phase = phaseFor(status, mitigation)
   if (phase === 'pending' || phase === 'applied') return false
-  if (progress?.excused) return true
+  if (progress?.excused || isPausedOn(mitigation, status)) return true
   if (!wasBroken(mitigation, status)) return false
   const faults = condition?.faults ?? []
   if (phase !== 'rejected')
@@ -62,6 +62,11 @@ export function isExcusedFromMitigation(mitigation: RevisionRef, status: Counted
   // A wave excuses any rejection of a process that cannot start. Here, its listener's rejection counts.
   const kinds = faults.map(fault => ({ ...fault, cause: faultKind(fault.cause) ?? fault.cause }))
   return onlyRepeats(status, kinds)
+}
+
+/** Whether a paused workload keeps the mitigation from its pods. Only a person can end that. */
+export function isPausedOn(mitigation: RevisionRef, status: CountedNode | null): boolean {
+  return status?.condition?.isPaused === true && phaseFor(status, mitigation) === 'activated'
 }
 
 export function isVacated(rollout: Judge, status: CountedNode): boolean {

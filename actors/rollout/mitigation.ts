@@ -30,10 +30,13 @@ import type {
   RolloutEvent,
   SkippedNodes,
 } from './context.ts'
-import { countAwaitedNodes, isExcusedFromMitigation, judgedStatus } from './judged-status.ts'
+import { countAwaitedNodes, isExcusedFromMitigation, isPausedOn, judgedStatus } from './judged-status.ts'
 import { judgeProcesses, owesResponse, withProcessesTallied } from './trouble.ts'
 
 type SubscriptionChanged = On<RolloutEvent, 'SUB_CHANGED'>
+
+/** Maximum number of paused nodes that a mitigation names. */
+const PAUSED_MAX = 100
 
 /** No node has responded yet, so only the offline ones do not count. */
 export function newMitigation({ counts, programs = counts }: NodeCounts): Mitigation {
@@ -75,6 +78,7 @@ export function mitigationField(
       ...(others && { census: withProcessesTallied(rollout, others, node, is, 1) }),
       counts: recount(mitigation.counts, rollout, was, is),
       programs: recountProcesses(mitigation.programs, rollout, was, is),
+      ...pausedField(rollout, mitigation, event),
       faults: spreadsAfter(rollout, mitigation.faults, event),
       rejections:
         mitigation.rejections -
@@ -86,6 +90,16 @@ export function mitigationField(
         Number(keepsUndoneValues(rollout, after)),
     },
   }
+}
+
+function pausedField(
+  rollout: RevisionRef,
+  { paused = [] }: Mitigation,
+  { node, after }: SubscriptionChanged,
+): Pick<Mitigation, 'paused'> {
+  const isPaused = isPausedOn(rollout, after)
+  if (isPaused === paused.includes(node)) return {}
+  return { paused: isPaused ? [...paused, node].slice(0, PAUSED_MAX) : paused.filter(one => one !== node) }
 }
 
 /** Returns the counts on which an urgent change's policy decides. */

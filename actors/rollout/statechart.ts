@@ -379,6 +379,7 @@ export const rolloutStatechart = defineStatechart<RolloutContext>()({
         rejected: countRejections(context),
         unanswered: countAwaitedNodes(context) + countStuckNodes(context),
         ...(isUndoTolerated(context) && { isTolerated: true }),
+        ...(context.mitigation?.paused?.[0] !== undefined && { paused: context.mitigation.paused }),
       }),
     reportUnexcusedCrash: (
       { group, excused = [], mitigation },

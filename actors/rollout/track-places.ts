@@ -123,7 +123,9 @@ function placeAfter(
   const isForgotten = before?.programs === 'missing' && after?.programs === 'none'
   // An agent does not wait for a process that started during its bake, so the node then reports none.
   const hasEmptied =
-    place?.needsProcess === true && before?.programs === 'running' && after?.condition?.services.length === 0
+    (place?.needsProcess ?? after?.condition?.isIdle) === true &&
+    before?.programs === 'running' &&
+    after?.condition?.services.length === 0
   const isGone = (status: CountedNode): boolean =>
     judgedStatus(context, node, status).offline ||
     ((hasEmptied || place?.processes !== undefined) && status.programs === 'none' && !isForgotten)

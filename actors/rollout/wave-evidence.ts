@@ -198,10 +198,11 @@ function withEndedProcesses(
   { bakes, owing, trouble }: Tally,
   { node, before, after }: SubscriptionChanged,
 ): Tally {
-  const { services, gone = [], faults = [] } = after?.condition ?? {}
+  const { services, gone = [], faults = [], isIdle } = after?.condition ?? {}
   const hasHung = (name: string): boolean =>
     faults.some(({ process, cause, since }) => process === name && cause === 'hung' && since >= revision)
   const hasEnded = (name: string): boolean =>
+    isIdle !== true &&
     before?.programs === 'running' &&
     before.condition?.unbaked?.includes(name) === true &&
     before.condition.unlisted?.includes(name) !== true &&

@@ -15,6 +15,7 @@ const FINISHED_MAX = 16
 /** The fields of a subscription that determine its condition. */
 interface Reported extends Pick<GroupReport, 'active' | 'progress'> {
   readonly known?: readonly ProcessReport[] | undefined
+  readonly idle?: readonly ProcessReport[] | undefined
   readonly faults?: readonly Fault[]
   readonly outcomes?: NodeCondition['outcomes']
   readonly ended?: readonly string[] | undefined
@@ -64,6 +65,7 @@ function isGoneScript({ unlisted, state, baking }: ProcessReport): boolean {
 
 export function conditionOf({
   known = [],
+  idle,
   faults = [],
   ended = [],
   finished,
@@ -96,6 +98,8 @@ export function conditionOf({
     ...(isYoung && { isYoung }),
     ...(isUnstable && { isUnstable }),
     ...(services.length > 0 && services.every(({ stopped }) => stopped) && { isVacated: true }),
+    ...(idle && services.length === 0 && { isIdle: true }),
+    ...(known.some(({ paused }) => paused) && { isPaused: true }),
   }
 }
 
@@ -115,9 +119,9 @@ export function finishedAfter(
 /** A report omits an unlisted process after its clean stop. It was a service if it had finished the bake. */
 export function serviceOf(
   { active, baked }: CountedNode,
-  { services, faults }: NodeCondition,
+  { services, faults, isIdle }: NodeCondition,
 ): CountedNode['service'] {
-  if (services.length === 0) return baked === active ? baked : undefined
+  if (services.length === 0) return baked === active && !isIdle ? baked : undefined
   return faults === undefined ? 'counted' : Math.max(...faults.map(({ since }) => since))
 }
 

@@ -18,6 +18,7 @@ import type { GroupReport, ProcessReport } from '../domain/report.ts'
 import { type Absences, absencesAfter } from './absences.ts'
 import { newBusyTimes } from './busy-times.ts'
 import { conditionOf, faultsAfter, finishedAfter, isCrashLoop, serviceOf } from './derive-condition.ts'
+import { withoutIdleProcesses } from './idle-processes.ts'
 import { type PendingRestart, pendingRestartsAfter } from './pending-restarts.ts'
 import { outcomesOf } from './reported-outcomes.ts'
 
@@ -36,6 +37,10 @@ export interface SubscriptionContext
   readonly processes: number
   /** The status of each process on the node. Older agents do not report it. */
   readonly known?: readonly ProcessReport[] | undefined
+  /** The processes that `known` omits because they are idle. */
+  readonly idle?: readonly ProcessReport[] | undefined
+  /** When the node last got an idle process, in wall-clock milliseconds. */
+  readonly idleAtMs?: number
   /** Absent processes that an admin stopped waiting for. `known` omits them until they run again. */
   readonly forgotten?: readonly Pick<ProcessReport, 'process' | 'instance'>[] | undefined
   /** Set while the node bakes again, because a process that had not finished its bake was forgotten. */
@@ -335,8 +340,9 @@ export function isAbsent({ state }: ProcessReport): boolean {
 
 function recordReport(
   context: SubscriptionContext,
-  { report: received, at }: Report,
+  { report: whole, at }: Report,
 ): Partial<SubscriptionContext> {
+  const { counted: received, idle } = withoutIdleProcesses(whole)
   const { forgotten, rebakeMs, exits, active, pendingRestarts } = context
   const processes = at.fold < SINCE.processesDecide ? {} : processesOf(received, forgotten, at)
   return {
@@ -349,8 +355,10 @@ function recordReport(
     sinceMs: at.wallMs,
     ...processes,
     ...rebakeRequirement(rebakeMs),
-    ...exitsAfter(exits, received),
+    ...exitsAfter(exits, whole),
     ...(at.fold >= SINCE.absencesHaveCauses && absencesAfter(context, received, at.wallMs)),
+    ...((idle ?? context.idle) && { idle }),
+    ...(idle && !context.idle && { idleAtMs: at.wallMs }),
     ...((received.ranOnce ?? context.ranOnce) && { ranOnce: received.ranOnce }),
     ...(at.fold >= SINCE.rejectionsHaveOutcomes && { outcomes: outcomesOf(received) }),
     ...((pendingRestarts !== undefined || received.programs?.some(one => one.restartRequired)) && {
@@ -358,7 +366,7 @@ function recordReport(
     }),
     ...(at.fold >= SINCE.soaksNeedHalf && {
       countsService: true,
-      finished: finishedAfter(context, received),
+      finished: finishedAfter(context, whole),
     }),
     ...(at.fold >= SINCE.faultsHaveOnset && {
       faults: faultsAfter(context, { ...received, programs: processes.known ?? [] }, at.fold),

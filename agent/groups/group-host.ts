@@ -298,7 +298,7 @@ export class GroupHost implements GroupService {
 
   status(
     registration: Registration,
-    { state, said, unhealthy, drifted, blocked, canary }: ProgramStatus,
+    { state, said, unhealthy, drifted, blocked, canary, idle, paused }: ProgramStatus,
   ): void {
     const status = {
       state,
@@ -309,6 +309,8 @@ export class GroupHost implements GroupService {
       ...(drifted && { drifted }),
       ...(canary && { canary }),
       ...(blocked && { blocked }),
+      ...(idle && { idle }),
+      ...(paused && { paused }),
     }
     this.#runtimes.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
   }

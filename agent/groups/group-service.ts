@@ -71,6 +71,9 @@ export interface ProgramStatus {
   readonly unhealthy?: string | undefined
   /** It waits for something other than its configuration, so a missed deadline would prove nothing. */
   readonly blocked?: true
+  /** As in `ProcessReport`. */
+  readonly idle?: true
+  readonly paused?: true | undefined
   readonly canary?: CanaryState
   /** The paths of its managed files that another writer changed. Never empty. */
   readonly drifted?: readonly string[] | undefined

@@ -265,7 +265,8 @@ export function withDisconnected(table: ProcessTable, one: Instance, now: Now): 
 /** Clears earlier responses and rejections, which do not apply to a newly served generation. */
 export function withActivation(table: ProcessTable, now: Now): ProcessTable {
   const connected = [...table.connected].map(([key, one]) => {
-    const asked = { ...one, answered: 0 }
+    const status = one.status?.paused ? { ...one.status, paused: undefined } : one.status
+    const asked = { ...one, status, answered: 0 }
     return [
       key,
       one.state === 'refused' ? { ...asked, ...NOT_REJECTED, sinceMs: now.wallMs } : asked,
@@ -412,6 +413,8 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
     ...health,
     ...drift,
     ...(status?.canary && { canary: status.canary }),
+    ...(status?.idle && { idle: status.idle }),
+    ...(status?.paused && { paused: status.paused }),
     ...(one.state !== 'gone' && one.restartRequired && { restartRequired: one.restartRequired }),
     ...traitsOf(one),
   }

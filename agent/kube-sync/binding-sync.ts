@@ -6,7 +6,7 @@ import type { StagedCopies } from './canary.ts'
 import { hasCanary, leftoverWarnings } from './canary-template.ts'
 import type { Binding, Copy } from './copies.ts'
 import { type BoundObjects, withKeptSources } from './kept-sources.ts'
-import { type Blocker, isPodOf, whyIdle } from './workloads.ts'
+import { type Blocker, isPodOf, reachOf, whyIdle } from './workloads.ts'
 import { CopyLineage } from './copy-lineage.ts'
 import { crashCountsOf } from './missed-crashes.ts'
 import { NamespaceApi, type SyncPorts } from './namespace-api.ts'
@@ -26,6 +26,10 @@ export interface SyncResult {
   readonly blockers: readonly Blocker[]
   /** Whether a workload starts pods with these values. */
   readonly hasEvidence: boolean
+  /** The workloads that keep pods with other values. Absent if the pass failed. */
+  readonly held?: readonly KubeObject[]
+  /** Whether a workload has no pod, and starts none. */
+  readonly hasEmptyWorkload?: boolean
   /** Facts that users should see although they block nothing. */
   readonly notes: readonly string[]
   /** Values that reach no pod. The writer of a change sees these too. */
@@ -62,6 +66,7 @@ export function blockerFrom(thrown: unknown): Blocker {
     why: `${isFinal ? '' : 'Kubernetes: '}${(thrown as Error).message}`,
     isFinal,
     isExternal: !isFinal,
+    isHarmless: true,
   }
 }
 
@@ -134,7 +139,9 @@ export class BindingSync {
     if (this.#lineage.steps.length === 0) this.#lineage.steps = checkpoint?.steps ?? []
     this.#lineage.observe(snapshot.digest, copies)
     const isCurrent = (object: KubeObject): boolean => outdatedIn(object, copies).length === 0
-    const active = workloads.filter(one => whyIdle(one) === undefined)
+    const reaches = new Map(workloads.map(one => [one, reachOf(one, pods, isCurrent)]))
+    const having = (reach: string): KubeObject[] => workloads.filter(one => reaches.get(one) === reach)
+    const [active, held, empty] = [having('running'), having('held'), having('empty')]
     const outdated = active.filter(one => !isCurrent(one))
     const state = { workloads, stored, pods, isCurrent, isMitigation, activation: snapshot.activation }
     const verdicts = await this.#verdicts.judge(state)
@@ -164,7 +171,7 @@ export class BindingSync {
     const next = { revision, steps: this.#lineage.steps, counts: isBaking ? crashCountsOf(pods) : undefined }
     await this.#checkpoint.write(isCandidate ? next : undefined, missed.length + this.#crashes.length > 0)
 
-    const notes = workloads.flatMap(one => whyIdle(one) ?? [])
+    const notes: string[] = []
     const unused = copies.filter(copy => !workloads.some(one => uses(one, copy)))
     const forJobs = unused.filter(copy => users.some(one => uses(one, copy)))
     for (const copy of unused) {
@@ -172,11 +179,16 @@ export class BindingSync {
       const why = `${label}: no workload uses it`
       if (forJobs.includes(copy)) notes.push(`${label}: only Jobs use it, so no pod tests a change`)
       else if (copy.equalsOriginal) notes.push(why)
-      else blockers.push({ why, isFinal: false })
+      else blockers.push({ why, isFinal: false, isHarmless: true })
     }
     const behind = pods.filter(pod => isLive(pod) && !isCurrent(pod)).map(({ metadata }) => metadata.name)
     if (blockers.length === 0 && behind.length > 0) notes.push(`pods with other values: ${listText(behind)}`)
-    const warnings = [...derived.warnings, ...leftoverWarnings(this.binding, pods)]
+    const warnings = [
+      ...empty.map(one => `${whyIdle(one)}, so it tests no change`),
+      ...held.map(one => `${whyIdle(one)}, so its pods keep other values`),
+      ...derived.warnings,
+      ...leftoverWarnings(this.binding, pods),
+    ]
     if (admission.state === 'lagging') warnings.push(LAGGING.why)
     // The original values do harm only after the group has replaced some.
     const findings = copies.every(({ equalsOriginal }) => equalsOriginal) ? notes : warnings
@@ -190,6 +202,18 @@ export class BindingSync {
       .filter(pod => tested !== undefined && isPodOf(tested, pod) && isLive(pod) && isReady(pod))
       .map(pod => ({ pod, isCurrent: isCurrent(pod) }))
     const crashes = this.#crashes.splice(0)
-    return { blockers, hasEvidence, notes, warnings, missed, crashes, outdated, serving }
+    const hasEmptyWorkload = empty.length > 0
+    return {
+      blockers,
+      hasEvidence,
+      held,
+      hasEmptyWorkload,
+      notes,
+      warnings,
+      missed,
+      crashes,
+      outdated,
+      serving,
+    }
   }
 }

@@ -177,7 +177,7 @@ withKubernetes('counts the restarts of a bake that happened while it was down', 
   )
 })
 
-withKubernetes('takes no evidence from idle workloads, and restores what Helm and kubectl reset', async t => {
+withKubernetes('passes idle workloads untested, and restores what Helm and kubectl reset', async t => {
   const { cluster, call, modeOf, set, start, untilPods } = await bindNamespace(t, kube, 'tools')
   const chart = tempDir(t)
   const env = { ...process.env, KUBECONFIG: kube.kubeconfig, HOME: tempDir(t) }
@@ -190,16 +190,17 @@ withKubernetes('takes no evidence from idle workloads, and restores what Helm an
   await call('POST', 'deployments', deployment('paused', { paused: true }))
   await call('PATCH', 'configmaps/config', { data: { EXTRA: '1' } })
   const sync = start()
-  await sync.waitForOutput(/none runs the values/, LONG_POLL_OPTIONS)
+  await sync.waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
   t.is(configMapOf(await call('GET', 'deployments/none')), 'config')
 
-  const changing = set('MODE=second', 'EXTRA=1')
-  const named = /waiting for .*none has no replicas.*paused is paused/
+  const changed = await set('MODE=second', 'EXTRA=1')
+  t.is(changed.code, 0, changed.stderr)
+  t.regex(changed.stderr, /untested: kube-sync on n1 in shop/)
+  t.regex(changed.stderr, /none has no replicas, so it tests no change.*paused is paused/)
+  t.is(await modeOf(await call('GET', 'deployments/none')), 'second')
   const status = async () => (await cluster.konor('describe', 'group', 'shop', '-o', 'json')).stdout
-  await pollUntil('the status names both', async () => named.test(await status()), LONG_POLL_OPTIONS)
-  t.notRegex(sync.stderr, /applied revision/)
   await run('helm', 'install', 'web', chart)
-  t.like(await changing, { code: 0 })
+  await untilPods('second')
 
   const isRestored = async () => (await modeOf(await call('GET', 'deployments/web'))) === 'second'
   await run('helm', 'upgrade', 'web', chart)
@@ -243,3 +244,55 @@ withKubernetes(
     await untilPods('third')
   },
 )
+
+withKubernetes('a paused Deployment fails a mitigation, and gets it when it resumes', async t => {
+  const { call, set, start, untilPods } = await bindNamespace(t, kube, 'paused')
+  await call('POST', 'deployments', deployment('web'))
+  await call('POST', 'deployments', deployment('worker'))
+  const sync = start()
+  await sync.waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
+  await call('PATCH', 'deployments/web', { spec: { paused: true } })
+  for (const mode of ['off', 'still-off']) {
+    const { code, stderr } = await set(`MODE=${mode}`, '--urgent', '--message=outage')
+    t.not(code, 0)
+    t.regex(stderr, /Deployment paused\/web is paused/)
+    t.notRegex(stderr, /rolled back|undo/)
+    await untilPods(`first,${mode}`)
+  }
+  await call('PATCH', 'deployments/web', { spec: { paused: false } })
+  await untilPods('still-off,still-off')
+  t.like(await set('MODE=next'), { code: 0 })
+})
+
+withKubernetes('lost objects make kube-sync stale instead of unhealthy, and block no mitigation', async t => {
+  const { cluster, call, modeOf, set, start } = await bindNamespace(t, kube, 'lost')
+  await call('POST', 'deployments', deployment('web'))
+  const first = start()
+  await first.waitForOutput(/applied revision/, LONG_POLL_OPTIONS)
+  const untilState = (state: string) =>
+    pollUntil(
+      `kube-sync is ${state}`,
+      async () => {
+        const { stdout } = await cluster.konor('get', 'node', 'n1', '-o', 'json')
+        return JSON.parse(stdout).processes.find((one: { state: string }) => one.state === state)
+      },
+      LONG_POLL_OPTIONS,
+    )
+  await call('DELETE', 'deployments/web')
+  t.like(await untilState('stale'), { unhealthy: undefined })
+  await first.stop()
+  await untilState('gone')
+  await call('DELETE', 'configmaps')
+  await start().waitForOutput(/does not exist/, LONG_POLL_OPTIONS)
+  t.like(await untilState('stale'), { unhealthy: undefined })
+  const urgent = await set('MODE=off', '--urgent', '--message=outage')
+  t.is(urgent.code, 0, urgent.stderr)
+  await call('POST', 'configmaps', { metadata: { name: 'config' }, data: { MODE: 'first' } })
+  await call('POST', 'deployments', deployment('web'))
+  await pollUntil(
+    'the template has the mitigation',
+    async () => (await modeOf(await call('GET', 'deployments/web'))) === 'off',
+    LONG_POLL_OPTIONS,
+  )
+  await untilState('running')
+})

@@ -9,11 +9,12 @@ import { BindingSync, type Delivery, type SyncResult } from './binding-sync.ts'
 import type { Binding } from './copies.ts'
 import type { CopyLineage } from './copy-lineage.ts'
 import { type CanarySummary, GroupCanaries, type Trial } from './group-canaries.ts'
+import { blockerAmong, isIdle, notesAmong, oldFaultAmong, whyPaused } from './group-verdict.ts'
 import type { KubeApi } from './kube-api.ts'
 import type { SyncPorts } from './namespace-api.ts'
 import { PodRequests } from './pod-requests.ts'
 import { scrapeWith } from './pod-scrape.ts'
-import { type Blocker, worstBlocker } from './workloads.ts'
+import type { Blocker } from './workloads.ts'
 import type { FormerKey, FormerKeysLookup } from '../../runtime/network/links/former-keys.ts'
 
 const PROCESS = 'kube-sync'
@@ -27,7 +28,12 @@ const FORMER_KEYS_WAIT = { attempts: 5, pauseMs: 50 }
 const SETTLE_MS = 3_000
 /** A bake must not continue while no pod is being observed. */
 const SLOW_PASS_MS = 10_000
-const SLOW_API: Blocker = { why: 'Kubernetes: the API is slow to answer', isFinal: false, isExternal: true }
+const SLOW_API: Blocker = {
+  why: 'Kubernetes: the API is slow to answer',
+  isFinal: false,
+  isExternal: true,
+  isHarmless: true,
+}
 
 export interface KubeSyncOptions extends SyncPorts {
   readonly bindings: readonly Binding[]
@@ -70,7 +76,8 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
 /** The revision that the workloads should run. */
 interface Goal {
   readonly snapshot: Snapshot
-  readonly sinceMs: number
+  /** When the update began. A paused workload postpones that. */
+  sinceMs: number
   /** Set until the agent has its response. */
   respond?: ((response: Response | typeof NO_ACK) => void) | undefined
   availableSinceMs?: number | undefined
@@ -98,6 +105,7 @@ class GroupSync {
   #earlier: readonly Goal[] = []
   #committedRevision: number | undefined
   #status: ProgramStatus | undefined
+  #isIdle = false
 
   constructor(group: string, options: KubeSyncOptions, cachedApi: KubeApi) {
     this.#group = group
@@ -114,6 +122,15 @@ class GroupSync {
 
   get isApplying(): boolean {
     return this.#goal?.respond !== undefined
+  }
+
+  /** Whether a rollout still waits for the response. */
+  get #isAwaited(): boolean {
+    return this.isApplying && this.#waitedMs < (this.#client?.deadlineMs ?? 0)
+  }
+
+  get #waitedMs(): number {
+    return this.#options.clock.monotonicMs() - (this.#goal?.sinceMs ?? 0)
   }
 
   get awaitsCommit(): boolean {
@@ -196,14 +213,16 @@ class GroupSync {
     if (committed !== undefined) await this.#deliver({ ...this.#deliveryOf(committed), keepsCopies: true })
   }
 
-  #deliver(delivery: Delivery): Promise<readonly SyncResult[]> {
-    return Promise.all(
+  async #deliver(delivery: Delivery): Promise<readonly SyncResult[]> {
+    const results = await Promise.all(
       this.#syncs.map(async sync => {
         const result = await sync.pass(delivery)
         if (result.serving) this.#requests?.observe(sync.binding, delivery.snapshot.revision, result.serving)
         return result
       }),
     )
+    this.#isIdle = isIdle(results) ?? this.#isIdle
+    return results
   }
 
   async #update(client: SocketClient, goal: Goal): Promise<void> {
@@ -221,7 +240,7 @@ class GroupSync {
         goal.trial,
         verdicts.flatMap(({ outdated = [] }) => outdated),
       )
-    const blocker = blockerAmong(verdicts, goal.isApplied === true)
+    const blocker = blockerAmong(verdicts, goal)
     // Two bindings can share a workload.
     for (const { missed = [] } of verdicts)
       goal.missed.push(...missed.filter(one => !goal.missed.includes(one)))
@@ -235,8 +254,11 @@ class GroupSync {
     const isSettled = nowMs - (goal.availableSinceMs ?? Infinity) >= SETTLE_MS
     const oldFault = oldFaultAmong(verdicts)
     const notes = notesAmong([...verdicts, this.#canarySummary()])
+    const paused =
+      isSettled && goal.isMitigation === true && this.isApplying ? whyPaused(verdicts) : undefined
+    if (paused !== undefined) return this.#reportPaused(goal, paused)
     this.#report(blocker ?? oldFault, notes)
-    if (blocker?.isFinal === true) this.#respond({ reject: blocker.why })
+    if (blocker?.isFinal === true && !this.#isStaleFor(blocker)) this.#respond({ reject: blocker.why })
     else if (isSettled && goal.isApplied !== true) {
       goal.isApplied = true
       this.#options.print(`applied revision ${goal.snapshot.revision}`)
@@ -306,27 +328,44 @@ class GroupSync {
     if (this.#goal !== undefined) this.#goal.respond = undefined
   }
 
-  /** A blocker is progress while a rollout waits for the update, and a health problem at any other time. */
+  /**
+   * Whether a blocker only makes the process stale, instead of unhealthy or rejecting. That holds for a harmless one on
+   * committed values, or from before a mitigation. A bake must stop while no pod is being observed.
+   */
+  #isStaleFor(blocker: Blocker | undefined): boolean {
+    if (blocker?.isHarmless !== true || this.#goal === undefined) return false
+    if (this.#goal.isMitigation === true && this.#status?.state === 'stale') return true
+    return !this.#isAwaited && this.#goal.snapshot.revision <= (this.#committedRevision ?? -1)
+  }
+
+  /** A blocker is progress while a rollout waits for the update, and a problem at any other time. */
   #report(blocker: Blocker | undefined, notes: readonly string[]): void {
-    const waitedMs = this.#options.clock.monotonicMs() - (this.#goal?.sinceMs ?? 0)
-    const isAwaited = this.isApplying && waitedMs < (this.#client?.deadlineMs ?? 0)
+    const isAwaited = this.#isAwaited
     const isProgress = isAwaited && blocker?.isFinal === false
     // Every update briefly waits for Kubernetes. Reporting that would restart the agent's deadline again and again.
     const blocked =
-      blocker?.isExternal === true && !(isAwaited && 2 * waitedMs < (this.#client?.deadlineMs ?? 0))
+      blocker?.isExternal === true && !(isAwaited && 2 * this.#waitedMs < (this.#client?.deadlineMs ?? 0))
     const said = isProgress ? `waiting for ${blocker.why}` : (blocker?.why ?? [...new Set(notes)].join('; '))
     const { state: canary } = this.#canarySummary()
+    const isStale = this.#isStaleFor(blocker)
     // At its timeout, a policy takes a running process without an acknowledgement for hung, and rolls back.
     this.#setStatus({
-      state: blocked && this.isApplying ? 'stale' : 'running',
+      state: isStale || (blocked && this.isApplying) ? 'stale' : 'running',
       ...(said !== '' && { said }),
       ...(blocked && { blocked }),
       ...(canary && { canary }),
+      ...(this.#isIdle && { idle: true }),
     })
     // Until a mitigation is acknowledged, the process keeps the health that it had at the arrival.
     const keepsHealth = isProgress || (this.isApplying && blocker?.isOldFault === true)
     if (keepsHealth && this.#goal?.isMitigation === true) return
-    this.#client?.reportHealth(blocker === undefined || isProgress, blocker?.why)
+    this.#client?.reportHealth(blocker === undefined || isProgress || isStale, blocker?.why)
+  }
+
+  /** The other workloads have the mitigation. The response waits, without a deadline, until the pause ends. */
+  #reportPaused(goal: Goal, why: string): void {
+    goal.sinceMs = this.#options.clock.monotonicMs()
+    this.#setStatus({ state: 'running', said: why, blocked: true, paused: true })
   }
 
   #setStatus(status: ProgramStatus): void {
@@ -349,24 +388,4 @@ class GroupSync {
   #untilAcknowledged(): Promise<void> {
     return new Promise(resolve => this.#options.clock.startTimer(0, resolve))
   }
-}
-
-/** The CLI shows a status that starts with `warning: ` after `--wait`. */
-function notesAmong(verdicts: readonly Pick<SyncResult, 'notes' | 'warnings'>[]): readonly string[] {
-  const warnings = [...new Set(verdicts.flatMap(verdict => verdict.warnings ?? []))].join('; ')
-  return [...(warnings === '' ? [] : [`warning: ${warnings}`]), ...verdicts.flatMap(({ notes }) => notes)]
-}
-
-function oldFaultAmong(verdicts: readonly SyncResult[]): Blocker | undefined {
-  const faults = verdicts.flatMap(({ blockers }) => blockers).filter(({ isOldFault }) => isOldFault)
-  return faults[0] && { ...faults[0], why: [...new Set(faults.map(({ why }) => why))].join('; ') }
-}
-
-function blockerAmong(verdicts: readonly SyncResult[], isApplied: boolean): Blocker | undefined {
-  const blockers = verdicts
-    .flatMap(verdict => verdict.blockers)
-    .filter(({ isRoutine, isOldFault }) => isOldFault !== true && (!isApplied || isRoutine !== true))
-  if (blockers.length > 0 || verdicts.some(({ hasEvidence }) => hasEvidence)) return worstBlocker(blockers)
-  const notes = verdicts.flatMap(verdict => verdict.notes)
-  return { why: `workloads: none runs the values: ${notes.join('; ')}`, isFinal: false }
 }

@@ -14,6 +14,7 @@ export const LAGGING: Blocker = {
   why: 'Kubernetes: the admission policy is outdated. If that lasts, restart the API server',
   isFinal: false,
   isExternal: true,
+  isHarmless: true,
 }
 
 /** Makes the workloads of one binding refer to its copies. */

@@ -9,15 +9,7 @@ import {
   isReady,
   START_MS,
 } from './pod-failures.ts'
-import {
-  type Blocker,
-  blockerOf,
-  countsOf,
-  failureBlocker,
-  labelOf,
-  progressOf,
-  whyIdle,
-} from './workloads.ts'
+import { type Blocker, blockerOf, countsOf, failureBlocker, labelOf, progressOf } from './workloads.ts'
 
 /** How many lost pods of one workload wait for their events. */
 const LOST_PODS_MAX = 100
@@ -27,6 +19,7 @@ const NO_EVENTS: Blocker = {
   why: 'Kubernetes: cannot list the events that show why a pod was deleted',
   isFinal: false,
   isExternal: true,
+  isHarmless: true,
 }
 
 /** A Kubernetes event. */
@@ -100,7 +93,7 @@ export class WorkloadWatch {
     this.#remember(sighting, pods)
     if (!isCurrent(workload))
       return { blocker: { why: `${labelOf(workload)}: its update is starting`, isFinal: false } }
-    if (whyIdle(workload) !== undefined) return {}
+    if (countsOf(workload).replicas === 0) return {}
     const otherCause = (pod?: KubeObject): string | undefined => this.blame.otherCause(workload, pods, pod)
     const own = crashes.filter(({ pod }) => otherCause(pod) === undefined)
     for (const { pod, text } of crashes.filter(one => !own.includes(one)))

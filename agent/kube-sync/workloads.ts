@@ -1,6 +1,14 @@
 import type { KubeObject } from '../engines/kubernetes/objects.ts'
 import { notReadyReason } from '../engines/kubernetes/readiness.ts'
-import { containersOf, failureOf, isReady, START_MS, waitsForCluster, whyUnready } from './pod-failures.ts'
+import {
+  containersOf,
+  failureOf,
+  isLive,
+  isReady,
+  START_MS,
+  waitsForCluster,
+  whyUnready,
+} from './pod-failures.ts'
 
 /** A Deployment briefly keeps the exceeded deadline of its previous update, which must not reject the rollback. */
 const STALE_CONDITION_MS = 10_000
@@ -16,6 +24,8 @@ export interface Blocker {
   readonly isExternal?: boolean
   /** The workload was unavailable before a mitigation, which its controller now has. Nothing waits for its pods. */
   readonly isOldFault?: boolean
+  /** It keeps changes from the pods, and shows no failure of a pod. On committed values, that is no outage. */
+  readonly isHarmless?: boolean
 }
 
 export function worstBlocker(blockers: readonly Blocker[]): Blocker | undefined {
@@ -35,14 +45,33 @@ export function isPodOf({ kind, metadata: { name } }: KubeObject, { metadata }: 
   return metadata.ownerReferences?.some(one => one.kind === ownerKind && one.name === ownerName) === true
 }
 
-/** Returns why Kubernetes starts no pod for a new template. Such a workload is no evidence for a revision. */
+/** Returns why Kubernetes starts no pod for a new template. Such a workload tests no new values. */
 export function whyIdle(workload: KubeObject): string | undefined {
   const { replicas, updated, automatic } = countsOf(workload)
-  if (workload.spec?.['paused'] === true) return `${labelOf(workload)} is paused`
   if (replicas === 0) return `${labelOf(workload)} has no replicas`
+  if (isPaused(workload)) return `${labelOf(workload)} is paused`
   return automatic <= 0 && updated < replicas
     ? `${labelOf(workload)} does not replace its pods automatically`
     : undefined
+}
+
+export function isPaused({ spec }: KubeObject): boolean {
+  return spec?.['paused'] === true
+}
+
+/**
+ * Returns whether a workload's pods run, or are about to run, the values. `empty`: it has no pod, and starts none.
+ * `held`: it keeps pods with other values.
+ */
+export function reachOf(
+  workload: KubeObject,
+  pods: readonly KubeObject[],
+  isCurrent: (pod: KubeObject) => boolean,
+): 'running' | 'empty' | 'held' {
+  if (whyIdle(workload) === undefined) return 'running'
+  const live = pods.filter(pod => isPodOf(workload, pod) && isLive(pod))
+  if (live.length === 0 || countsOf(workload).replicas === 0) return 'empty'
+  return live.every(isCurrent) ? 'running' : 'held'
 }
 
 /** `automatic` is the number of pods that Kubernetes replaces for a new template. */
@@ -92,6 +121,11 @@ export function blockerOf(
       .map(why => failureBlocker(workload, why, otherCause(pod))),
   )
   if (failures.length > 0) return failures.find(({ isFinal }) => isFinal) ?? failures[0]
+  // No update advances, so only the pods can show a problem.
+  if (whyIdle(workload) !== undefined)
+    return pods.length === 0 || pods.some(isReady)
+      ? undefined
+      : { why: `${whyIdle(workload)}, and none of its pods is ready`, isFinal: false, isExternal: true }
   const { updated, automatic } = countsOf(workload)
   const isBehind = updated < automatic || (current.length === 0 && pods.length > 0)
   const wait = notReadyReason(workload, []) ?? (isBehind ? BEHIND : undefined)

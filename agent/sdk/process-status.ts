@@ -8,6 +8,10 @@ export interface ProgramStatus {
   readonly said?: string
   /** The process waits for something other than its configuration, so the agent's deadlines stop. */
   readonly blocked?: true
+  /** The process acts for workloads that run no pod. */
+  readonly idle?: true
+  /** A paused workload keeps the active mitigation from its pods. */
+  readonly paused?: true
   readonly canary?: CanaryState
 }
 
@@ -18,9 +22,11 @@ export function statusFields(
     said,
     blocked,
     canary,
+    idle,
+    paused,
   }: { readonly state: string; readonly said?: string | undefined } & Pick<
     ProgramStatus,
-    'blocked' | 'canary'
+    'blocked' | 'canary' | 'idle' | 'paused'
   >,
   unhealthy: string | undefined,
   drifted: readonly string[],
@@ -29,6 +35,8 @@ export function statusFields(
     state,
     said: said ?? null,
     ...(blocked && { blocked }),
+    ...(idle && { idle }),
+    ...(paused && { paused }),
     ...(canary && { canary }),
     ...(unhealthy !== undefined && { unhealthy: unhealthy.slice(0, REASON_LENGTH_MAX).toWellFormed() }),
     ...(drifted.length > 0 && { drifted: [...drifted] }),

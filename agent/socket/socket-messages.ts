@@ -102,6 +102,8 @@ export type SocketRequest =
       readonly said: string | undefined
       readonly unhealthy?: string
       readonly blocked?: true
+      readonly idle?: true
+      readonly paused?: true
       readonly canary?: CanaryState
       readonly drifted?: readonly string[]
     }
@@ -160,6 +162,8 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         said: optional(fields, 'said', readReason),
         ...optional(fields, 'unhealthy', (all, name) => ({ unhealthy: readReason(all, name) })),
         ...(optional(fields, 'blocked', readFlag) ? { blocked: true } : {}),
+        ...(optional(fields, 'idle', readFlag) ? { idle: true } : {}),
+        ...(optional(fields, 'paused', readFlag) ? { paused: true } : {}),
         ...optional(fields, 'canary', (all, name) => ({ canary: readOneOf(all, name, CANARY_STATES) })),
         ...optional(fields, 'drifted', readDrifted),
       }

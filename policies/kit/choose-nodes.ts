@@ -25,6 +25,8 @@ export interface EligibleNode {
   readonly isSuspect?: boolean
   /** The node was broken before the offer, so only a wave of all nodes includes it. */
   readonly isExcused?: boolean
+  /** The node is a cluster whose workloads have no pods. */
+  readonly isIdle?: boolean
   labels(): Readonly<Record<string, string>>
 }
 
@@ -38,6 +40,7 @@ export interface EligibleNode {
  * never selects a node without the label.
  *
  * Affected nodes rank first. A wave without one would prove nothing, so it gains one, even from outside its reach.
+ * A wave of idle clusters gains one with pods in the same way.
  * A repeated wave never does, because its order is the purpose of the policy.
  * @param passed only for a repeated wave: the members of the earlier waves.
  */
@@ -65,6 +68,10 @@ export function chooseNodes(
   const affected = [...there.flat(), ...(lists[2] ?? [])].filter(one => one.isAffected === true && one.counts)
   const witness = affected.find(({ name }) => known.has(name)) ?? affected.find(({ offline }) => !offline)
   if (witness !== undefined && passed === undefined) known.add(witness.name)
+  const isIdle =
+    nodes.some(one => one.isIdle && known.has(one.name)) && !there[0]?.some(one => known.has(one.name))
+  const substitute = isIdle && passed === undefined ? there[0]?.find(({ offline }) => !offline) : undefined
+  if (substitute !== undefined) known.add(substitute.name)
   return {
     members: [...known].sort(),
     controls: control === undefined ? [] : controlsOf(lists, control, known),

@@ -178,6 +178,11 @@ function recoveryHelp({ id, kind, groups, plan, supersededBy, undoneBy, undoes, 
   // The ConfigSet has the values of the later job, and not those of this one.
   const later = undoneBy ?? supersededBy
   if (later !== undefined) return { help: `For details, run \`konor job show ${later}\`.` }
+  // Only a paused workload fails a job that every group has committed.
+  if (groups.length > 0 && !groups.some(isFailedOutcome))
+    return {
+      help: 'The change stays committed. Resume the workload with `kubectl rollout resume`, and its pods get the values.',
+    }
   const group = (groups.find(({ outcome }) => outcome === 'failed') ?? groups[0])?.group ?? 'GROUP'
   // An undo of this job would bring the undone values back.
   if (undoes !== undefined || (kind === 'rollback' && groups[0]?.outcome === 'failed'))

@@ -363,6 +363,8 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'lostSource',
       'unreadLines',
       'refusing',
+      'idle',
+      'paused',
     ),
     ...(fields.has('loads') && { loads: fields.oneOf('loads', LOAD_MODES) }),
     ...(fields.has('traffic') && { traffic: fields.map('traffic', decodeTraffic) }),

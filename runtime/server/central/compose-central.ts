@@ -31,6 +31,7 @@ import { type ServerRegistry } from './module.ts'
 import type { SourceControl } from '../../core/contract/source-views.ts'
 import { mergeControlParts } from './merge-control-parts.ts'
 import { linkFaults } from '../../monitoring/health/link-faults.ts'
+import { blockedSyncs } from '../../monitoring/health/blocked-syncs.ts'
 import { driftedFiles, unwritableDisks } from '../../monitoring/health/watch-node-reports.ts'
 import { ReviewWatch } from './writes/review-watch.ts'
 
@@ -119,6 +120,7 @@ export async function composeLeader(
     versionSkewCondition(version, clock),
     driftedFiles,
     unwritableDisks,
+    blockedSyncs(clock),
     ...linkFaults(clock),
     links.clones,
     overdueRotations(

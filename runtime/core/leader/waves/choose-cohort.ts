@@ -153,6 +153,7 @@ function waveNodesOf(
         programs: status.programs ?? unreported,
         counts: !status.offline || phaseFor(reported, rollout) !== 'pending',
         isAffected: fleet.isAffected?.(node) === true,
+        isIdle: reported.condition?.isIdle === true,
         isSuspect: fleet.isSuspect?.(node) === true,
         labels: () => fleet.labelsOf(node),
       }

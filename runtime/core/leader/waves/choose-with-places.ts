@@ -107,7 +107,11 @@ function isDepleted(
   places: Places,
   fleet: Fleet,
 ): boolean {
-  const vacated = [...places.values()].filter(place => isOpen(place) && place.exit !== undefined)
+  // A cluster reports that it was scaled down, so no failure looks the same.
+  const idle = new Set(nodes.flatMap(({ name, isIdle }) => (isIdle ? name : [])))
+  const vacated = [...places.values()].filter(
+    place => isOpen(place) && place.exit !== undefined && !idle.has(place.node),
+  )
   if (vacated.length === 0) return false
   const running = nodes.filter(({ name, offline }) => !offline && isMember(rollout, name))
   const { to, list } = rollout.cohort

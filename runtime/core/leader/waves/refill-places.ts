@@ -113,8 +113,8 @@ function handedBack(place: Place): Place {
 /** Returns whether every node that this wave added is gone, although a later wave has processes to harm. */
 function isWaveUntested({ cohort, roster: { passed } }: TrackedRollout, nodes: readonly WaveNode[]): boolean {
   const ahead = nodes.filter(
-    ({ name, offline, isExcused }) =>
-      !offline && !isExcused && passed !== null && !includesSorted(passed, name),
+    ({ name, offline, isExcused, isIdle }) =>
+      !offline && !isExcused && !isIdle && passed !== null && !includesSorted(passed, name),
   )
   return (
     ahead.some(({ programs }) => programs === 'running') && !ahead.some(({ name }) => isOffered(cohort, name))

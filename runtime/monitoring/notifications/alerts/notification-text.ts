@@ -52,6 +52,10 @@ const KINDS: Readonly<Record<string, KindText>> = {
     title: 'group is degraded',
     advice: 'Run konor describe group NAME to see which nodes rejected the revision.',
   },
+  'blocked-sync': {
+    title: 'kube-sync cannot deliver changes',
+    advice: 'The pods keep their values. Run konor describe group NAME to see the current error.',
+  },
   'drifted-deployment': {
     title: 'deployment has drifted',
     advice:

@@ -1,3 +1,4 @@
+import { allProcessesOf } from '../../../../actors/subscription/idle-processes.ts'
 import type { PolicyOptions } from '../../../../actors/domain/policy-options.ts'
 import type { GroupContext, GroupRevision } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
@@ -236,7 +237,7 @@ function revisionsFor(
     excuses && isExcused(excuses, subscription.node, subscription.told)
       ? { ...wanted, excused: true }
       : wanted
-  if (slowTimeouts === undefined || !hasSlowProcess(subscription.known)) return share
+  if (slowTimeouts === undefined || !hasSlowProcess(allProcessesOf(subscription))) return share
   const candidate = share.candidate && { ...share.candidate, applyTimeoutMs: slowTimeouts.candidateMs }
   return { ...share, candidate, applyTimeoutMs: slowTimeouts.committedMs }
 }

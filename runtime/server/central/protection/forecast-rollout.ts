@@ -29,7 +29,10 @@ interface Wave {
 export function gapsOf({ group: { processes = [] }, online, services, wallMs }: GroupFacts): readonly Gap[] {
   return processes.flatMap(process => {
     const running = services.find(one => one.process === process)?.nodes
-    const lacking = online.filter(({ node, known }) => known !== undefined && !running?.has(node))
+    const lacking = online.filter(
+      ({ node, known, idle }) =>
+        known !== undefined && !running?.has(node) && !idle?.some(one => one.process === process),
+    )
     const working = workingProcesses(lacking.length === 0 ? [] : online)
     const nodes = lacking.flatMap(one =>
       isStartingBesideOthers(one, process, working, wallMs) ? [] : one.node,

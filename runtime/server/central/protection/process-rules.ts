@@ -18,6 +18,12 @@ export const PROCESS_RULES = {
     const { group, online } = facts
     if (hasProcesses(facts)) return undefined
     if (online.length === 0) return withoutNodes(facts)
+    if (online.some(({ idle }) => idle))
+      return {
+        level: 'fail',
+        text: 'the workloads of the group run no pod, so nothing tests a change',
+        fix: 'kubectl scale deployment NAME --replicas 1',
+      }
     const [listed] = group.processes ?? []
     if (hasOnlyOneOffPrograms(facts))
       return {

@@ -1,6 +1,6 @@
 // Names the nodes and processes that a job's rollouts did not wait for.
 
-import { rolloutAddress } from '../../../../actors/domain/addresses.ts'
+import { rolloutAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import type { Excuse } from '../../../../actors/domain/node-condition.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
@@ -10,9 +10,10 @@ import type { SubscriptionContext } from '../../../../actors/subscription/statec
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import { visibleText } from '../../../lib/text/printable-text.ts'
 import { keysText } from '../../../core/leader/committed-values.ts'
 
-export function excuseNotes(view: StateView, { outcomes }: JobContext): readonly string[] {
+export function excuseNotes(view: StateView, { outcomes, pausedNodes }: JobContext): readonly string[] {
   const rollouts = outcomes.flatMap(
     ({ group, revision }) => contextAt(view, rolloutAddress(group, revision ?? 0)) ?? [],
   )
@@ -30,6 +31,7 @@ export function excuseNotes(view: StateView, { outcomes }: JobContext): readonly
     unstartedProcesses(view, one).map(name => `${name} in ${one.group}`),
   )
   return [
+    ...pausedNotes(view, pausedNodes),
     ...(tolerated.length > 0
       ? [`in trouble, and tolerated by the failure budget: ${keysText(tolerated)}`]
       : []),
@@ -41,6 +43,19 @@ export function excuseNotes(view: StateView, { outcomes }: JobContext): readonly
       ? [`ended, and not waited for because spec.processes omits it: ${keysText([...processes])}`]
       : []),
   ]
+}
+
+/** Quotes the processes that still wait for a paused workload, because only they know its name. */
+function pausedNotes(view: StateView, pausedNodes: JobContext['pausedNodes'] = []): readonly string[] {
+  const texts = pausedNodes.flatMap(({ group, nodes }) =>
+    nodes.flatMap(node => {
+      const said = contextAt(view, subscriptionAddress(group, node))?.known?.find(one => one.paused)?.said
+      return said === undefined ? [] : `${node} in ${group} (${visibleText(said)})`
+    }),
+  )
+  return texts.length === 0
+    ? []
+    : [`not delivered to ${keysText(texts)}. The change stays, and arrives when the pause ends`]
 }
 
 /** The rollout does not list the nodes that owed a response. They are named for as long as they owe it. */

@@ -1,3 +1,4 @@
+import { allProcessesOf } from '../../../../actors/subscription/idle-processes.ts'
 import type { GroupContext } from '../../../../actors/group/context.ts'
 import { isExcused } from '../../../../actors/rollout/judged-status.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -152,7 +153,7 @@ export function statusFacts(
     ...(isInState(record, 'draining') ? { draining: true } : {}),
     ...(isOffered(cohort, sub.node) ? {} : { offered: false }),
     ...(progress === null ? {} : { progress: { ...progress } }),
-    processes: sub.known ?? [],
+    processes: allProcessesOf(sub),
     programs: programsAt(sub),
   }
 }

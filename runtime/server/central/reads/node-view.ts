@@ -1,3 +1,4 @@
+import { allProcessesOf } from '../../../../actors/subscription/idle-processes.ts'
 import { groupAddress, nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import type { LinkFault } from '../../../../actors/node/statechart.ts'
 import { versionSkew } from '../../../core/contract/version-skew.ts'
@@ -74,8 +75,8 @@ export function programsAt({ processes, known = [] }: SubscriptionContext): Proc
 }
 
 /** Returns the processes that read the group on this node, troubled ones first. */
-export function processViews({ known = [] }: SubscriptionContext): readonly ProcessView[] {
-  return known.map(report => {
+export function processViews(subscription: SubscriptionContext): readonly ProcessView[] {
+  return allProcessesOf(subscription).map(report => {
     const {
       sinceMs,
       crashes: _crashes,
@@ -101,6 +102,8 @@ export function processViews({ known = [] }: SubscriptionContext): readonly Proc
       lostSource: _lostSource,
       unreadLines: _unreadLines,
       canary: _canary,
+      idle: _idle,
+      paused: _paused,
       failingSince: _failingSince,
       failingAtMs: _failingAtMs,
       failingPercent: _failingPercent,

@@ -1,4 +1,4 @@
-// Names the services that may not have loaded a job's change. Their acknowledgement shows only that it was delivered.
+// Names the services that may not have run a job's change. Their acknowledgement shows only that it was delivered.
 
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { contextOf, isDone } from '../../../core/kernel/actor-record.ts'
@@ -11,14 +11,16 @@ import { listedServices, surveyServices } from '../protection/evidence.ts'
 const REASONS = {
   never: 'because it loads a change only at its next start',
   unverified: 'because nothing confirms that it loads a change',
+  idle: 'because its workloads run no pod',
 } as const
 
 /** A job can have thousands of groups, and few have such a service. */
 const WITH_WEAK_LOADS: ActorIndex<'sub'> = {
   kind: 'sub',
   keysOf(record) {
-    const { group, offline, known = [] } = contextOf(record)
-    return !isDone(record) && !offline && known.some(({ loads = '' }) => loads in REASONS) ? [group] : []
+    const { group, offline, known = [], idle } = contextOf(record)
+    const isWeak = idle !== undefined || known.some(({ loads = '' }) => loads in REASONS)
+    return !isDone(record) && !offline && isWeak ? [group] : []
   },
 }
 
@@ -32,9 +34,19 @@ export function untestedServiceNotes(
     const group = nodes.length === 0 ? undefined : groupNamed(view, name)
     if (group === undefined) return []
     const untilMs = group.committed?.revision === revision ? Infinity : (finishedAtMs ?? Infinity)
-    return listedServices(group, surveyServices(view, nodes))
+    // A workload that was scaled down later may have tested the change.
+    const idle = nodes.flatMap(({ node, idle: processes = [], idleAtMs = 0 }) =>
+      idleAtMs <= (group.revisions.find(one => one.revision === revision)?.atMs ?? 0)
+        ? processes.map(({ process }) => ({
+            loads: 'idle',
+            text: `${visibleText(process)} on ${node} in ${name}`,
+          }))
+        : [],
+    )
+    const weak = listedServices(group, surveyServices(view, nodes))
       .filter(({ reports }) => reports.some(({ sinceMs }) => sinceMs <= untilMs))
       .map(({ process, loads }) => ({ loads, text: `${visibleText(process)} in ${name}` }))
+    return [...weak, ...idle]
   })
   return Object.entries(REASONS).flatMap(([loads, reason]) => {
     const services = found.flatMap(one => (one.loads === loads ? one.text : []))

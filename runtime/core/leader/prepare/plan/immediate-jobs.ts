@@ -1,5 +1,6 @@
 // An undo is immediate, and an urgent change is explicit. This file decides which jobs are immediate, and their pace.
 
+import { allProcessesOf } from '../../../../../actors/subscription/idle-processes.ts'
 import type { VersionEntry } from '../../../../../actors/configset/statechart.ts'
 import type { RestoredVersion } from '../../../../../actors/job/context.ts'
 import { durationMs } from '../../../../../actors/domain/duration.ts'
@@ -145,7 +146,9 @@ export function settleField(
   groups: readonly { readonly group: string; readonly policy: ResolvedPolicy }[],
 ): { readonly settleMs?: number } {
   const timeoutsMs = groups.flatMap(({ group, policy }) => {
-    const isSlow = view.listBelow(`sub/${group}/`).some(record => hasSlowProcess(contextOf(record).known))
+    const isSlow = view
+      .listBelow(`sub/${group}/`)
+      .some(record => hasSlowProcess(allProcessesOf(contextOf(record))))
     return chainOf(policy)
       .filter(({ options }) => typeof options.applyTimeout === 'string')
       .map(({ options }) => applyTimeoutMsOf(options, isSlow))
