@@ -72,6 +72,7 @@ const TESTS = [
     'every-page',
     'daily-history',
     'protection',
+    'intended-failures',
   ].map(page => ['browser', `simulations/browser/${page}`]),
   ['login', 'runtime/cli/login/login'],
   ['gossip', 'simulations/end-to-end/agents-gossip'],

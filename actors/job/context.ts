@@ -208,7 +208,7 @@ export interface JobContext {
   readonly skipsRejected?: true
   /** The job re-encrypts the running values, and writes none of its own. The fold never reads it. */
   readonly reseals?: true
-  /** The failed requests of this retry are intended. Since fold version 27. */
+  /** The failed requests of this job are intended, so it delivers no other job's values. Since fold version 27. */
   readonly ignoresRequests?: true
   /** An immediate job waits for no other job. An undo commits at once, and an urgent change rolls out in one wave. */
   readonly immediate?: 'undo' | 'urgent'
@@ -283,7 +283,7 @@ export interface JobContext {
   readonly finishedAtMs: number | null
   /** For each ordered group, the changed keys that still needed a restart upstream when it last waited. */
   readonly untested?: readonly { readonly group: string; readonly keys: readonly string[] }[]
-  /** The nodes on which a paused workload kept this mitigation from its pods. The job fails, and no group rolls back. */
+  /** The nodes on which a paused workload kept this mitigation from its pods. The job fails, and nothing rolls back. */
   readonly pausedNodes?: readonly { readonly group: string; readonly nodes: readonly string[] }[]
 }
 

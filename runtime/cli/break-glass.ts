@@ -15,7 +15,7 @@ export function breakGlassOption(): Option {
   return new Option(
     '--break-glass',
     'with --urgent, also skip approvals; requires the admin role, and --message is the audited reason',
-  ).conflicts(['ifVersion', 'supersede'])
+  ).conflicts(['ifVersion', 'supersede', 'ignoreRequests'])
 }
 
 /** Creates a change request for an edit, and publishes it urgently without approvals. Returns its job. */

@@ -2,10 +2,11 @@ import { Option } from 'commander'
 import { usageError } from './arguments.ts'
 import type { Session } from './session.ts'
 
-/** The flags that let a change start sooner. */
+/** The flags that let a change start sooner, or skip a part of its policy. */
 export interface QueueFlags {
   readonly supersede?: boolean
   readonly urgent?: boolean
+  readonly ignoreRequests?: true
 }
 
 export function supersedeOption(): Option {
@@ -19,6 +20,13 @@ export function urgentOption(): Option {
   return new Option(
     '--urgent',
     'skip group order, soak times, windows and waves, and a freeze if you may end it. Requires --message. Approvals and schemas still apply',
+  )
+}
+
+export function ignoreRequestsOption(): Option {
+  return new Option(
+    '--ignore-requests',
+    'deliver a change whose failed requests are intended, and keep its waves. Requires the right to promote',
   )
 }
 

@@ -119,7 +119,7 @@ export interface Cause {
   readonly code: string
   /** the job that superseded or interrupted the change */
   readonly job?: string
-  /** `requests` if failed or refused requests caused a `check-failed` */
+  /** `requests` if the counted requests caused a `check-failed` */
   readonly check?: string
   readonly nodes?: ReadonlyArray<{
     readonly node: string
@@ -951,7 +951,7 @@ export interface Job {
   readonly summary?: string
   /** the ID of the job that replaced this one */
   readonly supersededBy?: string
-  /** true if the failed requests of this retry are intended */
+  /** true if the failed requests of this job are intended */
   readonly ignoreRequests?: boolean
   /** true if the job passes order, soak, windows and waves */
   readonly urgent?: boolean
@@ -3773,6 +3773,8 @@ export interface PostApplyParameters {
   readonly redeliver?: string | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
+  /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
+  readonly ignoreRequests?: boolean | undefined
   /** if the manifests need approval, respond with 201 and a submitted change request. Replaces the caller's earlier such requests */
   readonly request?: boolean | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
@@ -4005,6 +4007,8 @@ export interface PatchConfigPathListParameters {
   readonly from?: number | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
+  /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
+  readonly ignoreRequests?: boolean | undefined
   /** change nothing, and return the effective change in each group */
   readonly dryRun?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
@@ -4052,6 +4056,8 @@ export interface PutConfigPathKeyParameters {
   readonly from?: number | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
+  /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
+  readonly ignoreRequests?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
@@ -4069,6 +4075,8 @@ export interface DeleteConfigPathKeyParameters {
   readonly from?: number | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
+  /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
+  readonly ignoreRequests?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
@@ -4515,7 +4523,7 @@ export interface PostGroupsNameRolloutRetryParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
-  /** the failed requests are intended: keep the waves, and neither judge nor flag requests */
+  /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
   readonly ignoreRequests?: boolean | undefined
   readonly name: string
 }

@@ -73,7 +73,10 @@ export interface Client extends Operations {
   apply(
     manifests: ApplyParameters['body'],
     options?: WriteOptions &
-      Pick<ApplyParameters, 'plan' | 'onFailure' | 'supersede' | 'urgent' | 'keepEdits' | 'skipRejected'>,
+      Pick<
+        ApplyParameters,
+        'plan' | 'onFailure' | 'supersede' | 'urgent' | 'ignoreRequests' | 'keepEdits' | 'skipRejected'
+      >,
   ): Promise<Job>
   /**
    * Returns the job after it succeeds, including the rollouts of its deployments' outputs. Throws

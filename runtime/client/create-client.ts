@@ -53,8 +53,14 @@ export function createClientOn(clock: Clock, random: Random, options: ClientOpti
   const api = Object.fromEntries(methods) as Operations
   return {
     ...api,
-    apply: (body, { plan, onFailure, supersede, urgent, keepEdits, skipRejected, ...write } = {}) =>
-      api.postApply({ body, plan, onFailure, supersede, urgent, keepEdits, skipRejected }, write),
+    apply: (
+      body,
+      { plan, onFailure, supersede, urgent, ignoreRequests, keepEdits, skipRejected, ...write } = {},
+    ) =>
+      api.postApply(
+        { body, plan, onFailure, supersede, urgent, ignoreRequests, keepEdits, skipRejected },
+        write,
+      ),
     waitForJob: (job, wait) => waitForJob(api, clock, typeof job === 'string' ? job : job.id, wait),
     list: (name, ...[parameters, call]) =>
       itemsOf(requester, ROUTES[name], { ...parameters } as Parameters, call),

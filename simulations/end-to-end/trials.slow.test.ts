@@ -35,4 +35,6 @@ test('a process can tell a trial from a rollback, an undo and an urgent change',
   t.deepEqual(await markAfter('rollout abort shop'), immediate)
   t.deepEqual(await markAfter('rollout retry shop --ignore-requests'), { ...trial, ignoreRequests: true })
   t.deepEqual(await markAfter('rollout undo shop'), immediate)
+  t.deepEqual(await markAfter('config set /shop c=1 --ignore-requests'), { ...trial, ignoreRequests: true })
+  t.deepEqual(await markAfter('rollout abort shop'), immediate)
 })

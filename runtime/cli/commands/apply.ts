@@ -15,7 +15,13 @@ import { findHeld, refuseHeld, printHeld, warnOfMissingValues } from '../output/
 import { printWarnings } from '../cli-io.ts'
 import { type ManifestFlags, manifestQuery, addManifestOptions } from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
-import { type QueueFlags, supersedeOption, urgentOption, urgentQuery } from '../queue-options.ts'
+import {
+  ignoreRequestsOption,
+  type QueueFlags,
+  supersedeOption,
+  urgentOption,
+  urgentQuery,
+} from '../queue-options.ts'
 
 interface ApplyOptions extends ManifestFlags, QueueFlags {
   readonly file: readonly string[]
@@ -50,6 +56,7 @@ export function declareApply(program: CliCommand): void {
     )
     .addOption(supersedeOption())
     .addOption(urgentOption())
+    .addOption(ignoreRequestsOption())
     .example('konor apply -f payments.yaml --wait', 'Apply a file and wait for the rollout')
     .example('konor apply -f manifests/ --dry-run', 'Preview the changes in a directory')
     .example('konor apply -f shop/ --prune /shop --wait', 'Also delete the ConfigSets whose files are gone')
@@ -65,6 +72,7 @@ export function declareApply(program: CliCommand): void {
         onFailure: options.onFailure,
         supersede: options.supersede,
         request: options.request,
+        ignoreRequests: options.ignoreRequests,
         ...urgent,
         ...manifestQuery(options),
       }

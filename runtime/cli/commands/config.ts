@@ -19,7 +19,13 @@ import { declareConfigFiles } from './config-files.ts'
 import { namesText } from '../output/render-diff.ts'
 import { declareConfigEnvironments } from './config-environments.ts'
 import type { CliCommand } from '../cli-command.ts'
-import { type QueueFlags, supersedeOption, urgentOption, urgentQuery } from '../queue-options.ts'
+import {
+  ignoreRequestsOption,
+  type QueueFlags,
+  supersedeOption,
+  urgentOption,
+  urgentQuery,
+} from '../queue-options.ts'
 import { previewEdit } from '../preview-edit.ts'
 import { sequence, usageError } from '../arguments.ts'
 import { submitJob } from '../follow-job.ts'
@@ -136,6 +142,7 @@ function declareWrites(config: CliCommand): void {
     .option('--from <version>', 'base the change on this version when groups run different versions')
     .addOption(supersedeOption())
     .addOption(urgentOption())
+    .addOption(ignoreRequestsOption())
     .addOption(breakGlassOption())
     .option('--dry-run', 'print the effective change in each group, and change nothing')
     .option('--wait', 'wait for the job to finish')
@@ -150,6 +157,7 @@ function declareWrites(config: CliCommand): void {
       'konor config set /teams/shop checkout=false --urgent --message "checkout fails"',
       'Deliver a value to every node at once',
     )
+    .example('konor config set /teams/shop maintenance=true --ignore-requests', 'Roll out a maintenance page')
     .next('konor rollout status GROUP.')
     .run((session, path: string, entries: readonly string[], options: WriteOptions) => {
       const asText = options.string === true
@@ -171,6 +179,7 @@ function declareWrites(config: CliCommand): void {
     .option('--from <version>', 'base the change on this version when groups run different versions')
     .addOption(supersedeOption())
     .addOption(urgentOption())
+    .addOption(ignoreRequestsOption())
     .addOption(breakGlassOption())
     .option('--dry-run', 'print the effective change in each group, and change nothing')
     .option('--wait', 'wait for the job to finish')
@@ -271,7 +280,7 @@ async function change(session: Session, edit: Edit, options: WriteOptions): Prom
     throw usageError('--break-glass requires --urgent, and --message with the reason')
   const urgent = urgentQuery(session, options)
   const client = session.client()
-  const { ifVersion, from, supersede } = options
+  const { ifVersion, from, supersede, ignoreRequests } = options
   for (const [flag, version] of Object.entries({ '--if-version': ifVersion, '--from': from }))
     if (version !== undefined) versionIn(flag, version)
   if (options.string !== true)
@@ -284,7 +293,7 @@ async function change(session: Session, edit: Edit, options: WriteOptions): Prom
     }
   const write = {
     body: jsonBody({ set, remove, seal, unseal }),
-    query: { from, supersede, ...urgent },
+    query: { from, supersede, ignoreRequests, ...urgent },
     ...(ifVersion === undefined ? {} : { headers: { 'if-match': `"${ifVersion}"` } }),
   }
   if (options.dryRun === true) return previewEdit(session, edit, write)

@@ -53,7 +53,7 @@ export const causeSchema = narrow<Cause>(
     { code: text('a stable code for the reason. Later versions may add codes') },
     {
       job: text('the job that superseded or interrupted the change'),
-      check: text('`requests` if failed or refused requests caused a `check-failed`'),
+      check: text('`requests` if the counted requests caused a `check-failed`'),
       nodes: array(object({ node: text(), code: text('why the node rejected the revision') })),
       processes: array(object({ node: text(), process: text() })),
       lost: array(text('a lost node that the rollout waits for')),
@@ -71,6 +71,11 @@ export function causeField(found: Cause | undefined): { readonly cause?: Cause }
 /** Returns the nodes whose rejections a cause lists. */
 export function rejectingNodes(found: Cause | undefined): readonly NodeCause[] {
   return found !== undefined && 'nodes' in found ? (found.nodes ?? []) : []
+}
+
+/** Whether the requests of a wave stopped a rollout. */
+export function isCausedByRequests(found: Cause | undefined): boolean {
+  return found?.code === 'check-failed' && found.check === 'requests'
 }
 
 /** Whether a rollout ran out of time, and no node rejected the change. */

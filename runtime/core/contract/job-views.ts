@@ -212,7 +212,7 @@ export const jobSchema = object(
       'What the job changed, in one line of at most 200 characters. It contains no values and names only resources that the caller may see. Responses to writes omit it. The wording may change.',
     ),
     supersededBy: text('the ID of the job that replaced this one'),
-    ignoreRequests: flag('true if the failed requests of this retry are intended'),
+    ignoreRequests: flag('true if the failed requests of this job are intended'),
     urgent: flag('true if the job passes order, soak, windows and waves'),
     deliversOutputs: flag("true if the job rolls out a deployment's outputs, which cannot be undone"),
     undoes: text('the ID of the job that this one undoes'),

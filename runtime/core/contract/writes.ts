@@ -298,6 +298,8 @@ export interface ApplyOptions extends MergeOptions {
   readonly supersede?: boolean
   /** Passes order, soak, windows and waves. Needs a message, and the right to control each group. */
   readonly urgent?: boolean
+  /** The change's failed requests are intended. Needs the right to control each group. */
+  readonly ignoreRequests?: boolean
   readonly prune?: PruneOptions
   /** Makes a dry run preview `applyOrRequest`. */
   readonly request?: boolean
@@ -335,6 +337,7 @@ export interface EntryChange {
   /** As in `ApplyOptions`. */
   readonly supersede?: boolean
   readonly urgent?: boolean
+  readonly ignoreRequests?: boolean
   /**
    * Restores version `from`, or else the previous version. Publishers need no approvals for this unless the Namespace
    * requires them.

@@ -32,6 +32,10 @@ const SENTENCES: readonly (readonly [RegExp, Cause])[] = [
     /^check-failed: .+ has failed \d+ times, (?:without a success|with only \d success(?:es)?), /,
     { code: 'check-failed', check: 'requests' },
   ],
+  [
+    new RegExp(`^check-failed: ${PROCESS} (?:got slower|has stopped its work .+) with the change: `),
+    { code: 'check-failed', check: 'requests' },
+  ],
   [/^the cluster is frozen$/, { code: 'frozen' }],
   [
     /^progress-timeout: a connected process did not acknowledge the change(?:$|; still blocked: )/,

@@ -44,3 +44,32 @@ test('ignoring requests needs the right to promote, and the job and the audit lo
     { detail: { job: job.id, ignoreRequests: true } },
   )
 })
+
+test('a write that ignores requests needs that right too, also in a dry run', async t => {
+  const { root, shop } = await twoTeams(t, [
+    'ConfigSet /shop/base { entries: { a: 1 } }',
+    'Group prod { sets: [/shop/base], policy: guarded }',
+  ])
+  const manifest = { apiVersion: 'konorkestra/v1', kind: 'ConfigSet', metadata: { path: '/shop/base' } }
+  const writes = [
+    ['PUT', 'config/shop/base/b?ignoreRequests=true', { value: 2 }],
+    ['DELETE', 'config/shop/base/b?ignoreRequests=true', undefined],
+    ['PATCH', 'config/shop/base/?ignoreRequests=true', { set: { a: 2 } }],
+    ['POST', 'apply?ignoreRequests=true', [{ ...manifest, spec: { entries: { a: 3 } } }]],
+  ] as const
+  for (const [method, route, body] of writes) {
+    t.is(outcome(await shop.editor.ask(method, route, body)), DENIED, route)
+    if (method === 'PATCH' || method === 'POST') {
+      t.is(outcome(await shop.editor.ask(method, `${route}&dryRun=true`, body)), DENIED)
+      t.is(outcome(await shop.publisher.ask(method, `${route}&dryRun=true`, body)), 'ok')
+    }
+    const { body: job } = await shop.publisher.ask(method, route, body, { prefer: 'wait=0' })
+    t.true(job.ignoreRequests, route)
+    const { body: audit } = await root.ask('GET', 'audit')
+    t.like(
+      audit.items.find((one: { detail?: { job?: string } }) => one.detail?.job === job.id),
+      { detail: { ignoreRequests: true } },
+    )
+  }
+  t.is(outcome(await shop.editor.ask('PUT', 'config/shop/base/c', { value: 1 }, { prefer: 'wait=0' })), 'ok')
+})

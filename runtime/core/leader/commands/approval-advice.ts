@@ -16,7 +16,7 @@ export function approvalAdvice({ sets, documents = [], job, action }: DeclareBod
   if (set === undefined || action === 'apply')
     return isUrgent
       ? 'run konor request create -f FILE --submit, repeating any --keep-edits and --skip-rejected, and publish it with --urgent. The admin role can skip the approvals with konor request publish ID --urgent --message TEXT --break-glass REASON'
-      : 'run konor apply --request with the same files and flags'
+      : `run konor apply --request with the same files and flags${job.ignoresRequests ? ', except --ignore-requests' : ''}`
   const isRemoval = job.edits?.every(edit => edit.set.length === 0) === true
   const request = requestCommand(set.path, isRemoval)
   return isUrgent ? `${breakGlassAdvice(set.path, isRemoval)}. Otherwise, run ${request}` : request

@@ -51,8 +51,8 @@ export function checkDeclared(
     body.supersede === true && foldVersion >= SINCE.supersedeEndsWaitingJobs
       ? othersQueuedJobGroups(view, person, body)
       : []
-  // An urgent change skips what `promote` and `skip-wait` skip.
-  const urgentGroups = body.job?.immediate === 'urgent' ? body.job.groups : []
+  // An urgent change skips what `promote` and `skip-wait` skip. A change that ignores requests skips a part of that.
+  const promoted = body.job?.immediate === 'urgent' || body.job?.ignoresRequests ? body.job.groups : []
   // Resealing changes no approved value.
   if (action === SEAL_ACTION) return operatorsOnly(view, person)
   return (
@@ -74,9 +74,7 @@ export function checkDeclared(
     }) ??
     findMap(groups, group => checkGroupChange(view, person, group, foldVersion)) ??
     findMap(policies, policy => checkPolicy(view, person, policy)) ??
-    findMap([...retry, ...superseded, ...replaced, ...urgentGroups], group =>
-      checkGroup(view, person, group),
-    ) ??
+    findMap([...retry, ...superseded, ...replaced, ...promoted], group => checkGroup(view, person, group)) ??
     findMap(documents, change => checkDocument(hooks, view, person, change)) ??
     findMap(hooks, hook => hook.authorizeDeclaration?.(view, person, body)) ??
     checkApprovals(view, person, body)

@@ -57,6 +57,7 @@ import { jobOf, prepareDenied } from './plan/job-input.ts'
 import { type NewVersions, newVersions, pathsToRedeclare, refuseChangedVersion } from './plan/new-versions.ts'
 import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import { layerEditsField, layerEditWarnings } from './manifests/layer-edits.ts'
+import { ignoredRequestsWarnings } from './plan/ignored-requests.ts'
 import { type PathEntries, recordChanges } from './manifests/manifest-records.ts'
 import {
   manifestsAmong,
@@ -379,6 +380,13 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): Vio
     ...apply.pruneWarnings,
     ...gateWarnings(preparation, principal, refusals, steps.order),
     ...queueWarnings(view, job),
+    ...(job.ignoresRequests
+      ? ignoredRequestsWarnings(
+          preparation,
+          pathRequests.length > 0 ? new Map() : plan.intent.changes,
+          compiled,
+        )
+      : []),
     ...(job.immediate === 'urgent'
       ? misspelledKeyWarnings(compiled.explanations, readerOf(view, principal))
       : []),
@@ -391,13 +399,15 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): Vio
   return { warnings, laterWarnings }
 }
 
-/** An urgent job also accepts the digest of the same change at its regular pace, which is what reviewers saw. */
+/** A job also accepts the digest of the same change without `urgent` and `ignoreRequests`, which reviewers saw. */
 function refuseChangedPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): void {
   const { request } = apply
-  const { planDigest: expected, urgent } = request.options
+  const { planDigest: expected, urgent, ignoreRequests } = request.options
   if (expected === undefined || expected === plan.compiled.plan.digest) return
-  const regular = { ...apply, request: { ...request, options: { ...request.options, urgent: false } } }
-  const reviewed = urgent === true ? runAtOnce(planWholeJobs(preparation, regular)) : plan
+  const options = { ...request.options, urgent: false, ignoreRequests: false }
+  const regular = { ...apply, request: { ...request, options } }
+  const reviewed =
+    urgent === true || ignoreRequests === true ? runAtOnce(planWholeJobs(preparation, regular)) : plan
   const found = reviewed.compiled.plan.digest
   if (found !== expected)
     throw new KonorError('KONOR_ENGINE_PLAN_MOVED', `the plan is now ${found}, not ${expected}`, {

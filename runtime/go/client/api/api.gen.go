@@ -3408,7 +3408,7 @@ type CatalogEntryPage struct {
 
 // Cause defines model for Cause.
 type Cause struct {
-	// Check `requests` if failed or refused requests caused a `check-failed`
+	// Check `requests` if the counted requests caused a `check-failed`
 	Check *string `json:"check,omitempty"`
 
 	// Code a stable code for the reason. Later versions may add codes
@@ -5455,7 +5455,7 @@ type Job struct {
 	} `json:"groups"`
 	ID string `json:"id"`
 
-	// IgnoreRequests true if the failed requests of this retry are intended
+	// IgnoreRequests true if the failed requests of this job are intended
 	IgnoreRequests *bool `json:"ignoreRequests,omitempty"`
 
 	// Index TIMELINE-SEQ
@@ -8365,6 +8365,9 @@ type PostApplyParams struct {
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
 
+	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
+	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
+
 	// Request if the manifests need approval, respond with 201 and a submitted change request. Replaces the caller's earlier such requests
 	Request *bool `form:"request,omitempty" json:"request,omitempty"`
 
@@ -8903,6 +8906,9 @@ type PatchConfigPathListParams struct {
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
 
+	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
+	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
+
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
@@ -8938,6 +8944,9 @@ type DeleteConfigPathKeyParams struct {
 
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
+
+	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
+	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -8995,6 +9004,9 @@ type PutConfigPathKeyParams struct {
 
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
+
+	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
+	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -9784,7 +9796,7 @@ type PostGroupsNameRolloutRetryParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
-	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests
+	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
 	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
@@ -19752,6 +19764,18 @@ func NewPostApplyRequestWithBody(server string, params *PostApplyParams, content
 
 		}
 
+		if params.IgnoreRequests != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ignoreRequests", *params.IgnoreRequests, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Request != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "request", *params.Request, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -23056,6 +23080,18 @@ func NewPatchConfigPathListRequestWithBody(server string, path string, params *P
 
 		}
 
+		if params.IgnoreRequests != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ignoreRequests", *params.IgnoreRequests, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -23235,6 +23271,18 @@ func NewDeleteConfigPathKeyRequest(server string, path string, key string, param
 		if params.Urgent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.IgnoreRequests != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ignoreRequests", *params.IgnoreRequests, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -23563,6 +23611,18 @@ func NewPutConfigPathKeyRequestWithBody(server string, path string, key string, 
 		if params.Urgent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.IgnoreRequests != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ignoreRequests", *params.IgnoreRequests, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

@@ -1,6 +1,7 @@
 import { GROUP_ACTIONS, REVERSALS } from '../../../core/contract/group-status.ts'
 import type { GroupStatus } from '../../../core/contract/group-views.ts'
 import { ControlButton } from '../../parts/control-button.tsx'
+import { RetryIgnoringRequests } from '../jobs/retry-ignoring-requests.tsx'
 import { UndoJob } from '../jobs/undo-job.tsx'
 
 interface GroupActionsProps {
@@ -32,6 +33,7 @@ export function GroupActions({ group, of: { actions, job } }: GroupActionsProps)
           />
         ),
       )}
+      {job !== undefined && actions.includes('retry') && <RetryIgnoringRequests group={group} job={job} />}
     </>
   )
 }

@@ -23,6 +23,7 @@ import { JobStages } from './job-stages.tsx'
 import { JobTimeline } from './job-timeline.tsx'
 import { JobLog } from './job-log.tsx'
 import { JobDetails } from './job-details.tsx'
+import { RetryIgnoringRequests } from './retry-ignoring-requests.tsx'
 import { canRetry, RetryJob } from './retry-job.tsx'
 import { UndoJob } from './undo-job.tsx'
 import { GroupLink } from '../../parts/links.tsx'
@@ -339,6 +340,9 @@ function JobActions({ job, path }: { readonly job: JobView; readonly path: strin
       {canUndo && <UndoJob id={id} fallback={isUndoEnough && otherReversals} />}
       {!isUndoEnough && otherReversals}
       {timedOut.length === 0 && retry}
+      {stopped.slice(0, ROLLOUTS_MAX).map(({ group }) => (
+        <RetryIgnoringRequests key={group} group={group} job={id} isNamed={groups.length > 1} />
+      ))}
     </div>
   )
 }

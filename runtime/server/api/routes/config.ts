@@ -17,6 +17,7 @@ import {
   jobOrPreviewResponses,
   jobResponses,
   supersedeQuery,
+  ignoreRequestsQuery,
   urgentQuery,
   pageQuery,
   query,
@@ -43,7 +44,7 @@ interface OfKey {
 const tag = 'config'
 const pathParams = { path: text('the ConfigSet path. Slashes do not need to be encoded') }
 const keyParams = { ...pathParams, key: text() }
-const editQuery = { ...supersedeQuery, from: startVersion, ...urgentQuery }
+const editQuery = { ...supersedeQuery, from: startVersion, ...urgentQuery, ...ignoreRequestsQuery }
 const revealQuery = {
   reveal: {
     ...boolean,

@@ -5,7 +5,14 @@ import { requiredVersion, JSON_TYPE, sendConfiguration, YAML_TYPE } from '../rep
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { requireListed } from '../guard-reads.ts'
 import { pageOf } from '../schemas/components.ts'
-import { jobResponses, nameParam, pageQuery, query, addRoute } from '../schemas/route-schema.ts'
+import {
+  ignoreRequestsQuery,
+  jobResponses,
+  nameParam,
+  pageQuery,
+  query,
+  addRoute,
+} from '../schemas/route-schema.ts'
 import {
   array,
   boolean,
@@ -100,11 +107,6 @@ const SUMMARIES: Readonly<Record<RolloutAction, string>> = {
 
 const ACTIONS = Object.keys(SUMMARIES) as RolloutAction[]
 
-const ignoreRequests = {
-  ...boolean,
-  description: 'the failed requests are intended: keep the waves, and neither judge nor flag requests',
-}
-
 const promotion = nullable(
   object(
     {},
@@ -131,7 +133,7 @@ export function rolloutRoutes(app: FastifyInstance, context: ApiContext): void {
       ...common,
       summary: SUMMARIES[action],
       ...(action === 'promote' && { body: promotion }),
-      ...(action === 'retry' && { query: query({ ignoreRequests }) }),
+      ...(action === 'retry' && { query: query(ignoreRequestsQuery) }),
       config: { hasNoRateLimit: action === 'pause' || action === 'resume' || action === 'abort' },
       async handler(request, reply) {
         const seen = requiredVersion(request.headers)

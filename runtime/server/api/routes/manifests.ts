@@ -20,6 +20,7 @@ import {
   keepEditsQuery,
   query,
   supersedeQuery,
+  ignoreRequestsQuery,
   urgentQuery,
   addRoute,
 } from '../schemas/route-schema.ts'
@@ -95,6 +96,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
       ...supersedeQuery,
       ...manifestQuery,
       ...urgentQuery,
+      ...ignoreRequestsQuery,
       request: {
         ...boolean,
         description:
@@ -105,7 +107,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
     answers: { ...jobResponses, 200: { anyOf: [ref('Job'), dryRunSchema] }, 201: ref('Request') },
     config: { takesManifests: true, holdsValues: true },
     async handler(request, reply) {
-      const { dryRun, plan: planDigest, onFailure, supersede, urgent } = request.query
+      const { dryRun, plan: planDigest, onFailure, supersede, urgent, ignoreRequests } = request.query
       const { sources } = request.body
       const caller = callerOf(request)
       const options = {
@@ -114,6 +116,7 @@ export function manifestRoutes(app: FastifyInstance, context: ApiContext): void 
         ...(onFailure === undefined ? {} : { onFailure }),
         ...(supersede === undefined ? {} : { supersede }),
         ...(urgent === undefined ? {} : { urgent }),
+        ...(ignoreRequests === true && { ignoreRequests }),
         ...manifestOptions(request.query),
         ...(request.query.request === true && { request: true }),
       }

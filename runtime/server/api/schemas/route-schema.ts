@@ -173,6 +173,14 @@ export const urgentQuery = {
   },
 }
 
+export const ignoreRequestsQuery = {
+  ignoreRequests: {
+    ...boolean,
+    description:
+      'the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group',
+  },
+}
+
 export const supersedeQuery = {
   supersede: {
     ...boolean,

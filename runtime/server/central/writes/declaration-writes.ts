@@ -174,9 +174,9 @@ function stoppedWarnings(prepared: Prepared | undefined): readonly string[] {
 
 function entriesJob(context: WritesContext, change: EntryChange, caller: Caller) {
   refuseInvalidEntries(change.set)
-  const { supersede = false, urgent = false, isRollback } = change
+  const { supersede = false, urgent = false, ignoreRequests = false, isRollback } = change
   const action = isRollback === true ? ROLLBACK_ACTION : 'config.change'
-  const submission = jobRequest(context, caller, action, { supersede, urgent })
+  const submission = jobRequest(context, caller, action, { supersede, urgent, ignoreRequests })
   const prepare = (preparation: Preparation): Sliced<PreparedApply> =>
     isRollback === true
       ? asSliced(prepareConfigUndo(preparation, submission, change))

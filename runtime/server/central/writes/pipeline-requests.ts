@@ -123,6 +123,11 @@ export function proposalFor(
       'KONOR_ENGINE_NOT_POSSIBLE',
       'these files need a change request, which cannot store --urgent, --supersede or --on-failure. Apply them without that flag. A publisher can add --urgent to konor request publish',
     )
+  if (options.ignoreRequests === true)
+    throw new KonorError(
+      'KONOR_ENGINE_NOT_POSSIBLE',
+      'these files need a change request, which cannot store --ignore-requests. Apply them without that flag. If requests then stop the change, a publisher can run konor rollout retry GROUP --ignore-requests',
+    )
   const { sources, documents } = changingFiles(apply, prepared.from?.settled)
   const read = readerWith(registry, sources, () => documents)
   const { message = '' } = caller

@@ -57,6 +57,8 @@ export function carriesJobsAhead(view: StateView, paths: ReadonlyMap<string, Cha
 export function mustRunAlone(view: StateView, job: JobContext, group: string): boolean {
   // An immediate job would interrupt its carrier. A retry has values that have failed before.
   if (job.immediate !== undefined || job.kind === 'retry') return true
+  // The requests of other jobs must still be judged, and those of this job must not.
+  if (job.ignoresRequests) return true
   // `rollback-all` rolls back the job's own revisions, so those must have all of its values and no others.
   if (job.onFailure === 'rollback-all' && job.groups.length > 1) return true
   return revisionsSinceFailedBatch(view, job, group).some(

@@ -176,6 +176,7 @@ function* compileUnordered(
             ? pins.ownHead(path, head)
             : pins.firstPinFor(group, upstreamAfter(view, groups, group), path, pins.ownHead(path, head)),
         )),
+    policyFor: delivery?.job.ignoresRequests && withoutRequestWatch,
     needsRevision:
       immediate &&
       needsImmediateRevision(view, declaredGroupNames(request), request.withdrawn, immediate === 'undo'),
@@ -186,10 +187,7 @@ function* compileUnordered(
   const regular =
     retry === undefined
       ? yield* compilePlanSliced(desired, observed, entriesOf)
-      : planRetry(retry, observed, entriesOf, touched, {
-          ...desired,
-          policyFor: delivery?.job.ignoresRequests && withoutRequestWatch,
-        })
+      : planRetry(retry, observed, entriesOf, touched, desired)
   // Waves and bakes for a bundle that every node already runs would only delay the next change.
   const isCorrection = retry === undefined && immediate === undefined && followsRollback(view, regular)
   if ((request.skipsPolicyIfSame === true || isCorrection) && keepsEveryBundle(regular))

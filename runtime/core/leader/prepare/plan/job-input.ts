@@ -39,7 +39,9 @@ export function jobOf(
     ...(caller.message === undefined ? {} : { message: caller.message }),
     ...fields,
     groups,
-    planDigest: fields.immediate === undefined ? (options.planDigest ?? null) : null,
+    // The caller may have named the plan without `ignoreRequests`, which has another digest.
+    planDigest:
+      fields.immediate === undefined && options.planDigest ? (plan?.digest ?? options.planDigest) : null,
     onFailure: fields.onFailure ?? options.onFailure ?? 'keep',
     locks: groups.filter(group => !unlocked.has(group)).map(lockOf),
     plan: compiled === undefined ? null : packPlan(compiled.plan),

@@ -41,6 +41,7 @@ import {
   type Replacement,
   replacementFor,
 } from './replace-jobs.ts'
+import { refuseMarkedTakeover } from './ignored-requests.ts'
 import { isDeletionQueued } from './replacing-plans.ts'
 import { adoptedGroups, isAdopted, jobsAwaitingThaw } from '../../adopted-groups.ts'
 import { groupNamed } from '../../state-queries.ts'
@@ -243,6 +244,7 @@ function* planOrdinary(draft: Draft): Sliced<PlannedJob> {
   const fields: Partial<JobInput> = {
     ...(request.skipsWait === true && { skipsWait: true }),
     ...(request.options.skipRejected === true && { skipsRejected: true }),
+    ...ignoresRequestsField(request),
     ...passesSchemasField(preparation.view, request),
     ...lineageFields(request, replacement.ended),
     ...streakField(replacement.ended, request.caller.principal),
@@ -264,9 +266,11 @@ function* planOrdinary(draft: Draft): Sliced<PlannedJob> {
 function* planQueued(draft: Draft, ahead: readonly JobContext[]): Sliced<PlannedJob> {
   const { preparation, request, own } = draft
   const replacement = replacementFor(preparation, own, ahead)
+  refuseMarkedTakeover(preparation, own, replacement)
   const fields: Partial<JobInput> = {
     ...(request.skipsWait === true && { skipsWait: true }),
     ...(request.options.skipRejected === true && { skipsRejected: true }),
+    ...ignoresRequestsField(request),
     ...passesSchemasField(preparation.view, request),
     ...lineageFields(request, replacement.ended),
     behind: ahead.map(({ id }) => id),
@@ -286,6 +290,7 @@ function* planUrgent(draft: Draft): Sliced<PlannedJob> {
   const fields: Partial<JobInput> = {
     immediate: 'urgent',
     skipsWait: true,
+    ...ignoresRequestsField(request),
     ...(mayEndFreeze(preparation, request) && { passesFreeze: true }),
     ...passesSchemasField(preparation.view, request),
     ...lineageFields(request, replacement.ended),
@@ -322,6 +327,10 @@ function* planUndo(draft: Draft): Sliced<PlannedJob> {
     },
     body: bodyOf(compiled, replacement, undone.length > 0 ? { undone: undone.map(({ id }) => id) } : {}),
   }
+}
+
+function ignoresRequestsField({ options }: JobRequest): Pick<JobInput, 'ignoresRequests'> {
+  return options.ignoreRequests === true ? { ignoresRequests: true } : {}
 }
 
 /** Returns the fields that name what a job undoes and replaces. */
@@ -417,6 +426,7 @@ function newJobOf(
     layers: intent.layers,
     isImmediate: intent.immediate !== undefined,
     isSuperseding: request.options.supersede === true,
+    ignoresRequests: request.options.ignoreRequests === true,
     absorbed: intent.immediate === undefined ? jobsAwaitingThaw(preparation.view, compile.adopted ?? []) : [],
     stopsOrder: job =>
       intent.immediate === 'undo' &&
@@ -430,7 +440,7 @@ function newJobOf(
 
 function compileDraft(
   { preparation, request, compile, own, replacement }: Draft,
-  job: Pick<JobInput, 'immediate' | 'skipsWait' | 'skipsRejected' | 'groupValues'>,
+  job: Pick<JobInput, 'immediate' | 'skipsWait' | 'skipsRejected' | 'ignoresRequests' | 'groupValues'>,
 ): Sliced<CompiledJob> {
   const { ended, replans, changes, layers } = replacement
   const { view } = preparation
@@ -454,7 +464,7 @@ function compileDraft(
     delivery: {
       job: { id: request.id, ...job, createdSeq: Infinity },
       changeOf: path => changes.get(path),
-      carries: carriesJobsAhead(view, changes),
+      ...(!job.ignoresRequests && { carries: carriesJobsAhead(view, changes) }),
       ended: gone,
       declared: own.changes,
     },

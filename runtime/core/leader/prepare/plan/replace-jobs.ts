@@ -55,6 +55,8 @@ export interface NewJob {
   /** An immediate job must not deliver other changes, so it takes none over. */
   readonly isImmediate: boolean
   readonly isSuperseding: boolean
+  /** The changes that it would take over must not lose the judgment of their requests. */
+  readonly ignoresRequests?: boolean
   /** Jobs that it takes over even if they share no key with it. */
   readonly absorbed?: readonly JobContext[]
   /** Whether it rolls back part of this job. No later group may then receive the rest, as after any rollback. */
@@ -167,7 +169,8 @@ function partsOf(job: JobContext): ReadonlySet<string> {
  * again. It must not revive a stopped change, or restart another Namespace's, in a group that it does not concern.
  */
 function keptParts(preparation: Preparation, own: NewJob, job: JobContext): ReadonlySet<string> {
-  if (own.isImmediate || job.kind === 'retry') return partsOf(job)
+  if (own.isImmediate || own.ignoresRequests || job.ignoresRequests || job.kind === 'retry')
+    return partsOf(job)
   const { view } = preparation
   const groupsOf = (path: string): readonly string[] => groupsLayering(view, path).map(({ name }) => name)
   const concerned = new Set([...own.layers, ...[...own.changes.keys()].flatMap(groupsOf)])
