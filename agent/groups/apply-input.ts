@@ -18,6 +18,7 @@ import {
   type GroupState,
   inheritedAcksFor,
   type InputOf,
+  isUnlisted,
   oldLoopsAfterFallback,
   toStage,
 } from './group-state.ts'
@@ -31,7 +32,7 @@ import {
   lastMessageOf,
   withSilence,
 } from './process-table.ts'
-import { restoredBake, withLiveness } from './bake.ts'
+import { restoredBake, withLiveness, withoutUnlisted } from './bake.ts'
 import { newBootLoopGuard } from './boot-loop-guard.ts'
 import { candidateState, servedState } from './group-views.ts'
 import { followCandidateCrashes, keepCommittedCrashes } from './candidate-crashes.ts'
@@ -157,6 +158,9 @@ function onDesired(draft: Draft, desire: DesiredState, proof: CommittedProof | u
   if (refusesConflict(draft, desire)) return
   const newest = desire.removed ? null : (proof ?? draft.state.proof)
   change(draft, { desire, isFromPeer: false, proof: newest })
+  const { state } = draft
+  if (state.bake !== null)
+    change(draft, { bake: withoutUnlisted(state.bake, name => isUnlisted(state, name)) })
   beginMitigation(draft)
   retarget(draft, desire)
 }

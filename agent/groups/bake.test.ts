@@ -422,6 +422,19 @@ for (const phase of ['before', 'after'])
     t.is(driver.report.progress?.phase, 'rejected')
   })
 
+test('a service that stopped cleanly holds the bake only while it is listed', t => {
+  const driver = baking()
+  driver.desire({ ...wanted(), processes: ['shop'] })
+  driver.register(process('store'))
+  driver.acknowledge(process('store'))
+  stop(driver, process('shop'))
+  driver.pass(BAKE_MS)
+  t.false(isBaked(driver))
+  driver.desire({ ...wanted(), processes: ['store'] })
+  t.true(isBaked(driver))
+  t.deepEqual(driver.report.ended, ['shop'])
+})
+
 test('an unlisted process that starts during the bake holds it only until it acknowledges', t => {
   const driver = baking()
   driver.desire({ ...wanted(), processes: ['shop'] })

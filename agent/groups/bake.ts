@@ -269,9 +269,7 @@ export function withStop(
   const upMs = now.monotonicMs - (upSince(known.run) ?? now.monotonicMs)
   const isRequested = needsRestart && upMs < REQUESTED_STOP_MS
   const hasEnded = known.isService && isUnlisted && !isRequested && !isUnstable(known)
-  const next = hasEnded
-    ? { ...bake, ended: [...new Set(bake.ended).add(process)].slice(0, TRACKED_MAX) }
-    : bake
+  const next = hasEnded ? withEnded(bake, process) : bake
   const isService = known.isService && !hasEnded
   const lifeMs = hasEnded ? Math.max(upMs, now.monotonicMs - connectedAtMs) : upMs
   if (!isService && lifeMs < ONE_OFF_MS && known.restarts === 0) return withProcess(next, process, undefined)
@@ -280,6 +278,21 @@ export function withStop(
   const cause = isRequested || known.run.is === 'starting' ? 'change' : 'stop'
   const run = { is: 'down', instance, wallMs: now.wallMs, dueMs, cause } as const
   return withProcess(next, process, { ...known, isService, run })
+}
+
+/** Stops waiting for the services that stopped cleanly and are no longer listed, as after a rename. */
+export function withoutUnlisted(bake: Bake, isUnlisted: (process: string) => boolean): Bake {
+  let next = bake
+  for (const [process, known] of bake.processes) {
+    const { isService, run } = known
+    if (isService && run.is === 'down' && run.cause === 'stop' && !isUnstable(known) && isUnlisted(process))
+      next = withProcess(withEnded(next, process), process, undefined)
+  }
+  return next
+}
+
+function withEnded(bake: Bake, process: string): Bake {
+  return { ...bake, ended: [...new Set(bake.ended).add(process)].slice(0, TRACKED_MAX) }
 }
 
 /** The last instance of a process lost its connection without `bye`. */
