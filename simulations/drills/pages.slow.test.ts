@@ -61,6 +61,26 @@ for (const [title, laterS, kind, pages] of [
     )
   })
 
+for (const [title, startS, pages] of [
+  ['a renamed service serves in its place', 120, false],
+  ['another service only restarted for the change', 10, true],
+] as const)
+  scenario(
+    `a clean stop after a change ${pages ? 'pages' : 'only warns'} if ${title}`,
+    LISTED,
+    async (t, shop) => {
+      const { cluster, stage, write, alerts } = shop
+      const services = [...cluster.processes.values()]
+      await write({ key: 'new' }, 20 + startS)
+      for (const { machine } of services)
+        cluster.startProcess(machine.name, { name: 'web', group: 'shop', requestsPerSecond: 10 })
+      await stage.wait(60)
+      await Promise.all(services.map(one => one.stop()))
+      await stage.wait(120)
+      t.is(alerts('failing-group').length, Number(pages))
+    },
+  )
+
 scenario('one killed process in a planned stop does not page, but most do', LISTED, async (t, shop) => {
   const { cluster, stage, alerts } = shop
   const services = [...cluster.processes.values()]

@@ -15,6 +15,9 @@ import type { StateView } from '../../core/kernel/kernel-state.ts'
 import { isUndo } from '../../core/leader/suspected-change.ts'
 import type { ProcessSample } from './anomalies/failing-process.ts'
 
+/** A process that starts within this time after a change may have restarted for it. */
+const RESTART_MS_MAX = 60_000
+
 export interface GroupFacts {
   readonly view: StateView
   readonly group: GroupContext
@@ -57,9 +60,16 @@ function absentState(facts: GroupFacts, sub: SubscriptionContext, process: strin
   if (absence === undefined)
     return sub.known?.some(one => one.process === process && one.instance !== '') ? 'missing' : 'idle'
   if (absence.cause === 'failed') return 'missing'
-  if (absence.cause === 'stopped') return isOrdinaryChange(facts, absence.after) ? 'missing' : 'idle'
+  if (absence.cause === 'stopped')
+    return isOrdinaryChange(facts, absence.after) && !hasSuccessor(sub) ? 'missing' : 'idle'
   if (!isOverdue(absence, facts.wallMs)) return 'idle'
   return absence.cause === 'interrupted' || isOutage(facts, sub, process) ? 'overdue' : 'idle'
+}
+
+/** After a rename, a process that `spec.processes` does not list yet has started, and serves the requests. */
+function hasSuccessor({ known = [], replacement }: SubscriptionContext): boolean {
+  const fromMs = (replacement?.atMs ?? Infinity) + RESTART_MS_MAX
+  return known.some(one => one.unlisted && works(one) && one.requests === 'counted' && one.sinceMs > fromMs)
 }
 
 /** Only the job shows that a revision is an undo. Without it, the stop is too old for a new alert. */
