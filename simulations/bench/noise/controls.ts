@@ -2,21 +2,24 @@
 
 import { type LoadEffect, warmUpFactor } from '../../cluster/varied-traffic.ts'
 import { afflict, type Symptom } from '../../company/symptoms.ts'
+import type { Range } from '../../drills/traffic-events.ts'
 import { CHANGE, type Phase, type Script } from './scene.ts'
 
 /** Harm that begins with the write must stop the change. Any other harm must page. */
-export type Control = Script
+export interface Control extends Script {
+  /** The harm begins with the write, but may show only after the commit. It must then page. */
+  readonly isLate?: true
+}
 
-function processHarm(name: string, symptom: Symptom, phases?: readonly Phase[]): Control {
+function processHarm(name: string, symptom: Symptom, afterS: Range = [2, 40]): Control {
   return {
     name,
     begins: 'write',
-    ...(phases && { phases }),
     play: scene =>
       afflict(
         scene.stage.cluster,
         { hung: new WeakSet() },
-        { symptom, groups: [scene.fleet.group], values: CHANGE, afterS: Math.round(scene.draw([2, 40])) },
+        { symptom, groups: [scene.fleet.group], values: CHANGE, afterS: Math.round(scene.draw(afterS)) },
       ),
   }
 }
@@ -33,7 +36,10 @@ export const CONTROLS: readonly Control[] = [
     perSecond: 0.1 * perSecond,
     refusalsPerSecond: refusalsPerSecond + 0.9 * perSecond,
   })),
-  processHarm('clean-exit', 'stopped', ['bake', 'commit']),
+  // A clean exit is evidence only within ten minutes after the process loaded the change. After a third wave, most
+  // nodes have had it for longer.
+  { ...processHarm('clean-exit', 'stopped'), phases: ['bake', 'commit'], nodes: [3, 3] },
+  { ...processHarm('late-clean-exit', 'stopped', [330, 570]), phases: BAKE, nodes: [1, 4], isLate: true },
   processHarm('crash-loop', 'crashing'),
   processHarm('hang', 'hung'),
   processHarm('failing-probe', 'unhealthy'),

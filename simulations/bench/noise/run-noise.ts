@@ -49,7 +49,7 @@ export async function runEvent(event: NoiseEvent, phase: Phase, seed: number): P
   const traceLines = await run(event, phase, seed, async (scene, watch) => {
     await begin(event, scene, watch)
     await event.play(scene)
-    await watch.waitForChange(PAUSE_S_MAX)
+    await watch.waitForChange()
     await scene.stage.wait(AFTERMATH_S)
     page = watch.page
     problem = problemOf(watch.job)
@@ -65,13 +65,13 @@ export async function runControl(control: Control, phase: Phase, seed: number): 
     if (watch.page !== undefined) scene.stage.fail(`a page came before the harm: ${watch.page}`)
     await control.play(scene)
     if (phase === 'bake' && control.begins === 'write') {
-      await watch.waitForChange(PAUSE_S_MAX)
+      await watch.waitForChange()
       const { state, needsPerson } = watch.job ?? {}
-      if (state !== 'failed' && needsPerson !== true) miss = `the job is ${state}`
-    } else {
-      await scene.stage.wait(PAGE_S_MAX, () => watch.page !== undefined)
-      if (watch.page === undefined) miss = 'no page came'
+      if (state === 'failed' || needsPerson === true) return
+      if (control.isLate !== true) return void (miss = `the job is ${state}`)
     }
+    await scene.stage.wait(PAGE_S_MAX, () => watch.page !== undefined)
+    if (watch.page === undefined) miss = 'no page came'
   })
   return { miss, traceLines }
 }
@@ -83,7 +83,7 @@ async function begin({ name, begins, prepare }: Script, scene: Scene, watch: Wat
   await scene.waitMinutes(BASELINE_MINUTES)
   watch.job = await stage.write('the change', CHANGE)
   if (phase !== 'bake') {
-    await watch.waitForChange(PAUSE_S_MAX)
+    await watch.waitForChange()
     await scene.waitMinutes(DELAY_MINUTES[phase])
   } else if (begins !== 'write') {
     const updated = begins === 'first-wave' ? 1 : 1 + scene.random.integer(nodes.length)
@@ -135,12 +135,12 @@ class Watch {
     this.#poll(stage.cluster)
   }
 
-  /** Waits until the job has ended, or has asked for a person for that time. */
-  async waitForChange(pauseS: number): Promise<void> {
+  /** Waits until the job has ended, or has asked for a person for too long. */
+  async waitForChange(): Promise<void> {
     let askedS = 0
     await this.#stage.wait(CHANGE_S_MAX, () => {
       askedS = this.job?.needsPerson === true ? askedS + 1 : 0
-      return this.job?.finishedAt !== undefined || askedS > pauseS
+      return this.job?.finishedAt !== undefined || askedS > PAUSE_S_MAX
     })
   }
 
