@@ -198,6 +198,7 @@ withKubernetes('passes idle workloads untested, and restores what Helm and kubec
   t.regex(changed.stderr, /untested: kube-sync on n1 in shop/)
   t.regex(changed.stderr, /none has no replicas, so it tests no change.*paused is paused/)
   t.is(await modeOf(await call('GET', 'deployments/none')), 'second')
+  t.regex((await cluster.konor('doctor', 'shop')).stdout, /workloads of the group run no pod/)
   const status = async () => (await cluster.konor('describe', 'group', 'shop', '-o', 'json')).stdout
   await run('helm', 'install', 'web', chart)
   await untilPods('second')
@@ -246,7 +247,7 @@ withKubernetes(
 )
 
 withKubernetes('a paused Deployment fails a mitigation, and gets it when it resumes', async t => {
-  const { call, set, start, untilPods } = await bindNamespace(t, kube, 'paused')
+  const { cluster, call, statuses, set, start, untilPods } = await bindNamespace(t, kube, 'paused')
   await call('POST', 'deployments', deployment('web'))
   await call('POST', 'deployments', deployment('worker'))
   const sync = start()
@@ -262,6 +263,12 @@ withKubernetes('a paused Deployment fails a mitigation, and gets it when it resu
   await call('PATCH', 'deployments/web', { spec: { paused: false } })
   await untilPods('still-off,still-off')
   t.like(await set('MODE=next'), { code: 0 })
+
+  for (const name of ['web', 'worker']) await call('PATCH', `deployments/${name}`, { spec: { paused: true } })
+  statuses.set('next', UNREADY)
+  const status = async () => (await cluster.konor('describe', 'group', 'shop')).stdout
+  const isOutage = async () => /unhealthy.*none of its pods is ready/.test(await status())
+  await pollUntil('an outage of paused workloads is reported', isOutage, LONG_POLL_OPTIONS)
 })
 
 withKubernetes('lost objects make kube-sync stale instead of unhealthy, and block no mitigation', async t => {

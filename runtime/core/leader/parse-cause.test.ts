@@ -43,3 +43,11 @@ test('the text of a process never selects a cause', t => {
   t.is(processCause({ ...app, said: 'waiting for Vault' })?.code, 'process-waiting')
   t.is(processCause({ ...app, said: 'waiting for the database', unhealthy: true }), undefined)
 })
+
+test('slow answers and stopped work are causes of the requests', t => {
+  for (const finding of [
+    'web got slower with the change: 9 ms',
+    'web has stopped its work mail with the change: it',
+  ])
+    t.deepEqual(parseCause(`check-failed: ${finding}`), { code: 'check-failed', check: 'requests' })
+})

@@ -467,3 +467,13 @@ test("under strict access, a read-only key previews a new Group or Policy of its
   for (const path of ['/bank/app', '/bank/none'])
     t.is((await diff(`Group new@/shop { sets: [${path}], policy: eventual }`)).status, 403)
 })
+
+test('a change request cannot store the mark that ignores requests', async t => {
+  const { ci, files } = await startShop(t)
+  const { body } = await ci(
+    'POST',
+    'apply?request=true&ignoreRequests=true',
+    manifests(...files({ limit: 2 })),
+  )
+  t.regex(body.detail, /cannot store --ignore-requests/)
+})
