@@ -165,7 +165,7 @@ export function readJsonLine(text: string, readMessage: MessageReader): LogEntry
 }
 
 /**
- * Caddy answers a request that no handler serves with an empty 200, and logs status 0. Version 2.11 marks it with `NOP`.
+ * Caddy answers a request that no handler serves with an empty 200, and logs status 0. Version 2.11 adds `NOP`.
  * In 2.6, only its duration differs: a client waits longer before it gives up, and `abort` logs a duration of 0.
  */
 function isUnhandledByCaddy({ msg, duration, resp_headers: headers }: JsonObject): boolean {

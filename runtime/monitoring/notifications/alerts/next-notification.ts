@@ -19,8 +19,8 @@ const CHANGES_NAMED_MAX = 3
 
 /**
  * Returns a receiver's next notification, or `undefined` if it is up to date. Active alerts come before resolved ones,
- * and critical before warning. The filters only apply to new alerts: an alert that the receiver no longer subscribes to is
- * not reported as resolved.
+ * and critical before warning. The filters only apply to new alerts: an alert that the receiver no longer subscribes to
+ * is not reported as resolved.
  */
 export function nextNotification(
   view: StateView,
