@@ -9,6 +9,7 @@ import type { Revision } from '../domain/revision.ts'
 const CHANGE_EFFECT_MAX_MS = 10 * 60_000
 /** Maximum number of process names in each list. */
 const NAMES_MAX = 64
+const REPLACEMENTS_MAX = 4
 
 /** A service without an instance that has acknowledged any values. */
 export interface Absence {
@@ -23,11 +24,13 @@ export interface Absence {
   readonly cause: 'starting' | 'unstarted' | 'interrupted' | 'stopped' | 'failed'
   /** The wall-clock time of the first such report. */
   readonly sinceMs: number
-  /** With `stopped`: the revision that had just replaced the values which it was running. */
-  readonly after?: Revision
+  /** With `stopped`: the revisions that had just replaced values which it was running, newest first. */
+  readonly after?: readonly Revision[]
+  /** When the node activated the first of those. */
+  readonly changedMs?: number
 }
 
-/** The last activation that changed the node's values, and the processes that ran the earlier ones. */
+/** An activation that changed the node's values, and the processes that ran the earlier ones. */
 interface Replacement {
   readonly revision: Revision
   readonly atMs: number
@@ -37,7 +40,8 @@ interface Replacement {
 /** Only alerts and findings read these fields of a subscription. Since fold version 35. */
 export interface Absences {
   readonly absences?: readonly Absence[] | undefined
-  readonly replacement?: Replacement | undefined
+  /** Newest first. */
+  readonly replacements?: readonly Replacement[] | undefined
 }
 
 /** A subscription after its last report. */
@@ -78,8 +82,9 @@ export function workingProcesses(nodes: readonly Reported[]): ReadonlySet<string
 }
 
 export function absencesAfter(before: Reported, report: GroupReport, wallMs: number): Absences {
-  const replacement = replacementAfter(before, report, wallMs)
-  const isRecent = replacement !== undefined && wallMs - replacement.atMs <= CHANGE_EFFECT_MAX_MS
+  const replacements = [...replacementIn(before, report, wallMs), ...(before.replacements ?? [])]
+    .filter(({ atMs }) => wallMs - atMs <= CHANGE_EFFECT_MAX_MS)
+    .slice(0, REPLACEMENTS_MAX)
   const { programs = [] } = report
   const absences = namesOf(programs.filter(one => !hasAcknowledged(one))).flatMap((process): Absence | [] => {
     const instances = programs.filter(one => one.process === process)
@@ -87,10 +92,14 @@ export function absencesAfter(before: Reported, report: GroupReport, wallMs: num
     const cause = instances.some(hasAcknowledged) ? undefined : causeOf(before, instances, known?.cause)
     if (cause === undefined) return []
     if (cause === known?.cause) return known
-    const followsChange = cause === 'stopped' && isRecent && replacement.processes.includes(process)
-    return { process, cause, sinceMs: wallMs, ...(followsChange && { after: replacement.revision }) }
+    const reached = replacements.filter(one => cause === 'stopped' && one.processes.includes(process))
+    const change = reached[0] && { after: reached.map(one => one.revision), changedMs: reached[0].atMs }
+    return { process, cause, sinceMs: wallMs, ...change }
   })
-  return { absences: absences.length === 0 ? undefined : absences, replacement }
+  return {
+    absences: absences.length === 0 ? undefined : absences,
+    replacements: replacements.length === 0 ? undefined : replacements,
+  }
 }
 
 /** Returns undefined for a service that has connected again. */
@@ -112,16 +121,15 @@ function causeOf(
   return active === null ? 'starting' : 'unstarted'
 }
 
-function replacementAfter(
-  { digest, known = [], replacement }: Reported,
+function replacementIn(
+  { digest, known = [] }: Reported,
   report: GroupReport,
   atMs: number,
-): Replacement | undefined {
-  if (digest === report.digest) return replacement
-  const processes = namesOf(known.filter(hasAcknowledged))
+): readonly Replacement[] {
+  const processes = digest === report.digest ? [] : namesOf(known.filter(hasAcknowledged))
   return report.active === null || processes.length === 0
-    ? undefined
-    : { revision: report.active, atMs, processes }
+    ? []
+    : [{ revision: report.active, atMs, processes }]
 }
 
 function hasAcknowledged({ state, revision }: ProcessReport): boolean {

@@ -207,3 +207,37 @@ scenario('after a power cut, a service has five minutes to start again', LISTED,
   await stage.wait(60)
   t.regex(alerts('failing-group').join(), /app processes are not running on 2 of 3 nodes/)
 })
+
+for (const [failure, laterS] of [
+  ['hang', 30],
+  ['kill', 400],
+] as const)
+  scenario(`nodes that stopped earlier do not hide a ${failure} on all others`, LISTED, async (t, shop) => {
+    const { cluster, stage, alerts } = shop
+    const [serving, ...idle] = cluster.processes.values()
+    for (const one of idle) await one.stop()
+    await stage.wait(laterS)
+    serving?.hang()
+    if (failure === 'kill') await serving?.stop()
+    await stage.wait(90)
+    t.regex(alerts('failing-group').join(), /on 1 of 1 nodes/)
+  })
+
+scenario('a planned stop does not make an earlier fault an outage', LISTED, async (t, { cluster, stage }) => {
+  cluster.processes.get('n1/app')?.hang()
+  await stage.wait(90)
+  await stopAll(cluster)
+  await stage.wait(60)
+  await restart(cluster, 'central')
+  await stage.wait(150)
+  t.false(alertKinds(cluster).includes('failing-group'))
+})
+
+scenario('a kill switch between a change and a clean stop hides neither', LISTED, async (t, shop) => {
+  const { cluster, stage, write, alerts } = shop
+  const id = await write({ key: 'new' }, 120)
+  await write({ other: 'off' }, 30, { urgent: true })
+  await stopAll(cluster)
+  await stage.wait(90)
+  t.regex(alerts('failing-group').join(), RegExp(`undo ${id}$`))
+})

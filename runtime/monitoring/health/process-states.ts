@@ -5,6 +5,7 @@ import { faultOf, momentaryFaultOf, works } from '../../../actors/domain/process
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
 import {
+  type Absence,
   absenceOf,
   isOverdue,
   isStartingBesideOthers,
@@ -12,7 +13,7 @@ import {
 } from '../../../actors/subscription/absences.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
-import { isUndo } from '../../core/leader/suspected-change.ts'
+import { isReverted, isUndo } from '../../core/leader/suspected-change.ts'
 import type { ProcessSample } from './anomalies/failing-process.ts'
 
 /** A process that starts within this time after a change may have restarted for it. */
@@ -45,6 +46,8 @@ export function stateOf(
   if (isStartingBesideOthers(sub, process, facts.working, facts.wallMs)) return 'idle'
   const unhealthy = instances.find(one => one.unhealthy)
   if (unhealthy !== undefined) return unhealthy.revision === null ? 'starting' : 'unhealthy'
+  // `kube-sync` cannot see its pods, so they have not recovered.
+  if (instances.some(({ slow, state }) => slow && state === 'stale')) return 'down'
   if (!instances.some(({ state }) => state === 'gone' || state === 'refused')) return 'healthy'
   if (!instances.every(one => one.state === 'gone' || faultOf(one) === 'failing')) return 'down'
   if (facts.group.processes?.includes(process)) return absentState(facts, sub, process)
@@ -61,22 +64,26 @@ function absentState(facts: GroupFacts, sub: SubscriptionContext, process: strin
     return sub.known?.some(one => one.process === process && one.instance !== '') ? 'missing' : 'idle'
   if (absence.cause === 'failed') return 'missing'
   if (absence.cause === 'stopped')
-    return isOrdinaryChange(facts, absence.after) && !hasSuccessor(sub) ? 'missing' : 'idle'
+    return changeBefore(facts, absence) !== undefined && !hasSuccessor(sub, absence) ? 'missing' : 'idle'
   if (!isOverdue(absence, facts.wallMs)) return 'idle'
   return absence.cause === 'interrupted' || isOutage(facts, sub, process) ? 'overdue' : 'idle'
 }
 
 /** After a rename, a process that `spec.processes` does not list yet has started, and serves the requests. */
-function hasSuccessor({ known = [], replacement }: SubscriptionContext): boolean {
-  const fromMs = (replacement?.atMs ?? Infinity) + RESTART_MS_MAX
+function hasSuccessor({ known = [] }: SubscriptionContext, { changedMs = Infinity }: Absence): boolean {
+  const fromMs = changedMs + RESTART_MS_MAX
   return known.some(one => one.unlisted && works(one) && one.requests === 'counted' && one.sinceMs > fromMs)
 }
 
-/** Only the job shows that a revision is an undo. Without it, the stop is too old for a new alert. */
-function isOrdinaryChange({ view, group }: GroupFacts, revision: Revision | undefined): boolean {
-  const change = group.revisions.find(one => one.revision === revision)
-  if (change === undefined || change.kind === 'restore' || change.isUrgent) return false
-  return view.get(jobAddress(change.job)) !== undefined && !isUndo(view, change)
+/** Returns the ordinary change that a clean stop followed. One that was rolled back before the stop does not count. */
+export function changeBefore({ view, group }: GroupFacts, { after = [] }: Absence): Revision | undefined {
+  return after.find((revision, index) => {
+    const change = group.revisions.find(one => one.revision === revision)
+    if (change === undefined || change.kind === 'restore' || change.isUrgent) return false
+    // Only the job shows that a revision is an undo. Without it, the stop is too old for a new alert.
+    if (view.get(jobAddress(change.job)) === undefined || isUndo(view, change)) return false
+    return index === 0 || (change.outcome === 'committed' && !isReverted(view, group, change))
+  })
 }
 
 /**

@@ -30,7 +30,7 @@ export function describeSymptoms(
   const failing = nodes.filter(one => one.symptoms.length > 0).length
   // Times, addresses and process IDs differ between the nodes.
   const [reason] = commonestFirst(
-    symptoms.flatMap(one => (one.reason ? lineOf(one.reason) : [])),
+    symptoms.flatMap(one => (one.reason ? reasonLine(one.reason) : [])),
     line => line.replaceAll(/\d+/g, '0'),
   )
   return {
@@ -56,7 +56,7 @@ function commonestFirst<Item>(items: readonly Item[], keyOf: (item: Item) => str
 }
 
 /** Of a program's output, returns the first error message, or else the last line. */
-function lineOf(reason: string): string {
+export function reasonLine(reason: string): string {
   const lines = reason.split('\n').filter(line => line.trim() !== '')
   const line = visibleText((lines.find(isErrorLine) ?? lines.at(-1) ?? '').trim())
   return line.length <= REASON_LENGTH_MAX ? line : `${line.slice(0, REASON_LENGTH_MAX - 1).toWellFormed()}…`

@@ -3,7 +3,7 @@ import { alertAddress, groupAddress } from '../../../actors/domain/addresses.ts'
 import { works, worksNow } from '../../../actors/domain/process-health.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { GroupContext } from '../../../actors/group/context.ts'
-import { isOverdue } from '../../../actors/subscription/absences.ts'
+import { absenceOf, isOverdue } from '../../../actors/subscription/absences.ts'
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
 import { contextAt, isInState, liveContexts } from '../../core/kernel/actor-record.ts'
 import type { StateView } from '../../core/kernel/kernel-state.ts'
@@ -24,6 +24,7 @@ import {
   symptomsOf,
   withSample,
 } from './anomalies/failing-process.ts'
+import { withoutIdleServices } from './idle-services.ts'
 import {
   afterUrgentAlert,
   type Evaluation,
@@ -32,7 +33,7 @@ import {
   unhealthyNodesAlert,
   withSymptoms,
 } from './judge-symptoms.ts'
-import { type GroupFacts, groupFacts, stateOf } from './process-states.ts'
+import { changeBefore, type GroupFacts, groupFacts, stateOf } from './process-states.ts'
 
 /** Maximum number of process names with a history, per node and group. */
 const PROCESSES_MAX = 64
@@ -120,7 +121,11 @@ export class FailureWatch {
       const isRaised = (kind: AnomalyKind): boolean => hasAlert(view, group, kind)
       const at = { ...facts, monotonicMs: nowMs, isRaised }
       const judged = withSymptoms(
-        members.flatMap(sub => judgedNode(at, sub, nodes.get(sub.node)) ?? []),
+        withoutIdleServices(
+          at,
+          members,
+          members.flatMap(sub => judgedNode(at, sub, nodes.get(sub.node)) ?? []),
+        ),
         ({ is, onset }) => is !== 'flagged' || onset >= (undoneIn ?? 0),
       )
       const lasting = groupFailure(
@@ -181,7 +186,6 @@ function withoutRepaired(
   return { ...history, processes: new Map(processes) }
 }
 
-/** A service that has never started on a node is evidence for neither side, so that node does not count. */
 function judgedNode(
   at: Evaluation & GroupFacts,
   sub: SubscriptionContext,
@@ -200,21 +204,23 @@ function judgedNode(
   // A policy may roll a revision back after its commit.
   const isKept = ({ onset }: Symptom): boolean =>
     !at.group.revisions.some(({ revision, outcome }) => revision === onset && outcome !== 'committed')
-  const kept = symptoms.filter(isKept)
-  const untested = (sub.absences ?? []).flatMap(({ process, cause }) =>
-    cause === 'starting' &&
-    stateOf(at, sub, process) === 'idle' &&
-    kept.every(one => one.process !== process || !one.isLasting)
-      ? process
-      : [],
-  )
-  if (untested.length > 0 && known.every(({ process }) => untested.includes(process))) return undefined
   return {
     node,
-    processes: [...known.map(({ process }) => process), ...finished].filter(name => !untested.includes(name)),
+    processes: [...known.map(({ process }) => process), ...finished],
     hasRunningProcess: known.some(({ state }) => state === 'running'),
-    symptoms: kept.filter(({ process }) => !untested.includes(process)),
+    symptoms: symptoms.filter(isKept).map(one => withChangeBeforeStop(one, at, sub)),
   }
+}
+
+/** The alert must not advise undoing a kill switch that came between a change and the stop. */
+function withChangeBeforeStop(
+  symptom: ProcessSymptom,
+  facts: GroupFacts,
+  sub: SubscriptionContext,
+): ProcessSymptom {
+  const absence = symptom.is === 'missing' ? absenceOf(sub, symptom.process) : undefined
+  const onset = absence && changeBefore(facts, absence)
+  return onset !== undefined && isCommitted(facts.group, onset) ? { ...symptom, onset } : symptom
 }
 
 /** After a restart of central, only the agents know the crash loops that keep a warning raised. */

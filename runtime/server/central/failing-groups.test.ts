@@ -485,3 +485,15 @@ test('a page has the commonest reason, which a crash loop reports only between t
   t.true(alert()?.summary.startsWith(`web is failing: ${text}`), alert()?.summary)
   t.true(failure()?.summary.startsWith(text))
 })
+
+test('an error of the Kubernetes API does not end the page for broken pods', async t => {
+  const { report, pass, alert } = await setup(t)
+  await report(ALL, { slow: true, unhealthy: true })
+  await pass(50)
+  await report(ALL, { slow: true, state: 'stale' })
+  await pass(60)
+  t.truthy(alert())
+  await report(ALL, { slow: true })
+  await pass(30)
+  t.is(alert(), undefined)
+})
