@@ -27,6 +27,11 @@ export interface Release {
 
 /** A symptom with this delay begins after staging's bakes, early in the soak. */
 const LATE_S = 50
+/** After this time without a change, a person no longer suspects one. */
+const REST_S = 11 * 60
+
+/** Only the rules that `guarded-strict` adds to `guarded` stop these. */
+const STRICT_HARMS = ['fail-route', 'refuse-requests', 'answer-slowly', 'stop-work'] as const
 
 /** Each harm, with the place in which it begins. */
 const HARMS = [
@@ -34,12 +39,17 @@ const HARMS = [
     ([...SYMPTOMS, 'reject', 'crash-loop'] as const).map(harm => ({ when, harm })),
   ),
   ...SYMPTOMS.map(harm => ({ when: 'soak' as const, harm })),
-  { when: 'staging', harm: 'fail-route' } as const,
+  // Staging's scaled bake is too short to notice stopped work.
+  ...STRICT_HARMS.map(harm => ({ when: harm === 'stop-work' ? 'production' : 'staging', harm }) as const),
 ]
 
-/** Consecutive seeds take turns, so that any 20 of them meet each choice. */
+/** Consecutive seeds take turns, so that any 23 of them meet each choice. */
 function inTurn<Choice>({ seed }: Company, choices: readonly Choice[]): Choice {
   return choices[seed % choices.length] as Choice
+}
+
+function isSymptom(harm: string): harm is Symptom {
+  return SYMPTOMS.some(symptom => symptom === harm)
 }
 
 /** Breaks one production service shortly before a change reaches it, or during its waves. Returns its repair. */
@@ -109,7 +119,7 @@ export async function harmfulMerge(company: Company): Promise<void> {
   const { staging, production } = path === SHOP ? SERVICES[0] : random.pick(SERVICES)
   const { when, harm } = inTurn(company, HARMS)
   const groups = when === 'production' ? [production] : [staging, production]
-  const isImmediate = harm === 'reject' || harm === 'crash-loop' || harm === 'fail-route'
+  const isImmediate = !isSymptom(harm)
   const values = {
     limit: isImmediate
       ? harmfulValue(
@@ -191,12 +201,13 @@ async function expectAlerts(
   groups: readonly string[],
   symptom: Symptom,
 ): Promise<void> {
-  const isObvious = symptom !== 'failing-requests'
+  const isFailing = symptom === 'failing-requests'
+  const isObvious = !isFailing && symptom !== 'stopped'
   await Promise.all(
-    SERVICES.filter(({ platform }) => isObvious || platform === 'hosts')
+    SERVICES.filter(({ platform }) => !isFailing || platform === 'hosts')
       .flatMap(({ staging, production }) => [staging, production])
       .filter(group => groups.includes(group))
-      .map(group => checker.alerts.expect({ group, what: `${SERVICE} is ${symptom}`, isObvious })),
+      .map(group => checker.alerts.expect({ group, process: SERVICE, symptom, isObvious })),
   )
 }
 
@@ -256,7 +267,21 @@ export async function partialOutage(company: Company): Promise<void> {
     groups: [group],
     ...(!isRare && { nodes: nodesOf(company, [group]).slice(0, 2) }),
   })
-  await checker.alerts.expect({ group, what: `${process} is ${symptom}`, isObvious })
+  await checker.alerts.expect({ group, process, symptom, isObvious })
   repair()
   endAlerts()
+}
+
+/** Long after the last change, a person stops a service everywhere for maintenance. That warns, and must not page. */
+export async function plannedStop(company: Company): Promise<void> {
+  const { cluster, checker, random } = company
+  await checker.alerts.waitUntilCleared()
+  await pause(company, REST_S, REST_S)
+  const { production: group } = random.pick(SERVICES)
+  const endWarnings = checker.alerts.allow([group], 'warnings')
+  const repair = afflict(cluster, checker, { symptom: 'stopped', groups: [group] })
+  await checker.alerts.expect({ group, process: SERVICE, symptom: 'stopped', isObvious: false })
+  await pause(company, 120, 360)
+  repair()
+  endWarnings()
 }

@@ -5,10 +5,12 @@ import type { Cluster } from '../cluster/cluster.ts'
 import type { SimulatedProcess } from '../cluster/simulated-process.ts'
 import { describeValues, type Wanted } from '../drills/incidents/incident-stage.ts'
 import { SERVICE } from '../drills/platforms.ts'
-import { AlertChecker, CLEARED_MS } from './alert-checker.ts'
+import { AlertChecker } from './alert-checker.ts'
 
 /** A person accepts this delay between a result and the values, which covers an agent's reconnect. */
 const ARRIVAL_MS = 30_000
+/** A warning about a change stays for an hour after its commit. */
+const CONVERGED_MS = 65 * 60_000
 const POLL_MS = 5_000
 const WATCH_MS = 1_000
 
@@ -125,7 +127,7 @@ export class PromiseChecker {
   /** Promise 5: once all faults have ended, the alerts end, and each service runs its group's committed values. */
   async convergence(): Promise<void> {
     const { admin, world } = this.#cluster
-    const untilMs = world.nowMs + CLEARED_MS
+    const untilMs = world.nowMs + CONVERGED_MS
     while (world.nowMs < untilMs && (await this.#divergence()) !== undefined) await admin.wait(POLL_MS)
     this.#record(5, await this.#divergence())
   }

@@ -2,11 +2,12 @@ import { readRecords } from '../checkers/evidence.ts'
 import { Cluster } from '../cluster/cluster.ts'
 import { Fleet } from '../drills/fleet.ts'
 import { OrdinaryEvents } from '../drills/ordinary-events.ts'
+import { repeatTrafficEvents } from '../drills/traffic-events.ts'
 import { Injector } from '../faults/injector.ts'
 import { runTrace } from '../trace/run-trace.ts'
 import type { TraceLine } from '../world/trace-log.ts'
 import { World } from '../world/world.ts'
-import { busyHour, type Company, harmfulMerge, outage, partialOutage } from './episodes.ts'
+import { busyHour, type Company, harmfulMerge, outage, partialOutage, plannedStop } from './episodes.ts'
 import { Operator } from './operator.ts'
 import { PromiseChecker, type Trial } from './promises.ts'
 import { SERVICES, TOPOLOGY } from './setup.ts'
@@ -71,6 +72,7 @@ async function play(company: Company): Promise<void> {
     await checker.alerts.waitUntilCleared()
     await partialOutage(company)
     for (const one of events) one.isStopped = true
+    if (company.seed % 4 === 3) await plannedStop(company)
     await checker.convergence()
   })
 }
@@ -82,6 +84,7 @@ function startEvents(cluster: Cluster): readonly OrdinaryEvents[] {
       const source = new OrdinaryEvents(new Fleet(cluster, group), injector, EVENT_SPEED)
       source.start(group === staging ? events.slice(0, 1) : events)
       if (index === 0 && group === production) source.start(['failover'])
+      if (group === production) void repeatTrafficEvents(source)
       return source
     }),
   )

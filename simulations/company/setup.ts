@@ -8,7 +8,7 @@ import {
   type Topology,
 } from '../cluster/topology.ts'
 import type { OrdinaryEvent } from '../drills/ordinary-events.ts'
-import { platformNodes, SERVICE, WORKER } from '../drills/platforms.ts'
+import { platformNodes, SERVICE, withVariedTraffic, WORKER } from '../drills/platforms.ts'
 
 /** The pipeline applies the first two ConfigSets. People request changes of the third. All need approval. */
 export const SHARED = '/shared'
@@ -45,31 +45,17 @@ export const SERVICES = [
 ] as const satisfies readonly Service[]
 
 const STAGING_NODES = 2
-/** The waves add one, two and three nodes. */
+/** The waves add one, two, two and one node. */
 const PRODUCTION_NODES = 6
 
 // Reboots and the product's grace periods are not scaled, so the timeout is a fifth as long.
-const COMMON_OPTIONS = {
-  progressTimeout: '3m',
-  onRefusals: 'rollback',
-  onBrokenRoute: 'rollback',
-  onSlow: 'rollback',
-  onStoppedWork: 'rollback',
-} as const
+const progressTimeout = '3m'
 
-const STAGING_POLICY: PolicyPlan = {
-  uses: 'guarded',
-  with: { waves: [1, '100%'], bake: '20s', ...COMMON_OPTIONS },
-}
+const STAGING_POLICY: PolicyPlan = { uses: 'guarded-strict', with: { bake: '20s', progressTimeout } }
+/** The budget is one node, as the checklist suggests for a small group. */
 const PRODUCTION_POLICY: PolicyPlan = {
-  uses: 'guarded',
-  with: {
-    waves: [1, { perLabel: 'zone', count: 1 }, '25%', '100%'],
-    bake: '40s',
-    // One node, which the checklist's 5 % allows in a group of 20.
-    failureBudget: 1,
-    ...COMMON_OPTIONS,
-  },
+  uses: 'guarded-strict',
+  with: { bake: '40s', progressTimeout, failureBudget: 1 },
 }
 
 export const TOPOLOGY: Topology = {
@@ -81,10 +67,12 @@ export const TOPOLOGY: Topology = {
       { ...common, name: production, policy: PRODUCTION_POLICY, after: { groups: [staging], soak: '2m' } },
     ]
   }),
-  nodes: SERVICES.flatMap(({ platform, staging, production }) => [
-    ...platformNodes(platform, staging, STAGING_NODES, `${staging}-`),
-    ...platformNodes(platform, production, PRODUCTION_NODES, `${production}-`),
-  ])
+  nodes: withVariedTraffic(
+    SERVICES.flatMap(({ platform, staging, production }) => [
+      ...platformNodes(platform, staging, STAGING_NODES, `${staging}-`),
+      ...platformNodes(platform, production, PRODUCTION_NODES, `${production}-`),
+    ]),
+  )
     .map(withSecondWorker)
     .map(node => ({ ...node, processes: node.processes.map(one => ({ ...one, require: true })) })),
 }

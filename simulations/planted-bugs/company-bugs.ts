@@ -2,7 +2,7 @@ import type { PlantedBug } from './planted-bugs.ts'
 
 const detectedBy = 'simulations/company/company.long'
 
-/** Faults of release 0.6.0 that lay between two features. The scenario `company` must find each within 20 seeds. */
+/** Faults of release 0.6.0 that lay between two features. The scenario `company` must find each within 23 seeds. */
 export const COMPANY_BUGS: readonly PlantedBug[] = [
   {
     name: 'an old fault counts against a mitigation',
