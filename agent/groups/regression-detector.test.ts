@@ -158,3 +158,13 @@ test("an urgent change's failures end their flag if accepted, and get a new one 
     t.deepEqual(flagsAfter(2), [isAccepted ? 'clear' : 4, undefined])
   }
 })
+
+test('once a change has ended a maintenance page, the next outage is flagged', t => {
+  const after = (goodSeconds: number) => {
+    const { serve } = start({ failed: 10 })
+    serve(60, 10)
+    serve(goodSeconds, 0)
+    return serve(40, 10)
+  }
+  t.deepEqual([after(15), after(40)], ['clear', 2])
+})

@@ -38,6 +38,8 @@ import {
 } from './regression-rule.ts'
 
 const INTERVAL_REQUESTS_MIN = 5
+/** This many good intervals in a row replace a baseline in which most requests failed. */
+const REPAIRED_INTERVALS = 6
 /** A longer gap between requests does not lower their pace. Staging may serve only its tests. */
 const PACE_GAP_MS_MAX = 600_000
 export const IDLE_AFTER_MS = 3_600_000
@@ -213,6 +215,7 @@ export class RegressionDetector {
       this.#open = undefined
       if (flag !== undefined) this.#extendRecovery(open, flag)
       if (this.#flag === undefined) this.#extendStreak(open, rule, wallMs - nowMs)
+      if (flag === undefined) this.#dropFailingBaseline()
     }
     if (flag === undefined || this.#recovery === undefined) return
     const { count, sinceMs } = this.#recovery
@@ -281,6 +284,15 @@ export class RegressionDetector {
     this.#flag = { ...flag, beganAtMs, pace: this.#pace.usual, ...(isRefusing && { isRefusing }) }
     this.#recovery = undefined
     this.#keepBaseline(this.#flag)
+  }
+
+  /** Nothing is clearly worse than a maintenance page or an outage, so such a baseline would hide the next outage. */
+  #dropFailingBaseline(): void {
+    const { baseline, recent, served } = this.#reference
+    if (served < REPAIRED_INTERVALS || failureRateOf(baseline) <= 0.5) return
+    const latest = recent.slice(0, REPAIRED_INTERVALS)
+    if (latest.some(one => 2 * failureRateOf(one) > failureRateOf(baseline))) return
+    this.#reference = { ...this.#reference, baseline: sumOfRequests(latest), recent: latest }
   }
 
   #extendRecovery(interval: Interval, flag: Regression): void {
