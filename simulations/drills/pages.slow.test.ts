@@ -57,7 +57,7 @@ for (const [title, laterS, kind, pages] of [
     t.is(alerts('missing-program').length, 1)
     t.regex(
       alerts('failing-group').join(),
-      pages ? RegExp(`app processes are not running.* undo ${id}`) : /^$/,
+      pages ? RegExp(`app processes are not running.*clean exit.* undo ${id}`) : /^$/,
     )
   })
 

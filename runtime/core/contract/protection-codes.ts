@@ -73,7 +73,7 @@ export const GROUP_CODES = {
 export const CENTRAL_CODES = {
   'no-receiver': {
     warn: 'Central has no alert webhook, and no receiver for all or some groups.',
-    note: 'The `groups` of a receiver match no group.',
+    note: 'An entry in the `groups` of a receiver matches no group.',
   },
   'no-backup': { warn: 'Central knows of no backup, or the last one is older than `--alert-backup-age`.' },
   'no-tls': { warn: 'The API has no certificate, and `--public-url` names no HTTPS proxy.' },

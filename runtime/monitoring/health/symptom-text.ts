@@ -9,6 +9,8 @@ import type { ProcessSymptom, Symptom } from './anomalies/failing-process.ts'
 
 const PROCESSES_NAMED_MAX = 3
 const REASON_LENGTH_MAX = 200
+/** Node.js and Python print the source line that threw before this line, and that line often names an error too. */
+const EXCEPTION_LINE = /^[\w.$]*(?:Error|Exception)(?: \[\w+\])?: /
 
 const SYMPTOM_TEXTS: Readonly<Record<Symptom['is'], string>> = {
   crashing: 'crash repeatedly',
@@ -55,9 +57,11 @@ function commonestFirst<Item>(items: readonly Item[], keyOf: (item: Item) => str
     .flatMap(one => one.slice(0, 1))
 }
 
-/** Of a program's output, returns the first error message, or else the last line. */
+/** Of a program's output, returns the first exception or error message, or else the last line. */
 export function reasonLine(reason: string): string {
   const lines = reason.split('\n').filter(line => line.trim() !== '')
-  const line = visibleText((lines.find(isErrorLine) ?? lines.at(-1) ?? '').trim())
+  const line = visibleText(
+    (lines.find(one => EXCEPTION_LINE.test(one)) ?? lines.find(isErrorLine) ?? lines.at(-1) ?? '').trim(),
+  )
   return line.length <= REASON_LENGTH_MAX ? line : `${line.slice(0, REASON_LENGTH_MAX - 1).toWellFormed()}…`
 }

@@ -220,7 +220,9 @@ function withChangeBeforeStop(
 ): ProcessSymptom {
   const absence = symptom.is === 'missing' ? absenceOf(sub, symptom.process) : undefined
   const onset = absence && changeBefore(facts, absence)
-  return onset !== undefined && isCommitted(facts.group, onset) ? { ...symptom, onset } : symptom
+  if (onset === undefined) return symptom
+  const reason = 'clean exit soon after a change; an undo does not restart it'
+  return { ...symptom, reason, ...(isCommitted(facts.group, onset) && { onset }) }
 }
 
 /** After a restart of central, only the agents know the crash loops that keep a warning raised. */

@@ -476,7 +476,8 @@ test('a renamed service that never connects is an outage', async t => {
 test('a page has the commonest reason, which a crash loop reports only between two runs', async t => {
   const { report, crash, pass, alert, failure } = await setup(t)
   await crash(2)
-  const output = (node: string) => `exited 1: starting\nError: cannot reach 10.0.0.${node[1]}\n  at main`
+  const output = (node: string) =>
+    `exited 1: starting\nthrow new Error(problem)\nError: cannot reach 10.0.0.${node[1]}\n  at main`
   for (const node of ALL) await report([node], { said: node === 'n1' ? 'out of memory' : output(node) })
   await crash(1)
   await pass(10)

@@ -9,7 +9,8 @@ import { WITH_OUTPUTS } from '../../health/anomalies/anomaly.ts'
 /** With these limits, the longest notification fits in one Slack block without losing its advice. */
 const TITLE_LENGTH_MAX = 200
 const ONLY_SUMMARY_LENGTH_MAX = 1_000
-const SUMMARY_LENGTH_MAX = 160
+/** Several summaries share this length. */
+const SUMMARIES_LENGTH_MAX = 1_280
 const CHANGE_LENGTH_MAX = 280
 
 export const LINK_TITLE = 'Open in the web UI'
@@ -213,8 +214,9 @@ export function notificationText(
 }
 
 function eventLines({ count, summaries, changes }: AlertNotification): readonly string[] {
+  const lengthMax = Math.min(ONLY_SUMMARY_LENGTH_MAX, Math.floor(SUMMARIES_LENGTH_MAX / summaries.length))
   const listed = summaries.map(one =>
-    count === 1 ? truncateText(one, ONLY_SUMMARY_LENGTH_MAX) : `• ${truncateText(one, SUMMARY_LENGTH_MAX)}`,
+    count === 1 ? truncateText(one, ONLY_SUMMARY_LENGTH_MAX) : `• ${truncateText(one, lengthMax)}`,
   )
   const unlisted = count - listed.length
   return [

@@ -13,6 +13,9 @@ test('no-receiver names the groups that no receiver matches, and a receiver that
     return verdict ? `${verdict.level}: ${verdict.text}` : undefined
   }
   t.is(judge(false, ['*-prod']), 'warn: alerts about shop-staging have no receiver')
-  t.is(judge(false, undefined, ['prod']), 'note: the receiver r1 matches no group')
+  t.is(
+    judge(false, undefined, ['*-prod', 'prd']),
+    'note: entry 2 in the groups of the receiver r1 matches no group',
+  )
   t.deepEqual([judge(false, ['*-prod'], undefined, []), judge(true, ['*-prod'])], [undefined, undefined])
 })

@@ -62,13 +62,10 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
         `alerts about ${formatNames(unmatched, NAMES_MAX)} have no receiver`,
         `groups: [${unmatched[0]}] # add to a receiver in the receivers file`,
       )
-    const unused = receivers.find(
-      ({ groups }) => groups?.length && names.length > 0 && !names.some(name => matchesGroup(groups, name)),
-    )
-    return (
-      unused &&
-      note(`the receiver ${unused.name} matches no group`, 'konor get groups # compare with its groups')
-    )
+    const isUnused = (pattern: string): boolean => !names.some(name => matchesGroup([pattern], name))
+    const { name, groups = [] } = receivers.find(one => names.length > 0 && one.groups?.some(isUnused)) ?? {}
+    const text = `entry ${groups.findIndex(isUnused) + 1} in the groups of the receiver ${name} matches no group`
+    return name !== undefined && note(text, 'konor get groups # compare with the receivers file')
   },
 
   'no-backup': ({ nats, hasBackup, dataDir, problems }) => {
