@@ -1,9 +1,9 @@
-import { Gauge, Registry } from 'prom-client'
+import { Counter, Gauge, Registry } from 'prom-client'
 import type { ProcessState } from '../../actors/domain/report.ts'
 import type { DiskSpace } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { RunningAgent } from '../agent.ts'
 
-/** The single source of the agent's metrics. The gauges and `docs/reference/metrics.md` are generated from it. */
+/** The agent's metrics and `docs/reference/metrics.md` are generated from this table and the next. */
 export const AGENT_GAUGES = {
   konor_agent_info: { help: 'Always 1. The labels identify the agent.', labels: ['node', 'version'] },
   konor_agent_link_up: { help: '1 while the agent is connected to central.', labels: [] },
@@ -45,6 +45,13 @@ export const AGENT_GAUGES = {
   },
 } as const
 
+export const AGENT_COUNTERS = {
+  konor_agent_log_lines_dropped_total: {
+    help: 'Log lines that were dropped because the disk was full or the reader had stalled.',
+    labels: [],
+  },
+} as const
+
 type Name = keyof typeof AGENT_GAUGES
 type Labels<Of extends Name> = Record<(typeof AGENT_GAUGES)[Of]['labels'][number], string>
 /** Sets a gauge. An undefined value creates no series. */
@@ -56,6 +63,7 @@ export interface MachineInfo {
   readonly wallMs: number
   readonly startedAtMs: number
   readonly residentBytes: number
+  readonly droppedLines: number
   readonly disk: DiskSpace | undefined
 }
 
@@ -82,6 +90,8 @@ export function agentMetrics(agent: RunningAgent, machine: MachineInfo): Promise
   set('konor_agent_disk_size_bytes', {}, machine.disk?.sizeBytes)
   set('konor_agent_resident_memory_bytes', {}, machine.residentBytes)
   set('konor_agent_start_time_seconds', {}, Math.round(machine.startedAtMs / 1_000))
+  const name = 'konor_agent_log_lines_dropped_total'
+  new Counter({ name, help: AGENT_COUNTERS[name].help, registers: [registry] }).inc(machine.droppedLines)
   return registry.metrics()
 }
 

@@ -7,6 +7,7 @@ import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { formatLinkAddress, type LinkAddress, parseLinkAddress } from '../../runtime/network/links/link.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
+import { droppedLines } from '../../runtime/lib/ports/node/daemon-output.ts'
 import { diskSpace } from '../../runtime/lib/ports/node/node-disk.ts'
 import type { RunningAgent } from '../agent.ts'
 import { agentMetrics } from './agent-metrics.ts'
@@ -87,6 +88,7 @@ async function handle(
     wallMs: clock.wallMs(),
     startedAtMs: performance.timeOrigin,
     residentBytes: process.memoryUsage.rss(),
+    droppedLines: droppedLines(),
     disk: diskSpace(dataDir),
   }
   return [200, await agentMetrics(agent, machine)]

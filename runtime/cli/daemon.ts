@@ -2,6 +2,7 @@ import { constants } from 'node:os'
 import process from 'node:process'
 import type { Logger } from '../lib/ports/logger.ts'
 import { countRepeats } from '../lib/ports/counting-logger.ts'
+import { GAP_MESSAGE, protectOutput } from '../lib/ports/node/daemon-output.ts'
 import { createEnvFaults } from '../lib/ports/node/env-faults.ts'
 import { nodeClock } from '../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../lib/ports/node/node-random.ts'
@@ -47,8 +48,18 @@ const COUNTS_EVERY_MS = 5_000
 export async function programPorts(name: string, settings: Settings) {
   const { createPinoLogger } = await import('../lib/ports/node/pino-logger.ts')
   const level = (settings.text('log-level') ?? 'info') as Parameters<typeof createPinoLogger>[0]['level']
+  const pretty = process.stderr.isTTY === true
+  let gapLine = ''
+  const destination = { write: (line: string): void => void (gapLine = line) }
+  const gapLogger = createPinoLogger({ level: 'warn', pretty, name, destination })
+  protectOutput({
+    describeGap(lines) {
+      gapLogger.warn({ lines }, GAP_MESSAGE)
+      return gapLine
+    },
+  })
   // Reloads set the level of `rootLogger` and log to it directly, so that every signal gets a line.
-  const rootLogger = createPinoLogger({ level, pretty: process.stderr.isTTY === true, name })
+  const rootLogger = createPinoLogger({ level, pretty, name })
   const logger = countRepeats(rootLogger, nodeClock)
   setInterval(logger.flushDue, COUNTS_EVERY_MS).unref()
   process.once('exit', logger.flushAll)

@@ -4,6 +4,7 @@ import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import { type Delivery, deliveryOf } from '../lib/git/push-hook.ts'
 import { type PassRequest, runPass } from './run-pass.ts'
 import type { KontaSettings } from './settings.ts'
+import { droppedLines } from '../lib/ports/node/daemon-output.ts'
 
 /** Maximum factor by which consecutive failures lengthen the interval. */
 const BACKOFF_MAX = 8
@@ -128,6 +129,8 @@ function metrics(tally: {
     `konta_passes_total ${tally.passes}`,
     '# TYPE konta_failures_total counter',
     `konta_failures_total ${tally.failures}`,
+    '# TYPE konta_log_lines_dropped_total counter',
+    `konta_log_lines_dropped_total ${droppedLines()}`,
     '# HELP konta_last_good_timestamp_seconds Unix time when all applications last matched the repository.',
     '# TYPE konta_last_good_timestamp_seconds gauge',
     `konta_last_good_timestamp_seconds ${tally.lastGoodMs / 1_000}`,

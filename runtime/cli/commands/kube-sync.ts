@@ -1,4 +1,5 @@
 import process from 'node:process'
+import { protectOutput } from '../../lib/ports/node/daemon-output.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import type { CliCommand } from '../cli-command.ts'
 
@@ -31,6 +32,7 @@ export function declareKubeSync(program: CliCommand): void {
       try {
         const api = await openKubeApi(ended.signal, nodeClock)
         for (const name of ['SIGINT', 'SIGTERM'] as const) process.once(name, () => stopped.abort())
+        protectOutput()
         const print = (line: string): void => io.note(line)
         await runKubeSync({ ...flags, bindings, api, print, clock: nodeClock, signal: stopped.signal })
       } finally {

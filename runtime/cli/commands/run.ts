@@ -13,6 +13,7 @@ import { compileFormat } from '../../../agent/run/access-log/line-format.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, usageError } from '../arguments.ts'
+import { GAP_MESSAGE, protectOutput } from '../../lib/ports/node/daemon-output.ts'
 
 interface RunOptions {
   readonly group: string
@@ -223,6 +224,8 @@ function settingsOf(line: readonly string[], command: Command) {
 
 /** Runs one service until it ends. Resolves with its exit code. */
 async function start(settings: ReturnType<typeof settingsOf>, host: ServiceHost): Promise<number> {
+  // `ProcessOutput` writes the command's output to the descriptors, so this affects only the lines of `konor run`.
+  protectOutput({ describeGap: lines => `konor run: ${GAP_MESSAGE}: ${lines}\n`, isInherited: true })
   if (settings.command.length === 0) {
     const { syncFiles } = await import('../../../agent/run/sync-files.ts')
     await syncFiles({

@@ -23,6 +23,7 @@ import { refuseShellOnlySecrets, unitOf } from './service-unit.ts'
 import { FollowedGroups } from './followed-groups.ts'
 import { descriptionOf } from '../command-help.ts'
 import { usageError } from '../arguments.ts'
+import { GAP_MESSAGE, protectOutput } from '../../lib/ports/node/daemon-output.ts'
 
 /** A control command waits for the current sync, which may itself wait for another application to become healthy. */
 const SYNC_WAIT_MS = 10 * 60_000
@@ -96,6 +97,9 @@ function declareSyncCommands(program: Command): void {
       const values = new FollowedGroups({ onChanged: () => trigger.fire() })
       const settings = await reloadedSettings(options.config, process.env, reloads, () => trigger.fire())
       const log: Log = (line, level) => createLog(settings().logging, note)(line, level)
+      protectOutput({
+        describeGap: lines => `${logLine(settings().logging, `${GAP_MESSAGE}: ${lines}`, 'warn')}\n`,
+      })
       reloads.start(log)
       const request = { settings, version: programVersion(), dataDir: options.data, only: [], log }
       await watchRepository({ ...request, ...listen, values, trigger, signal: ended.signal })
@@ -292,11 +296,12 @@ function note(text: string): void {
 }
 
 /** Creates a logger that follows the `logging` settings in konta.yaml. */
-export function createLog({ level, format }: LogSettings, write: (line: string) => void): Log {
+export function createLog(logging: LogSettings, write: (line: string) => void): Log {
   return (message, of = 'info') => {
-    if (LOG_LEVELS.indexOf(of) < LOG_LEVELS.indexOf(level)) return
-    write(
-      format === 'json' ? JSON.stringify({ time: new Date().toISOString(), level: of, message }) : message,
-    )
+    if (LOG_LEVELS.indexOf(of) >= LOG_LEVELS.indexOf(logging.level)) write(logLine(logging, message, of))
   }
+}
+
+function logLine({ format }: LogSettings, message: string, level: LogSettings['level']): string {
+  return format === 'json' ? JSON.stringify({ time: new Date().toISOString(), level, message }) : message
 }

@@ -10,7 +10,7 @@ import { type Setting, type SettingSection, variableOf } from '../settings/setti
 import { SETTINGS } from '../settings/settings.ts'
 import { errors } from '../../../actors/domain/errors/index.ts'
 import type { ErrorSpec } from '../../../actors/domain/errors/error-spec.ts'
-import { AGENT_GAUGES } from '../../../agent/metrics/agent-metrics.ts'
+import { AGENT_COUNTERS, AGENT_GAUGES } from '../../../agent/metrics/agent-metrics.ts'
 import { COUNTERS, GAUGES, HISTOGRAMS } from '../../server/api/metrics/metric-table.ts'
 import { KINDS } from '../../kinds.ts'
 import type { CliCommand } from '../cli-command.ts'
@@ -198,8 +198,9 @@ scrape_configs:
 ${section('Counters', COUNTERS)}
 ${section('Gauges', GAUGES)}
 ${section('Histograms', HISTOGRAMS)}
+${section('Agent counters', AGENT_COUNTERS)}
 ${section('Agent gauges', AGENT_GAUGES)}
-An agent serves these gauges at \`GET /metrics\` only if you start it with \`--metrics HOST:PORT\`. The endpoint requires no API key. The gauges contain
+An agent serves its counters and gauges at \`GET /metrics\` only if you start it with \`--metrics HOST:PORT\`. The endpoint requires no API key. The gauges contain
 group and process names, but no configuration values. The agent omits a series whose value is unknown.
 `
 }

@@ -1,3 +1,4 @@
+import process from 'node:process'
 import { pino } from 'pino'
 import type { Logger } from '../logger.ts'
 import { visibleText } from '../../text/printable-text.ts'
@@ -21,12 +22,9 @@ export interface PinoLoggerOptions {
   readonly destination?: { write(line: string): void }
 }
 
-/**
- * Creates a structured logger that writes one JSON line per event and redacts secrets. Writes are synchronous, so a
- * crash loses no lines.
- */
+/** Creates a structured logger that writes one JSON line per event and redacts secrets. */
 export function createPinoLogger(options: PinoLoggerOptions): LevelledLogger {
-  const lines = options.destination ?? pino.destination({ dest: 2, sync: true })
+  const lines = options.destination ?? process.stderr
   const write = (line: string): void => {
     const redacted = redactLogLine(line)
     lines.write(options.pretty ? prettyLogLine(redacted) : redacted)

@@ -1,6 +1,7 @@
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import process from 'node:process'
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
+import { droppedLines } from '../../../lib/ports/node/daemon-output.ts'
 import {
   COUNTERS,
   type CounterName,
@@ -99,6 +100,8 @@ function measureProcess(
     const cpuNow = (user + system) / 1e6
     counters.konor_process_cpu_seconds_total.inc(Math.max(0, cpuNow - cpuBefore))
     cpuBefore = cpuNow
+    counters.konor_log_lines_dropped_total.reset()
+    counters.konor_log_lines_dropped_total.inc(droppedLines())
     gauges.konor_process_resident_memory_bytes.set(process.memoryUsage.rss())
     // The histogram is empty (NaN) until its first tick.
     gauges.konor_event_loop_lag_seconds.set(finite(lag.percentile(99)) / 1e9)

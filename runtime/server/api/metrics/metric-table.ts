@@ -77,6 +77,10 @@ export const COUNTERS = table({
   konor_link_desires_total: { help: 'Desired-state messages sent to agents.', labels: [] },
   konor_link_refusals_total: { help: 'Agent links and messages that central rejected.', labels: [] },
   konor_link_reports_total: { help: 'Agent reports that central recorded.', labels: [] },
+  konor_log_lines_dropped_total: {
+    help: 'Log lines that were dropped because the disk was full or the reader had stalled.',
+    labels: [],
+  },
   konor_process_cpu_seconds_total: { help: 'Total user and system CPU time.', labels: [] },
   konor_rollout_refusals_total: {
     help: 'Nodes that rejected a change, counted once per rollout.',
