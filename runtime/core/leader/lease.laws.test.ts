@@ -35,10 +35,12 @@ test('a follower claims after the election timeout and never earlier, regardless
     fc.property(fc.integer(), fc.array(step, { maxLength: 30 }), (seed, steps) => {
       const clock = new StallingClock()
       let silentSinceMs = 0
+      let [stalls, wokeAtMs] = [0, -Infinity]
       let isOver = false
       const onSilent = (): void => {
         const leases = (clock.monotonicMs() - silentSinceMs) / LEASE_MS
         if (leases < ELECTION_TIMEOUT_LEASES) throw new Error(`it claims after ${leases} leases`)
+        if (clock.monotonicMs() - wokeAtMs < LEASE_MS - 1) throw new Error('it claims just after a stall')
         isOver = true
         claims++
       }
@@ -53,14 +55,14 @@ test('a follower claims after the election timeout and never earlier, regardless
         if (what === 'stand') {
           const stillMs = (1.1 + leases) * LEASE_MS
           clock.stillUntilMs = clock.monotonicMs() + stillMs
-          // The timer fires late, so the timeout restarts.
-          silentSinceMs = clock.stillUntilMs
+          if (++stalls <= 3) wokeAtMs = clock.stillUntilMs
           clock.advanceBy(stillMs)
           continue
         }
         clock.advanceBy(leases * LEASE_MS)
         if (isOver || what === 'pass') continue
         silence.reset()
+        stalls = 0
         silentSinceMs = clock.monotonicMs()
       }
       clock.advanceBy((ELECTION_TIMEOUT_LEASES + 1) * LEASE_MS)
@@ -69,4 +71,24 @@ test('a follower claims after the election timeout and never earlier, regardless
     { numRuns: RUNS, seed: 1 },
   )
   t.is(claims, RUNS)
+})
+
+test('a follower that stalls again and again still claims', t => {
+  const duration = fc.integer({ min: 100, max: 3 * LEASE_MS })
+  fc.assert(
+    fc.property(fc.integer(), duration, duration, (seed, stallMs, awakeMs) => {
+      const clock = new StallingClock()
+      let hasClaimed = false
+      const onSilent = (): void => void (hasClaimed = true)
+      const timer = new ElectionTimer({ clock, random: new SeededRandom(seed), leaseMs: LEASE_MS, onSilent })
+      while (clock.monotonicMs() < 45 * LEASE_MS) {
+        clock.stillUntilMs = clock.monotonicMs() + stallMs
+        clock.advanceBy(stallMs + awakeMs)
+      }
+      timer.stop()
+      return hasClaimed
+    }),
+    { numRuns: RUNS, seed: 1 },
+  )
+  t.pass()
 })

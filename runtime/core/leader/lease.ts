@@ -101,6 +101,8 @@ const SHARE_AFTER_PROBE = 0.4
 const VACANT_LEASES_MAX = 0.125
 /** A timer that is later than this share of a lease indicates a process stall, so heartbeats may be waiting unread. */
 const TOLERATED_LAG_LEASES = 0.5
+/** At most this many stalls extend one wait. Waiting heartbeats are read between two stalls, so more prove nothing. */
+const EXTENSIONS_MAX = 3
 
 export interface ElectionTimerOptions {
   /** Only monotonic time is used, because the wall clock may jump. */
@@ -117,7 +119,8 @@ export interface ElectionTimerOptions {
 
 /**
  * The election timeout. It fires after three leases without a heartbeat, plus random jitter so that followers do not
- * claim simultaneously. A process stall restarts it, and its last part runs only after a successful journal probe.
+ * claim simultaneously. At least one lease remains after a process stall, and the last part runs only after a
+ * successful journal probe.
  * Safety does not depend on it: an early claim is either rejected by the journal or deposes a healthy leader.
  */
 export class ElectionTimer {
@@ -172,14 +175,16 @@ export class ElectionTimer {
   }
 
   /** Waits in short slices, because a stall could not be detected within one long wait. */
-  #wait(leftMs: number, onOver: () => void): void {
+  #wait(leftMs: number, onOver: () => void, extensions = 0): void {
     const { clock, leaseMs } = this.#options
     const pieceMs = Math.min(leftMs, TOLERATED_LAG_LEASES * leaseMs)
     const dueMs = clock.monotonicMs() + pieceMs
     this.#cancel()
     this.#cancel = clock.startTimer(pieceMs, () => {
-      if (clock.monotonicMs() - dueMs > TOLERATED_LAG_LEASES * leaseMs) this.#restart()
-      else if (leftMs > pieceMs) this.#wait(leftMs - pieceMs, onOver)
+      const hasStalled = clock.monotonicMs() - dueMs > TOLERATED_LAG_LEASES * leaseMs
+      if (hasStalled && extensions < EXTENSIONS_MAX)
+        this.#wait(Math.max(leftMs, leaseMs), onOver, extensions + 1)
+      else if (leftMs > pieceMs) this.#wait(leftMs - pieceMs, onOver, extensions)
       else onOver()
     })
   }

@@ -87,13 +87,20 @@ export class Forwarder {
     const { control, centrals, clock } = this.#options
     const beganMs = clock.monotonicMs()
     const hasElapsed = (ms: number): boolean => clock.monotonicMs() - beganMs >= ms
+    let unsentUrl: string | undefined
+    // A slow leader also misses probes. So a timeout counts only once this request has failed to connect, or is late.
+    const whyFutile = (): UnsentReason | undefined => {
+      const why = centrals.whyLeaderUnreachable()
+      const mayBeSlow = why?.code === 'ETIMEDOUT' && why.leaderUrl !== unsentUrl
+      return mayBeSlow && !hasElapsed(FORWARD_MS_MAX) ? undefined : why
+    }
     for (let isSent = false; ;) {
       const url = centrals.leaderUrl()
       let listedAtMs = clock.monotonicMs()
       const shouldGiveUp = (): boolean => {
         if (centrals.leaderUrl() !== undefined) listedAtMs = clock.monotonicMs()
         return (
-          (this.#refusal(request) ?? centrals.whyLeaderUnreachable()) !== undefined ||
+          (this.#refusal(request) ?? whyFutile()) !== undefined ||
           (centrals.leaderUrl() ?? url) !== url ||
           // A leader that no longer broadcasts may be paused, with no successor.
           clock.monotonicMs() - listedAtMs >= FORWARD_MS_MAX ||
@@ -103,13 +110,15 @@ export class Forwarder {
       const answer =
         url === undefined
           ? undefined
-          : (centrals.whyLeaderUnreachable() ??
-            (await abortOnGiveUp(clock, shouldGiveUp, signal => send(url, signal))))
+          : (whyFutile() ?? (await abortOnGiveUp(clock, shouldGiveUp, signal => send(url, signal))))
       let why = noLeader()
-      if (typeof answer === 'object' && 'reason' in answer) why = this.#unsent(answer)
-      // An older leader reports `KONOR_ENGINE_NO_LEADER` even if it has written the record.
-      else if (answer === 'unanswered' || RETRIED.has(answer?.unavailable)) isSent ||= request.isWrite
-      else if (answer !== undefined) {
+      if (typeof answer === 'object' && 'reason' in answer) {
+        why = this.#unsent(answer)
+        unsentUrl = url
+      } else if (answer === 'unanswered' || RETRIED.has(answer?.unavailable)) {
+        // An older leader reports `KONOR_ENGINE_NO_LEADER` even if it has written the record.
+        isSent ||= request.isWrite
+      } else if (answer !== undefined) {
         // This refusal does not cover the earlier attempt.
         if (isSent && answer.unavailable !== undefined) throw outcomeUnknownError('the leader is unavailable')
         this.#lastLogged = ''
