@@ -1,7 +1,7 @@
 // The Argo CD Application of a deployment, and the meaning of its status.
 
 import type { ArgoOptions, ArgoStatus } from '../../../actors/domain/delivery.ts'
-import { isTransient } from '../../../runtime/lib/git/remote-failure.ts'
+import { describesOutage } from '../../../runtime/lib/git/remote-failure.ts'
 import { PATH_ANNOTATION } from '../kubernetes/kubernetes.ts'
 import { type KubeObject, listText, type Names } from '../kubernetes/objects.ts'
 import type { Wait } from '../kubernetes/readiness.ts'
@@ -201,7 +201,7 @@ export function failedComparison(application: Application): UnsyncedReason | und
 /** Returns whether a message reports that Argo CD could not reach the Git host, or its own repo server. */
 export function reportsOutage(message: string): boolean {
   const [cause] = /failed to generate manifest.*/is.exec(message) ?? []
-  return cause !== undefined && isTransient(cause)
+  return cause !== undefined && describesOutage(cause)
 }
 
 function whyOutOfSync(application: Application, commit: string): UnsyncedReason | undefined {

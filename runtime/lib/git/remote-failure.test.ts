@@ -1,5 +1,5 @@
 import test from 'ava'
-import { isOutage, remoteFailure } from './remote-failure.ts'
+import { describesOutage, isOutage, remoteFailure } from './remote-failure.ts'
 
 const HUNG_UP = 'fatal: the remote end hung up unexpectedly'
 
@@ -17,6 +17,10 @@ test('a failure of the host or the network is an outage', t => {
     'remote: Internal Server Error\n ! [remote rejected] a -> main (Internal Server Error)',
     `remote: Resolving deltas: 100% (1/1)\nremote: checking\n${HUNG_UP}`,
     'it made no progress for 300 s',
+    'remote: fatal error in commit_refs\n ! [remote rejected] a -> main (failure)',
+    ' ! [remote rejected] a -> protected (storage is moving)',
+    "fatal: unable to access 'https://git.example/a.git/': CONNECT tunnel failed, response 503",
+    'remote: We will be right back',
   ])
     t.true(isOutage(failureOf(stderr)), stderr)
 })
@@ -31,9 +35,26 @@ test('a lasting error is no outage, even if it also closes the connection', t =>
     'remote: ticket check: HTTP 503\n ! [remote rejected] a -> main (pre-receive hook declined)',
     'server certificate verification failed',
     'it was stopped',
+    'SSL certificate problem: unable to get local issuer certificate',
+    'CONNECT tunnel failed, response 407',
+    'remote: The project you were looking for could not be found',
+    "git: 'lfs' is not a git command. See 'git --help'.",
+    'cannot start git: spawn git ENOENT',
+    ' ! [rejected]        a -> main (fetch first)',
+    " ! [remote rejected] a -> main (cannot lock ref 'refs/heads/main': is at b but expected c)",
+    ' ! [remote rejected] a -> main (push declined due to repository rule violations)',
+    ' ! [remote rejected] a -> main (TF402455: Pushes to this branch are not permitted)',
+    'remote: No space left on device\n ! [remote rejected] a -> main (unpacker error)',
   ])
     t.false(isOutage(failureOf(stderr)), stderr)
   t.false(isOutage(failureOf(HUNG_UP, '/srv/a.git')))
+})
+
+test('an unknown error of a program that also renders files is an outage only if Git failed', t => {
+  t.true(describesOutage('failed to list refs: we will be right back'))
+  t.true(describesOutage('`git fetch origin --tags` failed exit status 128: we will be right back'))
+  t.false(describesOutage('failed to list refs: authentication required'))
+  t.false(describesOutage('`helm template .` failed exit status 1: nil pointer evaluating interface'))
 })
 
 test('an error is one bounded line without credentials or control characters', t => {

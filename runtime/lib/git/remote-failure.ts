@@ -47,13 +47,29 @@ const LASTING = [
   READ_ONLY,
   ...SSH_HINTS.map(([cause]) => cause),
   /(HTTP|returned error:) 4(?!08|29)\d\d/,
-  /repository.* not found|does not appear to be a git repository/i,
-  /No space left|quota exceeded|exceeds maximum allowed size/,
+  /tunnel failed, response 40[37]|code 40[37] from proxy|access denied|authentication required|authorization failed/i,
+  /unable to authenticate|knownhosts:|no matching [\w ]+ found|Bad (configuration option|owner or permissions)/,
+  /(repository|project).* (not (be )?found|does not exist|not exported)|(cannot find|no such) repository/i,
+  /does not appear to be a git repository|is this a git repository|url base from redirection/i,
+  /No space left|quota exceeded|exceeds maximum allowed size|insufficient permission/,
+  /certificate (problem|verif|subject name|file)|x509:/i,
+  // Git LFS lacks a file.
+  /\[404\]|Object does not exist|missing object/,
+  // The URL or the local installation is wrong.
+  /URL rejected|bad\/illegal format|transport '.*' not allowed|does not support|mismatched algorithms/,
+  /cannot (start|run) |is not a git command|find remote helper/,
+  /^(it was stopped|the fetch was cancelled)$/m,
 ]
-/** A host can fail in this way while it still accepts connections. */
-const HOST_FAILED =
-  /(HTTP|returned error:|status code:) (408|429|5\d\d)|Internal (Server|API) (\w+ )?(Error|unreachable)|Service Unavailable/i
-const CONNECTION_FAILED = [
+/** The reasons in a branch's status line that report a rule of the host, or another push that arrived first. */
+const PUSH_REFUSED = [
+  /declined|den(y|ied)|prohibited|refus|forbidden|protected|policy|permission|not (allowed|permitted|authorized)/i,
+  /\b(TF|VS)\d{6}|checked out|funny ref|refname conflict|missing necessary objects/,
+  /fast.forward|lock|update ref|incorrect old value|already exists/,
+]
+/** The signs of an outage in a message that can also be about something other than Git. */
+const OUTAGE_SIGNS = [
+  /failed to list refs|`git fetch [^`]*` failed/,
+  /(HTTP|returned error:|status code:) (408|429|5\d\d)|Internal (Server|API) (\w+ )?(Error|unreachable)|Service Unavailable/i,
   /could not resolve (host|proxy)|unable to look up|no such host/i,
   /(failed|unable) to connect|couldn't connect|network is unreachable|no route to host/i,
   /connection (was )?(reset|refused|closed|aborted)|closed by remote host|Received disconnect|broken pipe/i,
@@ -83,7 +99,7 @@ export function remoteFailure(command: FailedCommand): KonorError {
   const reason =
     lines.slice(-LINES_MAX).reduce(joinLines, '') ||
     (isSilent ? 'the host closed the connection' : 'no error output')
-  if (!isFolder(command.url) && (isSilent || isTransient(stderr)))
+  if (!isFolder(command.url) && !isLasting(stderr))
     return sourceError(`cannot access ${url}: ${reason}`, { mayPass: true, isOutage: true })
   const refusal = isPush ? lines.filter(line => PUSH_MESSAGE.test(line)).join('; ') : ''
   if (refusal !== '') return sourceError(withHint(`${url} rejected the push: ${refusal}`, command))
@@ -92,17 +108,23 @@ export function remoteFailure(command: FailedCommand): KonorError {
   return sourceError(withHint(`cannot access ${url}: ${reason}`, command), { mayPass: true })
 }
 
-/** Returns whether a Git host was unreachable, dropped the connection, or reported a failure of its own. */
+/** Returns whether a Git host was unreachable, or failed with an error that is not known to last. */
 export function isOutage(thrown: unknown): boolean {
   return isKonorError(thrown) && thrown.details['isOutage'] === true
 }
 
-/** Returns whether the output of a Git client describes an outage. */
-export function isTransient(stderr: string): boolean {
-  // A hook that rejects a push can print anything, so only the host's status line counts.
-  if (PUSH_REJECTED.test(stderr)) return HOST_FAILED.test(/^ ! .*\((.*)\)/m.exec(stderr)?.[1] ?? '')
-  const matches = (pattern: RegExp): boolean => pattern.test(stderr)
-  return !LASTING.some(matches) && [HOST_FAILED, ...CONNECTION_FAILED].some(matches)
+/** Returns whether a program that both fetches and renders files failed because of an outage. */
+export function describesOutage(message: string): boolean {
+  return !isLasting(message) && OUTAGE_SIGNS.some(sign => sign.test(message))
+}
+
+/** Each host and proxy has its own texts for an incident, so only a known error counts as lasting. */
+function isLasting(stderr: string): boolean {
+  if (LASTING.some(error => error.test(stderr))) return true
+  if (!PUSH_REJECTED.test(stderr)) return false
+  // A hook can print anything, but its rejection always has `declined` in the status line.
+  const [, reason] = /^ ! \[remote rejected\] .*? \((.*)/m.exec(stderr) ?? []
+  return reason === undefined || PUSH_REFUSED.some(refusal => refusal.test(reason))
 }
 
 function linesOf({ stderr, secrets }: FailedCommand): readonly string[] {
