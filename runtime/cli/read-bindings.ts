@@ -13,6 +13,7 @@ import { didYouMean } from '../core/manifest/nearest-name.ts'
 import { isMap, isNode, isSeq, Lexer, LineCounter, parseDocument } from 'yaml'
 import { readText, sizeOf } from './text-file.ts'
 import { findMisleadingSpace } from '../lib/text/no-break-spaces.ts'
+import { withLineFeeds } from '../lib/text/line-feeds.ts'
 
 /** Each group takes one of the agent's 512 connections. */
 const BINDINGS_MAX = 256
@@ -50,7 +51,7 @@ export function readBindings(file: string): readonly Binding[] {
   }
   if (sizeOf(file) > FILE_BYTES_MAX) throw fault(0, `expected a file of at most ${FILE_BYTES_MAX / 1024} KiB`)
   const options = { schema: 'failsafe', lineCounter, prettyErrors: false, logLevel: 'error' } as const
-  const text = readText(file, 'the bindings')
+  const text = withLineFeeds(readText(file, 'the bindings'))
   const { contents, errors } = parseDocument(text, options)
   const space = findMisleadingSpace(text, Lexer)
   if (space !== undefined) throw fault(space.offset, space.message)

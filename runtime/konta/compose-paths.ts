@@ -1,5 +1,6 @@
 import { posix } from 'node:path'
 import { type Variables, withVariables } from './env-file.ts'
+import { withLineFeeds } from '../lib/text/line-feeds.ts'
 
 /** A path that a Compose file references, relative to the repository root. */
 export interface ReferencedPath {
@@ -117,7 +118,9 @@ class Search {
 async function parsed(text: string): Promise<Fields> {
   const { parseDocument } = await import('yaml')
   try {
-    return fieldsOf(parseDocument(text, { merge: true, logLevel: 'silent' }).toJS({ maxAliasCount: 10_000 }))
+    return fieldsOf(
+      parseDocument(withLineFeeds(text), { merge: true, logLevel: 'silent' }).toJS({ maxAliasCount: 10_000 }),
+    )
   } catch {
     return {}
   }

@@ -15,6 +15,7 @@ import { LAYOUT_FILE, type Layout, PLAIN_LAYOUT, releaseTreeOf } from './release
 import { reasonOf } from '../lib/ports/node/run-command.ts'
 import type { RepositorySettings } from './settings.ts'
 import { findMisleadingSpace } from '../lib/text/no-break-spaces.ts'
+import { withLineFeeds } from '../lib/text/line-feeds.ts'
 
 /** The file in an application's folder that names the group whose values it uses. */
 const GROUP_FILE = 'konor.yaml'
@@ -162,7 +163,7 @@ async function readTextFile(files: CommitFiles, path: string): Promise<string> {
 
 async function readYamlFile(files: CommitFiles, path: string): Promise<string> {
   const { Lexer } = await import('yaml')
-  const text = await readTextFile(files, path)
+  const text = withLineFeeds(await readTextFile(files, path))
   const space = findMisleadingSpace(text, Lexer)
   if (space !== undefined) throw appFailedError(`${path}:${space.line}: ${space.message}`)
   return text

@@ -3,6 +3,7 @@ import { parseAllDocuments } from 'yaml'
 import { digestOf } from '../../../actors/domain/canonical/digest.ts'
 import type { Diagnostic } from '../../../actors/domain/engine-plan.ts'
 import { EngineFailure } from '../engine.ts'
+import { withLineFeeds } from '../../../runtime/lib/text/line-feeds.ts'
 
 /** Maximum length of the path-derived part of a name. Helm allows 53 characters, and charts add their own suffixes. */
 const NAME_PREFIX_LENGTH_MAX = 24
@@ -145,7 +146,7 @@ export function parseDocuments(text: string, file: string): readonly unknown[] {
   const options = { version: '1.1', uniqueKeys: false, logLevel: 'error' } as const
   const customTags = <Tag>(tags: Tag[]): Tag[] =>
     tags.filter(one => Object(one).tag !== 'tag:yaml.org,2002:timestamp' && Object(one).format !== 'TIME')
-  return parseAllDocuments(text, { ...options, customTags }).flatMap(document => {
+  return parseAllDocuments(withLineFeeds(text), { ...options, customTags }).flatMap(document => {
     const [error] = document.errors
     if (error === undefined) return [document.toJS() as unknown].filter(value => value !== null)
     const why = error.code.toLowerCase().replaceAll('_', ' ')

@@ -34,6 +34,7 @@ import {
   addressOf,
   isRealResource,
 } from './events.ts'
+import { withLineFeeds } from '../../../runtime/lib/text/line-feeds.ts'
 
 /** Maximum number of resources that an error about `--replace` lists. */
 const LISTED_MAX = 20
@@ -385,7 +386,7 @@ function encodeConfigValue({ isYaml, typedKeys }: Project, key: string, value: u
 
 function parseProjectFile(file: string, text: string): ProjectFile {
   try {
-    return Object(parse(text, { logLevel: 'error' })) as ProjectFile
+    return Object(parse(withLineFeeds(text), { logLevel: 'error' })) as ProjectFile
   } catch (thrown) {
     throw new EngineFailure([{ file, summary: (thrown as Error).message }])
   }

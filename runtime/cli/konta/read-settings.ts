@@ -15,6 +15,7 @@ import { WEBHOOK_SECRET_LENGTH_MIN, webhookOf, WEBHOOKS_MAX, webhookUrl } from '
 import { readText } from '../text-file.ts'
 import { durationMs, parseDuration } from '../../../actors/domain/duration.ts'
 import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
+import { withLineFeeds } from '../../lib/text/line-feeds.ts'
 
 const REPOSITORY = ['name', 'url', 'branch', 'path', 'interval', 'token', 'token_file', 'commit_from']
 const KNOWN = {
@@ -50,7 +51,7 @@ export async function readSettings(file: string, env: Environment): Promise<Kont
     throw new KonorError('KONOR_CLI_FILE_UNREADABLE', `configuration file ${file} not found`, {
       help: 'Create it as described in `docs/guides/konta/compose-apps.md`, or specify another file with `--config FILE`.',
     })
-  const text = readText(file, 'the configuration')
+  const text = withLineFeeds(readText(file, 'the configuration'))
   const space = findMisleadingSpace(text, Lexer)
   if (space !== undefined) throw invalid(file, [`line ${space.line}: ${space.message}`])
   let found: unknown

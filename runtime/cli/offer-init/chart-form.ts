@@ -14,6 +14,7 @@ import {
 } from './derived-form.ts'
 import { isSmallEnough } from './form-size.ts'
 import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
+import { withLineFeeds } from '../../lib/text/line-feeds.ts'
 
 /** JSON nesting limits, tried in order until the form fits in an offer. */
 const DEPTHS = [22, 14, 10, 8, 6, 4, 2]
@@ -61,7 +62,7 @@ function notesOf({ secrets, unresolved, isCut }: ChartSchema): readonly string[]
 
 /** Reads YAML as Helm does: version 1.1, where `yes` is true, but without dates and base-60 numbers. */
 function readYamlMap(file: string): Schema {
-  const text = readModuleFile(file)
+  const text = withLineFeeds(readModuleFile(file))
   const space = findMisleadingSpace(text, Lexer)
   if (space !== undefined) throw invalidFile(`${file}:${space.line}`, space.message)
   const lineCounter = new LineCounter()

@@ -5,6 +5,7 @@ import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-er
 import { didYouMean } from '../../core/manifest/nearest-name.ts'
 import { readText, sizeOf } from '../text-file.ts'
 import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
+import { withLineFeeds } from '../../lib/text/line-feeds.ts'
 
 export const SERVICES_MAX = 32
 export const SERVICES_FILE_BYTES_MAX = 256 * 1024
@@ -32,7 +33,7 @@ export function readServices(file: string, options: readonly Option[]): Declared
   const fault: ErrorAtNode = (node, message) => faultAt((isNode(node) && node.range?.[0]) || 0, message)
   if (sizeOf(file) > SERVICES_FILE_BYTES_MAX)
     throw faultAt(0, `expected a file of at most ${SERVICES_FILE_BYTES_MAX / 1024} KiB`)
-  const text = readText(file, 'the services')
+  const text = withLineFeeds(readText(file, 'the services'))
   // Every scalar stays text, as on a command line. A mode such as 0640 would otherwise become the number 640.
   const { contents, errors } = parseDocument(text, {
     schema: 'failsafe',

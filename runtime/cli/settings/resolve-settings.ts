@@ -8,6 +8,7 @@ import { flagsOf, isPath, type Setting, type SettingSection, variableOf } from '
 import { SETTINGS } from './settings.ts'
 import { repeated } from '../arguments.ts'
 import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
+import { withLineFeeds } from '../../lib/text/line-feeds.ts'
 
 export interface SettingSources {
   /** Values passed as flags, by setting name. */
@@ -209,7 +210,7 @@ export async function readConfigFile(
 }
 
 async function parseFile(file: string): Promise<FileSettings> {
-  const text = readText(file, 'the configuration')
+  const text = withLineFeeds(readText(file, 'the configuration'))
   const { Lexer, parse } = await import('yaml')
   const space = findMisleadingSpace(text, Lexer)
   if (space !== undefined)

@@ -23,6 +23,7 @@ import { readJson } from './read-json.ts'
 import { type Findings, type ReadValue, toJson } from './to-json.ts'
 import { stepsOf } from './json-pointer.ts'
 import { findMisleadingSpace } from '../../lib/text/no-break-spaces.ts'
+import { withLineFeeds } from '../../lib/text/line-feeds.ts'
 
 export type OnProblem = (line: number, problem: Problem) => void
 
@@ -72,7 +73,8 @@ function jsonDocument(source: ManifestSource, value: ReadValue): ReadDocument {
   return { value, lineOf }
 }
 
-function readYaml(source: ManifestSource, onProblem: OnProblem, isForeign = false): ReadDocument[] {
+function readYaml(given: ManifestSource, onProblem: OnProblem, isForeign = false): ReadDocument[] {
+  const source = { ...given, text: withLineFeeds(given.text) }
   const lines = new LineCounter()
   const lineAt = (offset: number): number => Math.max(1, lines.linePos(offset).line)
   const tokens = parseTokens(

@@ -9,6 +9,7 @@ import type { Channel } from './receiver-adapter.ts'
 import { choiceField, type ReceiverFields } from './receiver-fields.ts'
 import { isMap } from '../../../../actors/domain/is-map.ts'
 import { findMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
+import { withLineFeeds } from '../../../lib/text/line-feeds.ts'
 
 const RECEIVER_ADAPTERS = {
   slack: chatAdapter('slack'),
@@ -57,7 +58,8 @@ export function parseReceivers(text: string, file: string, readFile: (file: stri
   })
 }
 
-function parseReceiversYaml(text: string, refuse: Refuse): unknown {
+function parseReceiversYaml(content: string, refuse: Refuse): unknown {
+  const text = withLineFeeds(content)
   const space = findMisleadingSpace(text, Lexer)
   if (space !== undefined) refuse(`line ${space.line}: ${space.message}`)
   // Parse every value as a string, so that a numeric password keeps its leading zeros.

@@ -16,6 +16,7 @@ import {
 } from '../../../lib/module-files/terraform-text.ts'
 import { isWithin } from './is-within.ts'
 import { findMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
+import { withLineFeeds } from '../../../lib/text/line-feeds.ts'
 
 /** Excludes Git history, downloaded providers, and state files, which hold secrets. */
 const EXCLUDED = /^\.git$|^\.terraform$|\.tfstate/
@@ -207,7 +208,7 @@ function refuseMisleadingSpace(offer: Offer, path: string, bytes: Buffer): void 
   const isParsed = offer.modules.some(
     ({ engine, folder }) => isWithin(folder, path) && PARSED_YAML[engine]?.test(posix.relative(folder, path)),
   )
-  const space = isParsed ? findMisleadingSpace(bytes.toString(), Lexer) : undefined
+  const space = isParsed ? findMisleadingSpace(withLineFeeds(bytes.toString()), Lexer) : undefined
   if (space !== undefined)
     throw refusal(offer, `has invalid YAML in ${path}:${space.line}: ${space.message}`, 'Correct the file.')
 }
