@@ -74,6 +74,7 @@ test('a follower claims after the election timeout and never earlier, regardless
 })
 
 test('a follower that stalls again and again still claims', t => {
+  let claims = 0
   const duration = fc.integer({ min: 100, max: 3 * LEASE_MS })
   fc.assert(
     fc.property(fc.integer(), duration, duration, (seed, stallMs, awakeMs) => {
@@ -86,9 +87,10 @@ test('a follower that stalls again and again still claims', t => {
         clock.advanceBy(stallMs + awakeMs)
       }
       timer.stop()
+      claims += Number(hasClaimed)
       return hasClaimed
     }),
     { numRuns: RUNS, seed: 1 },
   )
-  t.pass()
+  t.is(claims, RUNS)
 })

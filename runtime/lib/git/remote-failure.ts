@@ -123,8 +123,8 @@ function isLasting(stderr: string): boolean {
   if (LASTING.some(error => error.test(stderr))) return true
   if (!PUSH_REJECTED.test(stderr)) return false
   // A hook can print anything, but its rejection always has `declined` in the status line.
-  const [, reason] = /^ ! \[remote rejected\] .*? \((.*)/m.exec(stderr) ?? []
-  return reason === undefined || PUSH_REFUSED.some(refusal => refusal.test(reason))
+  const [, status] = /^ ! \[remote rejected\] .*? \((.*)/m.exec(stderr) ?? []
+  return status === undefined || PUSH_REFUSED.some(refusal => refusal.test(status))
 }
 
 function linesOf({ stderr, secrets }: FailedCommand): readonly string[] {
