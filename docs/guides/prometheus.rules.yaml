@@ -59,7 +59,7 @@ groups:
         # Fires within both the last 14 days and the last fifth of the certificate's lifetime.
         expr: konor_certificate_remaining_seconds < 14 * 86400 and konor_certificate_remaining_seconds < konor_certificate_age_seconds / 4
         annotations:
-          summary: 'The TLS certificate of {{ $labels.instance }} expires soon or has expired.'
+          summary: 'The `{{ $labels.of }}` certificate of {{ $labels.instance }} expires soon or has expired.'
       - alert: KonorDiskLow
         expr: konor_disk_free_bytes < 2 * 2^30 and konor_disk_free_bytes < konor_disk_size_bytes / 10
         for: 5m

@@ -77,7 +77,7 @@ export const CENTRAL_CODES = {
   },
   'no-backup': { warn: 'Central knows of no backup, or the last one is older than `--alert-backup-age`.' },
   'no-tls': { warn: 'The API has no certificate, and `--public-url` names no HTTPS proxy.' },
-  certificate: { warn: 'The TLS certificate expires soon.' },
+  certificate: { warn: 'A TLS certificate of the API or of NATS expires soon.' },
   'low-disk': { warn: 'The data disk is nearly full.' },
   'open-access': { warn: 'Central runs without `--strict-access`.' },
   'root-key': { warn: "The root key started most of the last week's newest 20 jobs." },

@@ -11,7 +11,7 @@ import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { unreachable } from '../stream/service-error.ts'
 import type { NatsAddress } from './nats-address.ts'
 import { lastGood, natsFileReaders } from './nats-files.ts'
-import { connectWithTransport } from './nats-transport.ts'
+import { connectWithTransport, type TransportOptions } from './nats-transport.ts'
 
 /** The client switches servers after two unanswered pings, because a network partition produces no error. */
 const PING_EVERY_MS = 2_000
@@ -24,7 +24,11 @@ type Failures = Map<string, string | undefined>
 const failuresOf = new WeakMap<NatsConnection, Failures>()
 
 /** Connects to any of the servers, and reconnects to another one whenever the connection is lost. */
-export async function connectNats(address: NatsAddress, clientName: string): Promise<NatsConnection> {
+export async function connectNats(
+  address: NatsAddress,
+  clientName: string,
+  onCertificate?: TransportOptions['onCertificate'],
+): Promise<NatsConnection> {
   const authenticator = authenticatorsOf(address)
   const tls = address.requiresTls === true ? { tls: tlsOptionsOf(address) } : {}
   const failures: Failures = new Map()
@@ -42,6 +46,7 @@ export async function connectNats(address: NatsAddress, clientName: string): Pro
       noAsyncTraces: true,
       authenticator,
       ...tls,
+      onCertificate,
       onFailure(server, refusal) {
         if (failures.size >= FAILURES_MAX) failures.clear()
         failures.set(server, refusal)

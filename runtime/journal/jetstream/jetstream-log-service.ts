@@ -120,6 +120,12 @@ export class JetStreamLogService implements LogService {
     this.payloadBytesMax = connection.info?.max_payload ?? 1024 * 1024
   }
 
+  /** The client also uses TLS without a TLS option, if the server requires or offers it. */
+  get usesTls(): boolean {
+    const { tls_required = false, tls_available = false } = this.#connection.info ?? {}
+    return tls_required || tls_available
+  }
+
   /** Why the servers did not accept a write, if no message has been seen stored since. */
   get writeFailure(): 'full' | 'unanswered' | undefined {
     return this.#publishFailure

@@ -1,6 +1,6 @@
 // The client's own transport verifies an IP address as `localhost`, and reports no error of a reconnection. It has no
 // option for either, so this file extends it. `package.json` pins the client's version.
-import { checkServerIdentity, type PeerCertificate } from 'node:tls'
+import { checkServerIdentity, type DetailedPeerCertificate, type PeerCertificate } from 'node:tls'
 import {
   AuthorizationError,
   type ConnectionOptions,
@@ -13,6 +13,8 @@ import { nodeResolveHost, NodeTransport } from '@nats-io/transport-node/lib/node
 export interface TransportOptions extends ConnectionOptions {
   /** Reports a failed attempt. `refusal` is undefined unless TLS or authentication failed. */
   onFailure(server: string, refusal: string | undefined): void
+  /** Reports a server's verified certificate, with its issuers. */
+  onCertificate?: ((certificate: DetailedPeerCertificate) => void) | undefined
 }
 
 type Server = Parameters<NodeTransport['connect']>[0]
@@ -27,10 +29,12 @@ export function connectWithTransport(options: TransportOptions): Promise<NatsCon
 class ReportingTransport extends NodeTransport {
   #server: Server = { hostname: '', port: 0, tlsName: '' }
   #onFailure: TransportOptions['onFailure'] | undefined
+  #onCertificate: TransportOptions['onCertificate']
 
   override connect(server: Server, options: Partial<TransportOptions>): Promise<void> {
     this.#server = server
     this.#onFailure = options.onFailure
+    this.#onCertificate = options.onCertificate
     return super.connect(server, options)
   }
 
@@ -38,7 +42,11 @@ class ReportingTransport extends NodeTransport {
     const host = this.#server.tlsName || this.#server.hostname
     const tls = {
       ...this.options.tls,
-      checkServerIdentity: (_: string, certificate: PeerCertificate) => identityError(host, certificate),
+      checkServerIdentity: (_: string, certificate: DetailedPeerCertificate) => {
+        const error = identityError(host, certificate)
+        if (error === undefined) this.#onCertificate?.(certificate)
+        return error
+      },
     }
     this.options = { ...this.options, tls }
     return super.startTLS()

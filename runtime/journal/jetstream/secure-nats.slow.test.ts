@@ -65,6 +65,14 @@ testWithNats(
     const [, api] = await central.waitForOutput(/http +(http:\S+)/)
     const ready = () => fetch(`${api}/health/ready`)
     await central.waitUntil('central is ready', async () => (await ready()).ok)
+    const headers = {
+      authorization: `Bearer ${readFileSync(join(directory, 'data/admin.key'), 'utf8').trim()}`,
+    }
+    await central.waitUntil("central exports the expiry of the server's certificate", async () =>
+      /^konor_certificate_remaining_seconds\{of="nats-server"\} 8\d{4}\b/m.test(
+        await (await fetch(`${api}/metrics`, { headers })).text(),
+      ),
+    )
     const access = ['--nats-user=konor', `--nats-password-file=${password}`, `--nats-tls-ca=${ca}`]
     const copy = spawnKonor(t, ['journal', 'copy', url, join(directory, 'copy'), ...access])
     t.is((await copy.exited).code, 0, copy.stderr)

@@ -6,6 +6,7 @@ import { CLUSTER } from '../../../actors/domain/addresses.ts'
 import { createMetrics, type Metrics } from '../api/metrics/create-metrics.ts'
 import type { Sessions } from '../api/sessions/sessions.ts'
 import type { GossipSockets } from '../../network/gossip/udp/gossip-sockets.ts'
+import { NatsCertificates } from '../../journal/jetstream/nats-certificates.ts'
 import { awaitJetStream } from '../../journal/jetstream/open-jetstream.ts'
 import type { JetStreamLogService } from '../../journal/jetstream/jetstream-log-service.ts'
 import type { NatsAddress } from '../../journal/jetstream/nats-address.ts'
@@ -135,7 +136,10 @@ class SharedCentral {
     this.#options = options
     this.#parts = parts
     this.#metrics = createMetrics(version)
-    this.#operations = watchOperations(options, this.#metrics, 'on-log-service')
+    const certificates = service.usesTls ? new NatsCertificates(options.log, options) : undefined
+    closers.push(() => certificates?.stop())
+    const natsCertificates = certificates && (() => certificates.list())
+    this.#operations = watchOperations({ ...options, natsCertificates }, this.#metrics, 'on-log-service')
     const secret = keys.tokenSecret
     this.#roles = new CentralRoles({
       service,

@@ -67,7 +67,7 @@ const KINDS: Readonly<Record<string, KindText>> = {
     advice:
       'Run konor describe node NAME to see the file. To keep the edit, make it in the configuration. To discard it, restart konor run.',
   },
-  'expiring-certificate': { title: "central's TLS certificate expires soon" },
+  'expiring-certificate': { title: 'a TLS certificate expires soon' },
   'expiring-token': { title: 'join token is expiring' },
   'failed-deployment': { title: 'deployment failed' },
   'failed-rollout': {

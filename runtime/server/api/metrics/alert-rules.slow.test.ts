@@ -48,8 +48,8 @@ tests:
       - { series: 'konor_backup_known{instance="a"}', values: '1x70' }
       - { series: 'konor_backup_known{instance="b"}', values: '0x70' }
       - { series: 'konor_backup_age_seconds{instance="a"}', values: '777600x10 0x10' }
-      - { series: 'konor_certificate_remaining_seconds{instance="a"}', values: '864000x10' }
-      - { series: 'konor_certificate_age_seconds{instance="a"}', values: '6912000x10' }
+      - { series: 'konor_certificate_remaining_seconds{instance="a",of="nats-ca"}', values: '864000x10' }
+      - { series: 'konor_certificate_age_seconds{instance="a",of="nats-ca"}', values: '6912000x10' }
       - { series: 'konor_certificate_remaining_seconds{instance="b"}', values: '432000x10' }
       - { series: 'konor_certificate_age_seconds{instance="b"}', values: '86400x10' }
       - { series: 'konor_disk_free_bytes{instance="a"}', values: '1073741824x10' }
@@ -63,7 +63,7 @@ tests:
 ${fires('8m', 'KonorBackupOld', 'instance: a', 'The last backup of a is 9d 0h 0m 0s old.')}
       - { eval_time: 15m, alertname: KonorBackupOld }
 ${fires('65m', 'KonorBackupNotKnown', 'instance: b', 'b has no record of a backup. Run `konor backup FILE`.')}
-${fires('8m', 'KonorCertificateExpires', 'instance: a', 'The TLS certificate of a expires soon or has expired.')}
+${fires('8m', 'KonorCertificateExpires', 'instance: a, of: nats-ca', 'The `nats-ca` certificate of a expires soon or has expired.')}
 ${fires('8m', 'KonorDiskLow', 'instance: a', 'a has 1GiB of free disk space left.')}
 ${fires('8m', 'KonorAgentDiskLow', 'instance: n1', 'n1 has 1MiB of free disk space left.')}
 ${fires('12m', 'KonorAgentStale', 'instance: n1, group: web', 'n1 may serve stale values for group web. Check the agent log.')}

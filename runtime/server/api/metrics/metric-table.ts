@@ -105,11 +105,11 @@ export const GAUGES = table({
   konor_backup_known: { help: '1 if this central has a record of a backup, otherwise 0.', labels: [] },
   konor_build_info: { help: 'Always 1. The label contains the version.', labels: ['version'] },
   konor_certificate_age_seconds: {
-    help: 'Time since the served TLS certificate became valid. Absent without TLS.',
+    help: 'Time since a TLS certificate became valid. `of` is `rest`, `nats-client`, `nats-server` or `nats-ca`.',
     labels: ['of'],
   },
   konor_certificate_remaining_seconds: {
-    help: 'Time until the certificate expires. Negative after expiry.',
+    help: 'Time until the first certificate of that kind expires. Negative after expiry. Absent without TLS.',
     labels: ['of'],
   },
   konor_disk_free_bytes: { help: 'Free space on the disk of the data directory.', labels: ['of'] },

@@ -1,10 +1,15 @@
 import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
+import { execFileSync } from 'node:child_process'
 import { createServer } from 'node:tls'
 import test, { type ExecutionContext } from 'ava'
-import { selfSigned } from '../../../../simulations/kit/self-signed.test.kit.ts'
+import { type NatsSettings, startNats } from '../../../../simulations/kit/nats-servers.test.kit.ts'
+import { pollUntil } from '../../../../simulations/kit/poll-until.test.kit.ts'
+import { type SelfSigned, selfSigned } from '../../../../simulations/kit/self-signed.test.kit.ts'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
+import { natsAddressOf } from '../../../journal/jetstream/nats-address.ts'
+import { NatsCertificates } from '../../../journal/jetstream/nats-certificates.ts'
 import { createMetrics } from '../../api/metrics/create-metrics.ts'
 import { renewCertificate } from '../../api/renew-certificate.ts'
 import { silentLogger } from '../../../lib/ports/logger.ts'
@@ -28,6 +33,7 @@ function setUp(
   return {
     ...options,
     tls,
+    summary: (kind: string) => conditions.find(one => one.kind === kind)?.evaluate()?.[0]?.summary ?? '',
     findings: (kind: string) => conditions.find(one => one.kind === kind)?.evaluate()?.length,
     async level(name: string) {
       const [, value] = new RegExp(`^${name}(?:\\{.*\\})? (.*)$`, 'm').exec(await metrics.text()) ?? []
@@ -88,4 +94,64 @@ testWithOpenssl('the expiry check uses the served certificate, not the files', a
   clock.advanceBy(60_000)
   t.is(findings('expiring-certificate'), 0)
   t.true(((await gauge('konor_certificate_remaining_seconds')) ?? 0) > 0)
+})
+
+/** Issues or renews a server's certificate, and returns the settings that use it. */
+function issue(ca: SelfSigned, name: string, days: number): NatsSettings {
+  const { certFile, keyFile } = selfSigned('openssl', dirname(ca.certFile), name)
+  const request = execFileSync('openssl', ['req', '-new', '-key', keyFile, '-subj', '/CN=localhost'])
+  const issuer = ['-CA', ca.certFile, '-CAkey', ca.keyFile, '-CAcreateserial', '-days', String(days)]
+  execFileSync('openssl', ['x509', '-req', '-out', certFile, ...issuer], { input: request, stdio: 'pipe' })
+  return { others: `tls { cert_file: "${certFile}", key_file: "${keyFile}" }` }
+}
+
+testWith('nats-server')(
+  'a NATS certificate that expired before the start raises the alert',
+  async (t, nats) => {
+    const ca = selfSigned('openssl', tempDir(t), 'ca', 100)
+    const { url } = await startNats(t, nats, 1, issue(ca, 'a', 0))
+    const clock = new VirtualClock()
+    const address = natsAddressOf(url, { name: undefined, tlsCaFile: ca.certFile })
+    const certificates = new NatsCertificates(address, { clock, logger: silentLogger })
+    t.teardown(() => certificates.stop())
+    const { findings, summary } = setUp(t, { clock, natsCertificates: () => certificates.list() })
+    await pollUntil('the server was checked', () => findings('expiring-certificate') !== undefined)
+    t.regex(summary('expiring-certificate'), /^the certificate of NATS at/)
+  },
+)
+
+testWith('nats-server')('each certificate of NATS raises the alert until it is renewed', async (t, nats) => {
+  const directory = tempDir(t)
+  const ca = selfSigned('openssl', directory, 'ca', 100)
+  const [first, second] = [
+    await startNats(t, nats, 1, issue(ca, 'a', 365)),
+    await startNats(t, nats, 1, issue(ca, 'b', 3)),
+  ]
+  const client = selfSigned('openssl', directory, 'client', 2)
+  const access = { tlsCaFile: ca.certFile, tlsCertFile: client.certFile, tlsKeyFile: client.keyFile }
+  const address = natsAddressOf(`${first.url},${second.url}`, { name: undefined, ...access })
+  const clock = new VirtualClock()
+  clock.advanceBy(Date.now() - clock.wallMs())
+  const certificates = new NatsCertificates(address, { clock, logger: silentLogger })
+  t.teardown(() => certificates.stop())
+  const { findings, summary, level } = setUp(t, { clock, natsCertificates: () => certificates.list() })
+  const kind = 'expiring-certificate'
+  t.is(findings(kind), undefined, 'a central that has just started clears no alert')
+  await pollUntil('the certificates are known', () => findings(kind) === 0)
+
+  clock.advanceBy(60 * HOUR_MS)
+  t.regex(summary(kind), /NATS client certificate/)
+  selfSigned('openssl', directory, 'client', 365)
+  t.true(summary(kind).startsWith(`the certificate of NATS at ${address.servers[1]} `))
+  const remaining = await level('konor_certificate_remaining_seconds(?=\\{of="nats-server")')
+  t.is(Math.round((remaining ?? 0) / 3_600), 12)
+
+  issue(ca, 'b', 365)
+  second.servers[0]?.reconfigure(settings => settings)
+  await pollUntil('the alert clears', () => {
+    clock.advanceBy(60_000)
+    return findings(kind) === 0
+  })
+  clock.advanceBy(90 * 24 * HOUR_MS)
+  t.regex(summary(kind), /^a CA certificate of NATS/)
 })

@@ -1,11 +1,12 @@
-import { X509Certificate } from 'node:crypto'
 import { CLUSTER } from '../../../../actors/domain/addresses.ts'
+import type { NatsCertificate } from '../../../journal/jetstream/nats-certificates.ts'
 import type { Condition } from '../../../monitoring/health/watch-conditions.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
-import type { TlsFiles, TlsPair } from '../../api/renew-certificate.ts'
+import type { TlsFiles } from '../../api/renew-certificate.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
+import { type Validity, validityOf } from '../../../lib/ports/node/certificate-validity.ts'
 import { type DiskSpace, diskSpace } from '../../../lib/ports/node/node-disk.ts'
 import { lastBackupMs } from './last-backup.ts'
 
@@ -23,6 +24,8 @@ const DISK_RECOVERY_FACTOR = 1.25
 export interface OperationsOptions {
   readonly dataDir: string
   readonly tls?: TlsFiles
+  /** Set if NATS uses TLS. Returns undefined while the certificates are unknown. */
+  readonly natsCertificates?: (() => readonly NatsCertificate[] | undefined) | undefined
   /** Backup age at which an alert is raised. */
   readonly backupAgeMsMax?: number
   readonly clock: Clock
@@ -39,7 +42,7 @@ export interface OperationsWatch {
 }
 
 /**
- * Provides metrics and alerts for backups, the TLS certificate and disk space. Unknown values have no series and no
+ * Provides metrics and alerts for backups, TLS certificates and disk space. Unknown values have no series and no
  * alert. A journal on a log service is backed up externally, so its backups are not tracked.
  */
 export function watchOperations(
@@ -48,13 +51,14 @@ export function watchOperations(
   journal: 'in-data-directory' | 'on-log-service',
   spaceOf: (directory: string) => DiskSpace | undefined = diskSpace,
 ): OperationsWatch {
-  const { dataDir, tls, clock } = options
+  const { dataDir, tls, natsCertificates, clock } = options
   const conditions = [watchDisk(() => spaceOf(dataDir), metrics)]
   if (journal === 'in-data-directory') conditions.push(watchBackup(options, metrics))
-  if (tls === undefined) return { conditions, tls }
-  let served = validityOf(tls)
-  conditions.push(watchCertificate(() => served, clock, metrics))
-  return { conditions, tls: { ...tls, onRenewed: pair => void (served = validityOf(pair)) } }
+  let served = tls && validityOf(tls.cert)
+  const listServed = (): readonly WatchedCertificate[] => (served ? [{ of: 'rest', ...served }] : [])
+  if (tls !== undefined || natsCertificates !== undefined)
+    conditions.push(watchCertificates([listServed, natsCertificates ?? (() => [])], clock, metrics))
+  return { conditions, tls: tls && { ...tls, onRenewed: pair => void (served = validityOf(pair.cert)) } }
 }
 
 function watchBackup(options: OperationsOptions, metrics: Metrics): LocalCondition {
@@ -81,33 +85,47 @@ function watchBackup(options: OperationsOptions, metrics: Metrics): LocalConditi
   }
 }
 
-interface Validity {
-  readonly fromMs: number
-  readonly untilMs: number
+type WatchedCertificate = NatsCertificate | (Validity & { readonly of: 'rest'; readonly server?: undefined })
+
+function expiryText({ of, server, untilMs }: WatchedCertificate): string {
+  const [name, fix] = {
+    rest: ["the leader's TLS certificate", 'renew the --tls-cert and --tls-key files'],
+    'nats-client': [
+      "the leader's NATS client certificate",
+      'renew the --nats-tls-cert and --nats-tls-key files',
+    ],
+    'nats-server': [`the certificate of NATS at ${server}`, 'renew it and reload that server'],
+    'nats-ca': [`a CA certificate of NATS at ${server}`, 'renew it, also in the --nats-tls-ca file'],
+  }[of]
+  return `${name} is valid only until ${isoTime(untilMs)}: ${fix}`
 }
 
-/** Returns the validity period of the first certificate in the chain, which is the server's. */
-function validityOf({ cert }: TlsPair): Validity {
-  const { validFrom, validTo } = new X509Certificate(cert)
-  return { fromMs: Date.parse(validFrom), untilMs: Date.parse(validTo) }
-}
-
-function watchCertificate(served: () => Validity, clock: Clock, metrics: Metrics): LocalCondition {
+/** A source returns undefined while its certificates are unknown. */
+function watchCertificates(
+  sources: readonly (() => readonly WatchedCertificate[] | undefined)[],
+  clock: Clock,
+  metrics: Metrics,
+): LocalCondition {
+  const byExpiry = (): readonly WatchedCertificate[] =>
+    sources.flatMap(list => list() ?? []).sort((one, other) => one.untilMs - other.untilMs)
   metrics.onScrape(() => {
-    const { fromMs, untilMs } = served()
-    metrics.set('konor_certificate_age_seconds', { of: 'rest' }, (clock.wallMs() - fromMs) / 1_000)
-    metrics.set('konor_certificate_remaining_seconds', { of: 'rest' }, (untilMs - clock.wallMs()) / 1_000)
+    // Of several certificates with one label, the first to expire is set last.
+    for (const { of, fromMs, untilMs } of byExpiry().toReversed()) {
+      metrics.set('konor_certificate_age_seconds', { of }, (clock.wallMs() - fromMs) / 1_000)
+      metrics.set('konor_certificate_remaining_seconds', { of }, (untilMs - clock.wallMs()) / 1_000)
+    }
   })
   return {
     kind: 'expiring-certificate',
-    clearReason: "the leader's TLS certificate is no longer close to expiry",
+    clearReason: 'no TLS certificate is close to expiry',
     evaluate() {
-      const { fromMs, untilMs } = served()
       const { withinMs, withinShare } = CERTIFICATE_EXPIRY
-      if (untilMs - clock.wallMs() > Math.min(withinMs, (untilMs - fromMs) * withinShare)) return []
-      const until = isoTime(untilMs)
-      const summary = `the leader's TLS certificate is valid only until ${until}: renew the --tls-cert and --tls-key files`
-      return [{ subject: CLUSTER, summary, evidence: { until } }]
+      const first = byExpiry().find(
+        ({ fromMs, untilMs }) =>
+          untilMs - clock.wallMs() <= Math.min(withinMs, (untilMs - fromMs) * withinShare),
+      )
+      if (first === undefined) return sources.every(list => list() !== undefined) ? [] : undefined
+      return [{ subject: CLUSTER, summary: expiryText(first), evidence: { until: isoTime(first.untilMs) } }]
     },
   }
 }

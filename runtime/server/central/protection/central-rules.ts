@@ -80,7 +80,10 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
     warn('the API has no TLS, so API keys travel unencrypted', 'konor up --tls-cert FILE --tls-key FILE'),
 
   certificate: ({ problems }) =>
-    fromProblem(problems.get('expiring-certificate'), 'konor up --tls-cert FILE --tls-key FILE'),
+    fromProblem(
+      problems.get('expiring-certificate'),
+      'openssl x509 -noout -enddate -in FILE # check the renewed file',
+    ),
 
   'low-disk': ({ problems }) => fromProblem(problems.get('low-disk'), setting('keep-history: 90d')),
 
