@@ -17,7 +17,7 @@ install_tools() {
     install_conda linters ruff=0.16 mypy=2 actionlint=1 &&
     install_nats &&
     install_debian age ansible-core binutils busybox-static chromium chromium-headless-shell curl \
-      docker.io git-lfs gunicorn haproxy iproute2 iptables \
+      docker.io gcc git-lfs gunicorn haproxy iproute2 iptables libc6-dev \
       nginx openssh-server openssl php-fpm postgresql procps prometheus &&
     link_php_fpm || return
   [ "${1:-}" = full ] || return 0

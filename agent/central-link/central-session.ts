@@ -264,7 +264,7 @@ export class CentralSession implements LinkHandler {
     const known = withCentrals(store.state, addresses, address).cluster?.centrals
     if (store.state.cluster?.centrals?.join() === known?.join()) return
     try {
-      await store.update(state => withCentrals(state, addresses, address))
+      await store.probe.unlessHung(store.update(state => withCentrals(state, addresses, address)))
       logger.info({ addresses }, 'stored the addresses of central')
     } catch (error) {
       // The link must stay open to report the disk. The next welcome repeats the addresses.

@@ -59,7 +59,7 @@ export class CommandFence {
   async #persist(): Promise<void> {
     const write = (): Promise<void> => this.#store.update(state => state)
     try {
-      await write()
+      await this.#store.probe.unlessHung(write())
     } catch (error) {
       if (!this.#store.probe.isUnwritable) throw error
       if (!this.#writes.isBlocked) void this.#writes.untilWritten(write)

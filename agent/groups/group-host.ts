@@ -98,10 +98,11 @@ export class GroupHost implements GroupService {
     const booted = { type: 'BOOTED', recovered: store.recovered, restarted: true } as const
     for (const runtime of this.#runtimes.values()) runtime.dispatch(booted)
     // Do not wait for a group whose fallback cannot be written. Wait for all others until they are served.
+    const isBlocked = (): boolean => this.#writes.isBlocked || store.probe.isHung
     await this.#until(() =>
       this.#runtimes
         .values()
-        .every(runtime => runtime.isSettled || (this.#writes.isBlocked && runtime.state.writing !== null)),
+        .every(runtime => runtime.isSettled || (isBlocked() && runtime.state.writing !== null)),
     )
   }
 
@@ -368,13 +369,15 @@ export class GroupHost implements GroupService {
 
   #onDiskChanged(): void {
     const { store, logger, onReport } = this.#options
-    const { isUnwritable } = store.probe
-    if (isUnwritable) logger.error({}, 'cannot write to the data directory: check disk space and permissions')
+    const { isUnwritable, isHung } = store.probe
+    const why = isHung ? 'its disk does not respond' : 'check disk space and permissions'
+    if (isUnwritable) logger.error({}, `cannot write to the data directory: ${why}`)
     else logger.info({}, 'the data directory is writable again')
     for (const runtime of this.#runtimes.members()) {
       if (!isUnwritable) runtime.dispatch({ type: 'DISK_RECOVERED' })
       onReport(runtime.group, 'turn')
     }
+    this.#onProgress()
   }
 
   #member(group: string): GroupRuntime {

@@ -67,7 +67,9 @@ export async function openAgentStore(options: AgentStoreOptions): Promise<AgentS
   const files = createGenerationFiles(disk, generationsDirectory, sealKey, random)
   const probe = new DiskProbe(disk, join(directory, 'probe'))
   const put: typeof files.put = (digest, bytes) => probe.observe(files.put(digest, bytes))
-  const generations = new Generations({ ...files, put }, found, () => stateFile.hasSpace())
+  // A removal that hangs would block every later bundle.
+  const remove: typeof files.remove = digest => probe.timed(files.remove(digest))
+  const generations = new Generations({ ...files, put, remove }, found, () => stateFile.hasSpace())
   // A replay must know which of its bases have a file.
   if (found.deltas !== undefined) await withDiskError('read', directory, () => generations.list())
   return new DiskAgentStore(identity, generations, probe, stateFile, found)

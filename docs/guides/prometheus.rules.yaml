@@ -13,7 +13,7 @@ groups:
         expr: konor_journal_writable == 0
         for: 1m
         annotations:
-          summary: '{{ $labels.instance }} cannot write to the journal. Check its disk space and the NATS servers.'
+          summary: '{{ $labels.instance }} cannot write to the journal. Check its disk and the NATS servers.'
       - alert: KonorCentralLost
         expr: max(konor_anomalies{kind="lost-central"}) > 0
         annotations:

@@ -10,6 +10,7 @@ const PROGRAMS = {
   curl: 'https://curl.se',
   consul: 'https://developer.hashicorp.com/consul/install',
   etcd: 'https://etcd.io/docs/latest/install',
+  gcc: 'https://gcc.gnu.org',
   'git-lfs': 'https://git-lfs.com',
   gunicorn: 'https://gunicorn.org',
   haproxy: 'https://www.haproxy.org',

@@ -247,11 +247,13 @@ class EmbeddedLeader extends BaseLeader implements RunningLeader {
     const fresh = [...load.blobs.values()]
     const startedMs = this.#options.clock.monotonicMs()
     try {
-      await appendAndResolve(journal, {
+      const append = appendAndResolve(journal, {
         expectedSeq: this.position.seq,
         records: pending.map(record => record.draft),
         blobs: fresh,
       })
+      this.#options.onAppending?.(append)
+      await append
     } catch (cause) {
       // No part of the batch is durable, so its draft is discarded. A conflict is not the request's fault: another
       // central has written, and can accept the request.

@@ -140,6 +140,8 @@ export interface LeaderOptions extends SliceLimit {
   readonly epoch: number
   /** No journaled deadline fires during this initial grace period, so that agents can reconnect and respond first. */
   readonly holdDeadlinesMs: number
+  /** Called when an append begins, so that one that never ends can be detected. */
+  onAppending?(append: Promise<unknown>): void
   /** Called after each durable append, for metrics. */
   onAppended?(appended: Appended): void
   /** Called when the journal rejects an append with a retryable error. */

@@ -71,7 +71,7 @@ type Role = RecoveryReason | 'take-over'
 export async function becomeLeader(parts: BecomeLeaderOptions): Promise<Leadership> {
   const { options, opened, postingFor, checks, closers, shared } = parts
   const { kernel, replayed } = opened
-  const { journal, clock, random, logger, faults, onAppended, onRefused } = options
+  const { journal, clock, random, logger, faults, onAppending, onAppended, onRefused } = options
   const { timeline, role, isRecoveryMode } = await startModeOf(options, kernel)
   // The epoch derives only from the folded state.
   const epoch = kernel.position.epoch + 1
@@ -105,6 +105,7 @@ export async function becomeLeader(parts: BecomeLeaderOptions): Promise<Leadersh
     timeline,
     epoch,
     holdDeadlinesMs: boundMs,
+    ...(onAppending === undefined ? {} : { onAppending }),
     ...(onAppended === undefined ? {} : { onAppended }),
     ...(onRefused === undefined ? {} : { onRefused }),
     onDeposed(cause) {

@@ -80,6 +80,8 @@ export interface ComposeOptions extends SliceLimit {
   /** How long after startup no node is marked suspect. Defaults to the failure detection bound. */
   readonly livenessGraceMs?: number
   onAppended?(appended: Appended): void
+  /** As `LeaderOptions.onAppending`. */
+  onAppending?(append: Promise<unknown>): void
   /** As `LeaderOptions.onRefused`. */
   onRefused?(cause: KonorError): void
   /** Extra readiness checks. */

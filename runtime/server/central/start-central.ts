@@ -133,7 +133,7 @@ async function open(
   const { journal, known, isNew } = await openJournal(options, closers)
   const metrics = createMetrics(version)
   const addresses = await gossipAddresses(options.gossip, advertise)
-  const writes = new WriteWatch(clock, metrics)
+  const writes = new WriteWatch(options, metrics)
   closers.push(() => writes.stop())
   const keys = await clusterKeys(dataDir, { random, isNew })
   const sessions = openSessions(dataDir, keys.tokenSecret, clock, random)
@@ -155,6 +155,7 @@ async function open(
       gossip: gossipOpener(options, addresses),
       conditions: [...conditions, offlineNodes(clock), expiringTokens(clock)],
       analytics: await centralAnalytics(options, keys, metrics, closers),
+      onAppending: append => writes.appending(append),
       onAppended: appended => writes.appended(appended),
       onRefused: cause => writes.refused(cause),
       healthChecks: () => [writes.check()],

@@ -24,7 +24,7 @@ export class Host {
   isOnline = true
   /** An agent of 0.7.0 falls back for a crash loop even if its node is excused. */
   ignoresExcuse = false
-  /** The writes that the agent is `holding` never fail, so it reports no full disk. */
+  /** The writes that the agent is `holding` never fail, and an older agent does not report them. */
   hasHungDisk = false
   /** The processes that do not answer. */
   readonly silent = new Set<string>()

@@ -35,7 +35,7 @@ tests:
         alertname: KonorJournalRefusesWrites
         exp_alerts:
           - exp_labels: { instance: b }
-            exp_annotations: { summary: 'b cannot write to the journal. Check its disk space and the NATS servers.' }
+            exp_annotations: { summary: 'b cannot write to the journal. Check its disk and the NATS servers.' }
       - { eval_time: 15m, alertname: KonorNodesOffline }
   - interval: 1m
     input_series: [{ series: 'konor_nodes{liveness="alive"}', values: '_x5' }]

@@ -159,7 +159,7 @@ export const GAUGES = table({
   konor_journal_epoch: { help: 'Epoch of the current leader, as seen by this central.', labels: [] },
   konor_journal_sequence: { help: 'Sequence number of the last applied journal record.', labels: [] },
   konor_journal_writable: {
-    help: '0 while this central cannot write to the journal, for example on a full disk.',
+    help: '0 while this central cannot write to the journal, for example on a full or hung disk.',
     labels: [],
   },
   konor_leader: { help: '1 if this central is the leader.', labels: [] },

@@ -88,7 +88,7 @@ export class CentralRoles {
     const { service, secret, clock, metrics, version } = options
     this.#options = options
     this.#log = new LogHealth({ ...options, onDenied: () => this.#stepDownIfDenied() })
-    this.#writes = new WriteWatch(clock, metrics, () => this.#log.refusal() !== undefined)
+    this.#writes = new WriteWatch(options, metrics, () => this.#log.refusal() !== undefined)
     this.#probes = new PeerProbes({ ...options, peers: () => this.#peers() })
     this.#lostCentrals = new LostCentrals(clock)
     this.#registry = new CentralsRegistry({
@@ -140,6 +140,7 @@ export class CentralRoles {
       name,
       addressesFor: own => this.#registry.linkAddresses(own),
       conditions: [...this.#log.conditions, this.#lostCentrals.condition, ...(options.conditions ?? [])],
+      onAppending: append => this.#writes.appending(append),
       onAppended: appended => this.#writes.appended(appended),
       onRefused: cause => this.#writes.refused(cause),
       leaderForUsers: forUsers,

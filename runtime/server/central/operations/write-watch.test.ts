@@ -3,13 +3,14 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { TestCore } from '../../../core/leader/core.test.kit.ts'
 import { createMetrics } from '../../api/metrics/create-metrics.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
+import { silentLogger } from '../../../lib/ports/logger.ts'
 import { WriteWatch } from './write-watch.ts'
 
 test('while writes fail, a valid probe write is attempted and no denial is audited', async t => {
   const core = await TestCore.start()
   const outcomes: unknown[] = []
   core.leader.onFolded(({ outputs }) => outcomes.push(...outputs.map(({ data }) => data['outcome'])))
-  const watch = new WriteWatch(core.clock, createMetrics('test'))
+  const watch = new WriteWatch({ clock: core.clock, logger: silentLogger }, createMetrics('test'))
   watch.follow(core.leader)
   const { seq } = core.leader.position
   watch.refused(new KonorError('KONOR_JOURNAL_IO', 'no room'))
@@ -24,7 +25,7 @@ test('while writes fail, a valid probe write is attempted and no denial is audit
 test('metrics report when the journal is not writable', async t => {
   const metrics = createMetrics('test')
   let isLost = false
-  const watch = new WriteWatch(new VirtualClock(), metrics, () => isLost)
+  const watch = new WriteWatch({ clock: new VirtualClock(), logger: silentLogger }, metrics, () => isLost)
   const writable = async () => /^konor_journal_writable (\d)$/m.exec(await metrics.text())?.[1]
   t.is(await writable(), '1')
   watch.refused(new KonorError('KONOR_JOURNAL_FULL', 'no room'))
