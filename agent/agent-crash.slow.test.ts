@@ -127,14 +127,14 @@ test('power cuts at the instant of loading count as crashes, and clean reboots d
   }
   await first.stop()
   const loaded = []
-  // The agent waits at most a second for its disk before it serves a process. A busy disk can take longer.
-  const clock: typeof nodeClock = {
-    ...nodeClock,
-    startTimer: (ms, run) => nodeClock.startTimer(ms === 1_000 ? 30_000 : ms, run),
-  }
   for (const isPowerCut of [false, false, true, true, false]) {
-    const agent = await startAgent({ ...fields, ...ports, clock })
+    const agent = await startAgent({ ...fields, ...ports })
     const client = await connect({ group: 'web', process: 'p', socket: socketPath })
+    // On a busy disk, the process first has the committed revision.
+    await pollUntil(
+      'it has the active revision',
+      () => client.snapshot.revision === agent.groups.state('web')?.revision,
+    )
     const slots = ['state.0', 'state.1'].map(name => join(dataDir, 'agent', name))
     const atLoad = slots.map(path => [path, readFileSync(path)] as const)
     loaded.push(client.snapshot.revision)

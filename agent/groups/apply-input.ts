@@ -70,6 +70,8 @@ export function applyInput(draft: Draft, input: GroupInput): void {
       return obtainFailed(draft, input.digest, input.failure)
     case 'DISK_RECOVERED':
       return change(draft, { bundles: withWaitingFetchesDue(draft) })
+    case 'WITHHELD':
+      return change(draft, { withheld: input.processes })
     case 'PERSISTED':
       return onPersisted(draft)
     case 'POLLED':
@@ -293,7 +295,7 @@ function notifyActivation(draft: Draft, before: GroupRecord): void {
 }
 
 /** Returns how long processes may take to apply the active generation. */
-export function activeTimeoutMs({ state: { desire, record } }: Draft): number {
+export function activeTimeoutMs({ state: { desire, record } }: Pick<Draft, 'state'>): number {
   const source = sameGeneration(desire?.candidate ?? null, record.active) ? desire?.candidate : desire
   return source?.applyTimeoutMs ?? APPLY_TIMEOUT_DEFAULT_MS
 }

@@ -22,9 +22,11 @@ export function watchFirstAcks(draft: Draft): void {
 }
 
 /** A custom client without `requests` may acknowledge only changes. Any other status has its own deadline, or none. */
-function owesFirstAck({ record, registrations }: GroupState, key: string, one: ConnectedInstance): boolean {
-  const { revision, state, slow, status } = one
-  const isWaiting = revision === null && state === 'running' && record.active !== null
+function owesFirstAck(state: GroupState, key: string, one: ConnectedInstance): boolean {
+  const { record, registrations, withheld } = state
+  const { process, revision, slow, status } = one
+  const isWaiting =
+    revision === null && one.state === 'running' && record.active !== null && !withheld.includes(process)
   const isExplained = slow === true || status?.blocked === true || status?.unhealthy !== undefined
   return isWaiting && !isExplained && registrations.get(key)?.requests === true
 }

@@ -269,7 +269,7 @@ function latestExposure(state: GroupState): Exposure | null {
 
 /**
  * A round has no deadline while it waits only for blocked processes. Afterwards it gets a whole new one. On an excused
- * node, an unhealthy process counts as blocked. So does any process that waits for its supervisor.
+ * node, an unhealthy process counts as blocked. So does any process that waits for its supervisor or the disk.
  */
 function watchBlocked(draft: Draft): void {
   const { applying, programs, desire } = draft.state
@@ -279,7 +279,7 @@ function watchBlocked(draft: Draft): void {
   const leaving = leavingProcesses(draft.state)
   let isBlocked = applying.pending.size > 0 || leaving.length > 0
   for (const [key, process] of applying.pending) {
-    if (leaving.includes(process)) continue
+    if (leaving.includes(process) || draft.state.withheld.includes(process)) continue
     const { blocked, unhealthy } = programs.connected.get(key)?.status ?? {}
     isBlocked = blocked === true || (desire?.excused === true && unhealthy !== undefined)
     if (!isBlocked) break
@@ -307,7 +307,12 @@ function withCurrentHealth(bake: Bake, { state, now }: Draft): Bake {
   const { programs, desire } = state
   const unhealthy = unhealthyProcesses(programs)
   const excused = desire?.excused === true ? unhealthy.keys() : []
-  const blocked = new Set([...blockedProcesses(programs), ...excused, ...leavingProcesses(state)])
+  const blocked = new Set([
+    ...blockedProcesses(programs),
+    ...excused,
+    ...leavingProcesses(state),
+    ...state.withheld,
+  ])
   return withHealth(bake, unhealthy, blocked, now)
 }
 

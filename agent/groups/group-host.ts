@@ -16,6 +16,7 @@ import type { GroupAction, WriteCause } from './group-input.ts'
 import { type CommittedProof, type GroupRecord } from '../store/group-record.ts'
 import type {
   Acknowledgement,
+  Admission,
   GroupEvent,
   GroupService,
   PendingAck,
@@ -64,14 +65,22 @@ export class GroupHost implements GroupService {
   readonly #options: GroupHostOptions
   readonly #runtimes = new GroupRuntimes(
     record =>
-      new GroupRuntime(record, this.#options.clock, (runtime, action) => this.#perform(runtime, action)),
+      new GroupRuntime(
+        record,
+        this.#options.clock,
+        (runtime, action) => this.#perform(runtime, action),
+        async generation => {
+          const bytes = await this.#options.bundles.obtain(record.group, generation, true)
+          return bytes instanceof Uint8Array ? bytes : undefined
+        },
+      ),
   )
   readonly #servedListeners = new Set<(group: string) => void>()
   readonly #fence: CommandFence
   readonly #writes: RetryingWriter
   #stopped = false
   #peerReachedMs = -Infinity
-  /** Called when a cell may have settled. Wakes `start`. */
+  /** Called when a cell may have settled. Wakes `start` and `recordCleanStop`. */
   #onProgress: () => void = () => {}
 
   constructor(options: GroupHostOptions) {
@@ -98,11 +107,10 @@ export class GroupHost implements GroupService {
     const booted = { type: 'BOOTED', recovered: store.recovered, restarted: true } as const
     for (const runtime of this.#runtimes.values()) runtime.dispatch(booted)
     // Do not wait for a group whose fallback cannot be written. Wait for all others until they are served.
-    const isBlocked = (): boolean => this.#writes.isBlocked || store.probe.isHung
     await this.#until(() =>
       this.#runtimes
         .values()
-        .every(runtime => runtime.isSettled || (isBlocked() && runtime.state.writing !== null)),
+        .every(runtime => runtime.isSettled || (this.#isBlocked && runtime.state.writing !== null)),
     )
   }
 
@@ -269,8 +277,8 @@ export class GroupHost implements GroupService {
     return runtime.pendingAckOf(registration)
   }
 
-  whenRecorded(group: string): Promise<void> | undefined {
-    return this.#runtimes.get(group)?.whenRecorded()
+  admit(registration: Registration, heldActivation: number | undefined): Admission {
+    return this.#runtimes.get(registration.group)?.gate.admit(registration, heldActivation)
   }
 
   acknowledge(registration: Registration, acknowledgement: Acknowledgement): void {
@@ -352,7 +360,7 @@ export class GroupHost implements GroupService {
   async recordCleanStop(): Promise<void> {
     const runtimes = this.#runtimes.members()
     for (const runtime of runtimes) runtime.dispatch({ type: 'STOPPING' })
-    await Promise.all(runtimes.flatMap(runtime => runtime.whenRecorded() ?? []))
+    await this.#until(() => this.#isBlocked || runtimes.every(runtime => runtime.isRecorded))
   }
 
   /** Stops all timers and new writes. Writes in progress still complete. */
@@ -365,6 +373,10 @@ export class GroupHost implements GroupService {
     await this.#options.store.probe.stop()
     await this.#options.store.settled()
     await this.#options.bundles.stop(digest => this.#runtimes.needsBundle(digest))
+  }
+
+  get #isBlocked(): boolean {
+    return this.#writes.isBlocked || this.#options.store.probe.isHung
   }
 
   #onDiskChanged(): void {

@@ -82,6 +82,8 @@ export type GroupInput =
   /** Arrives every second during a bake with `watchRequests`. It omits the processes that are not polled. */
   | { readonly type: 'POLLED'; readonly processes: ReadonlyMap<string, Liveness> }
   | { readonly type: 'DISK_RECOVERED' }
+  /** The processes that wait for the active candidate until the disk lists them. */
+  | { readonly type: 'WITHHELD'; readonly processes: readonly string[] }
   /** The processes that no longer answer have changed. It also arrives outside a bake. */
   | { readonly type: 'HUNG'; readonly processes: readonly string[] }
   | { readonly type: 'TRAFFIC_CHANGED'; readonly traffic: ReadonlyMap<string, Traffic> }

@@ -9,11 +9,9 @@ import type { GroupAction, GroupInput, Now } from './group-input.ts'
 import type { GroupEvent, PendingAck, Registration, ServedState } from './group-service.ts'
 import { decryptedForm, secretsIn } from './bundle-source.ts'
 import { areSafeguardsStored, type GroupState, instanceKey, newGroupState } from './group-state.ts'
+import { CandidateGate, type LoadBundle } from './candidate-gate.ts'
 import { RequestWatch } from './request-watch.ts'
 import { withoutSecrets } from '../../runtime/lib/masking/without-secrets.ts'
-
-/** A full or stalled disk delays the start of a process, or the agent's exit, by at most this time. */
-const RECORD_WAIT_MS = 1_000
 
 /** Runs one group's core, and owns its timer, its in-memory bundles and its processes' listeners. */
 export class GroupRuntime {
@@ -23,12 +21,12 @@ export class GroupRuntime {
   /** The trace context of central's last desired state. The report that responds to it includes this. */
   traceparent: string | undefined
   readonly requests: RequestWatch
+  readonly gate: CandidateGate
   #state: GroupState
   readonly #clock: Clock
   readonly #perform: (runtime: GroupRuntime, action: GroupAction) => void
   readonly #listeners = new Map<string, (event: GroupEvent) => void>()
   readonly #inputs: GroupInput[] = []
-  readonly #recordWaiters = new Set<() => void>()
   #stepping = false
   #wakeAtMs: number | undefined
   #cancelTimer: CancelTimer = () => {}
@@ -38,11 +36,13 @@ export class GroupRuntime {
     record: GroupRecord,
     clock: Clock,
     perform: (runtime: GroupRuntime, action: GroupAction) => void,
+    loadStored?: LoadBundle,
   ) {
     this.group = record.group
     this.#clock = clock
     this.#perform = perform
     this.requests = new RequestWatch(this, clock)
+    this.gate = new CandidateGate(this, clock, async one => this.bundles.get(one.digest) ?? loadStored?.(one))
     this.#state = newGroupState(record, clock.wallMs())
   }
 
@@ -70,24 +70,10 @@ export class GroupRuntime {
       this.#stepping = false
     }
     this.#rearm()
-    if (this.#recordWaiters.size > 0 && this.#isRecorded) for (const wake of this.#recordWaiters) wake()
   }
 
-  /** Resolves when the disk lists the processes that have the candidate. Returns undefined if it already does. */
-  whenRecorded(): Promise<void> | undefined {
-    if (this.#isRecorded) return undefined
-    return new Promise(resolve => {
-      const wake = (): void => {
-        cancel()
-        this.#recordWaiters.delete(wake)
-        resolve()
-      }
-      const cancel = this.#clock.startTimer(RECORD_WAIT_MS, wake)
-      this.#recordWaiters.add(wake)
-    })
-  }
-
-  get #isRecorded(): boolean {
+  /** Whether the disk lists exactly the processes that have the candidate. */
+  get isRecorded(): boolean {
     const { exposure, falling, writing } = this.#state
     return exposure === null || (falling === null && writing === null && areSafeguardsStored(this.#state))
   }
@@ -119,7 +105,7 @@ export class GroupRuntime {
 
   notify(event: GroupEvent, to: readonly string[]): void {
     const opened = 'state' in event ? { ...event, state: this.withDecryptedDigest(event.state) } : event
-    for (const key of to) this.#listeners.get(key)?.(opened)
+    for (const key of to) if (this.gate.passes(event, key)) this.#listeners.get(key)?.(opened)
   }
 
   /** Returns `state` with the digest and size of the decrypted bundle, which differ if it has sealed values. */
@@ -143,12 +129,13 @@ export class GroupRuntime {
 
   /** Returns the secret strings of the bundles in memory. */
   secrets(): readonly string[] {
-    return [...this.bundles.values()].flatMap(secretsIn)
+    return [...this.bundles.values(), ...this.gate.bundles].flatMap(secretsIn)
   }
 
   stop(): void {
     this.#cancelTimer()
     this.requests.stop()
+    this.gate.stop()
     this.#listeners.clear()
   }
 
@@ -157,6 +144,7 @@ export class GroupRuntime {
     const { state, actions } = stepGroup(this.#state, input, now)
     this.#state = state
     for (const action of actions) this.#perform(this, action)
+    this.gate.release()
     this.requests.follow(input)
     for (const digest of this.bundles.keys()) if (!state.bundles.has(digest)) this.bundles.delete(digest)
   }

@@ -20,6 +20,15 @@ export interface ServedState {
   readonly mark?: RevisionMark
 }
 
+/** The revision that an instance gets while the active candidate is withheld from it. */
+export interface StandIn {
+  readonly state: ServedState
+  readonly bundle: Uint8Array
+}
+
+/** Undefined: serve the active generation. A promise: wait, and then ask again. */
+export type Admission = undefined | Promise<void> | StandIn
+
 /** One process instance that uses a group. `instance` distinguishes restarts of a process. */
 export interface Registration {
   readonly group: string
@@ -148,10 +157,10 @@ export interface GroupService {
     notify: (event: GroupEvent) => void,
   ): PendingAck
   /**
-   * Returns a promise if a newly registered process must wait for a write before it gets values. A candidate may crash
-   * the host at once, and only that write lets the next start count the crash.
+   * Decides what a newly registered instance gets. A candidate is withheld until the disk lists the process. An
+   * instance with a stand-in then gets a `change` event.
    */
-  whenRecorded?(group: string): Promise<void> | undefined
+  admit?(registration: Registration, heldActivation: number | undefined): Admission
   /** Throws `KONOR_SOCKET_STALE_ACK` for an unexpected activation. Repeating an acknowledgement is allowed. */
   acknowledge(registration: Registration, acknowledgement: Acknowledgement): void
   /** Records an instance's self-reported status, replacing the previous one. */

@@ -79,6 +79,8 @@ export interface GroupState {
     readonly crashes: CrashCounts
     readonly loops: readonly string[]
   } | null
+  /** From the last `WITHHELD`. */
+  readonly withheld: readonly string[]
   /** From the last `HUNG`. */
   readonly hung: readonly string[]
   /** From the last `COUNTING_CHANGED`. */
@@ -182,6 +184,7 @@ export function newGroupState(record: GroupRecord, wallMs: number): GroupState {
     programs: EMPTY_PROCESS_TABLE,
     crashes: new Map(),
     beforeCandidate: null,
+    withheld: [],
     hung: [],
     countingGaps: {
       withoutSource: [],

@@ -1,6 +1,8 @@
 // Responses to `get`, `committed`, `former-keys`, `snapshot` and `report`, and their errors.
 
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import { decodeCbor } from '../../actors/domain/canonical/decode-cbor.ts'
+import { type Entries, inWrittenOrder } from '../../actors/domain/canonical/written-order.ts'
 import { encodeAsWritten, encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { isMetricName } from '../../actors/domain/measurement.ts'
@@ -17,9 +19,11 @@ type GetRequest = Extract<SocketRequest, { op: 'get' }>
  * `KONOR_SOCKET_GROUP_UNKNOWN` or `KONOR_SOCKET_VALUE_TOO_LARGE`.
  */
 export function handleGet(context: SessionContext, { id, group, key }: GetRequest): Uint8Array {
-  const { service } = context
-  const values = service.values(group)
-  const revision = service.state(group)?.revision
+  const standIn = context.standIns?.get(group)
+  const values = standIn
+    ? new Map(Object.entries(inWrittenOrder(decodeCbor(standIn.bundle) as Entries)))
+    : context.service.values(group)
+  const revision = servedRevision(context, group)
   if (values === undefined || revision === undefined) {
     assertMember(context, group)
     return encodeCanonical({ id, ok: true, revision: 0, found: false, value: null })
@@ -52,8 +56,12 @@ export function handleFormerKeys(
   { id, group }: Extract<SocketRequest, { op: 'former-keys' }>,
 ): Uint8Array {
   assertMember(context, group)
-  const revision = context.service.state(group)?.revision ?? 0
+  const revision = servedRevision(context, group) ?? 0
   return encodeCanonical({ id, ok: true, revision, ...context.service.formerKeys?.(group, revision) })
+}
+
+function servedRevision({ standIns, service }: SessionContext, group: string): number | undefined {
+  return (standIns?.get(group)?.state ?? service.state(group))?.revision
 }
 
 type SnapshotRequest = Extract<SocketRequest, { op: 'snapshot' }>
@@ -96,7 +104,8 @@ export class SnapshotHandler {
     const fetching = this.#fetching
     if (activation === undefined && offset > 0 && fetching?.group === group) return fetching.generation
     assertMember(this.#context, group)
-    const generation = this.#context.states.generation(group, activation)
+    const { standIns, states } = this.#context
+    const generation = standIns?.get(group, activation) ?? states.generation(group, activation)
     if (generation === undefined) {
       const message = `activation ${activation ?? 'now'} of ${JSON.stringify(group)} is not available`
       throw new KonorError('KONOR_SOCKET_ACTIVATION_UNKNOWN', message, { details: { group } })
@@ -125,10 +134,10 @@ export class ReportHandler {
    * `…_REPORTS_FAST`, which do not close the connection.
    */
   handle({ id, group, revision, metrics }: ReportRequest): Uint8Array {
-    const { service, onMeasured } = this.#context
+    const { onMeasured } = this.#context
     this.#checkRateLimit()
     assertMember(this.#context, group)
-    const ran = revision ?? service.state(group)?.revision
+    const ran = revision ?? servedRevision(this.#context, group)
     const checked = checkedMetrics(metrics)
     // A group without a revision has nothing to attribute the measurements to.
     if (ran !== undefined && ran > 0) onMeasured?.({ group, revision: ran, metrics: checked })

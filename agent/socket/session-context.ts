@@ -3,6 +3,7 @@ import type { Faults } from '../../runtime/lib/ports/fault-points.ts'
 import type { Logger } from '../../runtime/lib/ports/logger.ts'
 import type { GroupService } from '../groups/group-service.ts'
 import type { ServedStates } from './served-states.ts'
+import type { StandIns } from './stand-ins.ts'
 
 /** The measurements of one process while it ran a revision of a group. */
 export interface Measured {
@@ -50,4 +51,6 @@ export interface SessionContext {
   readonly holders: Map<string, RegistrationHolder>
   /** Unread and unsent bytes of all sessions. */
   readonly buffered: { bytes: number }
+  /** Not shared: each session adds its own. */
+  readonly standIns?: StandIns
 }

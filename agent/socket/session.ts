@@ -1,7 +1,7 @@
 import { encodeCanonical } from '../../actors/domain/canonical/encode-canonical.ts'
 import type { ErrorCode } from '../../actors/domain/errors/index.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
-import type { GroupEvent, PendingAck, Registration } from '../groups/group-service.ts'
+import type { GroupEvent, PendingAck, Registration, StandIn } from '../groups/group-service.ts'
 import {
   handleCommitted,
   handleFormerKeys,
@@ -28,6 +28,7 @@ import {
   SWEEP_MS,
 } from './socket-limits.ts'
 import { SOCKET_PROTOCOL, type RequestId, type SocketRequest, parseRequest } from './socket-messages.ts'
+import { StandIns } from './stand-ins.ts'
 import { StateContents } from './state-contents.ts'
 
 type Registered = PendingAck & { readonly mayWithdraw: boolean }
@@ -55,6 +56,7 @@ export class ProcessSession implements RegistrationHolder {
   readonly #registrations = new Map<string, Registration>()
   readonly #observed = new Set<string>()
   readonly #contents = new StateContents()
+  readonly #standIns = new StandIns()
   readonly #snapshots: SnapshotHandler
   readonly #reports: ReportHandler
   readonly #openedMs: number
@@ -67,10 +69,10 @@ export class ProcessSession implements RegistrationHolder {
   #early: GroupEvent[] | undefined
 
   constructor(context: SessionContext, channel: SessionChannel) {
-    this.#context = context
+    this.#context = { ...context, standIns: this.#standIns }
     this.#channel = channel
-    this.#snapshots = new SnapshotHandler(context)
-    this.#reports = new ReportHandler(context)
+    this.#snapshots = new SnapshotHandler(this.#context)
+    this.#reports = new ReportHandler(this.#context)
     this.#openedMs = context.clock.monotonicMs()
     this.#lastReceivedMs = this.#openedMs
     this.#pingedMs = this.#openedMs
@@ -254,19 +256,25 @@ export class ProcessSession implements RegistrationHolder {
     if (this.#state !== 'awaiting-hello')
       throw outOfOrder('duplicate hello: send it only once, as the first request')
     this.#assertAcceptable(hello)
-    this.#open(hello, true)
+    this.#open(hello)
   }
 
   /** Registers the process and responds. After a wait it registers again, because the served state may have changed. */
-  #open(hello: Hello, mayWait: boolean): void {
+  #open(hello: Hello): void {
     this.#state = 'open'
     this.#early = []
     try {
       const owed = this.#registerAll(hello)
-      const writes = mayWait
-        ? [...owed.keys()].flatMap(group => this.#context.service.whenRecorded?.(group) ?? [])
-        : []
+      const writes: Promise<void>[] = []
+      const standIns = new Map<string, StandIn>()
+      for (const { group, activation } of hello.groups) {
+        const registration = this.#registrations.get(group)
+        const admission = registration && this.#context.service.admit?.(registration, activation)
+        if (admission instanceof Promise) writes.push(admission)
+        else if (admission !== undefined) standIns.set(group, admission)
+      }
       if (writes.length > 0) return void this.#openAfter(writes, hello)
+      for (const [group, standIn] of standIns) this.#standIns.set(group, standIn)
       this.#send(this.#helloBody(hello, owed))
     } catch (thrown) {
       return this.#fail(thrown, hello.id)
@@ -281,7 +289,7 @@ export class ProcessSession implements RegistrationHolder {
     this.#observed.clear()
     await Promise.all(writes)
     if (this.closed) return
-    this.#open(hello, false)
+    this.#open(hello)
     this.pump()
   }
 
@@ -347,8 +355,13 @@ export class ProcessSession implements RegistrationHolder {
     const groups = hello.groups.map(({ group, activation }): [string, Uint8Array] => {
       if (hello.deltas)
         this.#contents.useDeltas(group, activation ? states.generation(group, activation) : undefined)
-      const generation = states.generation(group)
-      const { owesAck = false, deadlineMs, mayWithdraw = false } = owed.get(group) ?? {}
+      const standIn = this.#standIns.get(group)
+      const generation = standIn ?? states.generation(group)
+      const {
+        owesAck = false,
+        deadlineMs,
+        mayWithdraw = false,
+      } = (standIn ? undefined : owed.get(group)) ?? {}
       const state = wireState(generation?.state ?? states.active(group), owesAck)
       const idle = mayWithdraw ? { ...state, mayWithdraw } : state
       const fields = deadlineMs === undefined ? idle : { ...state, deadlineMs }
@@ -370,6 +383,7 @@ export class ProcessSession implements RegistrationHolder {
 
   #push(event: GroupEvent): void {
     this.#context.faults.hit('agent.before-push')
+    if (event.event === 'change') this.#standIns.replace(event.group)
     this.#send(encodePushedEvent(this.#context, event, this.#registrations.get(event.group), this.#contents))
   }
 

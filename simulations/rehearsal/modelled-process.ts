@@ -208,7 +208,9 @@ export class ModelledProcess {
     if (!isNew) return
     this.#loop(lifetime, active)
     // The agent records a new instance on disk before it serves the candidate.
-    void Promise.resolve(cell.whenRecorded()).then(() => this.#harmHost(lifetime, active))
+    void Promise.resolve(cell.gate.admit(registration, undefined)).then(() =>
+      this.#harmHost(lifetime, active),
+    )
     this.#scheduleHealth(lifetime, active)
     if (this.#rejects(active.digest)) core.refuse(REJECTION_REASON)
   }
