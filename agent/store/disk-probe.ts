@@ -1,5 +1,5 @@
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
-import { HANG_MS, HangWatch } from '../../runtime/lib/io/hang-watch.ts'
+import { HANG_MS, HangWatch } from '../../runtime/lib/ports/hang-watch.ts'
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
 import type { Disk } from '../../runtime/lib/ports/disk.ts'
 

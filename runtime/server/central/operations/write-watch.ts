@@ -3,7 +3,7 @@ import type { Metrics } from '../../api/metrics/create-metrics.ts'
 import type { Appended, Leader } from '../../../core/leader/leader.ts'
 import type { CancelTimer, Clock } from '../../../lib/ports/clock.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
-import { HANG_MS, HangWatch } from '../../../lib/io/hang-watch.ts'
+import { HANG_MS, HangWatch } from '../../../lib/ports/hang-watch.ts'
 import { countAppended } from './feed-metrics.ts'
 import type { HealthCheck } from '../reads/health-view.ts'
 

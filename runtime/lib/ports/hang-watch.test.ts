@@ -1,5 +1,5 @@
 import test from 'ava'
-import { VirtualClock } from '../ports/virtual-clock.ts'
+import { VirtualClock } from './virtual-clock.ts'
 import { HANG_MS, HangWatch } from './hang-watch.ts'
 
 function watching() {

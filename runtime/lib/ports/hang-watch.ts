@@ -1,4 +1,4 @@
-import type { CancelTimer, Clock } from '../ports/clock.ts'
+import type { CancelTimer, Clock } from './clock.ts'
 
 /** Writes hang if one is open and none has ended for this long. */
 export const HANG_MS = 15_000
