@@ -5,7 +5,7 @@ import { closeAfter } from '../lib/io/close-after.ts'
 import { inspectJournal } from './inspect-journal.ts'
 import { corruptJournal } from './journal-errors.ts'
 import { journalPaths } from './journal-paths.ts'
-import { decodeSegment, readSegmentFile } from './segment-file.ts'
+import { readSegmentFile } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { hasCopyMark, isUnfinishedFirstCopy } from './sqlite/copy-mark.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
@@ -32,67 +32,86 @@ export function backupJournal(
   targetFile: string,
   options: CheckOptions = {},
 ): Promise<JournalReport> {
-  return withCodedErrors(`write the backup ${targetFile}`, () => makeBackup(journal, targetFile, options))
+  return makeBackup(copy => copy(journal), targetFile, options)
 }
 
-async function makeBackup(
-  journal: SqliteJournal,
-  targetFile: string,
-  options: CheckOptions = {},
-): Promise<JournalReport> {
-  if (await pathExists(targetFile)) {
-    throw new KonorError('KONOR_JOURNAL_TARGET_EXISTS', `${targetFile} already exists: specify a new file`)
-  }
-  const { paths, head, openProblem } = journal.store
-  if (openProblem !== undefined) throw openProblem
-  // A backup has no copy mark, so it would pass for a complete journal.
-  if (await isUnfinishedFirstCopy(paths)) throw unfinishedCopy(`in ${dirname(paths.database)}`)
-  const partial = `${targetFile}.partial`
-  await rm(partial, { force: true })
-  try {
-    // The backup contains plaintext values, so only the owner may read it, even while it is being written.
-    await (await open(partial, 'wx', 0o600)).close()
-    await copyDatabase(journal.store, partial)
-    await addSegmentsAndEnd(journal.store, partial, head.seq)
-    const report = await verifyBackup(partial, options)
-    if (report.problemCount > 0) {
-      const what = report.problems[0]?.message ?? ''
-      throw corruptJournal(`no backup was created because the journal is damaged: ${what}`, {
-        problems: report.problems,
-      })
-    }
-    await syncFile(partial)
-    await rename(partial, targetFile)
-    await syncDirectory(dirname(targetFile))
-    return (await hasCopyMark(paths)) ? { ...report, isUnfinishedCopy: true } : report
-  } catch (error) {
-    await rm(partial, { force: true })
-    throw error
-  }
-}
-
-/** Backs up the journal of a data directory, even while central runs on it. Throws like `inspectJournal`. */
-export async function backupDataDirectory(
+/**
+ * Backs up the journal of a data directory, even while central runs on it. Central holds its snapshot only during the
+ * copy, and not during the verification. Throws like `inspectJournal`.
+ */
+export function backupDataDirectory(
   dataDir: string,
   targetFile: string,
   options: CheckOptions = {},
 ): Promise<JournalReport> {
-  let isMade = false
-  const copy = async (journal: SqliteJournal): Promise<JournalReport> => {
-    await refuseAbandoned(dataDir)
-    const report = await backupJournal(journal, targetFile, options)
-    isMade = true
-    return report
-  }
-  try {
-    return await inspectJournal(dataDir, copy, () =>
-      SqliteJournal.openToRead(dataDir, { mayBeUnfinished: true }),
+  const withSource: WithSource = copy =>
+    inspectJournal(
+      dataDir,
+      async journal => {
+        await refuseAbandoned(dataDir)
+        return await copy(journal)
+      },
+      () => SqliteJournal.openToRead(dataDir, { mayBeUnfinished: true }),
     )
+  return makeBackup(withSource, targetFile, options)
+}
+
+/** Calls `copy` with the open source. It throws if the copy is invalid, because the source changed meanwhile. */
+type WithSource = <Result>(copy: (journal: SqliteJournal) => Promise<Result>) => Promise<Result>
+
+async function makeBackup(
+  withSource: WithSource,
+  targetFile: string,
+  options: CheckOptions,
+): Promise<JournalReport> {
+  const [partial, task] = [`${targetFile}.partial`, `write the backup ${targetFile}`]
+  let isOwn = false
+  try {
+    const isUnfinishedCopy = await withSource(({ store }) =>
+      withCodedErrors(task, async () => {
+        await checkSource(store, targetFile)
+        await rm(partial, { force: true })
+        // The backup contains plaintext values, so only the owner may read it, even while it is being written.
+        await (await open(partial, 'wx', 0o600)).close()
+        isOwn = true
+        const startSeq = store.head.seq
+        await copyDatabase(store, partial)
+        await addSegmentsAndEnd(store, partial, startSeq)
+        return await hasCopyMark(store.paths)
+      }),
+    )
+    const report = await withCodedErrors(task, () => verifyAndRename(partial, targetFile, options))
+    return isUnfinishedCopy ? { ...report, isUnfinishedCopy } : report
   } catch (error) {
-    // Central resumed writing to the files during the copy.
-    if (isMade) await rm(targetFile, { force: true })
+    if (isOwn) await rm(partial, { force: true })
     throw error
   }
+}
+
+async function checkSource({ paths, openProblem }: SqliteStore, targetFile: string): Promise<void> {
+  if (await pathExists(targetFile))
+    throw new KonorError('KONOR_JOURNAL_TARGET_EXISTS', `${targetFile} already exists: specify a new file`)
+  if (openProblem !== undefined) throw openProblem
+  // A backup has no copy mark, so it would pass for a complete journal.
+  if (await isUnfinishedFirstCopy(paths)) throw unfinishedCopy(`in ${dirname(paths.database)}`)
+}
+
+async function verifyAndRename(
+  partial: string,
+  targetFile: string,
+  options: CheckOptions,
+): Promise<JournalReport> {
+  const report = await verifyBackup(partial, options)
+  if (report.problemCount > 0) {
+    const what = report.problems[0]?.message ?? ''
+    throw corruptJournal(`no backup was created because the journal is damaged: ${what}`, {
+      problems: report.problems,
+    })
+  }
+  await syncFile(partial)
+  await rename(partial, targetFile)
+  await syncDirectory(dirname(targetFile))
+  return report
 }
 
 async function refuseAbandoned(dataDir: string): Promise<void> {
@@ -119,7 +138,6 @@ async function addSegmentsAndEnd(store: SqliteStore, file: string, startSeq: num
     await writeBackupEnd(connection, Math.max(startSeq, (await readLast(connection))?.seq ?? 0))
     for (const segment of await readSegments(connection)) {
       const bytes = await readSegmentFile(store.paths.segments, segment)
-      await decodeSegment(segment, bytes)
       await connection.run('INSERT INTO archive (from_seq, bytes) VALUES (?, ?)', [segment.fromSeq, bytes])
     }
   })

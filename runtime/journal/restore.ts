@@ -8,7 +8,7 @@ import { corruptJournal } from './journal-errors.ts'
 import type { JournalHead } from './journal.ts'
 import { backupPaths, type DataPaths, journalPaths } from './journal-paths.ts'
 import { newTimeline } from './new-timeline.ts'
-import { decodeSegment, writeSegmentBytes } from './segment-file.ts'
+import { writeSegmentBytes } from './segment-file.ts'
 import { SqliteJournal } from './sqlite-journal.ts'
 import { HeadWitness } from './sqlite/head-witness.ts'
 import { withCodedErrors } from './sqlite/journal-error.ts'
@@ -87,7 +87,6 @@ async function beginTimeline(
     const { connection, head, meta, segments } = journal.store
     for (const segment of segments) {
       const bytes = await readSegmentBytes(connection, segmentsDirectory, segment)
-      await decodeSegment(segment, bytes)
       await mkdir(stage.segments, { recursive: true, mode: 0o700 })
       await writeSegmentBytes(stage.segments, segment, bytes)
     }

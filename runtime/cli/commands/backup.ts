@@ -27,7 +27,8 @@ import { closeAfter } from '../../lib/io/close-after.ts'
 import { nodeClock } from '../../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../../lib/ports/node/node-random.ts'
 import type { Session } from '../session.ts'
-import { checkKeys, countSealed, dataDirOf, journalChecks, printReport } from './journal.ts'
+import { type JournalChecks, journalChecks } from './journal-checks.ts'
+import { dataDirOf, printReport } from './journal.ts'
 import type { TakeOverFlags } from './up.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
@@ -124,7 +125,8 @@ async function backUpToFile(session: Session, dataDir: string, file: string): Pr
       help: 'Create it, or choose another path for the backup.',
     })
   const keys = keysToBackUp(dataDir, backupKeysFile(file))
-  const report = await copyJournal(session.io, dataDir, file)
+  const checks = await journalChecks(session.io, 'tail')
+  const report = await copyJournal(dataDir, file, checks.options)
   const keyCount = keys.write()
   // Wrong keys fail the command, but the verified journal is still worth keeping.
   const saved = readBackupKeys(file)
@@ -132,8 +134,8 @@ async function backUpToFile(session: Session, dataDir: string, file: string): Pr
   const sealedWithoutKeys = await closeAfter(
     await SqliteJournal.inspect(backupPaths(file)),
     async journal => {
-      await checkKeys(journal, saved)
-      return await countSealed(journal, saved)
+      await checks.checkKeys(journal, saved)
+      return await checks.countSealed(journal, saved)
     },
   )
   await printReport(session, { ...report, sealedWithoutKeys })
@@ -150,10 +152,12 @@ async function backUpToOutput({ io }: Session, dataDir: string): Promise<void> {
     throw usageError('standard output is a terminal, and a backup is binary', {
       help: 'Redirect it: `konor backup - > FILE`. With kubectl exec or docker exec, leave out -t.',
     })
+  const checks = await journalChecks(io, 'tail')
   // The temporary file is unlinked before the first write, so an interrupted transfer leaves no copy.
   const { report, backup } = await withTemporaryFile(async file => ({
-    report: await copyJournal(io, dataDir, file, {
-      checkIntact: journal => warnOfSealed(io, journal, keysIn(dataDir, STREAM_KEY_FILES)),
+    report: await copyJournal(dataDir, file, {
+      ...checks.options,
+      checkIntact: journal => warnOfSealed(io, checks, journal, keysIn(dataDir, STREAM_KEY_FILES)),
     }),
     backup: await open(file, 'r'),
   }))
@@ -185,20 +189,20 @@ function writeOutput(chunk: Uint8Array): Promise<void> {
   })
 }
 
-async function warnOfSealed(io: Session['io'], journal: Journal, keys: BackupKeys): Promise<void> {
-  const count = await countSealed(journal, keys)
+async function warnOfSealed(
+  io: Session['io'],
+  checks: JournalChecks,
+  journal: Journal,
+  keys: BackupKeys,
+): Promise<void> {
+  const count = await checks.countSealed(journal, keys)
   if (count > 0) io.note(`warning: ${describeSealedWithoutKeys(count)}`)
 }
 
-async function copyJournal(
-  io: Session['io'],
-  dataDir: string,
-  file: string,
-  checks: CheckOptions = {},
-): Promise<JournalReport> {
+async function copyJournal(dataDir: string, file: string, checks: CheckOptions): Promise<JournalReport> {
   const { backupDataDirectory } = await import('../../journal/backup.ts')
   try {
-    return await backupDataDirectory(dataDir, file, { ...(await journalChecks({ io })), ...checks })
+    return await backupDataDirectory(dataDir, file, checks)
   } catch (cause) {
     if (!isKonorError(cause, 'KONOR_JOURNAL_MISSING')) throw cause
     throw new KonorError(cause.code, cause.message, {
@@ -245,13 +249,14 @@ async function restoreInto(session: Session, source: string, dataDir: string): P
 
 async function restoreFile(session: Session, file: string, keys: BackupKeys, dataDir: string): Promise<void> {
   const { restoreJournal } = await import('../../journal/restore.ts')
+  const checks = await journalChecks(session.io, 'tail')
   const head = await restoreJournal(file, dataDir, {
     clock: nodeClock,
     random: nodeRandom,
-    ...(await journalChecks(session)),
+    ...checks.options,
     async checkIntact(journal) {
-      await checkKeys(journal, keys)
-      await warnOfSealed(session.io, journal, keys)
+      await checks.checkKeys(journal, keys)
+      await warnOfSealed(session.io, checks, journal, keys)
     },
   })
   for (const name of STREAM_KEY_FILES) {

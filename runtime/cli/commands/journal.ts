@@ -21,12 +21,11 @@ import { declareNatsAccess, natsAccessOf } from '../settings/nats-settings.ts'
 import { camelCase } from '../settings/resolve-settings.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { sequence } from '../arguments.ts'
-import type { CheckOptions, OnProgress } from '../../journal/blob-references.ts'
+import { type JournalChecks, journalChecks } from './journal-checks.ts'
 import { RING_FILE } from '../../server/central/keys/ring-file.ts'
 
 const UNFINISHED = 'UNFINISHED: the records are intact, but `konor journal copy` did not complete'
 const OUTDATED = 'central has moved to NATS, so this journal lacks all later changes'
-const PROGRESS_INTERVAL_MS = 3_000
 
 interface Report extends JournalReport {
   /** The sealed values in use that the keys next to the journal do not decrypt. */
@@ -59,7 +58,7 @@ function declareVerify(journal: CliCommand): void {
     .example('konor journal verify monday.backup', 'Verify a backup')
     .next('konor restore FILE --data DIR, if the journal is damaged.')
     .run(async (session, backup: string | undefined, options: DataOptions) => {
-      const checks = await journalChecks(session)
+      const checks = await journalChecks(session.io, 'history')
       const report =
         backup === undefined
           ? await verifyDirectory(dataDirOf(options), checks)
@@ -70,7 +69,7 @@ function declareVerify(journal: CliCommand): void {
     })
 }
 
-async function verifyDirectory(dataDir: string, checks: CheckOptions): Promise<Report> {
+async function verifyDirectory(dataDir: string, checks: JournalChecks): Promise<Report> {
   const { verifyDataDirectory } = await import('../../journal/verify-journal.ts')
   let keys: BackupKeys = {}
   try {
@@ -81,46 +80,32 @@ async function verifyDirectory(dataDir: string, checks: CheckOptions): Promise<R
   }
   let sealedWithoutKeys = 0
   const checkIntact = async (journal: Journal): Promise<void> => {
-    sealedWithoutKeys = await countSealed(journal, keys)
+    sealedWithoutKeys = await checks.countSealed(journal, keys)
   }
-  const report = await verifyDataDirectory(dataDir, { ...checks, checkIntact })
+  const report = await verifyDataDirectory(dataDir, { ...checks.options, checkIntact })
   return { ...report, sealedWithoutKeys }
 }
 
 /** Reports keys that a restore would reject as a problem of the backup. */
-async function verifyWithKeys({ io }: Session, backup: string, checks: CheckOptions): Promise<Report> {
+async function verifyWithKeys({ io }: Session, backup: string, checks: JournalChecks): Promise<Report> {
   const { verifyBackup } = await import('../../journal/verify-journal.ts')
   let sealedWithoutKeys = 0
   let message: string | undefined
   const checkIntact = async (journal: Journal): Promise<void> => {
     try {
       const keys = await keysOfBackup(backup)
-      await checkKeys(journal, keys)
-      sealedWithoutKeys = await countSealed(journal, keys)
+      await checks.checkKeys(journal, keys)
+      sealedWithoutKeys = await checks.countSealed(journal, keys)
       if (!('cluster.key' in keys)) io.note(NO_CLUSTER_KEY)
     } catch (thrown) {
       if (!isKonorError(thrown)) throw thrown
       message = thrown.message
     }
   }
-  const report = await verifyBackup(backup, { ...checks, checkIntact })
+  const report = await verifyBackup(backup, { ...checks.options, checkIntact })
   return message === undefined
     ? { ...report, sealedWithoutKeys }
     : { ...report, problemCount: 1, problems: [{ message }] }
-}
-
-/** Loads `checkBackupKeys` on demand, and throws like it. */
-export async function checkKeys(journal: Journal, keys: BackupKeys): Promise<void> {
-  const { REGISTRY } = await import('../../modules.ts')
-  const { checkBackupKeys } = await import('../../server/central/operations/check-backup-keys.ts')
-  await checkBackupKeys(REGISTRY, journal, keys)
-}
-
-/** Loads `countSealedWithoutKeys` on demand. */
-export async function countSealed(journal: Journal, keys: BackupKeys): Promise<number> {
-  const { REGISTRY } = await import('../../modules.ts')
-  const { countSealedWithoutKeys } = await import('../../server/central/operations/check-backup-keys.ts')
-  return await countSealedWithoutKeys(REGISTRY, journal, keys)
 }
 
 function declareExport(journal: CliCommand): void {
@@ -176,7 +161,9 @@ function declareCopy(journal: CliCommand): void {
       try {
         const target = await openToCopy(to, options, true)
         try {
-          await copyAndReport(session, source, target).catch(
+          // A damaged replica lists too few blobs, and only a replay finds the others.
+          const checks = await journalChecks(session.io, isNatsUrl(from) ? 'history' : 'tail')
+          await copyAndReport(session, source, target, checks).catch(
             isNatsUrl(from) ? rethrowWithReplicaAdvice : undefined,
           )
         } finally {
@@ -192,6 +179,7 @@ async function copyAndReport(
   session: Session,
   source: CopySource,
   { journal, checkSpace }: CopySource,
+  checks: JournalChecks,
 ): Promise<void> {
   const { copyJournal } = await import('../../journal/copy-journal.ts')
   const warn = (message: string | undefined): void => {
@@ -200,7 +188,7 @@ async function copyAndReport(
   if (source.isOutdated) warn(`the source is outdated: ${OUTDATED}`)
   const unverified: string[] = []
   const { records, blobs, head } = await copyJournal(source, journal, {
-    ...(await journalChecks(session)),
+    ...checks.options,
     checkSize: checkSpace && (size => checkSpace(size).then(warn)),
     onUnverified(message) {
       unverified.push(message)
@@ -241,23 +229,6 @@ async function openToCopy(location: string, options: CopyOptions, create: boolea
   const ports = { clock: nodeClock, random: nodeRandom, logger: silentLogger }
   const address = natsAddressOf(location, { name: options.journalName, ...access })
   return await (create ? openStreamToFill(address, ports) : openStreamToCopy(address, ports))
-}
-
-/** Makes a command check every referenced blob, and print its progress to standard error. */
-export async function journalChecks({ io }: Pick<Session, 'io'>): Promise<CheckOptions> {
-  const { REGISTRY } = await import('../../modules.ts')
-  const { referencedBlobs } = await import('../../core/replay/referenced-blobs.ts')
-  let printedMs = nodeClock.monotonicMs()
-  const onProgress: OnProgress = (step, count) => {
-    if (nodeClock.monotonicMs() - printedMs < PROGRESS_INTERVAL_MS) return
-    printedMs = nodeClock.monotonicMs()
-    io.note(`${count} ${step} so far`)
-  }
-  return {
-    onProgress,
-    references: (journal, range, options) => referencedBlobs(REGISTRY, journal, range, options),
-    onUnverified: message => io.note(`warning: ${message}`),
-  }
 }
 
 /** Precedence: `--data`, `KONOR_DATA`, the default directory. */

@@ -1,3 +1,4 @@
+import type { Address } from '../../../actors/domain/address.ts'
 import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { corruptJournal } from '../../journal/journal-errors.ts'
 import type { Checkpoint, Journal } from '../../journal/journal.ts'
@@ -14,6 +15,9 @@ export interface OpenedKernel {
   readonly replayed: number
 }
 
+/** Receives each state of a replay. Without `changed`, it is the first of an attempt, which replaces earlier ones. */
+type OnState = (kernel: Kernel, changed?: Iterable<Address>) => void
+
 /**
  * Rebuilds the state from the newest checkpoint and the records after it. A checkpoint is only a cache, and is trusted
  * only if a record in the hash chain contains its hash. Otherwise this falls back to an older checkpoint, and finally
@@ -23,11 +27,12 @@ export async function openKernel(
   registry: Registry,
   journal: Journal,
   logger: Logger = silentLogger,
+  onState?: OnState,
 ): Promise<OpenedKernel> {
   const { seq: headSeq } = await journal.head()
   for (let atSeq = headSeq; ;) {
     const checkpoint = await journal.getCheckpoint(atSeq)
-    const opened = await foldFrom(registry, journal, checkpoint, headSeq)
+    const opened = await foldFrom(registry, journal, checkpoint, headSeq, onState)
     if (opened !== undefined) return opened
     logger.warn({ seq: checkpoint?.seq }, 'skipping a checkpoint that does not match the hash chain')
     atSeq = (checkpoint?.seq ?? 0) - 1
@@ -40,6 +45,7 @@ async function foldFrom(
   journal: Journal,
   checkpoint: Checkpoint | undefined,
   headSeq: number,
+  onState: OnState | undefined,
 ): Promise<OpenedKernel | undefined> {
   const kernel = registry.createKernel(new StateHistory())
   if (checkpoint !== undefined) {
@@ -49,8 +55,10 @@ async function foldFrom(
   }
   const fromSeq = kernel.position.seq
   let isAttested = checkpoint === undefined
+  onState?.(kernel)
   for await (const record of journal.read(fromSeq + 1, headSeq)) {
-    kernel.replay(record)
+    const folded = kernel.replay(record)
+    onState?.(kernel, folded.changed())
     isAttested ||= decodeOutputs(record.outputs).some(
       ({ type, data }) =>
         type === 'journal.checkpoint' &&

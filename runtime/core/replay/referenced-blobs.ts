@@ -2,11 +2,14 @@ import type { Digest } from '../../../actors/domain/canonical/digest.ts'
 import { isKonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { RevisionContent } from '../../../actors/domain/group-plan.ts'
 import { bundleDigests } from '../../../actors/domain/layering.ts'
-import type { BlobReference, CheckOptions, StateRange } from '../../journal/blob-references.ts'
+import type { BlobReference, CheckOptions, OnProgress, StateRange } from '../../journal/blob-references.ts'
 import type { Journal } from '../../journal/journal.ts'
 import { RecentDigests } from '../../journal/recent-digests.ts'
+import { silentLogger } from '../../lib/ports/logger.ts'
 import { type ActorRecord, contextOf, isKind } from '../kernel/actor-record.ts'
+import type { StateView } from '../kernel/kernel-state.ts'
 import type { Registry } from '../leader/module.ts'
+import { openKernel } from '../leader/open-kernel.ts'
 import { NO_ENTRIES_DIGEST } from '../planner/observed.ts'
 
 /** A digest is listed again only after this many others. */
@@ -45,6 +48,34 @@ export async function* referencedBlobs(
     onUnverified(`the values of records ${seq} to ${nextSeq} were not checked: ${thrown.message}`)
     yield* referencedBlobs(registry, journal, { fromSeq: nextSeq, toSeq }, options)
   }
+}
+
+/** The state at the head of a journal, and the blobs that any state since the newest checkpoint references. */
+export interface ReplayedTail {
+  readonly state: StateView
+  readonly references: readonly BlobReference[]
+}
+
+/** Replays only what a start of central replays, so its cost does not grow with the history. Throws like that start. */
+export async function replayTail(
+  registry: Registry,
+  journal: Journal,
+  onProgress?: OnProgress,
+): Promise<ReplayedTail> {
+  let found = { finder: new ReferenceFinder(), references: [] as BlobReference[], startSeq: 0 }
+  const { kernel } = await openKernel(
+    registry,
+    journal,
+    silentLogger,
+    ({ state, position: { seq } }, changed) => {
+      if (changed === undefined) found = { finder: new ReferenceFinder(), references: [], startSeq: seq }
+      const actors =
+        changed === undefined ? state.actors() : [...changed].flatMap(one => state.get(one) ?? [])
+      for (const actor of actors) for (const one of found.finder.newIn(actor, seq)) found.references.push(one)
+      onProgress?.('records replayed', seq - found.startSeq)
+    },
+  )
+  return { state: kernel.state, references: found.references }
 }
 
 async function firstCheckpointIn(

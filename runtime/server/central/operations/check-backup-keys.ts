@@ -2,8 +2,7 @@ import { CLUSTER } from '../../../../actors/domain/addresses.ts'
 import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { apiKeyDigest } from '../../../core/contract/access-views.ts'
 import { contextAt, contextOf } from '../../../core/kernel/actor-record.ts'
-import type { Registry } from '../../../core/leader/module.ts'
-import { openKernel } from '../../../core/leader/open-kernel.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { Journal } from '../../../journal/journal.ts'
 import { decodeKeys } from '../keys/cluster-keys.ts'
 import { apiKeyOf } from '../writes/token-mint.ts'
@@ -17,7 +16,7 @@ import { sealedInUse } from '../reads/sealed-in-use.ts'
  * Throws if a backup's cluster key is malformed, or if its keys belong to another journal. A journal does not record
  * its cluster key, which an admin may replace, so only `admin.key` can show a mismatch.
  */
-export async function checkBackupKeys(registry: Registry, journal: Journal, keys: BackupKeys): Promise<void> {
+export function checkBackupKeys(state: StateView, keys: BackupKeys): void {
   const { 'cluster.key': clusterKey, 'admin.key': adminKey, sha256 } = keys
   const secret =
     clusterKey === undefined
@@ -25,7 +24,6 @@ export async function checkBackupKeys(registry: Registry, journal: Journal, keys
       : decodeKeys("the backup's cluster.key", Buffer.from(clusterKey, 'base64')).tokenSecret
   // A stream's checksum already ties its keys to its journal.
   if (adminKey === undefined || sha256 !== undefined) return
-  const { state } = (await openKernel(registry, journal)).kernel
   const cluster = contextAt(state, CLUSTER)
   if (cluster === undefined) return
   // Central derives a rotated root key from the cluster key, and then replaces an outdated admin.key.
@@ -45,11 +43,10 @@ export async function checkBackupKeys(registry: Registry, journal: Journal, keys
 
 /** Counts the sealed values in use that a central with only these keys cannot decrypt. */
 export async function countSealedWithoutKeys(
-  registry: Registry,
+  view: StateView,
   journal: Journal,
   keys: BackupKeys,
 ): Promise<number> {
-  const { state: view } = (await openKernel(registry, journal)).kernel
   const secrets = valueKeysIn(keys)
   const seals = new Seals({ secrets: () => secrets, refresh: () => false })
   return (await sealedInUse({ view, getBlob: digest => journal.getBlob(digest) }, seals)).lost

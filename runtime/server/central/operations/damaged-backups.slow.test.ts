@@ -8,7 +8,7 @@ import { startTestCentral } from '../../../../simulations/kit/central.test.kit.t
 import { startNats } from '../../../../simulations/kit/nats-servers.test.kit.ts'
 import { tempDir } from '../../../../simulations/kit/temp-dir.test.kit.ts'
 import { testWith } from '../../../../simulations/kit/test-with.test.kit.ts'
-import { referencedBlobs } from '../../../core/replay/referenced-blobs.ts'
+import { referencedBlobs, replayTail } from '../../../core/replay/referenced-blobs.ts'
 import { backupDataDirectory } from '../../../journal/backup.ts'
 import type { CheckOptions } from '../../../journal/blob-references.ts'
 import { copyJournal, type CopySource } from '../../../journal/copy-journal.ts'
@@ -35,6 +35,12 @@ import { encodeState } from '../../../core/kernel/state-codec.ts'
 
 const SEEDS = process.env['KONOR_TEST'] === 'full' ? 100 : 8
 const CHECKS: CheckOptions = { references: (...args) => referencedBlobs(REGISTRY, ...args) }
+/** The checks of `konor backup` and `konor restore`. */
+const TAIL: CheckOptions = {
+  async *references(journal) {
+    yield* (await replayTail(REGISTRY, journal)).references
+  },
+}
 const PORTS = { clock: createInstantClock(), random: new SeededRandom('ports') }
 const MANIFEST = `
 apiVersion: konorkestra/v1
@@ -140,8 +146,8 @@ test.serial('after random damage to SQLite, each command fails or preserves all 
     if (isIntact) t.deepEqual(await contentOf(damaged), expected, `verify, seed ${seed}`)
     if (await succeeds(withDirectory(damaged, false, source => copyInto(copy, source))))
       t.deepEqual(await contentOf(copy), expected, `copy, seed ${seed}`)
-    if (!(await succeeds(backupDataDirectory(damaged, file, CHECKS)))) continue
-    await restoreJournal(file, restored, { ...PORTS, ...CHECKS })
+    if (!(await succeeds(backupDataDirectory(damaged, file, TAIL)))) continue
+    await restoreJournal(file, restored, { ...PORTS, ...TAIL })
     t.deepEqual(await contentOf(restored), expected, `backup, seed ${seed}`)
   }
   t.is(outcomes.size, 2)
@@ -215,7 +221,7 @@ test('a backup that lost a random tail neither verifies nor restores', async t =
     cpSync(whole, file)
     await change(journal => dropTail(journal, new SeededRandom(`tail ${seed}`).fraction()))
     t.is((await verifyBackup(file, CHECKS)).problemCount, 1)
-    await t.throwsAsync(restoreJournal(file, tempDir(t), { ...PORTS, ...CHECKS }), CORRUPT)
+    await t.throwsAsync(restoreJournal(file, tempDir(t), { ...PORTS, ...TAIL }), CORRUPT)
   }
   // An earlier release records no end.
   cpSync(whole, file)
@@ -282,4 +288,27 @@ test('a record that folds differently leaves its range unverified, and a backup 
   })
   const { unverified } = await backupDataDirectory(dataDir, join(dataDir, 'backup'), CHECKS)
   t.regex(String(unverified), /records 2 to 3 were not checked/)
+})
+
+test('a backup replays only the records after the checkpoint, and still needs the values of its state', async t => {
+  const [dataDir, file] = [await writeJournal(t), join(tempDir(t), 'backup')]
+  let replayed = 0
+  const checks: CheckOptions = {
+    async *references(journal) {
+      yield* (await replayTail(REGISTRY, journal, (_, count) => (replayed = count))).references
+    },
+  }
+  const { records } = await backupDataDirectory(dataDir, file, checks)
+  t.true(records > 5 && replayed === 1, `${replayed} of ${records}`)
+  await closeAfter(await SqliteJournal.open(dataDir), ({ store }) =>
+    store.connection.exec('DELETE FROM blob'),
+  )
+  await t.throwsAsync(backupDataDirectory(dataDir, `${file}2`, checks), { message: /blob .* is missing/ })
+})
+
+test('a backup outlasts a central that stops during its verification', async t => {
+  const [dataDir, file] = [join(tempDir(t), 'data'), join(tempDir(t), 'backup')]
+  const { close } = await startTestCentral(t, { dataDir })
+  await backupDataDirectory(dataDir, file, { ...TAIL, checkIntact: close })
+  t.like(await verifyBackup(file, CHECKS), { problemCount: 0 })
 })
