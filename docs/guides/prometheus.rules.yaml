@@ -65,6 +65,11 @@ groups:
         for: 5m
         annotations:
           summary: '{{ $labels.instance }} has {{ $value | humanize1024 }}B of free disk space left.'
+      - alert: KonorHeapNearlyFull
+        expr: konor_heap_used_bytes / konor_heap_limit_bytes > 0.75
+        for: 5m
+        annotations:
+          summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its heap. Give it more memory.'
   # These rules need agents that run with --metrics.
   - name: konorkestra-agents
     rules:

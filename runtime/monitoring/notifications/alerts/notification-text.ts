@@ -103,6 +103,11 @@ const KINDS: Readonly<Record<string, KindText>> = {
     advice: 'Start or replace that central. Run konor centrals to see the running ones.',
   },
   'low-disk': { title: "central's disk is nearly full" },
+  'low-memory': {
+    title: "central's heap is nearly full",
+    advice:
+      "Raise central's memory limit, or set NODE_OPTIONS=--max-old-space-size=MIB. Then restart central.",
+  },
   'missing-program': {
     title: 'process is not running',
     advice:

@@ -56,6 +56,10 @@ tests:
       - { series: 'konor_disk_size_bytes{instance="a"}', values: '1e11x10' }
       - { series: 'konor_disk_free_bytes{instance="b"}', values: '1073741824x10' }
       - { series: 'konor_disk_size_bytes{instance="b"}', values: '2e9x10' }
+      - { series: 'konor_heap_used_bytes{instance="a"}', values: '800x10' }
+      - { series: 'konor_heap_limit_bytes{instance="a"}', values: '1000x10' }
+      - { series: 'konor_heap_used_bytes{instance="b"}', values: '700x10' }
+      - { series: 'konor_heap_limit_bytes{instance="b"}', values: '1000x10' }
       - { series: 'konor_agent_disk_free_bytes{instance="n1"}', values: '1048576x10' }
       - { series: 'konor_agent_disk_size_bytes{instance="n1"}', values: '2e9x10' }
       - { series: 'konor_agent_group_stale_seconds{instance="n1",group="web"}', values: '0+60x15 0x5' }
@@ -65,6 +69,7 @@ ${fires('8m', 'KonorBackupOld', 'instance: a', 'The last backup of a is 9d 0h 0m
 ${fires('65m', 'KonorBackupNotKnown', 'instance: b', 'b has no record of a backup. Run `konor backup FILE`.')}
 ${fires('8m', 'KonorCertificateExpires', 'instance: a, of: nats-ca', 'The `nats-ca` certificate of a expires soon or has expired.')}
 ${fires('8m', 'KonorDiskLow', 'instance: a', 'a has 1GiB of free disk space left.')}
+${fires('8m', 'KonorHeapNearlyFull', 'instance: a', 'a uses 80% of its heap. Give it more memory.')}
 ${fires('8m', 'KonorAgentDiskLow', 'instance: n1', 'n1 has 1MiB of free disk space left.')}
 ${fires('12m', 'KonorAgentStale', 'instance: n1, group: web', 'n1 may serve stale values for group web. Check the agent log.')}
       - { eval_time: 18m, alertname: KonorAgentStale }

@@ -112,6 +112,11 @@ export const GAUGES = table({
     help: 'Time until the first certificate of that kind expires. Negative after expiry. Absent without TLS.',
     labels: ['of'],
   },
+  konor_heap_used_bytes: {
+    help: 'Size of the JavaScript heap after the last full garbage collection.',
+    labels: [],
+  },
+  konor_heap_limit_bytes: { help: 'Heap size at which central aborts.', labels: [] },
   konor_disk_free_bytes: { help: 'Free space on the disk of the data directory.', labels: ['of'] },
   konor_disk_size_bytes: { help: 'Total size of the disk of the data directory.', labels: ['of'] },
   konor_deployments: { help: 'Deployments, by state, including `drifted`.', labels: ['state'] },

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { execFileSync } from 'node:child_process'
@@ -154,4 +155,36 @@ testWith('nats-server')('each certificate of NATS raises the alert until it is r
   })
   clock.advanceBy(90 * 24 * HOUR_MS)
   t.regex(summary(kind), /^a CA certificate of NATS/)
+})
+
+test('the heap alert precedes the abort of a real process, ignores garbage, and clears', t => {
+  const program = `
+    const { watchOperations } = await import('${new URL('watch-operations.js', import.meta.url)}')
+    const metrics = { onScrape() {} }
+    const { conditions } = watchOperations({ dataDir: '.' }, metrics, 'on-log-service')
+    const heap = conditions.find(one => one.kind === 'low-memory')
+    const settle = async () => { for (const _ of [1, 2]) await new Promise(setImmediate) }
+    const mebibytes = count => Array.from({ length: 256 * count }, () => new Array(512).fill(0.5))
+    const seen = []
+    const keep = async count => {
+      globalThis.kept = undefined
+      globalThis.kept = mebibytes(count)
+      gc()
+      await settle()
+      seen.push(heap.evaluate()?.[0]?.summary.replace(/uses \\d+/, 'uses N') ?? 'none')
+    }
+    await keep(10)
+    globalThis.kept = mebibytes(65)
+    globalThis.kept = undefined
+    seen.push(heap.evaluate()?.length)
+    await keep(75)
+    await keep(10)
+    console.log(JSON.stringify(seen))`
+  const flags = ['--max-old-space-size=100', '--expose-gc', '--input-type=module', '--eval', program]
+  t.deepEqual(JSON.parse(execFileSync(process.execPath, flags, { encoding: 'utf8' })), [
+    'none',
+    0,
+    'the leader uses N of 100 MiB of its heap, and aborts at that limit',
+    'none',
+  ])
 })

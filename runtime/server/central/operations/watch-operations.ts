@@ -8,6 +8,7 @@ import { isoTime } from '../../../lib/text/iso-time.ts'
 import type { Logger } from '../../../lib/ports/logger.ts'
 import { type Validity, validityOf } from '../../../lib/ports/node/certificate-validity.ts'
 import { type DiskSpace, diskSpace } from '../../../lib/ports/node/node-disk.ts'
+import { heapUse } from '../../../lib/ports/node/node-heap.ts'
 import { lastBackupMs } from './last-backup.ts'
 
 const DAY_MS = 86_400_000
@@ -20,6 +21,8 @@ const CERTIFICATE_EXPIRY = { withinMs: 14 * DAY_MS, withinShare: 0.2 }
 const DISK_LOW = { belowBytes: 2_048 * MEBIBYTE, belowShare: 0.1 }
 /** Hysteresis. The alert clears at this multiple of the threshold, so that it does not flap. */
 const DISK_RECOVERY_FACTOR = 1.25
+/** Shares of the heap's limit. Above four fifths, V8 may already abort for ineffective collections. */
+const HEAP_FULL = { raisesAt: 0.75, clearsAt: 0.65 }
 
 export interface OperationsOptions {
   readonly dataDir: string
@@ -43,7 +46,7 @@ export interface OperationsWatch {
 
 /**
  * Provides metrics and alerts for backups, TLS certificates and disk space. Unknown values have no series and no
- * alert. A journal on a log service is backed up externally, so its backups are not tracked.
+ * and no alert. A journal on a log service is backed up externally, so its backups are not tracked.
  */
 export function watchOperations(
   options: OperationsOptions,
@@ -52,7 +55,7 @@ export function watchOperations(
   spaceOf: (directory: string) => DiskSpace | undefined = diskSpace,
 ): OperationsWatch {
   const { dataDir, tls, natsCertificates, clock } = options
-  const conditions = [watchDisk(() => spaceOf(dataDir), metrics)]
+  const conditions = [watchDisk(() => spaceOf(dataDir), metrics), watchHeap(metrics)]
   if (journal === 'in-data-directory') conditions.push(watchBackup(options, metrics))
   let served = tls && validityOf(tls.cert)
   const listServed = (): readonly WatchedCertificate[] => (served ? [{ of: 'rest', ...served }] : [])
@@ -151,6 +154,28 @@ function watchDisk(readSpace: () => DiskSpace | undefined, metrics: Metrics): Lo
       const [free, size] = [freeBytes, sizeBytes].map(bytes => Math.floor(bytes / MEBIBYTE))
       const summary = `the leader's data disk has only ${free} of ${size} MiB free: free up space`
       return [{ subject: CLUSTER, summary, severity: 'critical', evidence: { freeBytes, sizeBytes } }]
+    },
+  }
+}
+
+function watchHeap(metrics: Metrics): LocalCondition {
+  // The replay at startup fills much of the heap, so the observation must begin before it.
+  heapUse()
+  metrics.onScrape(() => {
+    const { liveBytes, limitBytes } = heapUse()
+    metrics.set('konor_heap_used_bytes', {}, liveBytes)
+    metrics.set('konor_heap_limit_bytes', {}, limitBytes)
+  })
+  return {
+    kind: 'low-memory',
+    clearReason: 'the leader has enough free heap',
+    evaluate() {
+      const { liveBytes, limitBytes } = heapUse()
+      if (liveBytes < HEAP_FULL.clearsAt * limitBytes) return []
+      if (liveBytes < HEAP_FULL.raisesAt * limitBytes) return undefined
+      const [used, limit] = [liveBytes, limitBytes].map(bytes => Math.floor(bytes / MEBIBYTE))
+      const summary = `the leader uses ${used} of ${limit} MiB of its heap, and aborts at that limit`
+      return [{ subject: CLUSTER, summary, evidence: { usedBytes: liveBytes, limitBytes } }]
     },
   }
 }
