@@ -16,6 +16,7 @@ import {
   welcomeBench,
 } from './benches/fleet.ts'
 import { footprintBench } from './benches/footprint.ts'
+import { fullHeapBench } from './benches/full-heap.ts'
 import { gossipBench, gossipLargeBench, gossipLossBench, gossipStallsBench } from './benches/gossip.ts'
 import { gossipUdpBench } from './benches/gossip-udp.ts'
 import { growthBench, wideChangeBench } from './benches/growth.ts'
@@ -32,6 +33,7 @@ import { outagesBench } from './benches/outages.ts'
 import { podDeployBench } from './benches/pod-deploy.ts'
 import { largeProgressBenches, progressBench } from './benches/progress.ts'
 import { readsBench } from './benches/reads.ts'
+import { recoveryBench } from './benches/recovery.ts'
 import { rehearsalBench } from './benches/rehearsal.ts'
 import { requestCountingBench } from './benches/request-counting.ts'
 import { requestVerdictsBench } from './benches/request-verdicts.ts'
@@ -72,9 +74,11 @@ export const allBenches: readonly Bench[] = [
   manyGroupsBench,
   manyBakesBench,
   manyServicesBench,
+  fullHeapBench,
   sharedLinksBench,
   failoverTimeBench,
   failoverBench,
+  recoveryBench,
   growthBench,
   wideChangeBench,
   gossipBench,

@@ -49,6 +49,11 @@ export async function processTreeMs(pid: number): Promise<number> {
   return root === undefined ? Number.NaN : ticksOf(root) * TICK_MS
 }
 
+/** Returns the CPU time of this process's children that have ended. NaN without `/proc`. */
+export async function endedChildrenMs(): Promise<number> {
+  return (await readStat(process.pid)).endedChildrenTicks * TICK_MS
+}
+
 interface Stat {
   readonly pid: number
   readonly parent: number

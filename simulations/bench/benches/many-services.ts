@@ -1,6 +1,4 @@
-import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { KONOR_MAIN } from '../../kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../kit/temp-dir.test.kit.ts'
 import { type Bench, type BenchContext, withinScope } from '../bench.ts'
@@ -19,6 +17,7 @@ import {
   undoSharedKeys,
 } from '../many-services/measurements.ts'
 import { repeatedFigure } from '../many-services/repeated-figure.ts'
+import { buildRelease } from '../programs/build-release.ts'
 import { renderTable } from '../render-table.ts'
 import { timeCli } from './start.ts'
 
@@ -45,7 +44,7 @@ export const manyServicesBench: Bench = {
       log(renderTable(title, rows))
     }
 
-    const checkout = buildRelease()
+    const checkout = buildRelease(RELEASE.commit)
     const directory = process.env['KONOR_BENCH_COMPANIES'] ?? tempDir(context)
     const open = (name: string, main: string) =>
       step(`preparing the ${name} company with ${services} services`, scope =>
@@ -81,20 +80,11 @@ export const manyServicesBench: Bench = {
   },
 }
 
-function readServices(): number {
-  const text = process.env['KONOR_BENCH_SERVICES'] ?? String(SERVICES_MAX)
+export function readServices(fallback = SERVICES_MAX): number {
+  const text = process.env['KONOR_BENCH_SERVICES'] ?? String(fallback)
   const services = Number(text)
   if (Number.isInteger(services) && services >= SERVICES_MIN && services <= SERVICES_MAX) return services
   throw new Error(
     `KONOR_BENCH_SERVICES must be a number from ${SERVICES_MIN} to ${SERVICES_MAX}, not "${text}"`,
   )
-}
-
-/** Returns the folder of the built release, which `npm run test:release` uses too. */
-function buildRelease(): string {
-  const script = fileURLToPath(new URL('../../../../.ci/build-release.mjs', import.meta.url))
-  return execFileSync(process.execPath, [script, RELEASE.commit], {
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'inherit'],
-  }).trim()
 }

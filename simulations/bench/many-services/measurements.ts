@@ -247,7 +247,7 @@ async function mergeCost(company: Company, scope: Scope): Promise<MergeCost> {
   return { elapsedMs: tookMs, cpuMs, rolledOutCpuMs, journalKb }
 }
 
-function weigh({ central }: Company): Promise<NodeJS.MemoryUsage> {
+export function weigh({ central }: Company): Promise<NodeJS.MemoryUsage> {
   return queryScript(central.program, 'weigh')
 }
 

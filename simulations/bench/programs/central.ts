@@ -23,16 +23,17 @@ export interface CentralProgramOptions {
   readonly dataDir?: string
   /** A script to run instead of `konor`. */
   readonly main?: string
+  /** The addresses of the API and of the links. Defaults to free ports. */
+  readonly addresses?: readonly [string, string]
 }
 
 /** Starts a real `konor up` process with its own data directory, and a client with its root key. */
 export async function startCentralProgram(
   context: BenchContext,
-  { connections = 8, env = {}, dataDir, main = KONOR_MAIN }: CentralProgramOptions = {},
+  { connections = 8, env = {}, dataDir, main = KONOR_MAIN, addresses }: CentralProgramOptions = {},
 ): Promise<CentralProgram> {
   const directory = dataDir ?? tempDir(context)
-  const address = `127.0.0.1:${await freePort()}`
-  const links = `127.0.0.1:${await freePort()}`
+  const [address, links] = addresses ?? (await freeAddresses())
   const program = spawnKonor(context, ['up', '--data', directory, '--http', address, '--link', links], {
     env,
     logsToFile: true,
@@ -46,6 +47,10 @@ export async function startCentralProgram(
   const http = createHttpClient(url, apiKey, connections)
   context.teardown(() => http.close())
   return { program, url, apiKey, http }
+}
+
+export async function freeAddresses(): Promise<readonly [string, string]> {
+  return [`127.0.0.1:${await freePort()}`, `127.0.0.1:${await freePort()}`]
 }
 
 /** Applies manifests and waits until they are effective. */

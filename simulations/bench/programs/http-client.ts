@@ -1,7 +1,8 @@
-import { Agent, request } from 'node:http'
+import { Agent, type IncomingHttpHeaders, request } from 'node:http'
 
 export interface HttpResponse {
   readonly status: number
+  readonly headers: IncomingHttpHeaders
   readonly text: string
 }
 
@@ -41,7 +42,9 @@ export function createHttpClient(url: string, apiKey: string, connections: numbe
           response
             .setEncoding('utf8')
             .on('data', (part: string) => (received += part))
-            .once('end', () => resolve({ status: response.statusCode ?? 0, text: received }))
+            .once('end', () =>
+              resolve({ status: response.statusCode ?? 0, headers: response.headers, text: received }),
+            )
             .once('error', reject)
         })
         outgoing.once('error', reject)
