@@ -11,7 +11,9 @@ export const ROWS_PER_STATEMENT = 128
 const CACHE_BYTES_MAX = 64 * 1024 * 1024
 /** Added to the size of each entry, so that the limit also holds for tiny blobs. */
 const CACHE_ENTRY_BYTES = 4_096
-const NEXT_BLOB_SQL = 'SELECT * FROM blob WHERE key > ? ORDER BY key LIMIT 1'
+/** A page of a scan ends with the row that reaches this size. */
+const PAGE_BYTES_MAX = 4 * 1024 * 1024
+const SIZES_SQL = `SELECT key, length(bytes) AS size FROM blob WHERE key > ? ORDER BY key LIMIT ${ROWS_PER_STATEMENT}`
 
 /** Reads a blob and verifies its digest. `like` and `place` describe its stored delta. */
 export async function readBlob(connection: Connection, digest: Digest): Promise<Blob | undefined> {
@@ -99,15 +101,30 @@ export async function* scanBlobs({
   const held = new Map<number, DeltaChain>()
   let heldBytes = 0
   for (let key = 0; ;) {
-    const [row] = await turns.run(async () => (await connection.cached(NEXT_BLOB_SQL)).all([key]))
-    if (row === undefined) return
-    key = numberIn(row, 'key')
-    const line = await turns.run(() => verifiedChain(connection, row, held))
-    yield { row, line }
-    heldBytes += CACHE_ENTRY_BYTES + (line?.at(-1)?.bytes.length ?? 0)
-    if (heldBytes > CACHE_BYTES_MAX) {
-      held.clear()
-      heldBytes = 0
+    const rows = await turns.run(() => pageAfter(connection, key))
+    if (rows.length === 0) return
+    for (const row of rows) {
+      key = numberIn(row, 'key')
+      const line = await turns.run(() => verifiedChain(connection, row, held))
+      yield { row, line }
+      heldBytes += CACHE_ENTRY_BYTES + (line?.at(-1)?.bytes.length ?? 0)
+      if (heldBytes > CACHE_BYTES_MAX) {
+        held.clear()
+        heldBytes = 0
+      }
     }
   }
+}
+
+async function pageAfter(connection: Connection, afterKey: number): Promise<SqlRow[]> {
+  let [lastKey, sizeBytes] = [afterKey, 0]
+  for (const row of await connection.all(SIZES_SQL, [afterKey])) {
+    lastKey = numberIn(row, 'key')
+    sizeBytes += Number(row['size'])
+    if (sizeBytes >= PAGE_BYTES_MAX) break
+  }
+  return await connection.all('SELECT * FROM blob WHERE key > ? AND key <= ? ORDER BY key', [
+    afterKey,
+    lastKey,
+  ])
 }

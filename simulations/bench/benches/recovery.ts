@@ -1,6 +1,6 @@
 // Compares a backup and a restore with those of a release, on one journal that the release wrote.
 
-import { cpSync } from 'node:fs'
+import { cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { connect } from '../../../agent/sdk/index.ts'
@@ -25,7 +25,7 @@ import {
 import { expectStatus, type HttpClient } from '../programs/http-client.ts'
 
 const RELEASE = { name: 'release 0.8.0', commit: 'bc40a6f61e8e67c9ac03d53340e903bd8f291b44' }
-const RECORDS = 20_000
+const RECORDS = 30_000
 const GROUPS = Array.from({ length: 8 }, (_, index) => `service-${index}`)
 const NODES_PER_GROUP = 4
 const REPETITIONS = 3
@@ -47,8 +47,7 @@ export const recoveryBench: Bench = {
   isOnlyByName: true,
   async run(context) {
     const released = join(buildRelease(RELEASE.commit), 'build/runtime/cli/main.js')
-    const directory = tempDir(context)
-    const lost = await withinScope(context.log, scope => writeHistory(scope, directory, released))
+    const lost = await openHistory(context, released)
     const { records, tail } = await measureJournal(lost.dataDir)
     const note = `${records} records, ${tail} of them since the checkpoint`
     context.log(note)
@@ -76,6 +75,18 @@ export const recoveryBench: Bench = {
       ),
     ]
   },
+}
+
+/** With `KONOR_BENCH_JOURNAL`, later runs reuse the history in that directory. */
+async function openHistory(context: BenchContext, main: string): Promise<Lost> {
+  const directory = process.env['KONOR_BENCH_JOURNAL'] ?? tempDir(context)
+  const file = join(directory, 'lost.json')
+  if (!existsSync(file))
+    writeFileSync(
+      file,
+      JSON.stringify(await withinScope(context.log, scope => writeHistory(scope, directory, main))),
+    )
+  return JSON.parse(readFileSync(file, 'utf8')) as Lost
 }
 
 /** Rolls changes out to simulated agents. A stop writes the checkpoint, and a kill leaves the last tenth after it. */
