@@ -188,3 +188,16 @@ test('a configured webhook is notified once about an unreadable repository', asy
   const { stderr } = await konta(t, `${repository}notify: [{ url: nowhere }]\n`).run('run')
   t.regex(stderr, /notify\[0\]\.url: expected https/)
 })
+
+test('watch outlives the reader of its log, and counts the dropped lines', async t => {
+  const port = await freePort()
+  const { command } = konta(t, `repository: { url: ${join(tempDir(t), 'none')}, interval: 3600 }\n`)
+  const watch = command('watch', '--listen', `127.0.0.1:${port}`)
+  const args = ['-c', '"$@" 2>&1 | true', 'sh', process.execPath, ...watch]
+  const watching = new ChildProgram(t, 'sh', args, { env: NO_DOCKER })
+  await watching.waitUntil('a dropped line is counted', async () => {
+    const response = await fetch(`http://127.0.0.1:${port}/metrics`).catch(() => undefined)
+    return /^konta_log_lines_dropped_total [1-9]/m.test((await response?.text()) ?? '')
+  })
+  t.true(watching.running)
+})
