@@ -1,5 +1,6 @@
-import { open, rename, rm } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { randomUUID } from 'node:crypto'
+import { open, readdir, rename, rm } from 'node:fs/promises'
+import { basename, dirname, join } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import { closeAfter } from '../lib/io/close-after.ts'
 import { inspectJournal } from './inspect-journal.ts'
@@ -21,6 +22,7 @@ import { readLast } from './sqlite/record-reader.ts'
 
 /** Pages copied per step. A step blocks appends for about 0.25 ms. */
 const PAGES_PER_STEP = 64
+const PARTIAL_NAME = /\.partial(\.[\da-f-]{36})?(-wal|-journal)?$/
 
 /**
  * Makes an online backup of a journal in one new file, including archived segments and blobs. Appends continue between
@@ -64,16 +66,16 @@ async function makeBackup(
   targetFile: string,
   options: CheckOptions,
 ): Promise<JournalReport> {
-  const [partial, task] = [`${targetFile}.partial`, `write the backup ${targetFile}`]
-  let isOwn = false
+  // A second backup to the same name may begin while this one is verified. Neither may publish the other's file.
+  const partial = `${targetFile}.partial.${randomUUID()}`
+  const task = `write the backup ${targetFile}`
   try {
     const isUnfinishedCopy = await withSource(({ store }) =>
       withCodedErrors(task, async () => {
         await checkSource(store, targetFile)
-        await rm(partial, { force: true })
+        await removeStartingWith(`${targetFile}.partial`)
         // The backup contains plaintext values, so only the owner may read it, even while it is being written.
         await (await open(partial, 'wx', 0o600)).close()
-        isOwn = true
         const startSeq = store.head.seq
         await copyDatabase(store, partial)
         await addSegmentsAndEnd(store, partial, startSeq)
@@ -83,9 +85,18 @@ async function makeBackup(
     const report = await withCodedErrors(task, () => verifyAndRename(partial, targetFile, options))
     return isUnfinishedCopy ? { ...report, isUnfinishedCopy } : report
   } catch (error) {
-    if (isOwn) await rm(partial, { force: true })
+    await removeStartingWith(partial)
     throw error
   }
+}
+
+/** Removes partial backups, and the files that SQLite has put beside them. */
+async function removeStartingWith(prefix: string): Promise<void> {
+  // If the directory is unreadable, the creation of the backup reports why.
+  const names = await readdir(dirname(prefix)).catch(() => [])
+  for (const name of names)
+    if (name.startsWith(basename(prefix)) && PARTIAL_NAME.test(name))
+      await rm(join(dirname(prefix), name), { force: true })
 }
 
 async function checkSource({ paths, openProblem }: SqliteStore, targetFile: string): Promise<void> {

@@ -1,4 +1,4 @@
-import { cpSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import process from 'node:process'
 import test, { type ExecutionContext } from 'ava'
@@ -310,5 +310,24 @@ test('a backup outlasts a central that stops during its verification', async t =
   const [dataDir, file] = [join(tempDir(t), 'data'), join(tempDir(t), 'backup')]
   const { close } = await startTestCentral(t, { dataDir })
   await backupDataDirectory(dataDir, file, { ...TAIL, checkIntact: close })
+  t.like(await verifyBackup(file, CHECKS), { problemCount: 0 })
+})
+
+test("of two overlapping backups to one name, the first does not publish the second one's file", async t => {
+  const [dataDir, folder] = [await writeJournal(t), tempDir(t)]
+  const file = join(folder, 'backup')
+  let second: Promise<unknown> | undefined
+  const startSecond = (): Promise<void> =>
+    new Promise(isCopied => {
+      const checkIntact = async (): Promise<void> => {
+        isCopied()
+        await succeeds(first)
+      }
+      second = backupDataDirectory(dataDir, file, { checkIntact })
+    })
+  const first: Promise<unknown> = backupDataDirectory(dataDir, file, { checkIntact: startSecond })
+  t.false(await succeeds(first))
+  await second
+  t.deepEqual(readdirSync(folder), ['backup'])
   t.like(await verifyBackup(file, CHECKS), { problemCount: 0 })
 })
