@@ -12,10 +12,9 @@ import { weigh } from '../many-services/measurements.ts'
 import { ENVIRONMENTS, type Owner, range, SHARED } from '../many-services/repository.ts'
 import { readServices } from './many-services.ts'
 
-const SERVICES = 100
+const SERVICES = 60
 /** The number of finished jobs that the state retains. */
 const JOBS = 2_000
-const FURTHER_SHARED = 20
 const MERGES_AT_ONCE = 10
 
 export const fullHeapBench: Bench = {
@@ -38,7 +37,7 @@ export const fullHeapBench: Bench = {
     const heapAfter = async (shared: number): Promise<number> => {
       for (let left = shared; left > 0; left--) await merge(SHARED)
       const { heapUsed } = await weigh(company)
-      context.log(`${(heapUsed / 1e6).toFixed()} MB after ${shared} shared changes`)
+      context.log(`${(heapUsed / 1e6).toFixed()} MB of heap`)
       return heapUsed
     }
     const atStart = await heapAfter(0)
@@ -48,7 +47,6 @@ export const fullHeapBench: Bench = {
     const full = await heapAfter(0)
     const peak = await peakResidentBytes(company.central.program.pid)
     const exported = await company.metric('konor_heap_used_bytes')
-    const further = ((await heapAfter(FURTHER_SHARED)) - full) / FURTHER_SHARED
     const megabytes = (name: string, bytes: number): Figure => ({
       name,
       unit: 'MB',
@@ -62,7 +60,6 @@ export const fullHeapBench: Bench = {
       ),
       megabytes('konor_heap_used_bytes then', exported),
       megabytes('peak resident memory until then', peak),
-      megabytes('heap that each further shared change keeps', further),
     ]
   },
 }

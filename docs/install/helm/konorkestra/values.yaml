@@ -50,6 +50,8 @@ central:
   extraEnv: []
   extraVolumes: []
   extraVolumeMounts: []
+  # This request suits a trial. In production, set the request and the limit to 1Gi for up to 180 groups, 2Gi for 500
+  # and 3Gi for 900. See "The heap" in docs/guides/operate/sizing.md.
   resources: { requests: { cpu: 100m, memory: 256Mi } }
   podAnnotations: {}
   priorityClassName: ''

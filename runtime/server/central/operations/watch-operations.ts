@@ -45,8 +45,8 @@ export interface OperationsWatch {
 }
 
 /**
- * Provides metrics and alerts for backups, TLS certificates and disk space. Unknown values have no series and no
- * and no alert. A journal on a log service is backed up externally, so its backups are not tracked.
+ * Provides metrics and alerts for backups, certificates, disk space and the heap. Unknown values have no series and no
+ * alert. A journal on a log service is backed up externally, so its backups are not tracked.
  */
 export function watchOperations(
   options: OperationsOptions,
