@@ -21,6 +21,8 @@ test('a failure of the host or the network is an outage', t => {
     ' ! [remote rejected] a -> protected (storage is moving)',
     "fatal: unable to access 'https://git.example/a.git/': CONNECT tunnel failed, response 503",
     'remote: We will be right back',
+    'remote: error: Read-only file system\n ! [remote rejected] a -> main (Internal Server Error)',
+    'remote: The service is suspended for maintenance',
   ])
     t.true(isOutage(failureOf(stderr)), stderr)
 })
@@ -35,6 +37,17 @@ test('a lasting error is no outage, even if it also closes the connection', t =>
     'remote: ticket check: HTTP 503\n ! [remote rejected] a -> main (pre-receive hook declined)',
     'server certificate verification failed',
     'it was stopped',
+    'remote: You are not allowed to push code to this project.',
+    'remote: You are not allowed to download code from this project.',
+    "remote: You can't push code to an archived project.",
+    'ERROR: This repository was archived so it is read-only.',
+    "ERROR: The 'acme' organization has enabled or enforced SAML SSO.",
+    'ERROR: Your account is suspended. Please visit https://support.github.com for more information.',
+    'remote: Your account has been blocked.',
+    'remote: Your SSH key has expired.',
+    "ERROR: Repository 'acme/a' is disabled.",
+    'ERROR: The repository owner has an IP allow list enabled, and your IP address is not permitted',
+    'remote: TF401019: The Git repository with name or identifier a is unavailable to you',
     'SSL certificate problem: unable to get local issuer certificate',
     'CONNECT tunnel failed, response 407',
     'remote: The project you were looking for could not be found',

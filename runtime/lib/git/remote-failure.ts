@@ -48,6 +48,10 @@ const LASTING = [
   ...SSH_HINTS.map(([cause]) => cause),
   /(HTTP|returned error:) 4(?!08|29)\d\d/,
   /tunnel failed, response 40[37]|code 40[37] from proxy|access denied|authentication required|authorization failed/i,
+  // The host denies the account, the key or the repository.
+  /not (allowed|permitted|authorized) to|SAML|\bSSO\b|IP (allow|white) ?list|\bTF401019|must accept the Terms/i,
+  /archived (project|repo)|(project|repository)\b.* (is|was|has been) (archived|disabled)/i,
+  /\b(account|user|key|token|password)\b.* (is|was|has|has been) (suspended|blocked|deactivated|disabled|expired|revoked)/i,
   /unable to authenticate|knownhosts:|no matching [\w ]+ found|Bad (configuration option|owner or permissions)/,
   /(repository|project).* (not (be )?found|does not exist|not exported)|(cannot find|no such) repository/i,
   /does not appear to be a git repository|is this a git repository|url base from redirection/i,
@@ -66,10 +70,13 @@ const PUSH_REFUSED = [
   /\b(TF|VS)\d{6}|checked out|funny ref|refname conflict|missing necessary objects/,
   /fast.forward|lock|update ref|incorrect old value|already exists/,
 ]
+/** A host can fail in this way while it still accepts connections. */
+const HOST_FAILED =
+  /(HTTP|returned error:|status code:) (408|429|5\d\d)|Internal (Server|API) (\w+ )?(Error|unreachable)|Service Unavailable/i
 /** The signs of an outage in a message that can also be about something other than Git. */
 const OUTAGE_SIGNS = [
   /failed to list refs|`git fetch [^`]*` failed/,
-  /(HTTP|returned error:|status code:) (408|429|5\d\d)|Internal (Server|API) (\w+ )?(Error|unreachable)|Service Unavailable/i,
+  HOST_FAILED,
   /could not resolve (host|proxy)|unable to look up|no such host/i,
   /(failed|unable) to connect|couldn't connect|network is unreachable|no route to host/i,
   /connection (was )?(reset|refused|closed|aborted)|closed by remote host|Received disconnect|broken pipe/i,
@@ -120,10 +127,11 @@ export function describesOutage(message: string): boolean {
 
 /** Each host and proxy has its own texts for an incident, so only a known error counts as lasting. */
 function isLasting(stderr: string): boolean {
-  if (LASTING.some(error => error.test(stderr))) return true
-  if (!PUSH_REJECTED.test(stderr)) return false
   // A hook can print anything, but its rejection always has `declined` in the status line.
   const [, status] = /^ ! \[remote rejected\] .*? \((.*)/m.exec(stderr) ?? []
+  if (status !== undefined && HOST_FAILED.test(status)) return false
+  if (LASTING.some(error => error.test(stderr))) return true
+  if (!PUSH_REJECTED.test(stderr)) return false
   return status === undefined || PUSH_REFUSED.some(refusal => refusal.test(status))
 }
 
