@@ -1,3 +1,5 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
@@ -52,8 +54,10 @@ async function running(t: ExecutionContext, ballast = '') {
     return client
   }
   const at = (n: number) => central.generation(n, { ballast, n })
-  const offer = (): void =>
-    central.desire('web', { committed: at(1), candidate: { ...central.candidate(at(2), true), bake: BAKE } })
+  const offer = (revision = 2, committed = 1, immediate: readonly number[] = []): void => {
+    const candidate = { ...central.candidate(at(revision), true), bake: BAKE }
+    central.desire('web', { committed: at(committed), candidate, immediate })
+  }
   const applied = (revision: number) =>
     pollUntil(`revision ${revision} is applied`, () => {
       const { progress } = central.reports.get('web') ?? {}
@@ -117,7 +121,7 @@ test('a withdrawn candidate never reaches a process that waited for it', async t
   const client = await open('p')
   central.desire('web', { committed: at(3) })
   await pollUntil('the agent knows the rollback', () => agent.groups.committedRevision?.('web') === 3)
-  t.is((await open('q')).snapshot.revision, 1)
+  t.is((await open('q')).snapshot.revision, 3)
   t.is(client.snapshot.revision, 1)
   writes.resume()
   await pollUntil('the rollback arrives', () => client.snapshot.revision === 3)
@@ -149,4 +153,86 @@ test('a power cut before the record leaves the process on the committed revision
   t.is(restarted.get('n', 0), 1)
   writes.resume()
   await pollUntil('the crash is recorded', () => restarted.get('n', 0) === 2)
+})
+
+for (const [title, offers, expected] of [
+  ['a committed revision that the node skipped', [[3, 2]], 2],
+  [
+    'a rollback that the node skipped',
+    [
+      [2, 1],
+      [4, 3],
+    ],
+    3,
+  ],
+  [
+    'the committed revision after one candidate replaced another',
+    [
+      [2, 1],
+      [3, 1],
+    ],
+    1,
+  ],
+] as const)
+  test(`the stand-in is ${title}`, async t => {
+    const { open, offer, applied, hold } = await running(t)
+    for (const [revision, committed] of offers) {
+      offer(revision, committed)
+      await applied(revision)
+    }
+    hold()
+    t.is((await open('p')).get('n', 0), expected)
+  })
+
+test('a process gets no older values in place of a mitigation', async t => {
+  const { open, offer, applied, hold, writes } = await running(t)
+  offer(2, 1, [2])
+  await applied(2)
+  hold()
+  t.is((await open('p')).get('n', 0), 2)
+  writes.resume()
+  offer(3)
+  await applied(3)
+  hold()
+  t.is((await open('q')).get('n', 0), 3)
+})
+
+/** Starts the process `p`, and resolves with its first revision once it has crashed. */
+async function crashAtStart(socket: string): Promise<number | null> {
+  const script = `const { connect } = await import(process.argv[1])
+    const client = await connect({ group: 'web', process: 'p', socket: process.argv[2], connectTimeoutMs: 60000 })
+    process.reallyExit(client.snapshot.revision)`
+  const args = ['--input-type=module', '-e', script, import.meta.resolve('./sdk/connect.js'), socket]
+  const child = spawn(process.execPath, args, { stdio: 'inherit' })
+  await once(child, 'exit')
+  return child.exitCode
+}
+
+test('crashes on the stand-in do not count against the candidate, and the next start gets it', async t => {
+  const { central, agent, open, offer, applied, writes, hold } = await running(t)
+  offer(3, 2)
+  await applied(3)
+  hold()
+  for (let start = 0; start < 4; start++) t.is(await crashAtStart(agent.socketPath), 2)
+  writes.resume()
+  // A later record shows that the earlier writes have ended.
+  const other = await open('other')
+  await pollUntil('the other process is recorded', () => other.snapshot.revision === 3)
+  hold()
+  t.is((await open('p')).snapshot.revision, 3)
+  t.like(central.reports.get('web'), { active: 3, fallback: null })
+  t.not(central.reports.get('web')?.progress?.phase, 'rejected')
+})
+
+test('crashes on the candidate still count after a start on the stand-in', async t => {
+  const { central, agent, offer, applied, writes, hold } = await running(t)
+  offer(3, 2)
+  await applied(3)
+  hold()
+  t.is(await crashAtStart(agent.socketPath), 2)
+  writes.resume()
+  await pollUntil('the node falls back', async () => {
+    await crashAtStart(agent.socketPath)
+    return central.reports.get('web')?.fallback?.reason === 'crash-loop'
+  })
 })

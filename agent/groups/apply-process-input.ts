@@ -35,7 +35,7 @@ import {
 import { withCrash, withReconnect, withHealthyInstance } from './boot-loop-guard.ts'
 import { candidateState } from './group-views.ts'
 import { withLostConnection, withNewConnection } from './crash-counts.ts'
-import { withArrival } from './exposure.ts'
+import { withArrival, withRestarting } from './exposure.ts'
 import { excuseStop, mayBeUnhealthy } from './old-faults.ts'
 import { isLeaving, queueRestart, withReplacement } from './restart-turns.ts'
 import type { Registration } from './group-service.ts'
@@ -61,13 +61,21 @@ export function applyProcessInput(draft: Draft, input: ProcessInput): void {
       return onAnswered(draft, input)
     case 'BYE':
       change(draft, { ends: withEnd(draft.state.ends, registration.process, 'clean') })
+      if (input.isBehind) awaitRestart(draft, registration)
       return isUnhealthy(draft, registration) && !isLeaving(draft.state, registration)
-        ? onUnhealthyBye(draft, registration)
+        ? onUnhealthyBye(draft, registration, input.isBehind)
         : onBye(draft, registration)
     case 'DISCONNECTED':
       recordAbruptEnd(draft, registration)
-      return onDisconnected(draft, registration)
+      if (input.isBehind) awaitRestart(draft, registration)
+      return onDisconnected(draft, registration, input.isBehind)
   }
+}
+
+/** The stand-in may have ended the process. Its name stays in the record, so that its next start gets the candidate. */
+function awaitRestart(draft: Draft, { process, once }: Registration): void {
+  const { exposure } = draft.state
+  if (exposure !== null && !once) change(draft, { exposure: withRestarting(exposure, process) })
 }
 
 /** A candidate or a failed start explains an end. A pool terminates its workers without `bye`. */
@@ -218,11 +226,11 @@ function onBye(draft: Draft, registration: Registration): void {
  * A liveness probe or a watchdog stops an unhealthy process gracefully, so that stop counts as a crash. Outside a
  * rollout, the process is not reported as missing, because it may have been retired.
  */
-function onUnhealthyBye(draft: Draft, registration: Registration): void {
+function onUnhealthyBye(draft: Draft, registration: Registration, isBehind = false): void {
   const { bake, applying } = draft.state
   const { process } = registration
   const isJudged = bake !== null || (applying?.isLate === false && !mayBeUnhealthy(draft.state, process))
-  if (isJudged) return onDisconnected(draft, registration)
+  if (isJudged) return onDisconnected(draft, registration, isBehind)
   onBye(draft, registration)
   countLoss(draft, registration)
 }
@@ -233,7 +241,7 @@ function countLoss(draft: Draft, registration: Registration): void {
     change(draft, { crashes: withLostConnection(crashes, registration, draft.now) })
 }
 
-function onDisconnected(draft: Draft, registration: Registration): void {
+function onDisconnected(draft: Draft, registration: Registration, isBehind = false): void {
   const { guard, registrations, absences, programs, record } = draft.state
   if (!registrations.has(instanceKey(registration))) return
   withdraw(draft, registration, withInstanceDisconnected)
@@ -241,15 +249,15 @@ function onDisconnected(draft: Draft, registration: Registration): void {
   const nowMs = draft.now.monotonicMs
   change(draft, {
     absences: withAbsence(absences, process, nowMs),
-    programs: withDisconnected(programs, registration, draft.now),
+    programs: withDisconnected(programs, registration, draft.now, isBehind),
   })
   countLoss(draft, registration)
   // If another instance accepted the revision, the configuration did not cause this crash.
   const hasOtherInstance =
     record.active !== null && isRunByAnother(programs, registration, record.active.activation)
-  if (guard !== null && !hasOtherInstance)
+  if (guard !== null && !hasOtherInstance && !isBehind)
     change(draft, { guard: withCrash(guard, process, instance, nowMs) })
-  leaveBake(draft, registration, bake => withDisconnect(bake, registration, draft.now))
+  leaveBake(draft, registration, bake => withDisconnect(bake, registration, draft.now, !isBehind))
 }
 
 /** An instance has just left. `withLastGone` applies if it had no sibling. */

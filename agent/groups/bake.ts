@@ -54,7 +54,7 @@ type Run =
       readonly upSinceMs: number | null
       readonly wallMs: number
       readonly dueMs: number
-      /** False after an agent restart. `exposure.ts` then decides whether the process crashed. */
+      /** False on a stand-in. Also false after an agent restart, when `exposure.ts` decides whether it crashed. */
       readonly isCrash: boolean
     }
   /** Not running. A process that is not a service is dropped at `dueMs`. For a service, the grace ends then. */
@@ -296,11 +296,11 @@ function withEnded(bake: Bake, process: string): Bake {
 }
 
 /** The last instance of a process lost its connection without `bye`. */
-export function withDisconnect(bake: Bake, { process, instance }: Instance, now: Now): Bake {
+export function withDisconnect(bake: Bake, { process, instance }: Instance, now: Now, isCrash = true): Bake {
   const known = bake.processes.get(process)
   const upSinceMs = known === undefined ? null : upSince(known.run)
   const dueMs = now.monotonicMs + GONE_AFTER_MS
-  const run = { is: 'disconnected', instance, upSinceMs, wallMs: now.wallMs, dueMs, isCrash: true } as const
+  const run = { is: 'disconnected', instance, upSinceMs, wallMs: now.wallMs, dueMs, isCrash } as const
   return withProcess(bake, process, { ...UNKNOWN, ...known, run })
 }
 

@@ -2,7 +2,13 @@
 // and only that record lets the next start count the crash.
 
 import type { CancelTimer, Clock } from '../../runtime/lib/ports/clock.ts'
-import { type GroupRecord, type HeldGeneration, refusalOf, sameGeneration } from '../store/group-record.ts'
+import {
+  compareGenerations,
+  type GroupRecord,
+  type HeldGeneration,
+  refusalOf,
+  sameGeneration,
+} from '../store/group-record.ts'
 import { activeTimeoutMs } from './apply-input.ts'
 import { decryptedForm } from './bundle-source.ts'
 import type { GroupInput } from './group-input.ts'
@@ -13,7 +19,7 @@ import { servedState } from './group-views.ts'
 /** How long a starting process waits for its record before it gets a stand-in. SDKs wait for two seconds. */
 const RECORD_WAIT_MS = 1_000
 
-/** Reads a bundle from memory or the local store. Resolves with undefined if the node lacks it. */
+/** Reads a bundle from memory, the local store or central. Resolves with undefined if that fails. */
 export type LoadBundle = (generation: HeldGeneration) => Promise<Uint8Array | undefined>
 
 interface GatedGroup {
@@ -28,6 +34,8 @@ interface Waiter {
   /** False during the first moments of a `hello`. Otherwise the instance is owed a `change` event. */
   isBehind: boolean
   standIn?: StandIn
+  /** Its `hello` has waited long enough for a mitigation. */
+  isExempt?: true
   hello?: { readonly ready: Promise<void>; readonly wake: () => void; readonly cancel: CancelTimer }
 }
 
@@ -38,7 +46,9 @@ export class CandidateGate {
   readonly #waiters = new Map<string, Waiter>()
   /** The withheld `prepare` event of each instance. */
   readonly #prepares = new Map<string, Extract<GroupEvent, { event: 'prepare' }>>()
-  /** All waiters share one copy of the stand-in's bundle. */
+  /** The activation that followed each instance's stand-in. */
+  readonly #followed = new Map<string, number>()
+  /** The committed bundle, while a candidate is active. All waiters share it. */
   #loaded: { readonly digest: string; readonly bytes: ReturnType<LoadBundle> } | undefined
 
   constructor(group: GatedGroup, clock: Clock, load: LoadBundle) {
@@ -61,7 +71,7 @@ export class CandidateGate {
     if (heldActivation === active?.activation || !isWithheld(state, active, registration.process))
       return undefined
     const waiter = this.#waiterOf(instanceKey(registration))
-    if (waiter.standIn !== undefined) return waiter.standIn
+    if (waiter.standIn !== undefined || waiter.isExempt) return waiter.standIn
     if (waiter.hello === undefined) {
       let wake = (): void => {}
       const ready = new Promise<void>(resolve => (wake = resolve))
@@ -71,13 +81,23 @@ export class CandidateGate {
     return waiter.hello.ready
   }
 
+  /** Whether the instance waits for the active candidate, or has a stand-in and has not acknowledged its successor. */
+  isBehind(registration: Registration): boolean {
+    const key = instanceKey(registration)
+    const waiter = this.#waiters.get(key)
+    if (waiter !== undefined) return !waiter.isExempt
+    const { answered = 0 } = this.#group.state.programs.connected.get(key) ?? {}
+    return answered < (this.#followed.get(key) ?? 0)
+  }
+
   /** Returns whether an instance may get an event now. Otherwise `release` sends it later. */
   passes(event: GroupEvent, key: string): boolean {
     if (event.event !== 'prepare' && event.event !== 'change') return true
     const { state } = this.#group
     const generation = event.event === 'change' ? state.record.active : (state.preparing?.candidate ?? null)
     const process = state.registrations.get(key)?.process
-    const passes = process === undefined || !isWithheld(state, generation, process)
+    const passes =
+      process === undefined || hasMitigation(state, generation) || !isWithheld(state, generation, process)
     if (event.event === 'prepare') {
       if (passes) this.#prepares.delete(key)
       else this.#prepares.set(key, event)
@@ -103,7 +123,11 @@ export class CandidateGate {
       if (round?.activation !== event.state.activation || !round.pending.has(key)) this.#prepares.delete(key)
       else this.#group.notify({ ...event, deadlineMs: round.deadlineMs - this.#clock.monotonicMs() }, [key])
     }
-    if (this.#waiters.size === 0) this.#loaded = undefined
+    for (const key of this.#followed.keys()) if (!state.registrations.has(key)) this.#followed.delete(key)
+    // A node that skipped the committed revision must fetch it before its disk or its link fails.
+    const standIn = state.exposure === null && this.#waiters.size === 0 ? undefined : standInOf(state)
+    if (standIn === undefined) this.#loaded = undefined
+    else void this.#bundleOf(standIn)
     this.#announce()
   }
 
@@ -119,7 +143,8 @@ export class CandidateGate {
   }
 
   #remove(key: string): void {
-    const { hello } = this.#waiters.get(key) ?? {}
+    const { hello, standIn } = this.#waiters.get(key) ?? {}
+    if (standIn !== undefined) this.#followed.set(key, standIn.state.activation + 1)
     this.#waiters.delete(key)
     hello?.cancel()
     hello?.wake()
@@ -134,17 +159,27 @@ export class CandidateGate {
     if (processes.join() !== withheld.join()) this.#group.dispatch({ type: 'WITHHELD', processes })
   }
 
-  /** Without an earlier revision on this node, the `hello` waits for the write. */
+  #bundleOf(generation: HeldGeneration): ReturnType<LoadBundle> {
+    const { digest } = generation
+    if (this.#loaded?.digest !== digest) this.#loaded = { digest, bytes: this.#load(generation) }
+    return this.#loaded.bytes
+  }
+
+  /** Without a usable committed revision, the `hello` waits for the write. */
   async #findStandIn(waiter: Waiter): Promise<void> {
+    const { state } = this.#group
+    if (hasMitigation(state, state.record.active)) {
+      waiter.isExempt = true
+      return waiter.hello?.wake()
+    }
     waiter.isBehind = true
     this.#announce()
-    const { state } = this.#group
-    const generation = lastCommitted(state)
+    const generation = standInOf(state)
     if (generation === undefined || state.record.active === null) return
-    const { revision, digest, sizeBytes } = generation
-    if (this.#loaded?.digest !== digest) this.#loaded = { digest, bytes: this.#load(generation) }
-    const bundle = await this.#loaded.bytes
+    const bundle = (await this.#bundleOf(generation)) ?? (await this.#load(generation))
+    if (!sameGeneration(committedOf(this.#group.state), generation)) return this.#findStandIn(waiter)
     if (bundle === undefined) return
+    const { revision, digest, sizeBytes } = generation
     // Clients accept the candidate later only if its activation is higher.
     const activation = state.record.active.activation - 1
     const sinceMs = this.#group.state.staleSinceMs
@@ -176,16 +211,22 @@ function isWithheld(state: GroupState, generation: HeldGeneration | null, proces
     : !lists(record) || !lists(writing.record)
 }
 
-/** Returns the newest generation that this node has applied, and that is not newer than the committed one. */
-function lastCommitted(state: GroupState): HeldGeneration | undefined {
+/** Whether the generation has a mitigation that the committed revision lacks. Older values must not replace it. */
+function hasMitigation(state: GroupState, generation: HeldGeneration | null): boolean {
+  const mitigation = state.mitigation?.generation
+  const committed = committedOf(state)
+  if (mitigation === undefined || generation === null) return false
+  const isCommitted = committed !== null && compareGenerations(mitigation, committed) <= 0
+  return !isCommitted && compareGenerations(mitigation, generation) <= 0
+}
+
+/** Returns the committed generation, if it can replace the active one. */
+function standInOf(state: GroupState): HeldGeneration | undefined {
   const { record } = state
-  const newest = committedOf(state)?.revision ?? 0
-  return [record.good, record.previous]
-    .filter(one => one !== null)
-    .find(
-      one =>
-        one.revision <= newest &&
-        !sameGeneration(one, record.active) &&
-        refusalOf(record, one)?.quarantined !== true,
-    )
+  const committed = committedOf(state)
+  // A stand-in needs a lower activation, and 0 means that the group has no revision.
+  if (committed === null || record.active === null || record.active.activation <= 1) return undefined
+  const isUsable =
+    !sameGeneration(committed, record.active) && refusalOf(record, committed)?.quarantined !== true
+  return isUsable ? committed : undefined
 }

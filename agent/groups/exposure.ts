@@ -15,11 +15,17 @@ export interface Exposure {
   readonly missing: ReadonlySet<string>
   /** The new instance that replaced each missing process. A sibling that survived may still disprove the crash. */
   readonly replacedBy: ReadonlyMap<string, string>
+  /** Processes that exited while the candidate was withheld, and have not connected since. */
+  readonly restarting: readonly string[]
 }
 
 export function restoredExposure({ candidate, rules, services, running }: StoredExposure): Exposure {
   const crashes = new Map(services.map(one => [one.process, one.crashes]))
-  return { candidate, rules, crashes, missing: new Set(running), replacedBy: new Map() }
+  return { candidate, rules, crashes, missing: new Set(running), replacedBy: new Map(), restarting: [] }
+}
+
+export function withRestarting(exposure: Exposure, process: string): Exposure {
+  return { ...exposure, restarting: boundedNames([process, ...exposure.restarting]) }
 }
 
 /**
@@ -62,7 +68,8 @@ export function withArrival(
   } else if (hasSurvived && replacedBy.get(process) !== instance && replacedBy.delete(process)) added = -1
   const crashes = new Map(before.crashes)
   if (added !== 0) crashes.set(process, (crashes.get(process) ?? 0) + added)
-  return { exposure: { ...before, crashes, missing, replacedBy }, added }
+  const restarting = before.restarting.filter(name => name !== process)
+  return { exposure: { ...before, crashes, missing, replacedBy, restarting }, added }
 }
 
 /** Adopts the services and crash counts of the running bake. Returns the same object if nothing changes. */

@@ -70,7 +70,7 @@ export class GroupHost implements GroupService {
         this.#options.clock,
         (runtime, action) => this.#perform(runtime, action),
         async generation => {
-          const bytes = await this.#options.bundles.obtain(record.group, generation, true)
+          const bytes = await this.#options.bundles.obtain(record.group, generation, false)
           return bytes instanceof Uint8Array ? bytes : undefined
         },
       ),
@@ -342,13 +342,13 @@ export class GroupHost implements GroupService {
   bye(registration: Registration): void {
     const runtime = this.#runtimes.get(registration.group)
     runtime?.unlisten(registration)
-    runtime?.dispatch({ type: 'BYE', registration })
+    runtime?.dispatch({ type: 'BYE', registration, isBehind: runtime.gate.isBehind(registration) })
   }
 
   disconnected(registration: Registration): void {
     const runtime = this.#runtimes.get(registration.group)
     runtime?.unlisten(registration)
-    runtime?.dispatch({ type: 'DISCONNECTED', registration })
+    runtime?.dispatch({ type: 'DISCONNECTED', registration, isBehind: runtime.gate.isBehind(registration) })
   }
 
   onServed(listener: (group: string) => void): () => void {

@@ -77,8 +77,9 @@ export type GroupInput =
   | { readonly type: 'STATUS'; readonly registration: Registration; readonly status: ProgramStatus }
   /** A silent instance answered a poll, or sent an acknowledgement, however late. */
   | { readonly type: 'ANSWERED'; readonly registration: Registration; readonly to: 'poll' | 'revision' }
-  | { readonly type: 'BYE'; readonly registration: Registration }
-  | { readonly type: 'DISCONNECTED'; readonly registration: Registration }
+  /** `isBehind`: the agent withheld the candidate from this instance, so its exit is no evidence against that. */
+  | { readonly type: 'BYE'; readonly registration: Registration; readonly isBehind?: boolean }
+  | { readonly type: 'DISCONNECTED'; readonly registration: Registration; readonly isBehind?: boolean }
   /** Arrives every second during a bake with `watchRequests`. It omits the processes that are not polled. */
   | { readonly type: 'POLLED'; readonly processes: ReadonlyMap<string, Liveness> }
   | { readonly type: 'DISK_RECOVERED' }

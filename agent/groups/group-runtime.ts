@@ -36,13 +36,13 @@ export class GroupRuntime {
     record: GroupRecord,
     clock: Clock,
     perform: (runtime: GroupRuntime, action: GroupAction) => void,
-    loadStored?: LoadBundle,
+    load?: LoadBundle,
   ) {
     this.group = record.group
     this.#clock = clock
     this.#perform = perform
     this.requests = new RequestWatch(this, clock)
-    this.gate = new CandidateGate(this, clock, async one => this.bundles.get(one.digest) ?? loadStored?.(one))
+    this.gate = new CandidateGate(this, clock, async one => this.bundles.get(one.digest) ?? load?.(one))
     this.#state = newGroupState(record, clock.wallMs())
   }
 

@@ -382,7 +382,9 @@ function safeguards(
   const reached = [...registrations.values()]
     .filter(({ prepare }) => isActive || (isPreparing && prepare))
     .map(({ process }) => process)
-  const running = isStopping ? [] : [...reached, ...suspectedCrashes(bake)]
+  const running = isStopping
+    ? []
+    : [...reached, ...suspectedCrashes(bake), ...(isActive ? exposure.restarting : [])]
   const starting = isActive && cause === 'activate' ? reached : []
   const stored = storedExposure(exposure, running, starting)
   // After a restart, a process can get the active candidate before central offers it again.

@@ -228,7 +228,12 @@ export function withCleanExit(table: ProcessTable, one: Instance, now: Now): Pro
  * Records a disconnect without `bye`. The process is not missing while other instances run, because a pool terminates
  * its workers in this way.
  */
-export function withDisconnected(table: ProcessTable, one: Instance, now: Now): ProcessTable {
+export function withDisconnected(
+  table: ProcessTable,
+  one: Instance,
+  now: Now,
+  isBehind = false,
+): ProcessTable {
   const left = table.connected.get(keyOf(one))
   if (left === undefined) return table
   const connected = without(table.connected, keyOf(one))
@@ -236,7 +241,7 @@ export function withDisconnected(table: ProcessTable, one: Instance, now: Now): 
     return { connected, missed: withMissed(table.missed, toRejectedProcess(left, now)) }
   if (hasInstance(connected, one.process)) return { ...table, connected }
   const before = table.missed.get(one.process)
-  const exitsWithoutAck = left.answered > 0 ? 0 : (before?.exitsWithoutAck ?? 0) + 1
+  const exitsWithoutAck = left.answered > 0 ? 0 : (before?.exitsWithoutAck ?? 0) + Number(!isBehind)
   const { process, instance, revision, status } = left
   const message = (status?.state === 'failed' ? status.said : undefined) ?? status?.unhealthy ?? before?.said
   const known = {
