@@ -149,6 +149,7 @@ export const CENTRAL_INTERNALS = {
     'runtime/cli/commands/up.ts',
     'runtime/cli/commands/backup.ts',
     'runtime/cli/commands/journal.ts',
+    'runtime/cli/commands/journal-checks.ts',
     'runtime/cli/commands/cluster-key.ts',
   ],
 } as const
