@@ -21,6 +21,8 @@ export interface Outcome {
 const PATH = '/shop'
 /** Longer than the delay of a new central's timers, than a soak, and than the detection of a dead node. */
 const SETTLE_MS = 60_000
+/** A new node has this long to start its services, and the doctor reports no gap there meanwhile. */
+const START_MS = 5 * 60_000
 /** Counts from the load. A process acknowledges a change at once, and its first values after 200 ms. */
 const CRASH_AFTER_MS = 900
 /** A paused job can still continue automatically. */
@@ -106,6 +108,13 @@ export class DoctorStage {
     for (const [name, { nodes }] of groups)
       for (const [index, node] of nodes.entries()) await cluster.join(planNode(name, index, node))
     await this.settle()
+    const lacksService = groups.some(([name, { nodes, listed = [] }]) =>
+      nodes.some((node, index) => {
+        const { processes } = planNode(name, index, node)
+        return listed.some(one => processes.every(({ name: own }) => own !== one))
+      }),
+    )
+    if (lacksService) await cluster.admin.wait(START_MS)
     if (upstream?.event === undefined) return
     const fleet = new Fleet(cluster, UPSTREAM)
     for (const [index, node] of upstream.nodes.entries()) {

@@ -31,7 +31,7 @@ export const GROUP_CODES = {
   'no-process': { fail: 'No process runs on an online node.' },
   'missing-process': {
     fail: 'More nodes lack a process of `spec.processes` than the policy tolerates, so changes time out. Waves excuse at most a third.',
-    warn: 'The policy tolerates the nodes that lack it.',
+    warn: 'The policy tolerates the nodes that lack it. A new node has five minutes to start a service that works elsewhere.',
   },
   unloaded: {
     fail: '`konor run` gives a service no file, and neither restarts it nor has a `--reload`. No SDK with that process name is connected.',
