@@ -5637,9 +5637,9 @@ export interface GetAuditParameters {
   readonly cursor?: string | undefined
   /** include only records up to this journal sequence number */
   readonly at?: number | undefined
-  /** filter by caller, such as `key/ID` */
+  /** filter by caller, such as `ana` or `key/ana` */
   readonly actor?: string | undefined
-  /** filter by resource, as the start of an actor address. A group also matches the changes that rolled out to it */
+  /** filter by resource, as a name, a path or the start of an actor address. A group also matches the changes that rolled out to it */
   readonly resource?: string | undefined
   readonly action?: string | undefined
   /** ISO 8601, UTC */

@@ -43,8 +43,11 @@ export function declareGet(program: CliCommand, parts: ClientParts): void {
       '--since <time>',
       'list the jobs since this time, such as 1h or 2026-01-31T12:00:00Z, with their diffs',
     )
-    .option('--actor <caller>', 'filter the audit log by caller, such as key/ana')
-    .option('--resource <address>', 'filter the audit log by resource, such as group/payments-prod')
+    .option('--actor <caller>', 'filter the audit log by caller, such as ana or key/ana')
+    .option(
+      '--resource <address>',
+      'filter the audit log by resource, such as payments-prod, /payments or group/',
+    )
     .option('--action <action>', 'filter the audit log by action, such as config.change')
     .option('--from <time>', 'start time for the audit log, such as 1h or 2026-01-31T12:00:00Z')
     .option('--to <time>', 'end time for the audit log')

@@ -13,7 +13,7 @@ import { addressHref, capitalize, formatLocalInput } from '../../parts/format-te
 import { StepLink } from '../../parts/links.tsx'
 import { SetDiffs } from '../jobs/job-diff.tsx'
 
-const FILTERS = { actor: 'key/admin', resource: 'group/payments-prod', action: 'apply' } as const
+const FILTERS = { actor: 'admin', resource: 'shop-prod or /shop', action: 'apply' } as const
 const TIMES = ['from', 'to'] as const
 /** Query parameter with the cursor of an older page. */
 const CURSOR = 'cursor'
@@ -46,7 +46,7 @@ export function AuditPage() {
               type="search"
               value={query.get(name) ?? ''}
               placeholder={example}
-              onChange={event => choose(name, event.currentTarget.value)}
+              onChange={event => choose(name, event.currentTarget.value.trim())}
             />
           </label>
         ))}

@@ -74,9 +74,9 @@ export function auditRoutes(app: FastifyInstance, context: ApiContext): void {
     summary: 'List audit log entries, newest first',
     query: pageQuery({
       ...historyAtQuery,
-      actor: text('filter by caller, such as `key/ID`'),
+      actor: text('filter by caller, such as `ana` or `key/ana`'),
       resource: text(
-        'filter by resource, as the start of an actor address. A group also matches the changes that rolled out to it',
+        'filter by resource, as a name, a path or the start of an actor address. A group also matches the changes that rolled out to it',
       ),
       action: text(),
       from: time,

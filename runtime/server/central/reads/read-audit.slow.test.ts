@@ -125,6 +125,26 @@ test('pages of any size contain every matching entry once, newest first', async 
   )
 })
 
+test('a filter accepts a name or a path without its kind', async t => {
+  const leader = new TestLeader()
+  await act(leader, 'a', 'group/shop-prod', 'key/ana')
+  await act(leader, 'b', 'group/shop-prod-eu', 'key/anabel')
+  await act(leader, 'c', 'configset/shop/base', 'person/ana')
+  await act(leader, 'd', 'configset/shopping')
+  const sets = [{ path: '/pay' }, { path: '/shop/base' }]
+  await leader.do({
+    audit: { action: 'e', resource: 'configset/pay', detail: { job: 'j', sets, groups: ['shop-prod'] } },
+  })
+  const actions = async (filter: AuditFilter) =>
+    (await all(leader, 10, filter)).map(({ action }) => action).join('')
+  t.is(await actions({ actor: 'ana' }), 'ca')
+  t.is(await actions({ actor: 'key/ana' }), 'a')
+  t.is(await actions({ resource: 'shop-prod' }), 'ea')
+  t.is(await actions({ resource: 'shop-prod', sees: () => false }), 'a')
+  for (const resource of ['/shop/base', '/shop', '/shop/', 'configset/shop/base'])
+    t.is(await actions({ resource }), 'ec', resource)
+})
+
 test('time filters are inclusive at both ends', async t => {
   const leader = new TestLeader()
   for (let index = 0; index < 5; index++) {

@@ -9,6 +9,7 @@ import { AUDIT_OUTPUT } from './folded-feed.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { outputIdText } from './record-index.ts'
 import { type FoundOutput, scanOutputs } from './scan-outputs.ts'
+import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { groupAddress, jobAddress } from '../../../../actors/domain/addresses.ts'
 import { contextAt } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
@@ -38,15 +39,33 @@ function matches(
   seq: number,
   { actor, action, resource, keep, sees = () => true }: AuditFilter,
 ): boolean {
+  const detail = data['detail'] as JobDetail
   return (
     type === AUDIT_OUTPUT &&
-    (actor === undefined || data['actor'] === actor) &&
+    (actor === undefined || data['actor'] === actor || nameIn(String(data['actor'])) === actor) &&
     (action === undefined || data['action'] === action) &&
     (resource === undefined ||
       String(data['resource']).startsWith(resource) ||
-      reachedGroups(view, data['detail'] as JobDetail).some(one => one === resource && sees(one))) &&
+      [String(data['resource']), ...changedSets(detail)].some(one => isNamed(one, resource)) ||
+      reachedGroups(view, detail).some(one => isNamed(one, resource) && sees(one))) &&
     keep?.(data, seq) !== false
   )
+}
+
+/** Returns an address without its kind. */
+function nameIn(address: string): string {
+  return address.slice(address.indexOf('/') + 1)
+}
+
+/** Whether the text is the address, its name, its path or a path above that. */
+function isNamed(address: string, text: string): boolean {
+  const name = nameIn(address)
+  if (text === address || text === name) return true
+  return text.startsWith('/') && `/${name}/`.startsWith(text.replace(/\/?$/, '/'))
+}
+
+function changedSets({ job, sets = [] }: JobDetail): readonly string[] {
+  return job === undefined ? [] : sets.map(({ path }) => configSetAddress(path))
 }
 
 interface JobDetail {
