@@ -90,6 +90,8 @@ const editsAGroup: Scenario = async (t, { ben, person, page }) => {
   await field(page, 'Upstream groups').selectOption('staging')
   await field(page, 'Soak').fill('30m')
   await field(page, 'Policy').selectOption('strong')
+  await field(page, 'Processes').fill('processes: [web, mailer] # once every node runs them')
+  await field(page, 'Accepted risks').fill('one-node, uncounted:mailer')
   await field(page, 'Labels').fill(`${await field(page, 'Labels').inputValue()}, env=prod`)
   await press(page, 'Review')
   await person.waitForText('Nodes in prod with region=us receive 1 change')
@@ -113,6 +115,8 @@ const editsAGroup: Scenario = async (t, { ben, person, page }) => {
       after: { groups: ['dev', 'staging'], soak: '30m', untested: 'warn' },
       policy: 'strong',
       absentAfter: '3h',
+      processes: ['web', 'mailer'],
+      acceptRisks: ['one-node', 'uncounted:mailer'],
     },
   )
   t.like(await ben('POST', 'diff', expected), { status: 200, body: { documents: undefined } })

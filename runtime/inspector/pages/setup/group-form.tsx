@@ -57,6 +57,18 @@ export function GroupForm(props: GroupFormProps) {
         choices={[...new Set([...policies.map(one => one.name), policy])]}
       />
       <Field
+        label="Processes"
+        hint="Optional. The processes that each node must run. A node that lacks one does not count as applied."
+        value={fields.processes}
+        set={processes => change({ processes })}
+      />
+      <Field
+        label="Accepted risks"
+        hint="Optional. The codes of findings that become notes. Example: one-node, uncounted:mailer"
+        value={fields.acceptRisks}
+        set={acceptRisks => change({ acceptRisks })}
+      />
+      <Field
         label="Labels"
         hint="Optional. Example: env=prod, team=shop"
         value={fields.labels}

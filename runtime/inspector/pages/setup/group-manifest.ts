@@ -12,9 +12,11 @@ export interface GroupFields {
   readonly soak: string
   readonly policy: string
   readonly labels: string
+  readonly processes: string
+  readonly acceptRisks: string
 }
 
-type Spec = Pick<GroupView, 'sets' | 'policy' | 'overrides' | 'after'>
+type Spec = Pick<GroupView, 'sets' | 'policy' | 'overrides' | 'after' | 'processes' | 'acceptRisks'>
 
 /** Returns the manifest that declares a group as it is. */
 export function groupManifest(group: GroupView): Declared {
@@ -39,7 +41,7 @@ export function groupManifest(group: GroupView): Declared {
 }
 
 export function groupFieldsOf({ metadata, spec }: Declared): GroupFields {
-  const { sets, policy, overrides = [], after } = spec as Spec
+  const { sets, policy, overrides = [], after, processes = [], acceptRisks = [] } = spec as Spec
   return {
     sets,
     policy,
@@ -47,6 +49,8 @@ export function groupFieldsOf({ metadata, spec }: Declared): GroupFields {
     after: after?.groups ?? [],
     soak: after?.soak ?? '',
     labels: formatLabels(metadata.labels ?? {}),
+    processes: processes.map(quoted).join(', '),
+    acceptRisks: acceptRisks.map(quoted).join(', '),
   }
 }
 
@@ -60,16 +64,32 @@ export function withGroupFields({ metadata, spec }: Declared, fields: GroupField
   return documentOf(
     'Group',
     { ...identity, ...withoutEmpty({ labels: parseLabels(fields.labels) }) },
-    withoutEmpty({ ...spec, sets, overrides, policy, after }),
+    withoutEmpty({
+      ...spec,
+      sets,
+      overrides,
+      policy,
+      after,
+      processes: parseNames(fields.processes),
+      acceptRisks: parseNames(fields.acceptRisks),
+    }),
   )
 }
 
 /** Returns why the fields do not form a manifest. Central does the full validation. */
-export function groupProblem({ sets, overrides, labels }: GroupFields): string | undefined {
+export function groupProblem({
+  sets,
+  overrides,
+  labels,
+  processes,
+  acceptRisks,
+}: GroupFields): string | undefined {
   if (sets.length === 0) return 'add at least one ConfigSet'
   const wrong = overrides.find(({ where }) => where.trim() === '' || parseLabels(where) === undefined)
   if (wrong !== undefined)
     return `the override ${wrong.set} needs node labels such as region=eu, each name once`
+  if (parseNames(processes) === undefined) return 'write processes as web, mailer'
+  if (parseNames(acceptRisks) === undefined) return 'write accepted risks as one-node, uncounted:mailer'
   return parseLabels(labels) === undefined ? 'write labels as env=prod, team=shop, each name once' : undefined
 }
 
@@ -79,8 +99,30 @@ function withoutEmpty(fields: Declared['spec']): Declared['spec'] {
 
 function formatLabels(labels: Labels): string {
   return Object.entries(labels)
-    .map(([name, value]) => `${name}=${/[\s,"]/.test(value) ? JSON.stringify(value) : value}`)
+    .map(([name, value]) => `${name}=${quoted(value)}`)
     .join(', ')
+}
+
+function quoted(text: string): string {
+  return /[\s,"[\]]/.test(text) ? JSON.stringify(text) : text
+}
+
+/** Returns undefined for a malformed escape. */
+function unquoted(typed: string): string | undefined {
+  return typed.startsWith('"') ? (tryParseJson(typed) as string | undefined) : typed
+}
+
+/** Matches `name` or `"any name"`, and the separator after it. */
+const NAME = /\s*("(?:[^"\\]|\\[^])*"|[^\s,"[\]]+)(?:[\s,]+|$)/gy
+/** Matches a list as in a finding's fix, such as `processes: [web] # comment`. */
+const PASTED_LIST = /^\s*(?:\w+:\s*)?\[(.*)\]\s*(?:#.*)?$/s
+
+/** Returns undefined if the text is malformed. */
+function parseNames(typed: string): readonly string[] | undefined {
+  const text = PASTED_LIST.exec(typed)?.[1] ?? typed
+  if (text.replaceAll(NAME, '').trim() !== '') return undefined
+  const names = [...text.matchAll(NAME)].map(([, name = '']) => unquoted(name))
+  return names.every(name => name !== undefined) ? [...new Set(names)] : undefined
 }
 
 /** Matches `name=value` or `name="any value"`, and the separator after it. */
@@ -91,8 +133,8 @@ function parseLabels(text: string): Labels | undefined {
   if (text.replaceAll(LABEL, '').trim() !== '') return undefined
   const labels = new Map<string, string>()
   for (const [, name = '', typed = ''] of text.matchAll(LABEL)) {
-    const value = typed.startsWith('"') ? tryParseJson(typed) : typed
-    if (typeof value !== 'string' || labels.has(name)) return undefined
+    const value = unquoted(typed)
+    if (value === undefined || labels.has(name)) return undefined
     labels.set(name, value)
   }
   return Object.fromEntries(labels)

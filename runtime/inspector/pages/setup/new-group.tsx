@@ -1,7 +1,7 @@
 import { RECOMMENDED_POLICY } from '../../../../actors/domain/policy-presets.ts'
 import { useList } from '../../app/list.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
-import { Field, splitList } from '../../parts/form.tsx'
+import { Field } from '../../parts/form.tsx'
 import { Loaded } from '../../parts/panel.tsx'
 import { groupHref } from '../../parts/format-text.ts'
 import { ResourceForm } from './resource-form.tsx'
@@ -11,7 +11,6 @@ import { type GroupFields, groupProblem, withGroupFields } from './group-manifes
 
 interface Draft extends GroupFields {
   readonly name: string
-  readonly processes: string
 }
 
 const EMPTY: Draft = {
@@ -23,6 +22,7 @@ const EMPTY: Draft = {
   labels: '',
   policy: RECOMMENDED_POLICY,
   processes: '',
+  acceptRisks: '',
 }
 
 export function NewGroup() {
@@ -50,10 +50,7 @@ function NewGroupForm() {
   const name = draft.name.trim()
   return (
     <ResourceForm
-      document={withGroupFields(
-        documentOf('Group', { name }, { processes: splitList(draft.processes) }),
-        draft,
-      )}
+      document={withGroupFields(documentOf('Group', { name }, {}), draft)}
       href={groupHref(name)}
       missingInput={name === '' ? 'enter a name' : groupProblem(draft)}
       effect={`This creates the group ${name} with policy ${draft.policy}. The group starts without nodes.`}
@@ -61,12 +58,6 @@ function NewGroupForm() {
     >
       <Field label="Name" hint="Example: shop-prod" value={draft.name} set={text => change({ name: text })} />
       <GroupForm name={name} fields={draft} change={change} />
-      <Field
-        label="Processes"
-        hint="Optional. The processes that each node must run. A node that lacks one does not count as applied."
-        value={draft.processes}
-        set={text => change({ processes: text })}
-      />
     </ResourceForm>
   )
 }
