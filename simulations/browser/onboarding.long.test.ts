@@ -53,6 +53,29 @@ const createsFirstResources: Scenario = async (t, { ben, person, page }) => {
   await person.waitForText('/shop already exists')
 }
 
+const findsHiddenSections: Scenario = async (t, { ben, person, page }) => {
+  const sidebar = page.locator('.sections')
+  const heading = (name: string) => page.getByRole('heading', { name, level: 1 }).waitFor()
+  await person.goTo('/begin')
+  t.notRegex(await sidebar.innerText(), /Apps|Platform|Catalog|Deployments|Dependencies|Sources/i)
+  await page.getByRole('main').getByRole('link', { name: 'Catalog' }).click()
+  await heading('Catalog')
+  t.is(await sidebar.locator('[aria-current]').innerText(), 'Catalog')
+  await page.locator('#search').fill('sources')
+  await page.locator('#search').press('Enter')
+  await heading('Sources')
+  t.notRegex(await sidebar.innerText(), /Catalog/)
+
+  const offer = await ben('POST', 'apply', manifests('Offer note { engines: [{ script: /note }] }'))
+  t.is(offer.status, 202, offer.body.detail)
+  await sidebar.getByRole('link', { name: 'Audit' }).click()
+  await sidebar.getByRole('link', { name: 'Catalog' }).waitFor()
+  await page.getByLabel('Resource').fill('/shop ')
+  await page.getByLabel('Resource').press('Enter')
+  await page.getByRole('link', { name: 'offer/note' }).waitFor({ state: 'detached' })
+  await page.getByRole('link', { name: 'configset/shop' }).waitFor()
+}
+
 const addsAMachine: Scenario = async (t, { person, page }) => {
   await person.goTo('/groups/shop')
   await page.getByRole('link', { name: 'Add a node' }).click()
@@ -120,5 +143,11 @@ const submitsChangeRequest: Scenario = async (_, { ben, person, page }) => {
 }
 
 testInBrowser('a user sets up an empty central, adds a machine and creates keys for others', (t, chromium) =>
-  runScenarios(t, chromium, [createsFirstResources, addsAMachine, makesAndRevokesKeys, submitsChangeRequest]),
+  runScenarios(t, chromium, [
+    createsFirstResources,
+    findsHiddenSections,
+    addsAMachine,
+    makesAndRevokesKeys,
+    submitsChangeRequest,
+  ]),
 )

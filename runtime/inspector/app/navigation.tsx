@@ -1,6 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { INSPECTOR_SECTIONS, type InspectorSection } from '../../core/contract/inspector-sections.ts'
 import { NEED_TONES } from '../../core/contract/need-kinds.ts'
+import { groupBy } from '../../lib/collections/group-by.ts'
 import { useNeeds } from '../data/needs.ts'
 import { session, signOut } from '../data/session.ts'
 import { useStore } from '../data/store.ts'
@@ -9,8 +10,7 @@ import { sectionOf } from './pages.tsx'
 import { useRoute } from './route.ts'
 import { Search } from './search.tsx'
 import { ThemeChoice } from './theme.tsx'
-
-const AREAS = [...new Set(INSPECTOR_SECTIONS.map(({ area }) => area))]
+import { useUsedSections } from './used-sections.ts'
 
 /** The sidebar. In a narrow window it collapses to one line with a menu button. */
 export function Navigation() {
@@ -18,6 +18,8 @@ export function Navigation() {
   const who = useStore(session)
   const [isUnfolded, setUnfolded] = useState(false)
   const current = sectionOf(route.path)
+  const used = useUsedSections(route.path)
+  const sections = INSPECTOR_SECTIONS.filter(one => one === current || used.includes(one))
   useEffect(() => setUnfolded(false), [route])
   useEffect(() => {
     document.querySelector('.frame [aria-current]')?.scrollIntoView({ block: 'nearest', inline: 'center' })
@@ -30,11 +32,11 @@ export function Navigation() {
         Menu
       </button>
       <div class="sections">
-        {AREAS.map(area => (
+        {[...groupBy(sections, ({ area }) => area)].map(([area, members]) => (
           <div key={area}>
             {area !== '' && <span aria-hidden="true">{area}</span>}
             <ul aria-label={area || undefined}>
-              {INSPECTOR_SECTIONS.filter(one => one.area === area).map(one => (
+              {members.map(one => (
                 <SectionLink key={one.path} section={one} isCurrent={one === current} />
               ))}
             </ul>

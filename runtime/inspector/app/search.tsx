@@ -1,4 +1,5 @@
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { INSPECTOR_SECTIONS } from '../../core/contract/inspector-sections.ts'
 import type { FoundKind, FoundView, SearchView } from '../../core/contract/overview-views.ts'
 import { getJson, Problem, problemOf } from '../data/api.ts'
 import { usePointInTime } from '../data/point-in-time.ts'
@@ -51,8 +52,8 @@ function useSearchResult(text: string, limit: number): SearchResult | undefined 
 }
 
 /**
- * Searches everything that the user may read. Enter opens the first result, and the arrow keys move through the
- * others.
+ * Searches the pages, and everything that the user may read. Enter opens the first result, and the arrow keys move
+ * through the others.
  */
 export function Search() {
   const [typed, setTyped] = useState('')
@@ -126,9 +127,14 @@ function rowsOf({ text, found }: SearchResult): readonly Row[] {
   })
   // Central does not search actors, so offer a direct link for text that looks like an address.
   const isAddress = rows.length === 0 && /^[a-z-]+\/\S+$/.test(text)
-  return isAddress
-    ? [{ word: 'actor', name: text, href: addressHref(text), detail: 'Open this address' }]
-    : rows
+  if (isAddress) return [{ word: 'actor', name: text, href: addressHref(text), detail: 'Open this address' }]
+  const wanted = text.toLowerCase()
+  const pages = INSPECTOR_SECTIONS.filter(({ title }) => title.toLowerCase().startsWith(wanted)).map(
+    ({ title, path }) => ({ word: 'page', name: title, href: path }),
+  )
+  // A page comes first only for its whole title, and never before a resource of that name.
+  const isNamed = ({ name }: Row): boolean => name.toLowerCase() === wanted
+  return pages.some(isNamed) && !rows.some(isNamed) ? [...pages, ...rows] : [...rows, ...pages]
 }
 
 interface ResultsProps {
@@ -150,7 +156,7 @@ function Results({ answer, end, showMore }: ResultsProps) {
   return (
     // Safari does not focus a link on mouse down, so the list would close before the click.
     <div class="found" onMouseDown={event => event.preventDefault()}>
-      {found.items.length === 0 && (
+      {rows.every(({ word }) => word === 'actor') && (
         <p>
           No results for “{text}”.{' '}
           <span class="quiet">Search skips secrets and resources that you cannot access.</span>

@@ -1,3 +1,4 @@
+import { INSPECTOR_SECTIONS } from '../../../core/contract/inspector-sections.ts'
 import type { Page, PolicyView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
 import { Heading } from '../../parts/panel.tsx'
@@ -80,6 +81,18 @@ export function GetStartedPage() {
         <a href="/keys">Create an API key</a> for each user and pipeline, so that the audit log shows who made
         each change.
       </p>
+      <h2>Beyond configuration</h2>
+      <p class="quiet">The sidebar lists each of these pages once your cluster uses it.</p>
+      <ul>
+        {INSPECTOR_SECTIONS.map(
+          one =>
+            'onceUsed' in one && (
+              <li key={one.path}>
+                <a href={one.path}>{one.title}</a> {one.onceUsed.about}.
+              </li>
+            ),
+        )}
+      </ul>
     </>
   )
 }
