@@ -601,8 +601,13 @@ export interface Group {
     /** what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group */
     readonly actions: ReadonlyArray<string>
     readonly job?: string
-    /** what a pending change is waiting for */
+    /** what a pending change is waiting for, or why a held change failed */
     readonly reason?: string
+    readonly cause?: Cause
+    /** how a held change ended: rolled-back, aborted or failed */
+    readonly outcome?: string
+    /** the revision that had the held change */
+    readonly revision?: number
     /** the end of the soak, or the next deadline of the rollout */
     readonly until?: string
     /** true if the change continues only after an action in this group */
@@ -2193,8 +2198,13 @@ export interface GetOverviewAnswer {
         /** what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group */
         readonly actions: ReadonlyArray<string>
         readonly job?: string
-        /** what a pending change is waiting for */
+        /** what a pending change is waiting for, or why a held change failed */
         readonly reason?: string
+        readonly cause?: Cause
+        /** how a held change ended: rolled-back, aborted or failed */
+        readonly outcome?: string
+        /** the revision that had the held change */
+        readonly revision?: number
         /** the end of the soak, or the next deadline of the rollout */
         readonly until?: string
         /** true if the change continues only after an action in this group */

@@ -176,7 +176,10 @@ export const groupStatusSchema = object(
   },
   {
     job: text(),
-    reason: text('what a pending change is waiting for'),
+    reason: text('what a pending change is waiting for, or why a held change failed'),
+    cause,
+    outcome: narrow<GroupOutcome['outcome']>(text('how a held change ended: rolled-back, aborted or failed')),
+    revision: { ...integer, description: 'the revision that had the held change' },
     until: { ...time, description: 'the end of the soak, or the next deadline of the rollout' },
     needsPerson: flag('true if the change continues only after an action in this group'),
     holdsOutputs: flag("true if the held values include a deployment's outputs"),

@@ -4675,6 +4675,7 @@ type GetOverviewAnswer struct {
 			Status struct {
 				// Actions what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group
 				Actions []string `json:"actions"`
+				Cause   *Cause   `json:"cause,omitempty"`
 
 				// HoldsOutputs true if the held values include a deployment's outputs
 				HoldsOutputs *bool   `json:"holdsOutputs,omitempty"`
@@ -4683,11 +4684,17 @@ type GetOverviewAnswer struct {
 				// NeedsPerson true if the change continues only after an action in this group
 				NeedsPerson *bool `json:"needsPerson,omitempty"`
 
+				// Outcome how a held change ended: rolled-back, aborted or failed
+				Outcome *string `json:"outcome,omitempty"`
+
 				// Phase rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady
 				Phase string `json:"phase"`
 
-				// Reason what a pending change is waiting for
+				// Reason what a pending change is waiting for, or why a held change failed
 				Reason *string `json:"reason,omitempty"`
+
+				// Revision the revision that had the held change
+				Revision *int64 `json:"revision,omitempty"`
 
 				// Subject rollout, failure, pending, held, committed
 				Subject string `json:"subject"`
@@ -5091,6 +5098,7 @@ type Group struct {
 	Statuses []struct {
 		// Actions what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group
 		Actions []string `json:"actions"`
+		Cause   *Cause   `json:"cause,omitempty"`
 
 		// HoldsOutputs true if the held values include a deployment's outputs
 		HoldsOutputs *bool   `json:"holdsOutputs,omitempty"`
@@ -5099,11 +5107,17 @@ type Group struct {
 		// NeedsPerson true if the change continues only after an action in this group
 		NeedsPerson *bool `json:"needsPerson,omitempty"`
 
+		// Outcome how a held change ended: rolled-back, aborted or failed
+		Outcome *string `json:"outcome,omitempty"`
+
 		// Phase rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady
 		Phase string `json:"phase"`
 
-		// Reason what a pending change is waiting for
+		// Reason what a pending change is waiting for, or why a held change failed
 		Reason *string `json:"reason,omitempty"`
+
+		// Revision the revision that had the held change
+		Revision *int64 `json:"revision,omitempty"`
 
 		// Subject rollout, failure, pending, held, committed
 		Subject string `json:"subject"`

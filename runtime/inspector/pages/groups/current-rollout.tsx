@@ -51,7 +51,7 @@ function titleOf({ rollout }: GroupView, { subject, phase, job }: GroupStatus): 
 }
 
 function Details({ group, status }: { readonly group: GroupView; readonly status: GroupStatus }) {
-  const { name, rollout, failure, held, wentBack: rolledBack } = group
+  const { name, rollout, failure, held } = group
   const { subject, job } = status
   if (subject === 'pending') return <PendingChange group={group} of={status} />
   if (subject === 'rollout' && rollout !== undefined)
@@ -68,7 +68,7 @@ function Details({ group, status }: { readonly group: GroupView; readonly status
       {job !== undefined && <ChangeOrigin job={job} diffFor={group} />}
       {subject === 'held' && (
         <>
-          <Reason text={rolledBack?.reason} />
+          <Reason text={status.reason} />
           <HeldPaths held={held.filter(one => one.job === undefined)} />
         </>
       )}

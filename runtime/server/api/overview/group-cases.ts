@@ -85,8 +85,7 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   if (state !== 'steady') return undefined
   const held = group.held.filter(({ job }) => job === undefined)
   if (held.length > 0) {
-    const job = heldStatus?.job
-    const { revision, reason = '', cause, outcome } = rolledBack ?? {}
+    const { job, revision, reason = '', cause, outcome } = heldStatus ?? {}
     const isAutomatic = (outcome === 'rolled-back' || outcome === 'failed') && !isUserRollback(cause)
     return one(isAutomatic ? 'went-back' : 'group-held', {
       reason: isAutomatic ? reason : '',

@@ -18,6 +18,7 @@ import { undoOf } from '../../../core/leader/prepare/undo/prepare-undo.ts'
 import { isWaitPaused } from '../../../core/leader/state-queries.ts'
 import { lastChange } from '../../../core/leader/suspected-change.ts'
 import { frozenJob } from './explain-rollout-wait.ts'
+import { heldChange } from './rolled-back-change.ts'
 import type { TimeReference } from './rollout-view.ts'
 import { carrierText, holderBefore, waitRecordOf, waitView } from './wait-view.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
@@ -191,6 +192,7 @@ function heldStatus(facts: GroupFacts): GroupStatus | undefined {
   return {
     subject: 'held',
     phase: 'held',
+    ...(rolledBack ?? (job && heldChange(facts.view, contextOf(facts.record), job))),
     ...(holdsOutputs && { holdsOutputs }),
     ...(job && { job }),
     actions: actionsOf({
