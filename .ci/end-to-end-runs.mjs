@@ -10,6 +10,7 @@ import { avaCommand, computingCommand } from './run-queue.mjs'
 const TESTS = [
   ['environments', 'simulations/end-to-end/manual-path'],
   ['git', 'simulations/end-to-end/production-example'],
+  ['demo', 'simulations/browser/demo'],
   ['doctor', 'simulations/doctor/real-servers'],
   ['access-log', 'simulations/end-to-end/nginx-tutorial'],
   ['go', 'runtime/go/modules'],

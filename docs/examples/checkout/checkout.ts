@@ -34,7 +34,9 @@ konor.onChange(async ({ changes }) => {
 })
 
 // The SDK counts the requests of this server. An unknown provider crashes nothing, but every payment fails.
-const server = createServer((_, response) => {
+const server = createServer((request, response) => {
+  // Express sets this field for each route. Without it, central sees only a hash of the path.
+  Object.assign(request, { route: { path: '/pay' } })
   response.writeHead(konor.get('payment-provider', 'acme') === 'acme' ? 200 : 502).end()
 })
 await once(server.listen(0, '127.0.0.1'), 'listening')

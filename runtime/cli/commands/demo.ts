@@ -8,8 +8,8 @@ export function declareDemo(program: CliCommand): void {
     .command('demo')
     .summary('run a demo cluster on this machine')
     .description(
-      'Run a demo cluster on loopback with one central, three agents and six sample processes. The demo rolls out a good change, rolls back one that fails requests and one that a process rejects, ' +
-        'and deploys a mock database. It then runs until you press Ctrl-C. All data is temporary.',
+      'Run a demo cluster on loopback with one central, three agents and six sample processes. The demo rolls out a good change and deploys a mock database. ' +
+        'It rolls back a change that a process rejects, and a typo that fails requests. It then suggests three things to try, and runs until you press Ctrl-C. All data is temporary.',
     )
     .option('--once', 'exit after the scripted steps, with code 0 if they succeeded')
     .example('konor demo', 'Watch a rollout, then try commands from another terminal')

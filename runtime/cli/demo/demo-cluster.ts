@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp } from 'node:fs/promises'
+import { mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import process from 'node:process'
 import type { Writable } from 'node:stream'
@@ -14,6 +14,7 @@ import { type Client, createClient } from '../client/client.ts'
 import { sleep } from '../sleep.ts'
 import { demoOffer } from './demo-offer.ts'
 import { type DemoProcess, startDemoProcess } from './demo-process.ts'
+import { shellScript } from './demo-shell.ts'
 import { sendTraffic } from './demo-traffic.ts'
 
 export const DEMO_GROUP = 'checkout'
@@ -43,9 +44,8 @@ export interface ProcessSample {
 export interface DemoCluster {
   readonly client: Client
   readonly url: string
-  readonly adminKeyFile: string
-  /** The first agent's socket, for `konor read`. */
-  readonly socket: string
+  /** A script for `source`, which points `konor` and the SDKs in that shell at this cluster. */
+  readonly shellFile: string
   /** Latest reading by `NODE/PROCESS`. */
   readonly readings: ReadonlyMap<string, ProcessSample>
   /** The first readings, which include those of the scripted steps. */
@@ -92,12 +92,8 @@ class DemoHost implements DemoCluster {
     return this.#client
   }
 
-  get adminKeyFile(): string {
-    return join(this.#directory.path, 'central', 'admin.key')
-  }
-
-  get socket(): string {
-    return this.#socketOf(AGENTS[0])
+  get shellFile(): string {
+    return join(this.#directory.path, 'env.sh')
   }
 
   check(): void {
@@ -130,9 +126,16 @@ class DemoHost implements DemoCluster {
     ]
     this.#processes.push(this.#konor('central', ['up', '--data', data, ...listeners]))
     await this.#until('central is ready', () => isReady(this.#url))
+    const keyFile = join(data, 'admin.key')
+    const variables = {
+      KONOR_URL: this.#url,
+      KONOR_API_KEY_FILE: keyFile,
+      KONOR_SOCKET: this.#socketOf(AGENTS[0]),
+    }
+    await writeFile(this.shellFile, shellScript([process.execPath, programFile('../main.js')], variables))
     this.#client = createClient({
       url: this.#url,
-      apiKey: readFileSync(this.adminKeyFile, 'utf8').trim(),
+      apiKey: readFileSync(keyFile, 'utf8').trim(),
       timeoutMs: 30_000,
       random: nodeRandom,
       trace: () => {},
@@ -176,8 +179,7 @@ class DemoHost implements DemoCluster {
         const reading: ProcessSample = { ...(JSON.parse(line) as Omit<ProcessSample, 'node'>), node }
         this.readings.set(`${node}/${name}`, reading)
         if (this.history.length < HISTORY_MAX) this.history.push(reading)
-        if (name === PROCESSES[0] && reading.port !== undefined)
-          void sendTraffic(reading.port, () => sample.running)
+        if (reading.port !== undefined) void sendTraffic(reading.port, () => sample.running)
         this.#onSample()
       },
     })
@@ -215,7 +217,7 @@ function demoManifests(values: Readonly<Record<string, unknown>>): string {
     {
       kind: 'Group',
       metadata: { name: DEMO_GROUP },
-      spec: { sets: ['/environments/demo', '/teams/payments'], policy: 'careful' },
+      spec: { sets: ['/environments/demo', '/teams/payments'], policy: 'careful', processes: PROCESSES },
     },
     demoOffer(DEMO_GROUP),
   ]

@@ -1,4 +1,4 @@
-import { get } from 'node:http'
+import { request } from 'node:http'
 import { sleep } from '../sleep.ts'
 
 const REQUEST_EVERY_MS = 50
@@ -7,9 +7,10 @@ const REQUEST_EVERY_MS = 50
 export async function sendTraffic(port: number, isRunning: () => boolean): Promise<void> {
   while (isRunning()) {
     await new Promise(resolve => {
-      get({ host: '127.0.0.1', port, path: '/pay' }, response => response.resume())
+      request({ host: '127.0.0.1', port, method: 'POST', path: '/pay' }, response => response.resume())
         .on('error', resolve)
         .on('close', resolve)
+        .end()
     })
     await sleep(REQUEST_EVERY_MS)
   }

@@ -1,10 +1,11 @@
+import { rolloutAddress } from '../../../actors/domain/addresses.ts'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { GroupView, JobView } from '../../core/contract/views.ts'
 import { deploymentDocument } from '../../core/manifest/documents-in.ts'
 import type { CliIo } from '../cli-io.ts'
 import { sleep } from '../sleep.ts'
-import { heldText } from '../output/held-text.ts'
 import { jsonBody } from '../client/client.ts'
+import { jobRoute } from '../client/routes.ts'
 import { signInLink } from '../open-inspector.ts'
 import {
   DEMO_GROUP,
@@ -14,6 +15,7 @@ import {
   startDemoCluster,
 } from './demo-cluster.ts'
 import { DEMO_ADDRESS, DEMO_DEPLOYMENT, DEMO_OFFER } from './demo-offer.ts'
+import { shellWord } from './demo-shell.ts'
 
 const SETTLE_TRIES_MAX = 200
 const SETTLE_POLL_MS = 50
@@ -29,9 +31,16 @@ export interface DemoOptions {
   readonly interrupted: Promise<void>
 }
 
+/** What the closing text refers to. */
+interface Ending {
+  readonly goodJob: string
+  readonly typoJob: string
+  readonly typoRevision: number
+}
+
 /**
- * Runs the introductory demo: a change that rolls out to one node and then all three, one that fails requests on
- * the first node, one that the first node rejects, and a deployment whose address reaches every process. Throws
+ * Runs the introductory demo: a change that rolls out to one node and then all three, a deployment whose address
+ * reaches every process, a change that the first node rejects, and one that fails requests on the first node. Throws
  * `KONOR_CLI_DEMO_FAILED` if a step has another outcome.
  */
 export async function runDemo({ io, once, interrupted }: DemoOptions): Promise<void> {
@@ -41,13 +50,14 @@ export async function runDemo({ io, once, interrupted }: DemoOptions): Promise<v
     changed = true
   })
   try {
-    if (!once) await printSignInLink(cluster, io)
+    if (!once)
+      printLine(io, `\nWatch it in the web UI: ${await linkTo(cluster, io, `/groups/${DEMO_GROUP}`)}`)
     const scenario = runScenario(cluster, io)
-    if (once) return await scenario
-    const ended = await Promise.race([scenario.then(() => false), interrupted.then(() => true)])
-    if (ended) return
-    explain(cluster, io)
-    await printSignInLink(cluster, io)
+    const ending = await (once ? scenario : Promise.race([scenario, interrupted]))
+    if (once || ending === undefined) return
+    await explain(cluster, io, ending)
+    // The scenario has printed these readings.
+    changed = false
     await watch(cluster, io, takeChanged, interrupted)
   } finally {
     io.note('Stopping the demo and removing its data …')
@@ -61,13 +71,12 @@ export async function runDemo({ io, once, interrupted }: DemoOptions): Promise<v
   }
 }
 
-/** Prints a sign-in link to the demo's group. Links are single-use, so the demo prints another after the scenario. */
-async function printSignInLink({ client }: DemoCluster, io: CliIo): Promise<void> {
-  const { url } = await signInLink(client, `/groups/${DEMO_GROUP}`)
-  printLine(io, `\nopen this: ${io.paint('cyan', url)}`)
+/** Each link signs in once, so the user can open the links in any order. */
+async function linkTo({ client }: DemoCluster, io: CliIo, page: string): Promise<string> {
+  return io.paint('cyan', (await signInLink(client, page)).url)
 }
 
-async function runScenario(cluster: DemoCluster, io: CliIo): Promise<void> {
+async function runScenario(cluster: DemoCluster, io: CliIo): Promise<Ending> {
   printLine(
     io,
     `\n${io.paint('bold', '1. The cluster is up.')} Each process reads its configuration from the agent on its node:`,
@@ -82,35 +91,30 @@ async function runScenario(cluster: DemoCluster, io: CliIo): Promise<void> {
   await settled(cluster, values => values['rate-limit'] === 250)
   printLine(
     io,
-    `   job ${good.id} ${good.state}: the change reached one node at a time, and baked for two seconds on each. Every process acknowledged it.`,
+    `   job ${good.id} ${good.state}: the change reached one node at a time, and baked on each. Every process acknowledged it.`,
   )
   show(cluster, io)
   expect(good.state === 'succeeded', 'the good change should have succeeded')
 
-  await failRequests(cluster, io)
-  await rejectChange(cluster, io)
   await deployDatabase(cluster, io)
+  await rejectChange(cluster, io)
+  return { goodJob: good.id, ...(await failRequests(cluster, io)) }
 }
 
-async function failRequests(cluster: DemoCluster, io: CliIo): Promise<void> {
-  const title = io.paint('bold', '3. Roll out a typo that crashes nothing.')
-  printLine(io, `\n${title}  konor config set /teams/payments payment-provider=acne`)
+async function deployDatabase(cluster: DemoCluster, io: CliIo): Promise<void> {
+  const line = `konor deploy ${DEMO_OFFER} ${DEMO_DEPLOYMENT} size=small --for ${DEMO_GROUP}`
+  printLine(io, `\n${io.paint('bold', '3. Deploy a database.')}  ${line}`)
+  const wanted = { path: DEMO_DEPLOYMENT, uses: DEMO_OFFER, with: { size: 'small' }, for: [DEMO_GROUP] }
+  const job = await cluster.client.write<JobView>('POST', '/api/v1/apply', {
+    body: jsonBody(deploymentDocument(wanted)),
+    headers: { prefer: `wait=${WAIT_SECONDS}` },
+  })
+  expect(job.state === 'succeeded', 'the deployment should have succeeded')
   printLine(
     io,
-    '   The processes accept it, but their HTTP requests fail. The policy `guarded-strict` has no health check or threshold.',
+    `   job ${job.id} ${job.state}: a script on ${DEMO_RUNNER} created a mock database. Its address rolls out like any other change.`,
   )
-  printLine(
-    io,
-    '   It compares the nodes for 30 seconds, to rule out a short burst. The web UI plots the failure rates …',
-  )
-  const job = await put(cluster, 'payment-provider', 'acne')
-  printLine(io, `   job ${job.id} ${job.state}: ${job.reason ?? ''}`)
-  const reached = new Set(
-    cluster.history.filter(({ values }) => values['payment-provider'] === 'acne').map(({ node }) => node),
-  )
-  expect(job.state === 'failed' && reached.size === 1, 'the typo should have stopped at one node')
-  await settled(cluster, values => values['payment-provider'] === 'acme')
-  printLine(io, `   Only ${[...reached].join()} ran the typo. Central rolled it back automatically:`)
+  await settled(cluster, values => DEMO_ADDRESS in values)
   show(cluster, io)
 }
 
@@ -136,33 +140,46 @@ async function rejectChange(cluster: DemoCluster, io: CliIo): Promise<void> {
     `   Central rolled it back automatically. Revision ${group.committed?.revision} restores the previous values:`,
   )
   show(cluster, io)
-  for (const held of group.held) printLine(io, `   ${heldText(held)}`)
   expect(bad.state === 'failed', 'the bad change should have failed')
+  printLine(io, `   The ConfigSet declares the value until you replace or undo it.  konor job undo ${bad.id}`)
+  const undo = await untilEnded(cluster, await cluster.client.post<JobView>(`${jobRoute(bad.id)}/undo`))
+  expect(undo.state === 'succeeded', 'the undo should have succeeded')
 }
 
-async function deployDatabase(cluster: DemoCluster, io: CliIo): Promise<void> {
-  const line = `konor deploy ${DEMO_OFFER} ${DEMO_DEPLOYMENT} size=small --for ${DEMO_GROUP}`
-  printLine(io, `\n${io.paint('bold', '5. Deploy a database.')}  ${line}`)
-  const wanted = { path: DEMO_DEPLOYMENT, uses: DEMO_OFFER, with: { size: 'small' }, for: [DEMO_GROUP] }
-  const job = await cluster.client.write<JobView>('POST', '/api/v1/apply', {
-    body: jsonBody(deploymentDocument(wanted)),
-    headers: { prefer: `wait=${WAIT_SECONDS}` },
-  })
-  expect(job.state === 'succeeded', 'the deployment should have succeeded')
+async function failRequests(cluster: DemoCluster, io: CliIo): Promise<Omit<Ending, 'goodJob'>> {
+  const title = io.paint('bold', '5. Roll out a typo that crashes nothing.')
+  printLine(io, `\n${title}  konor config set /teams/payments payment-provider=acne`)
   printLine(
     io,
-    `   job ${job.id} ${job.state}: a script on ${DEMO_RUNNER} created a mock database. Its address rolls out like any other change.`,
+    '   The processes accept it, but their HTTP requests fail. The policy `guarded-strict` has no health check or threshold.',
   )
-  await settled(cluster, values => DEMO_ADDRESS in values)
+  printLine(
+    io,
+    '   It compares the nodes for 30 seconds, to rule out a short burst. The web UI plots the failure rates …',
+  )
+  const job = await put(cluster, 'payment-provider', 'acne')
+  printLine(io, `   job ${job.id} ${job.state}: ${job.reason ?? ''}`)
+  const reached = new Set(
+    cluster.history.filter(({ values }) => values['payment-provider'] === 'acne').map(({ node }) => node),
+  )
+  expect(job.state === 'failed' && reached.size === 1, 'the typo should have stopped at one node')
+  await settled(cluster, values => values['payment-provider'] === 'acme')
+  printLine(io, `   Only ${[...reached].join()} ran the typo. Central rolled it back automatically:`)
   show(cluster, io)
+  const { wentBack } = await cluster.client.get<GroupView>(`/api/v1/groups/${DEMO_GROUP}`)
+  expect(wentBack?.revision !== undefined, 'the group should have rolled back the typo')
+  return { typoJob: job.id, typoRevision: wentBack.revision }
 }
 
 async function put(cluster: DemoCluster, key: string, value: string | number): Promise<JobView> {
   const path = `/api/v1/config/teams/payments/${key}`
-  const { id } = await cluster.client.write<JobView>('PUT', path, { body: jsonBody({ value }) })
+  return untilEnded(cluster, await cluster.client.write<JobView>('PUT', path, { body: jsonBody({ value }) }))
+}
+
+async function untilEnded(cluster: DemoCluster, { id }: JobView): Promise<JobView> {
   for (let tries = 0; tries < JOB_TRIES_MAX; tries++) {
     cluster.check()
-    const job = await cluster.client.get<JobView>(`/api/v1/jobs/${id}`)
+    const job = await cluster.client.get<JobView>(jobRoute(id))
     if (job.finishedAt !== undefined) return job
     await sleep(JOB_POLL_MS)
   }
@@ -185,24 +202,30 @@ async function settled(
   )
 }
 
-function explain(cluster: DemoCluster, io: CliIo): void {
+async function explain(cluster: DemoCluster, io: CliIo, ending: Ending): Promise<void> {
+  const { goodJob, typoJob, typoRevision } = ending
+  const job = await linkTo(cluster, io, `/jobs/${typoJob}`)
+  const statechart = await linkTo(cluster, io, `/actors/${rolloutAddress(DEMO_GROUP, typoRevision)}`)
   printLine(
     io,
     `
-${io.paint('bold', 'The demo goes on running.')} The API is at ${cluster.url}/api/v1 (health: ${cluster.url}/health/ready). Try these commands in another terminal:
+${io.paint('bold', 'See why the typo stopped:')} ${job}
 
-  export KONOR_URL=${cluster.url} KONOR_API_KEY_FILE=${cluster.adminKeyFile}
-  npx konor get nodes
-  npx konor config set /teams/payments rate-limit=75
-  npx konor describe group ${DEMO_GROUP}
-  npx konor deploy ${DEMO_OFFER} ${DEMO_DEPLOYMENT} size=large --dry-run
-  npx konor ui
-  npx konor read ${DEMO_GROUP} --socket ${cluster.socket}
+${io.paint('bold', 'The demo goes on running.')} Point another terminal (bash or zsh) at it, and try three things:
 
-Your own applications can read the same values with the Node, Go, Java or Python SDK. See docs/guides/develop/, and set:
+     source ${shellWord(cluster.shellFile)}
 
-  export KONOR_SOCKET=${cluster.socket}
+  1. Roll out a bad value of your own. Every provider but acme fails requests:
+     konor config set /teams/payments payment-provider=oops --wait
 
+  2. Undo the change of step 2. Every node returns to limit 100 at once:
+     konor job undo ${goodJob} --wait
+
+  3. Step through the typo's rollout on its statechart, in the actor inspector:
+     ${statechart}
+
+A link signs you in once, within ten minutes. \`konor ui\` prints a new one. The API is at ${cluster.url}/api/v1.
+Programs that you start in that terminal can read the same values with an SDK. See docs/guides/develop/.
 Press Ctrl-C to stop the demo and remove its data.`,
   )
 }
@@ -237,7 +260,7 @@ function printLine(io: CliIo, line: string): void {
   io.out(`${line}\n`)
 }
 
-function expect(holds: boolean, message: string): void {
+function expect(holds: boolean, message: string): asserts holds {
   if (!holds) throw new KonorError('KONOR_CLI_DEMO_FAILED', message)
 }
 
