@@ -61,6 +61,7 @@ const TESTS = [
     'onboarding',
     'changes',
     'rollout',
+    'rollout-card',
     'on-call',
     'deployments',
     'environments',

@@ -24,6 +24,15 @@ export type RequestMemory = Readonly<Record<'wave' | 'earlier', readonly Process
  */
 export type RequestStatus = 'pending' | 'unclear' | 'suspect'
 
+/** The last verdict on the requests, for views. A policy forgets its own between checks. No guard reads this. */
+export type Judgement = 'passed' | RequestStatus
+
+export function judgementOf(verdict: string, status: RequestStatus | undefined): Judgement {
+  if (verdict === 'passed') return 'passed'
+  if (status === 'pending') return 'pending'
+  return verdict === 'unknown' ? 'unclear' : 'suspect'
+}
+
 export interface UnjudgedProcess {
   readonly process: string
   /** False if it has never counted a request. */
@@ -43,10 +52,12 @@ export interface RequestResult extends RequestWarnings {
   readonly unjudged?: readonly UnjudgedProcess[]
   readonly status?: RequestStatus | undefined
   readonly memory?: RequestMemory
+  readonly judgement?: Judgement
 }
 
 /** A changed verdict on a rollout that waits. */
-export interface WatchResult extends Pick<RequestResult, 'finding' | 'memory'>, RequestWarnings {
+export interface WatchResult
+  extends Pick<RequestResult, 'finding' | 'memory' | 'judgement'>, RequestWarnings {
   readonly isSuspect: boolean
 }
 
@@ -56,7 +67,8 @@ export interface RequestSample extends RequestComparison {
   readonly wave: number
 }
 
-export interface RequestRecord extends Pick<RequestResult, 'status' | 'memory'>, RequestWarnings {
+export interface RequestRecord
+  extends Pick<RequestResult, 'status' | 'memory' | 'judgement'>, RequestWarnings {
   /** Oldest first. */
   readonly samples: readonly RequestSample[]
   /** The worst finding of the last check. */

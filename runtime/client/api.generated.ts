@@ -885,6 +885,31 @@ export interface Job {
       /** when the remaining soaks and bakes can be over. Omitted during a freeze, a closed window, a rollback or a wait for a user, and for an urgent job */
       readonly earliestEndAt?: string
     }
+    /** what the rollout shows about the change, for up to 50 groups of a job. Responses to writes omit it */
+    readonly evidence?: {
+      /** `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed */
+      readonly result: "harmed" | "tested" | "untested"
+      /** why: failed-requests, worse-requests, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, stopped */
+      readonly basis: string
+      readonly nodes: {
+        /** the nodes that were offered the change */
+        readonly reached: number
+        readonly total: number
+      }
+      /** the sampled requests of the newest wave that has any, or its last six samples if it is harmed. Omitted if the caller may not read reasons */
+      readonly requests?: {
+        /** on the nodes that the wave added */
+        readonly changed: {
+          readonly total: number
+          readonly failed: number
+        }
+        /** on the nodes without the change */
+        readonly unchanged: {
+          readonly total: number
+          readonly failed: number
+        }
+      }
+    }
     /** the revision that was rolled back. `revision` is then its replacement */
     readonly undone?: number
     /** changed keys that a process of this group will use only after a restart */
@@ -1628,6 +1653,32 @@ export interface Rollout {
   readonly unproved?: string
   /** true if the rollout continues only after a resume, a promote or a thaw */
   readonly needsPerson?: boolean
+  readonly evidence?: {
+    /** `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed */
+    readonly result: "harmed" | "tested" | "untested"
+    /** why: failed-requests, worse-requests, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, stopped */
+    readonly basis: string
+    readonly nodes: {
+      /** the nodes that were offered the change */
+      readonly reached: number
+      readonly total: number
+    }
+    /** the sampled requests of the newest wave that has any, or its last six samples if it is harmed. Omitted if the caller may not read reasons */
+    readonly requests?: {
+      /** on the nodes that the wave added */
+      readonly changed: {
+        readonly total: number
+        readonly failed: number
+      }
+      /** on the nodes without the change */
+      readonly unchanged: {
+        readonly total: number
+        readonly failed: number
+      }
+    }
+  }
+  /** the expected number of nodes with the change after each wave that adds any, for up to 20 waves */
+  readonly waveSizes?: ReadonlyArray<number>
   readonly wave?: {
     readonly index: number
     readonly of: number
@@ -2114,7 +2165,7 @@ export interface GetHealthAnswer {
 
 export interface GetNeedsAnswer {
   readonly items: ReadonlyArray<{
-    readonly kind: "critical-alert" | "group-failing" | "group-degraded" | "rollout-refused" | "deployment-unknown" | "deployment-failed" | "deployment-conflict" | "frozen" | "rollout-waits" | "deployment-waits" | "upgrade-waits" | "request-to-review" | "request-to-publish" | "went-back" | "group-drifted" | "deployment-drifted" | "source-behind" | "alert" | "group-held" | "deployment-held"
+    readonly kind: "critical-alert" | "group-failing" | "group-degraded" | "rollout-refused" | "rollout-harmed" | "deployment-unknown" | "deployment-failed" | "deployment-conflict" | "frozen" | "rollout-waits" | "deployment-waits" | "upgrade-waits" | "request-to-review" | "request-to-publish" | "went-back" | "group-drifted" | "deployment-drifted" | "source-behind" | "alert" | "group-held" | "deployment-held"
     readonly count: number
     readonly cases: ReadonlyArray<{
       /** a name, path or ID, or the subject of an alert */

@@ -83,7 +83,7 @@ testInBrowser(
 
     // The next change is paused and then undone. Undo is the only button that removes it.
     const second = control.put('web/limit', 2)
-    await person.waitForText('wave 1/2')
+    await person.waitForText(/ 1 of \d nodes\./)
     await person.clickAndConfirm('Pause')
     await person.waitForText('is paused')
     t.deepEqual(await page.locator('.rollout-now').getByRole('button').allInnerTexts(), ['Resume', 'Undo'])
@@ -145,7 +145,7 @@ testInBrowser(
     await other.goto(`${person.url}/`)
     await central.restart()
     const fourth = control.put('web/limit', 4)
-    await person.waitForText('wave 1/2')
+    await person.waitForText(/ 1 of \d nodes\./)
     await person.clickAndConfirm('Promote')
     t.is((await fourth)?.state, 'succeeded')
     await other.bringToFront()

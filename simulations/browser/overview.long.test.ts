@@ -135,7 +135,7 @@ testInBrowser('on a busy day, the overview has one card for each job', async (t,
     .first()
     .filter({ hasText: /\/web.*paused/s })
     .waitFor()
-  await cards.filter({ hasText: /\/shared.*soaking.*1 of 60 groups done.*58 more groups/s }).waitFor()
+  await cards.filter({ hasText: /\/shared.*soaking.*1 of 60 groups done.*57 more groups/s }).waitFor()
   await cards
     .filter({ hasText: /limit-\d.*shop-prod.*The soak ends at.*Undo/s })
     .nth(3)

@@ -42,7 +42,8 @@ testInBrowser(
     await person.goTo('/groups/checkout')
     await page.getByRole('heading', { name: 'Revision 2 is waiting for promotion' }).waitFor()
     const top = page.locator('.rollout-now')
-    const diffFirst = /rate-limit\s*100\s*250.*By key\/ana.*wave 1\/\d delivered 1\/1 applied 1\/1/s
+    const diffFirst =
+      /rate-limit\s*100\s*250.*By key\/ana.*untested.*Waiting for promotion at 1 of 600 nodes/s
     await top.filter({ hasText: diffFirst }).waitFor()
     const wave = page.getByRole('group', { name: 'Wave 2: 10%' })
     await wave.getByText('planned').waitFor()

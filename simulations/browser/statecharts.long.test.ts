@@ -36,8 +36,6 @@ testInBrowser(
 
     await page.setViewportSize({ width: 375, height: 800 })
     const step = page.getByRole('list', { name: 'Policy steps' }).locator('[aria-current]')
-    await person.goTo('/groups/checkout')
-    await step.getByText('promote (now)').waitFor()
     await person.goTo('/policies/careful')
     await step.getByText('promote (checkout)').waitFor()
     await isLit('waiting')

@@ -32,6 +32,7 @@ import {
   type StatusSubject,
 } from './group-status.ts'
 import { findings } from './protection-views.ts'
+import { rolloutEvidence } from './rollout-evidence.ts'
 import { evidenceList } from './service-evidence.ts'
 import { COVERAGE_TEXTS, type CoverageState } from './request-coverage.ts'
 
@@ -124,6 +125,12 @@ export const rolloutSchema = object(
       'why the policy is not verified: its check reached a limit, or it is marked as unverified',
     ),
     needsPerson: flag('true if the rollout continues only after a resume, a promote or a thaw'),
+    evidence: rolloutEvidence,
+    waveSizes: {
+      ...array(integer),
+      description:
+        'the expected number of nodes with the change after each wave that adds any, for up to 20 waves',
+    },
     wave,
     steps: policySteps,
     step: { ...integer, description: 'the current position in `steps`, starting at 1' },

@@ -18,6 +18,7 @@ import { cause } from './cause.ts'
 import type { EntryDiff } from './diff-views.ts'
 import { GROUP_PHASES, type GroupPhase } from './group-status.ts'
 import { nodeDeliverySchema } from './node-delivery.ts'
+import { rolloutEvidence } from './rollout-evidence.ts'
 import { writeWarnings } from './write-warnings.ts'
 
 export const journalIndex = text('TIMELINE-SEQ')
@@ -90,6 +91,11 @@ const groupOutcome = object(
     progress: {
       ...groupProgress,
       description: 'where the change is, for up to 50 pending groups of a job. Responses to writes omit it',
+    },
+    evidence: {
+      ...rolloutEvidence,
+      description:
+        'what the rollout shows about the change, for up to 50 groups of a job. Responses to writes omit it',
     },
     undone: {
       ...integer,

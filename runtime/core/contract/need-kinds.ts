@@ -4,6 +4,7 @@ export const NEED_TONES = {
   'group-failing': 'bad',
   'group-degraded': 'bad',
   'rollout-refused': 'bad',
+  'rollout-harmed': 'bad',
   'deployment-unknown': 'bad',
   'deployment-failed': 'bad',
   'deployment-conflict': 'bad',

@@ -9,11 +9,11 @@ const PAGE_ITEMS = 1_000
 const PAGES_MAX = 100
 
 export function useList<Item>(
-  path: string,
+  path: string | undefined,
   options: ResourceOptions<Page<Item>> = {},
   limit = LISTED_MAX,
 ): Resource<Page<Item>> {
-  return useResource<Page<Item>>(withLimit(path, limit), options)
+  return useResource<Page<Item>>(path && withLimit(path, limit), options)
 }
 
 /** Loads all items of a list. The list is incomplete while `next` is not null. */

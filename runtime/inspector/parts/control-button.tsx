@@ -2,6 +2,7 @@ import type { ComponentChild } from 'preact'
 import { versionText } from '../../lib/text/version-text.ts'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import type { DeploymentView, EnginePlanView } from '../../core/contract/deployment-views.ts'
+import { basisText, hasHarmedRequests } from '../../core/contract/evidence-basis.ts'
 import { hasLostNodes } from '../../core/contract/cause.ts'
 import type { DiffView } from '../../core/contract/views.ts'
 import type { GroupView } from '../../core/contract/views.ts'
@@ -147,6 +148,9 @@ async function readGroup(
   const refused = rollout?.counts['rejected'] ?? 0
   const effect = (
     <>
+      {verb !== 'abort' && rollout?.evidence && hasHarmedRequests(rollout.evidence) && (
+        <p class="note bad">{basisText(rollout.evidence.basis)}.</p>
+      )}
       {refused > 0 && <p class="note bad">{plural(refused, 'node')} rejected this revision.</p>}
       <p>
         {candidate === undefined && verb !== 'retry' && verb !== 'keep'

@@ -3,6 +3,7 @@
 
 import { groupAddress, jobAddress, nodeAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import { withoutRequests } from '../../core/contract/rollout-evidence.ts'
 import type { RolloutTimelineView, NodeTimeline } from '../../core/contract/timeline-views.ts'
 import type { ProcessView } from '../../core/contract/process-view.ts'
 import { type NearbyJob, type Suspects, withVisibleSuspects } from '../../core/contract/suspects.ts'
@@ -57,7 +58,10 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
     ...(waiting && !reader.mayReadText(groupAddress(name)) && { waiting: redactFields(waiting, 'reason') }),
     ...(rollout &&
       !reader.mayReadText(groupAddress(name)) && {
-        rollout: redactFields(rollout, 'reason', 'waitsFor', 'requestFinding', 'unproved'),
+        rollout: {
+          ...redactFields(rollout, 'reason', 'waitsFor', 'requestFinding', 'unproved'),
+          ...(rollout.evidence && { evidence: withoutRequests(rollout.evidence) }),
+        },
       }),
   }
 }

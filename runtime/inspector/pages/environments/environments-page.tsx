@@ -4,7 +4,7 @@ import type { GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
 import { navigate, useRoute, withQuery } from '../../app/route.ts'
 import { Heading, Loaded } from '../../parts/panel.tsx'
-import { Status } from '../../parts/status.tsx'
+import { GroupPhases } from '../groups/group-phases.tsx'
 import { Comparison } from './comparison.tsx'
 import { GroupLink } from '../../parts/links.tsx'
 import { KeywordFilter, Options } from '../../parts/inputs.tsx'
@@ -47,13 +47,13 @@ function Environments({ groups }: { readonly groups: readonly GroupView[] }) {
     <>
       {chains.length > 0 && <Chains {...{ chains, groups, hrefOf }} current={ordered} />}
       <div class="fields">
-        {shown.map(({ name, state }) => (
-          <span key={name} class="compared-group">
-            <GroupLink name={name} /> <Status is={state} />
+        {shown.map(group => (
+          <span key={group.name} class="compared-group">
+            <GroupLink name={group.name} /> <GroupPhases group={group} />
             <button
               type="button"
-              aria-label={`Remove ${name}`}
-              onClick={() => navigate(hrefOf(names.filter(one => one !== name)))}
+              aria-label={`Remove ${group.name}`}
+              onClick={() => navigate(hrefOf(names.filter(one => one !== group.name)))}
             >
               ×
             </button>

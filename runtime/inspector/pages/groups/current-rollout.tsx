@@ -1,11 +1,13 @@
 import type { GroupPhase } from '../../../core/contract/group-status.ts'
 import type { GroupStatus, GroupView } from '../../../core/contract/group-views.ts'
+import type { JobView } from '../../../core/contract/views.ts'
+import { useResource } from '../../data/resource.ts'
 import { Reason, Shape, toneOf } from '../../parts/status.tsx'
 import { RevisionChanges } from './revision-changes.tsx'
 import { RolloutCard } from './rollout-card.tsx'
 import { HeldPaths } from './config-status.tsx'
 import { GroupActions } from './group-actions.tsx'
-import { ChangeOrigin, PendingChange } from './pending-change.tsx'
+import { ChangeOrigin } from './change-origin.tsx'
 
 /** Number of changed keys shown at the top of the page. The job's page shows all. */
 const KEYS_MAX = 8
@@ -21,6 +23,8 @@ const PHASE_TEXTS: Readonly<Partial<Record<GroupPhase, string>>> = {
 
 /** The top of a group's page: each change that concerns the group, with its diff, author, progress and buttons. */
 export function CurrentRollout({ group }: { readonly group: GroupView }) {
+  const isHarmed = ({ subject }: GroupStatus): boolean =>
+    subject === 'rollout' && group.rollout?.evidence?.result === 'harmed'
   return (
     <>
       {group.statuses?.map(status => (
@@ -30,16 +34,35 @@ export function CurrentRollout({ group }: { readonly group: GroupView }) {
         >
           <div>
             <h2>
-              <Shape tone={toneOf(status.phase)} /> {titleOf(group, status)}
+              <Shape tone={isHarmed(status) ? 'bad' : toneOf(status.phase)} /> {titleOf(group, status)}
             </h2>
             <Details group={group} status={status} />
           </div>
           <div class="actions">
             <GroupActions group={group.name} of={status} />
           </div>
+          {status.subject !== 'failure' && <Environments group={group} status={status} />}
         </div>
       ))}
     </>
+  )
+}
+
+function Environments({ group, status }: { readonly group: GroupView; readonly status: GroupStatus }) {
+  const { subject, job: id, reason } = status
+  const isOpen = subject === 'rollout' || subject === 'pending'
+  const { data: job } = useResource<JobView>(id && `/jobs/${encodeURIComponent(id)}`, {
+    isOpen: () => isOpen,
+  })
+  const own = job?.groups.find(one => one.group === group.name)
+  // A rollback that a user started carries the job of an earlier change.
+  if (subject === 'rollout') return <RolloutCard job={own?.progress?.nodes && job} group={group} />
+  if (own !== undefined) return <RolloutCard job={job} group={group} />
+  const text = subject === 'held' ? reason : reason && `The change is ${reason}.`
+  return text === undefined ? null : (
+    <p class="rollout-reason">
+      <Reason text={text} />
+    </p>
   )
 }
 
@@ -53,25 +76,18 @@ function titleOf({ rollout }: GroupView, { subject, phase, job }: GroupStatus): 
 function Details({ group, status }: { readonly group: GroupView; readonly status: GroupStatus }) {
   const { name, rollout, failure, held } = group
   const { subject, job } = status
-  if (subject === 'pending') return <PendingChange group={group} of={status} />
   if (subject === 'rollout' && rollout !== undefined)
     return (
       <>
         <RevisionChanges group={name} revision={rollout.revision} keysMax={KEYS_MAX} />
         {job !== undefined && <ChangeOrigin job={job} policy={rollout.policy} />}
-        <RolloutCard group={group} />
       </>
     )
   return (
     <>
       {subject === 'failure' && failure !== undefined && <p class="note bad">{failure.summary}</p>}
       {job !== undefined && <ChangeOrigin job={job} diffFor={group} />}
-      {subject === 'held' && (
-        <>
-          <Reason text={status.reason} />
-          <HeldPaths held={held.filter(one => one.job === undefined)} />
-        </>
-      )}
+      {subject === 'held' && <HeldPaths held={held.filter(one => one.job === undefined)} />}
     </>
   )
 }

@@ -1,3 +1,4 @@
+import { hasHarmedRequests } from '../../../core/contract/evidence-basis.ts'
 import { laggingText } from '../../../core/contract/node-delivery.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
@@ -15,7 +16,7 @@ import { STATUS_STYLES, NodeStatusTag } from '../nodes/node-statuses.tsx'
 import { RolloutTimeline } from './rollout-timeline.tsx'
 import { isRolling } from './is-open.ts'
 import { Revisions } from './revisions.tsx'
-import { GroupPhases } from './rollout-card.tsx'
+import { GroupPhases } from './group-phases.tsx'
 import { CurrentRollout } from './current-rollout.tsx'
 import { ConfigStatus } from './config-status.tsx'
 import { labelsText } from '../../../../actors/domain/node-labels.ts'
@@ -113,6 +114,9 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
     // A process exit or restart produces no event.
     isOpen: () => true,
   })
+  const emptyText = hasHarmedRequests(group.rollout?.evidence)
+    ? 'The processes have applied the change, but their requests are worse with it.'
+    : 'No nodes are in progress or have problems.'
   return (
     <Panel title="Nodes" aside={<StepLink href={`/begin/machine?group=${group.name}`}>Add a node</StepLink>}>
       <NodeMap group={group.name} isRolling={changesContinuously} />
@@ -120,7 +124,7 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
         {({ items, next }) => (
           <LongTable
             caption="Nodes in progress or with problems"
-            empty={next === null ? 'No nodes are in progress or have problems.' : 'None found so far.'}
+            empty={next === null ? emptyText : 'None found so far.'}
             keyOf={({ node }) => node}
             rows={items
               .filter(one => isAwaited(one, revision))

@@ -1,136 +1,70 @@
+import '../../styles/rollout-card.css'
 import type { ComponentChildren } from 'preact'
-import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
-import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
-import { countedNodes, revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
-import { useList } from '../../app/list.ts'
-import { Reason, Status } from '../../parts/status.tsx'
-import { PolicySteps } from '../../parts/policy-steps.tsx'
-import { useNow } from '../../parts/time.tsx'
-import { clockTime, namesText, plural, formatRemaining, groupHref } from '../../parts/format-text.ts'
-import { phasesOf } from '../../../core/contract/group-status.ts'
+import { relevanceRank, stagesOf } from '../../../core/contract/job-stages.ts'
+import type { GroupOutcome, GroupView, JobView } from '../../../core/contract/views.ts'
+import { useResource } from '../../data/resource.ts'
+import { groupHref, plural } from '../../parts/format-text.ts'
+import { EnvironmentRow } from './environment-row.tsx'
 
-/** Summarizes a rollout: the policy's steps, its progress, what it waits for, and its next deadline. */
-export function RolloutCard({ group }: { readonly group: GroupView }) {
-  const { rollout } = group
-  if (rollout === undefined) return null
+interface RolloutCardProps {
+  /** Without it, the card has only `group`, as for a user who may not see the job. */
+  readonly job: JobView | undefined
+  /** A group that the page has loaded. Its row is never omitted. */
+  readonly group?: GroupView
+  /** Maximum number of rows for the groups that roll out together. */
+  readonly stageRowsMax?: number
+  readonly actionsOf?: ((group: GroupView) => ComponentChildren) | undefined
+}
+
+/** Shows a change's way through its environments, in rollout order. */
+export function RolloutCard({ job, group, stageRowsMax = 2, actionsOf }: RolloutCardProps) {
+  const isOwn = (one: GroupOutcome): boolean => one.group === group?.name
+  const rankOf = (one: GroupOutcome): number =>
+    isOwn(one) ? -2 : one.evidence?.result === 'harmed' ? -1 : relevanceRank(one)
+  const isListed = job !== undefined && (group === undefined || job.groups.some(isOwn))
+  const stages = isListed ? stagesOf(job) : group?.rollout === undefined ? [] : [[outcomeOf(group)]]
+  if (stages.length === 0) return null
   return (
-    <article class="card">
-      <PolicySteps
-        steps={rollout.steps}
-        markerOf={step => (step !== rollout.step ? undefined : rollout.state === 'paused' ? 'paused' : 'now')}
-      />
-      <RolloutProgress group={group} />
-    </article>
+    <ol class="rollout-card" aria-label="Rollout order">
+      {stages.map((all, at) => (
+        <li key={at}>
+          {all
+            .toSorted((a, b) => rankOf(a) - rankOf(b))
+            .slice(0, stageRowsMax)
+            .map(one => (
+              <Row key={one.group} of={one} known={isOwn(one) ? group : undefined} actionsOf={actionsOf} />
+            ))}
+          {all.length > stageRowsMax && (
+            <p class="quiet">and {plural(all.length - stageRowsMax, 'more group')}</p>
+          )}
+        </li>
+      ))}
+    </ol>
   )
 }
 
-interface RolloutProgressProps {
-  readonly group: GroupView
-  /** Appears after the reason for which the rollout waits. */
-  readonly action?: ComponentChildren
+function outcomeOf({ name, rollout, statuses }: GroupView): GroupOutcome {
+  const phase = statuses?.find(({ subject }) => subject === 'rollout')?.phase ?? 'rolling'
+  const nodes = { total: rollout?.counts['nodes'] ?? 0, delivered: rollout?.counts['has'] ?? 0 }
+  return { group: name, revision: rollout?.revision ?? null, outcome: 'pending', progress: { phase, nodes } }
 }
 
-export function RolloutProgress({ group, action }: RolloutProgressProps) {
-  const { name, rollout, counts } = group
-  if (rollout === undefined) return null
-  const { wave, waitsFor, until, reason, revision } = rollout
-  const { done, of, words } = revisionProgressOf(group)
-  const applied = (words === 'applied' ? wave?.applied : wave?.has) ?? done
-  const counted = countedNodes(counts)
-  const reached = wave?.nodes ?? counted
-  const failed = wave?.failed ?? rollout.counts['rejected'] ?? 0
+interface RowProps extends Pick<RolloutCardProps, 'actionsOf'> {
+  readonly of: GroupOutcome
+  readonly known: GroupView | undefined
+}
+
+/** The group's own view adds its waves, and the actions that the user may take. */
+function Row({ of, known, actionsOf }: RowProps) {
+  const isRolling = of.progress?.nodes !== undefined
+  const isNeeded = known === undefined && (isRolling || (of.progress && actionsOf) !== undefined)
+  const { data } = useResource<GroupView>(isNeeded ? groupHref(of.group) : undefined, {
+    changesContinuously: ({ rollout }) => rollout !== undefined,
+  })
+  const group = known ?? (isNeeded ? data : undefined)
   return (
-    <>
-      <Progress applied={applied} reached={reached} all={counted} failed={failed} />
-      <p class="wave-progress">
-        {wave !== undefined && (
-          <span title={`This wave targets ${wave.target}`}>
-            wave {wave.index}
-            {wave.index <= wave.of && `/${wave.of}`}
-          </span>
-        )}{' '}
-        <span>delivered {fraction(wave?.has ?? rollout.counts['has'] ?? done, reached)}</span>{' '}
-        {words === 'applied' ? (
-          <span>applied {fraction(applied, wave?.nodes ?? of)}</span>
-        ) : (
-          <span class="quiet">no process reads this group</span>
-        )}{' '}
-        {failed > 0 && <strong class="bad">failed {failed.toLocaleString()}</strong>}{' '}
-        {applied < reached && <WaitingFor group={name} revision={revision} />}
-      </p>
-      {(reason ?? waitsFor) !== undefined && (
-        <p class="why">
-          <Reason text={reason ?? waitsFor} />
-          {action}
-        </p>
-      )}
-      {rollout.requestFinding !== undefined && (
-        <p class="why">
-          <Reason text={rollout.requestFinding} />
-        </p>
-      )}
-      {until !== undefined && <Countdown at={until} />}
-    </>
-  )
-}
-
-function fraction(count: number, of: number): string {
-  return `${count.toLocaleString()}/${of.toLocaleString()}`
-}
-
-/** Number of nodes fetched, and how many of them are named. */
-const [AWAITED_MAX, NAMED_MAX] = [50, 3]
-const IN_PROGRESS: ReadonlySet<NodeRolloutStatus> = new Set(['offered', 'stored', 'has it'])
-
-/** Names the nodes that the rollout has reached and that have not applied the revision yet. */
-function WaitingFor({ group, revision }: { readonly group: string; readonly revision: number }) {
-  const path = `${groupHref(group)}/nodes?awaited=true`
-  const { items = [], next = null } =
-    useList<GroupNodeView>(path, { changesContinuously: () => true }, AWAITED_MAX).data ?? {}
-  const names = items
-    .filter(one => one.excused !== true && IN_PROGRESS.has(nodeStatusOf(one, revision)))
-    .map(({ node }) => node)
-  if (names.length === 0) return null
-  const text =
-    next === null ? namesText(names, NAMED_MAX) : `${names.slice(0, NAMED_MAX).join(', ')} and others`
-  return <span>waiting for {text}</span>
-}
-
-export function GroupPhases({ group }: { readonly group: GroupView }) {
-  return (
-    <span>
-      {phasesOf(group).map(phase => [<Status key={phase} is={phase} detail={group.reason} />, ' '])}
-    </span>
-  )
-}
-
-interface ProgressProps {
-  readonly applied: number
-  readonly reached: number
-  readonly all: number
-  readonly failed: number
-}
-
-/** A progress bar of all nodes: applied, reached and failed. */
-function Progress({ applied, reached, all, failed }: ProgressProps) {
-  const width = (count: number): number => (all === 0 ? 0 : (100 * count) / all)
-  const label = `${applied} of ${plural(all, 'node')} done, ${reached} reached, ${failed} failed`
-  return (
-    <svg class="progress" viewBox="0 0 100 4" preserveAspectRatio="none" role="img" aria-label={label}>
-      <rect class="all" width="100" height="4" />
-      <rect class="reached" width={width(reached)} height="4" />
-      <rect class="applied" width={width(applied)} height="4" />
-      <rect class="failed" x={width(applied)} width={width(failed)} height="4" />
-    </svg>
-  )
-}
-
-function Countdown({ at }: { readonly at: string }) {
-  const ms = Date.parse(at) - useNow(1_000)
-  return (
-    <p class="quiet">
-      Next deadline: {clockTime(at)}
-      {ms > 0 ? ` (in ${formatRemaining(ms)})` : ''}
-    </p>
+    <EnvironmentRow of={of} rollout={isRolling ? group?.rollout : undefined}>
+      {group && of.progress && actionsOf?.(group)}
+    </EnvironmentRow>
   )
 }

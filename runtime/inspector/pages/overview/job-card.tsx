@@ -3,25 +3,22 @@ import type { JobProgress } from '../../../core/contract/overview-views.ts'
 import type { JobView } from '../../../core/contract/views.ts'
 import { useResource } from '../../data/resource.ts'
 import { plural } from '../../parts/format-text.ts'
-import { GroupLink } from '../../parts/links.tsx'
-import { Reason, Status } from '../../parts/status.tsx'
+import { Status } from '../../parts/status.tsx'
 import { Age } from '../../parts/time.tsx'
 import { GroupActions } from '../groups/group-actions.tsx'
-import { PendingWait } from '../groups/pending-change.tsx'
-import { RolloutProgress } from '../groups/rollout-card.tsx'
+import { RolloutCard } from '../groups/rollout-card.tsx'
 import { Authors } from '../jobs/authors.tsx'
 import { titleOf, Urgent } from '../jobs/job-change.tsx'
 import { EarliestFinish } from '../jobs/job-stages.tsx'
 import { SetDiffs } from '../jobs/job-diff.tsx'
 
 /**
- * A job's change, and its progress in its most relevant group. The card offers only to remove the change. If the job
+ * A job's change, and its way through the environments. The card offers only to remove the change. If the job
  * needs a decision, its buttons are in the list above. A job that is hidden from the user shows only the group.
  */
 export function JobCard({ of: { id, group, status } }: { readonly of: JobProgress }) {
-  const { data: job } = useResource<JobView>(`/jobs/${id}?diff=true`)
+  const { data: job } = useResource<JobView>(`/jobs/${id}?diff=true`, { isOpen: () => true })
   const actions = status.needsPerson ? [] : status.actions.filter(action => REVERSALS.includes(action))
-  const others = job?.groups.filter(one => one.outcome === 'pending' && one.group !== group.name).length ?? 0
   return (
     <article class="card job-card">
       <header>
@@ -42,22 +39,13 @@ export function JobCard({ of: { id, group, status } }: { readonly of: JobProgres
         </p>
       )}
       <SetDiffs of={job?.diff} isBrief />
-      <p>
-        {status.subject === 'rollout' ? 'Now in' : 'Next:'} <GroupLink name={group.name} />
-        {others > 0 && <span class="quiet"> · {plural(others, 'more group')} pending</span>}
-      </p>
-      {status.subject === 'rollout' ? <RolloutProgress group={group} /> : <PendingWait of={status} />}
-      {status.subject === 'pending' && status.reason === undefined && (
-        <p class="why">
-          <Reason text={job?.reason} />
-        </p>
-      )}
-      <EarliestFinish at={job?.earliestEndAt} />
-      {actions.length > 0 && (
+      <RolloutCard job={job} group={group} />
+      <footer>
+        <EarliestFinish at={job?.earliestEndAt} />
         <div class="actions">
           <GroupActions group={group.name} of={{ ...status, actions }} />
         </div>
-      )}
+      </footer>
     </article>
   )
 }

@@ -37,6 +37,11 @@ const NEED_TEXTS: Readonly<Record<NeedKind, NeedTexts>> = {
     many: 'groups have nodes that rejected a change',
     list: '/groups?state=in+progress,waits+for+a+person',
   },
+  'rollout-harmed': {
+    one: 'has worse requests with a change',
+    many: 'groups have worse requests with a change',
+    list: '/groups?state=in+progress,waits+for+a+person',
+  },
   'deployment-unknown': {
     one: 'is in an unknown state',
     many: 'deployments are in an unknown state',

@@ -78,10 +78,10 @@ function InProgress({ jobs = { moving: 0, items: [] }, deployments }: OverviewVi
   if (jobs.moving + deployments.items.length === 0) return null
   return (
     <Panel title="In progress">
+      {jobs.items.map(job => (
+        <JobCard key={job.id} of={job} />
+      ))}
       <div class="cards">
-        {jobs.items.map(job => (
-          <JobCard key={job.id} of={job} />
-        ))}
         {deployments.items.map(one => (
           <article class="card" key={one.path}>
             <header>

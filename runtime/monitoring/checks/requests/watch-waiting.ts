@@ -7,6 +7,7 @@ import { REQUEST_SLOT_MS } from '../../../../actors/domain/request-counts.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
 import { REQUESTS_UNCLEAR } from '../../../../policies/vocabulary/intents.ts'
 import {
+  judgementOf,
   REQUEST_WARNINGS,
   type RequestMemory,
   warningsIn,
@@ -65,9 +66,17 @@ async function judge({ leader, requests }: WatchOptions, run: PolicyContext): Pr
   const isNewEjection = hasEjection(memory) && !hasEjection(known?.memory)
   // Uptime alone does not show that the requests have returned.
   const hasPassed = isAwaited && !isSuspect && !isUnjudged
-  const isChanged = isNewWarning || isNewEjection || isSuspect !== (known?.status === 'suspect')
+  const hasRecovered = !isSuspect && known?.judgement === 'suspect'
+  const isChanged =
+    isNewWarning || isNewEjection || hasRecovered || isSuspect !== (known?.status === 'suspect')
   if (!hasFailed && !hasPassed && !isChanged) return
-  const result = { isSuspect, finding, memory, ...warningsIn(rest) }
+  const result = {
+    isSuspect,
+    finding,
+    memory,
+    judgement: judgementOf(verdict, rest.status),
+    ...warningsIn(rest),
+  }
   const body: RequestVerdictBody = {
     group,
     revision,

@@ -9,6 +9,7 @@ import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 import { type Cause, hasLostNodes, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
 import { type GroupAction, statusOf } from '../../../core/contract/group-status.ts'
+import { hasHarmedRequests } from '../../../core/contract/evidence-basis.ts'
 import { readInSteps } from '../read-in-steps.ts'
 
 /** A problem that needs attention. Cases with the same kind and cause form one item. */
@@ -66,6 +67,13 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     const decisions = actions.filter(action => action !== 'pause' && (needsPerson || action !== 'promote'))
     const about = { revision, job, at, ...actionFields(decisions) }
     const isLost = hasLostNodes(rollout.waitCause)
+    if (refusing === undefined && hasHarmedRequests(rollout.evidence))
+      return one('rollout-harmed', {
+        ...about,
+        reason: rollout.requestFinding ?? '',
+        ...actionFields(decisions.filter(action => action !== 'promote')),
+        ...(needsPerson && waitsFor !== undefined && { waits: waitsFor }),
+      })
     // A freeze is reported once, not for each group that it blocks.
     if (!needsPerson)
       return refusing === undefined ? undefined : one('rollout-refused', { ...about, ...refusing })

@@ -1,12 +1,19 @@
 // Answers "where is my change?". If staging bakes for 2 more minutes, and production soaks for 30 and bakes two waves
 // for 5 each, production ends in 42 minutes at the earliest.
 
-import { groupAddress, jobAddress, policyRunAddress } from '../../../../actors/domain/addresses.ts'
+import {
+  groupAddress,
+  jobAddress,
+  policyRunAddress,
+  rolloutAddress,
+} from '../../../../actors/domain/addresses.ts'
 import type { JobContext } from '../../../../actors/job/context.ts'
 import { orderOfGroup } from '../../../../actors/job/order.ts'
 import type { GroupPhase } from '../../../core/contract/group-status.ts'
 import { hasEnded } from '../../../core/contract/job-end.ts'
 import type { GroupProgress } from '../../../core/contract/job-views.ts'
+import { relevanceRank } from '../../../core/contract/job-stages.ts'
+import { withoutRequests } from '../../../core/contract/rollout-evidence.ts'
 import type { JobView, RolloutView } from '../../../core/contract/views.ts'
 import type { Reader } from '../../../core/governance/vocabulary.ts'
 import { contextAt, contextOf, isDone, isInState } from '../../../core/kernel/actor-record.ts'
@@ -20,6 +27,7 @@ import { frozenGroup } from './explain-rollout-wait.ts'
 import { pendingPhase, rolloutPhase } from './group-statuses.ts'
 import { groupState } from './group-view.ts'
 import type { RolloutDurations } from './rollout-duration.ts'
+import { evidenceOf } from './rollout-evidence.ts'
 import { rolloutView, type TimeReference } from './rollout-view.ts'
 import { carrierText, waitRecordOf, waitView } from './wait-view.ts'
 
@@ -52,7 +60,28 @@ interface ProgressFacts extends ProgressSources {
 /** Implements `Control.withProgress`. The jobs list only the groups that the reader may see. */
 export function withProgress(sources: ProgressSources, jobs: readonly JobView[]): readonly JobView[] {
   const facts = { ...sources, rolloutIn: oncePerKey((group: string) => currentRollout(sources, group)) }
-  return jobs.map(job => (hasEnded(job.state) ? job : addProgress(facts, job)))
+  return jobs.map(job => addEvidence(facts, hasEnded(job.state) ? job : addProgress(facts, job)))
+}
+
+function addEvidence({ view, reader }: ProgressSources, job: JobView): JobView {
+  const started = job.groups.filter(({ revision, outcome }) => revision !== null && outcome !== 'unchanged')
+  const reported = new Set(
+    started.toSorted((a, b) => relevanceRank(a) - relevanceRank(b)).slice(0, PROGRESS_GROUPS_MAX),
+  )
+  const groups = job.groups.map(one => {
+    if (!reported.has(one)) return one
+    const { group, undone, revision, progress } = one
+    const restored =
+      progress?.phase === 'rolling-back'
+        ? groupNamed(view, group)?.revisions.find(({ job: id, kind }) => id === job.id && kind !== 'restore')
+        : undefined
+    const own = undone ?? restored?.revision ?? revision ?? 0
+    const evidence = evidenceOf(view, group, own)
+    if (evidence === undefined) return one
+    const mayRead = reader?.asOf(jobAddress(job.id)).mayReadText(rolloutAddress(group, own)) ?? true
+    return { ...one, evidence: mayRead ? evidence : withoutRequests(evidence) }
+  })
+  return { ...job, groups }
 }
 
 function addProgress(facts: ProgressFacts, shown: JobView): JobView {

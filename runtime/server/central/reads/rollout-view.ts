@@ -15,6 +15,8 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { frozenGroup, explainRolloutWait } from './explain-rollout-wait.ts'
 import { isoTime } from '../../../lib/text/iso-time.ts'
 import { requestFindingField } from './request-evidence.ts'
+import { evidenceOf } from './rollout-evidence.ts'
+import { waveSizes } from './wave-sizes.ts'
 import { rolloutStepFields } from './step-fields.ts'
 import { stateText } from './lookup.ts'
 import { type Cause, causeField } from '../../../core/contract/cause.ts'
@@ -75,6 +77,7 @@ export function rolloutView(
     freezeOf(view) !== null ? undefined : firstDueMs([record, ...(run === undefined ? [] : [run])])
   const until =
     dueMs === undefined ? undefined : isoTime(finishing?.untilMs ?? now.wallMs + dueMs - now.timeMs)
+  const evidence = evidenceOf(view, group.name, revision)
   return {
     revision,
     state: rollout.paused ? 'paused' : stateText(record),
@@ -97,6 +100,7 @@ export function rolloutView(
     ...(rollout.cohort === undefined ? {} : { wave: waveView(view, rollout, rollout.cohort) }),
     ...(waiting === undefined ? {} : { waitsFor: waiting.text }),
     ...(running && requestFindingField(contextOf(running))),
+    ...(evidence && { evidence, waveSizes: waveSizes(view, rollout, evidence.nodes) }),
     ...(waiting?.cause && { waitCause: waiting.cause }),
     ...(group.candidate !== null &&
     (freezeOf(view) !== null ||

@@ -25,29 +25,38 @@ const WITH_WEAK_LOADS: ActorIndex<'sub'> = {
 }
 
 /** A service that started after the job had finished is omitted, once the group has another revision. */
+export function untestedServices(
+  view: StateView,
+  name: string,
+  revision: number | null,
+  finishedAtMs: number | null,
+): readonly { readonly loads: string; readonly text: string }[] {
+  const nodes = view.listUnder(WITH_WEAK_LOADS, name).map(contextOf)
+  const group = nodes.length === 0 ? undefined : groupNamed(view, name)
+  if (group === undefined) return []
+  const untilMs = group.committed?.revision === revision ? Infinity : (finishedAtMs ?? Infinity)
+  // A workload that was scaled down later may have tested the change.
+  const idle = nodes.flatMap(({ node, idle: processes = [], idleAtMs = 0 }) =>
+    idleAtMs <= (group.revisions.find(one => one.revision === revision)?.atMs ?? 0)
+      ? processes.map(({ process }) => ({
+          loads: 'idle',
+          text: `${visibleText(process)} on ${node} in ${name}`,
+        }))
+      : [],
+  )
+  const weak = listedServices(group, surveyServices(view, nodes))
+    .filter(({ reports }) => reports.some(({ sinceMs }) => sinceMs <= untilMs))
+    .map(({ process, loads }) => ({ loads, text: `${visibleText(process)} in ${name}` }))
+  return [...weak, ...idle]
+}
+
 export function untestedServiceNotes(
   view: StateView,
   { outcomes, finishedAtMs }: JobContext,
 ): readonly string[] {
-  const found = outcomes.flatMap(({ group: name, outcome, revision }) => {
-    const nodes = outcome === 'committed' ? view.listUnder(WITH_WEAK_LOADS, name).map(contextOf) : []
-    const group = nodes.length === 0 ? undefined : groupNamed(view, name)
-    if (group === undefined) return []
-    const untilMs = group.committed?.revision === revision ? Infinity : (finishedAtMs ?? Infinity)
-    // A workload that was scaled down later may have tested the change.
-    const idle = nodes.flatMap(({ node, idle: processes = [], idleAtMs = 0 }) =>
-      idleAtMs <= (group.revisions.find(one => one.revision === revision)?.atMs ?? 0)
-        ? processes.map(({ process }) => ({
-            loads: 'idle',
-            text: `${visibleText(process)} on ${node} in ${name}`,
-          }))
-        : [],
-    )
-    const weak = listedServices(group, surveyServices(view, nodes))
-      .filter(({ reports }) => reports.some(({ sinceMs }) => sinceMs <= untilMs))
-      .map(({ process, loads }) => ({ loads, text: `${visibleText(process)} in ${name}` }))
-    return [...weak, ...idle]
-  })
+  const found = outcomes.flatMap(({ group, outcome, revision }) =>
+    outcome === 'committed' ? untestedServices(view, group, revision, finishedAtMs) : [],
+  )
   return Object.entries(REASONS).flatMap(([loads, reason]) => {
     const services = found.flatMap(one => (one.loads === loads ? one.text : []))
     return services.length === 0 ? [] : `untested: ${keysText(services)}, ${reason}`

@@ -1,37 +1,8 @@
-import type { GroupStatus } from '../../../core/contract/group-views.ts'
 import type { GroupView, JobView } from '../../../core/contract/views.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
 import { useResource } from '../../data/resource.ts'
-import { Reason } from '../../parts/status.tsx'
-import { Age, Time } from '../../parts/time.tsx'
+import { Age } from '../../parts/time.tsx'
 import { SetDiffs } from '../jobs/job-diff.tsx'
-
-/** A change that has no revision in the group yet: its diff, what it waits for, and until when. */
-export function PendingChange({ group, of }: { readonly group: GroupView; readonly of: GroupStatus }) {
-  return (
-    <>
-      {of.job !== undefined && <ChangeOrigin job={of.job} diffFor={group} />}
-      <PendingWait of={of} />
-    </>
-  )
-}
-
-export function PendingWait({ of: { reason, until } }: { readonly of: GroupStatus }) {
-  return (
-    <>
-      {reason !== undefined && (
-        <p class="why">
-          <Reason text={`The change is ${reason}.`} />
-        </p>
-      )}
-      {until !== undefined && (
-        <p>
-          The soak ends at <Time at={until} />
-        </p>
-      )}
-    </>
-  )
-}
 
 interface ChangeOriginProps {
   readonly job: string

@@ -1,0 +1,27 @@
+/** Each basis of a rollout's evidence, with its result and a sentence for users. */
+export const EVIDENCE_BASES = {
+  'failed-requests': ['harmed', 'Requests failed with the change'],
+  'worse-requests': ['harmed', 'Requests look worse with the change'],
+  rejections: ['harmed', 'Processes rejected the change'],
+  'failed-check': ['harmed', 'A health check failed'],
+  'failure-after-commit': ['harmed', 'Failures followed the commit'],
+  'passed-requests': ['tested', 'Requests were no worse with the change'],
+  'passed-checks': ['tested', 'The health checks passed'],
+  pending: ['untested', 'No verdict yet'],
+  unclear: ['untested', 'The requests allow no verdict'],
+  'few-requests': ['untested', 'A process served too few requests to compare'],
+  unloaded: ['untested', 'A service may not have loaded the change'],
+  unwatched: ['untested', 'The rollout does not watch requests'],
+  stopped: ['untested', 'The rollout ended early'],
+} as const satisfies Record<string, readonly ['harmed' | 'tested' | 'untested', string]>
+
+export type EvidenceBasis = keyof typeof EVIDENCE_BASES
+
+export function basisText(basis: EvidenceBasis): string {
+  return EVIDENCE_BASES[basis][1]
+}
+
+/** Whether the requests of an open rollout show harm, which may soon roll it back. */
+export function hasHarmedRequests(evidence: { readonly basis: EvidenceBasis } | undefined): boolean {
+  return evidence?.basis === 'failed-requests' || evidence?.basis === 'worse-requests'
+}

@@ -1,0 +1,140 @@
+import type { ComponentChildren } from 'preact'
+import { isBaking } from '../../../core/contract/bake-phases.ts'
+import { basisText } from '../../../core/contract/evidence-basis.ts'
+import type { GroupPhase } from '../../../core/contract/group-status.ts'
+import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
+import type { RolloutEvidence } from '../../../core/contract/rollout-evidence.ts'
+import type { GroupNodeView, GroupOutcome, RolloutView } from '../../../core/contract/views.ts'
+import { useList } from '../../app/list.ts'
+import { capitalize, formatRemaining, groupHref, namesText, plural } from '../../parts/format-text.ts'
+import { GroupLink } from '../../parts/links.tsx'
+import { Reason, Shape, Status, toneOf } from '../../parts/status.tsx'
+import { Time, useNow } from '../../parts/time.tsx'
+import { RequestTable, WaveBar } from './rollout-figures.tsx'
+
+/** What a change does in a group. The nodes that it has reached follow. */
+const ACTIVITIES: Readonly<Partial<Record<GroupPhase | GroupOutcome['outcome'], string>>> = {
+  rolling: 'Rolling out to',
+  paused: 'Paused at',
+  frozen: 'Frozen at',
+  'awaiting-promotion': 'Waiting for promotion at',
+  'awaiting-window': 'Waiting for its window at',
+  'awaiting-nodes': 'Waiting for lost nodes at',
+  'rolling-back': 'Rolling back from',
+  'rolled-back': 'Stopped at',
+  aborted: 'Stopped at',
+  failed: 'Stopped at',
+  committed: 'Committed on',
+}
+
+interface EnvironmentRowProps {
+  readonly of: GroupOutcome
+  /** The group's rollout, while it delivers or rolls back this change. */
+  readonly rollout: RolloutView | undefined
+  readonly children: ComponentChildren
+}
+
+/** One group of a rollout card: its phase, its evidence, one sentence, its waves and its requests. */
+export function EnvironmentRow({ of, rollout, children }: EnvironmentRowProps) {
+  const { group, outcome, progress, untested } = of
+  const phase = progress?.phase ?? outcome
+  const open = phase === 'rolling-back' ? undefined : rollout
+  const evidence = open?.evidence ?? of.evidence
+  const tone = evidence === undefined ? 'quiet' : toneOf(evidence.result)
+  const activity = phase === 'rolling' && open && isBaking(open.phase) ? 'Baking on' : ACTIVITIES[phase]
+  return (
+    <div class="rollout-row" role="group" aria-label={group} data-evidence={evidence?.result}>
+      <div class="environment-name">
+        {tone === 'quiet' ? <i class="stop" /> : <Shape tone={tone} />}
+        <GroupLink name={group} />
+        <span class={progress?.needsPerson ? 'waits' : 'quiet'}>{phase}</span>
+      </div>
+      <div class="happening">
+        {evidence !== undefined && (
+          <>
+            <p class="verdict">
+              <Status is={evidence.result} />
+              <span>
+                <strong>
+                  {activity ?? 'Reached'} {reachText(evidence.nodes)}.
+                </strong>{' '}
+                {basisText(evidence.basis)}.
+              </span>
+            </p>
+            <WaveBar nodes={evidence.nodes} sizes={open?.waveSizes} />
+          </>
+        )}
+        {detailsOf(of, open, evidence).map(text => (
+          <p key={text} class="quiet">
+            <Reason text={text} />
+          </p>
+        ))}
+        {open !== undefined && <Delivery group={group} rollout={open} />}
+        {progress?.soakEndsAt !== undefined && (
+          <p class="quiet">
+            The soak ends at <Time at={progress.soakEndsAt} />
+          </p>
+        )}
+        {untested && <p class="quiet">Untested: {untested.join(', ')}</p>}
+        {children}
+      </div>
+      {evidence?.requests !== undefined && <RequestTable of={evidence.requests} />}
+    </div>
+  )
+}
+
+function reachText({ reached, total }: RolloutEvidence['nodes']): string {
+  const all = plural(total, 'node')
+  return reached === total ? all : `${reached.toLocaleString()} of ${all}`
+}
+
+/** Returns central's explanations, except those that the sentence and the table already give. */
+function detailsOf(
+  { outcome, reason, progress }: GroupOutcome,
+  rollout: RolloutView | undefined,
+  evidence: RolloutEvidence | undefined,
+): readonly string[] {
+  if (rollout === undefined) {
+    const text = progress?.waitsFor ?? reason
+    return text === undefined || text === outcome ? [] : [text]
+  }
+  const isRoutine =
+    progress?.phase === 'rolling' && isBaking(rollout.phase) && rollout.waitCause === undefined
+  const needsFinding = evidence?.basis === 'worse-requests' || evidence?.basis === 'unclear'
+  const texts = [
+    rollout.reason,
+    isRoutine ? undefined : (progress?.waitsFor ?? rollout.waitsFor),
+    needsFinding ? rollout.requestFinding : undefined,
+  ].filter(text => text !== undefined)
+  return texts.filter((text, at) => !texts.slice(at + 1).some(later => later.includes(text)))
+}
+
+/** Number of nodes fetched, and how many of them are named. */
+const [AWAITED_MAX, NAMED_MAX] = [50, 3]
+const IN_PROGRESS: ReadonlySet<NodeRolloutStatus> = new Set(['offered', 'stored', 'has it'])
+
+/** The counts of a wave that has not applied the change everywhere, and its deadline. */
+function Delivery({ group, rollout }: { readonly group: string; readonly rollout: RolloutView }) {
+  const { wave, counts, by, until, revision } = rollout
+  const { nodes = 0, applied = 0, failed = counts['rejected'] ?? 0 } = wave ?? counts
+  const expected = wave === undefined && by === 'programs' ? (counts['programs'] ?? nodes) : nodes
+  const isLacking = applied < expected
+  const path = isLacking ? `${groupHref(group)}/nodes?awaited=true` : undefined
+  const { items = [], next = null } =
+    useList<GroupNodeView>(path, { changesContinuously: () => true }, AWAITED_MAX).data ?? {}
+  const names = items
+    .filter(one => isLacking && one.excused !== true && IN_PROGRESS.has(nodeStatusOf(one, revision)))
+    .map(({ node }) => node)
+  const awaited =
+    next === null ? namesText(names, NAMED_MAX) : `${names.slice(0, NAMED_MAX).join(', ')} and others`
+  const leftMs = Date.parse(until ?? '') - useNow(1_000)
+  const verb = by === 'programs' ? 'applied' : 'delivered'
+  const parts = [
+    isLacking && `${verb} ${applied.toLocaleString()}/${expected.toLocaleString()}`,
+    failed > 0 && `${failed.toLocaleString()} failed`,
+    names.length > 0 && `waiting for ${awaited}`,
+    by === 'agents' && 'no process reads this group',
+    leftMs > 0 && `next deadline in ${formatRemaining(leftMs)}`,
+  ].filter(Boolean)
+  return parts.length === 0 ? null : <p class="quiet">{capitalize(parts.join(' · '))}</p>
+}
