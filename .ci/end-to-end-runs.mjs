@@ -71,6 +71,7 @@ const TESTS = [
     'statecharts',
     'undo',
     'editing',
+    'unsent-edits',
     'every-page',
     'daily-history',
     'protection',

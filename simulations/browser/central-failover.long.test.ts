@@ -52,7 +52,7 @@ testInBrowser(
       .getByText(/will not fail over, because it has unsaved changes/)
       .waitFor({ timeout: ARRIVAL_MS_MAX })
     t.is(await other.getByLabel('Value of limit').inputValue(), '2')
-    await other.getByRole('button', { name: 'Undo' }).click()
+    await other.getByRole('button', { name: 'Discard the edit of limit' }).click()
     await other.getByText(/This page failed over to/).waitFor({ timeout: ARRIVAL_MS_MAX })
     t.is(new URL(other.url()).origin, url.origin, 'the tabs of a browser meet again')
     await other.getByRole('button', { name: 'Edit limit' }).click()
@@ -62,6 +62,7 @@ testInBrowser(
       .getByRole('dialog')
       .getByRole('button', { name: /^Apply / })
       .click()
+    await other.waitForURL(/\/jobs\//, { timeout: ARRIVAL_MS_MAX })
     await other.getByText('3', { exact: true }).first().waitFor({ timeout: ARRIVAL_MS_MAX })
     t.deepEqual(person.pageErrors, [])
   },

@@ -33,8 +33,8 @@ const keepsWhatWasTyped: Scenario = async (t, { ben, person, page }) => {
     await page.getByLabel(`Value of ${key}`, { exact: true }).fill(text)
   }
   await page.getByRole('link', { name: 'Config', exact: true }).click()
-  await person.waitForText('unsaved changes')
-  await page.getByRole('link', { name: '/kept' }).click()
+  await person.waitForText(/^unsent changes$/)
+  await page.getByRole('link', { name: '/kept', exact: true }).click()
   t.is(await page.getByLabel('Value of password', { exact: true }).inputValue(), 'hunter2-abc')
 
   // Read the storage from a same-origin page that is not the inspector.
@@ -42,6 +42,8 @@ const keepsWhatWasTyped: Scenario = async (t, { ben, person, page }) => {
   const stored = await page.evaluate<string>('JSON.stringify([{ ...sessionStorage }, { ...localStorage }])')
   t.regex(stored, /250/)
   t.notRegex(stored, /hunter2|abcdef/)
+  await person.goTo('/')
+  await person.waitForText('The reload discarded your edit of password')
   await person.goTo('/config/kept')
   t.is(await page.getByLabel('Value of limit').inputValue(), '250')
   await person.waitForText('Your edit of password was discarded')

@@ -81,8 +81,8 @@ async function whichFlags(t: ExecutionContext, user: InspectorUser): Promise<voi
   await fromOverview(user, 'Flags')
   t.deepEqual(await cellsOf(user, 'Flags', 'new-checkout'), [
     'new-checkout',
-    'checkout-dev',
-    'checkout-staging (on 25%, off 75%)',
+    'checkout-dev Turn off now',
+    'checkout-staging (on 25%, off 75%) Turn off now',
     'checkout-prod',
     '',
   ])

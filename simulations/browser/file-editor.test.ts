@@ -26,7 +26,7 @@ const editsAndMergesAFile: Scenario = async (t, { ben, person, page }) => {
   await page.keyboard.type('uri: /go?f')
   await page.locator('.cm-lineNumbers .cm-activeLineGutter').getByText('29').waitFor()
 
-  // The keyboard leaves the editor and presses Undo.
+  // The keyboard leaves the editor and presses Discard.
   await press(page, 'Shift+Home', 'Escape', 'Tab', 'Space')
   await person.waitForText('You discarded your edit of routes.yaml')
   await press(page, 'Control+z')

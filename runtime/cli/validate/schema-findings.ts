@@ -10,9 +10,9 @@ import {
   variantsWithLayer,
   variantText,
 } from '../../core/governance/merged-values.ts'
-import { type Namespace, schemaPathFor } from '../../core/governance/namespaces.ts'
+import type { Namespace } from '../../core/governance/namespaces.ts'
 import type { SchemaAt } from '../../core/governance/schemas.ts'
-import type { NamespaceSpec, SchemaSpec } from '../../core/governance/vocabulary.ts'
+import { type NamespaceSpec, schemaPathFor, type SchemaSpec } from '../../core/governance/vocabulary.ts'
 import { stepsOf } from '../../core/manifest/json-pointer.ts'
 import {
   type ConfigSetDocument,

@@ -98,14 +98,3 @@ export function approvalsIn(namespaces: readonly Namespace[]): number {
 export function rollbackNeedsApproval(namespaces: readonly Namespace[]): boolean {
   return namespaces.find(({ spec }) => spec.rollback !== undefined)?.spec.rollback === 'approval'
 }
-
-/** Returns the path of the schema for a ConfigSet, from the nearest Namespace that names one for it. */
-export function schemaPathFor(namespaces: readonly Namespace[], path: string): string | undefined {
-  for (const { path: at, spec } of namespaces) {
-    const { schema } = spec
-    if (typeof schema === 'string') return schema
-    const named = schema?.[path.slice(at.length + 1)]
-    if (named !== undefined) return named
-  }
-  return undefined
-}

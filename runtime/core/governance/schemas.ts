@@ -8,8 +8,8 @@ import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { Problem } from '../manifest/problems.ts'
 import { entryOf, isUnchecked } from '../manifest/value-schema.ts'
 import { sameValue } from '../planner/resolve-bundle.ts'
-import { namespacesOf, schemaPathFor } from './namespaces.ts'
-import type { NamespaceSpec, SchemaSpec } from './vocabulary.ts'
+import { namespacesOf } from './namespaces.ts'
+import { type NamespaceSpec, schemaPathFor, type SchemaSpec } from './vocabulary.ts'
 
 export interface SchemaAt {
   readonly at: string

@@ -87,3 +87,17 @@ export interface RoleAt {
   readonly path: string
   readonly role: Role
 }
+
+/** Returns the path of the schema for a ConfigSet, from the nearest Namespace that names one for it. */
+export function schemaPathFor(
+  namespaces: readonly { readonly path: string; readonly spec: NamespaceSpec }[],
+  path: string,
+): string | undefined {
+  for (const { path: at, spec } of namespaces) {
+    const { schema } = spec
+    if (typeof schema === 'string') return schema
+    const named = schema?.[path.slice(at.length + 1)]
+    if (named !== undefined) return named
+  }
+  return undefined
+}

@@ -78,20 +78,24 @@ export function annotationsOf(schema: Schema, entry: string): EntryAnnotations {
 function schemasOf(root: Schema, node: unknown, entry: string, seen: Set<unknown>): unknown[] {
   if (!isMap(node) || seen.has(node)) return []
   seen.add(node)
-  const { properties, patternProperties, additionalProperties, unevaluatedProperties } = node
+  const more = [...IN_PLACE.flatMap(name => subschemasOf(node[name], name)), ...referredBy(root, node)]
+  return [
+    ...membersOf(node, entry),
+    node['unevaluatedProperties'],
+    ...more.flatMap(one => schemasOf(root, one, entry, seen)),
+  ]
+}
+
+/** Returns the schemas that a node's own keywords give to one member. */
+export function membersOf(
+  { properties, patternProperties, additionalProperties }: Readonly<Record<string, unknown>>,
+  entry: string,
+): unknown[] {
   const named = isMap(properties) && Object.hasOwn(properties, entry) ? [properties[entry]] : []
   const alike = Object.entries(isMap(patternProperties) ? patternProperties : {})
     .filter(([pattern]) => new RegExp(pattern, 'u').test(entry))
     .map(([, one]) => one)
-  const rest = named.length + alike.length > 0 ? [] : [additionalProperties]
-  const more = [...IN_PLACE.flatMap(name => subschemasOf(node[name], name)), ...referredBy(root, node)]
-  return [
-    ...named,
-    ...alike,
-    ...rest,
-    unevaluatedProperties,
-    ...more.flatMap(one => schemasOf(root, one, entry, seen)),
-  ]
+  return named.length + alike.length > 0 ? [...named, ...alike] : [additionalProperties]
 }
 
 function subschemasOf(member: unknown, name: string): readonly unknown[] {

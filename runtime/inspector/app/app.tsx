@@ -11,6 +11,7 @@ import { useStore } from '../data/store.ts'
 import { hasUnsavedInput } from '../data/unsaved-input.ts'
 import { useNow } from '../parts/time.tsx'
 import { formatSpan } from '../parts/format-text.ts'
+import { UnsentBar } from '../pages/config/unsent-bar.tsx'
 import { SignInPage } from '../pages/sign-in/sign-in-page.tsx'
 import { listenForShortcuts } from './shortcuts.tsx'
 import { Navigation } from './navigation.tsx'
@@ -64,6 +65,7 @@ function Shell() {
         <FailedOverBanner />
         <HistoricalViewBanner />
         <main id="main">{pageAt(path)}</main>
+        <UnsentBar />
       </div>
     </Needs.Provider>
   )

@@ -35,6 +35,12 @@ export function navigate(href: string, { replace = false } = {}): void {
   syncRoute()
 }
 
+/** Opens another page at its top, as a link does. */
+export function openPage(href: string): void {
+  navigate(href)
+  window.scrollTo(0, 0)
+}
+
 /** Returns the same page with changed query parameters. Null removes a parameter. */
 export function withQuery({ path, query }: Route, changes: Readonly<Record<string, string | null>>): string {
   const next = new URLSearchParams(query)
@@ -89,7 +95,6 @@ export function followLinks(): void {
     const path = withoutBase(link.pathname)
     if (path === undefined || path.startsWith('/api/') || link.hash !== '') return
     event.preventDefault()
-    navigate(link.dataset['now'] === undefined ? withPointInTime(currentHref(link)) : currentHref(link))
-    window.scrollTo(0, 0)
+    openPage(link.dataset['now'] === undefined ? withPointInTime(currentHref(link)) : currentHref(link))
   })
 }

@@ -30,9 +30,11 @@ export function useStoredDraft<Value>(
   return [drafts.get().get(name)?.value as Value | undefined, keep]
 }
 
-/** Returns the names of all drafts. */
-export function useStoredDraftNames(): readonly string[] {
-  return [...useStore(drafts).keys()]
+/** Returns the drafts whose names have a prefix, by the rest of their names. The newest is last. */
+export function useStoredDrafts<Value>(prefix: string): readonly (readonly [string, Value])[] {
+  return [...useStore(drafts)].flatMap(([name, { value }]) =>
+    name.startsWith(prefix) ? [[name.slice(prefix.length), value as Value] as const] : [],
+  )
 }
 
 function draftsOf(stored: readonly (readonly [string, unknown])[]): ReadonlyMap<string, Draft> {

@@ -11,7 +11,7 @@ import { useResource } from '../data/resource.ts'
 import { usePermissionBlocker } from '../data/session.ts'
 import { createStore } from '../data/store.ts'
 import { Action } from './action.tsx'
-import { Value } from './redacted.tsx'
+import { EntryChanges } from './diff.tsx'
 import { ProblemNotice } from './panel.tsx'
 import { deploymentHref, plural, groupHref } from './format-text.ts'
 import { UnknownChanges, ApprovalEffect } from '../pages/deployments/engine-plan.tsx'
@@ -209,24 +209,23 @@ interface ChangedProps {
   readonly keysMax: number
 }
 
-const VALUE_LENGTH_MAX = 40
-
-/** Lists a revision's changes, one line per key. Renders nothing if the user may not read the values. */
+/** Shows a revision's changes in brief. Nodes with overrides have their own list, if their changes differ. */
 export function Changed({ group, from, to, keysMax }: ChangedProps) {
   const path = `${groupHref(group)}/diff?from=${from}&to=${to}`
-  const changes = useResource<DiffView>(path, { hasOwnPointInTime: true }).data?.groups[0]?.changes ?? []
-  if (changes.length === 0) return null
+  const { data, problem } = useResource<DiffView>(path, { hasOwnPointInTime: true })
+  if (problem !== undefined) return <p class="quiet">Cannot show the changes: {problem.message}</p>
+  const common = JSON.stringify(data?.groups.find(({ variant }) => variant === undefined)?.changes)
   return (
-    <ul class="changed">
-      {changes.slice(0, keysMax).map(({ key, op, before, after }) => (
-        <li key={key}>
-          <code>{key}</code>{' '}
-          {op === 'added' ? 'added:' : <Value name={key} value={before} lengthMax={VALUE_LENGTH_MAX} />}
-          {op === 'added' ? ' ' : ' → '}
-          {op === 'removed' ? 'removed' : <Value name={key} value={after} lengthMax={VALUE_LENGTH_MAX} />}
-        </li>
-      ))}
-      {changes.length > keysMax && <li>and {plural(changes.length - keysMax, 'more key')}</li>}
-    </ul>
+    <>
+      {data?.groups
+        .filter(({ changes }) => changes.length > 0)
+        .filter(({ variant, changes }) => variant === undefined || JSON.stringify(changes) !== common)
+        .map(({ variant, changes }) => (
+          <div key={variant}>
+            {variant !== undefined && <p class="quiet">Nodes with {variant}:</p>}
+            <EntryChanges changes={changes} keysMax={keysMax} summarizesFlags />
+          </div>
+        ))}
+    </>
   )
 }

@@ -21,6 +21,7 @@ const SHOWN_MAX = 500
 /** Limits for a value's diff, initially and after "Show more". New text shows only its start and its length. */
 const INITIAL_BOUNDS: DiffBounds = { lengthMax: 200, widthMax: 400, linesMax: 60 }
 const NEW_TEXT_BOUNDS: DiffBounds = { ...INITIAL_BOUNDS, linesMax: 10 }
+const BRIEF_BOUNDS: DiffBounds = { ...INITIAL_BOUNDS, linesMax: 8 }
 const EXPANDED_BOUNDS: DiffBounds = { ...INITIAL_BOUNDS, linesMax: 2_000 }
 
 interface EntryChangesProps {
@@ -29,6 +30,8 @@ interface EntryChangesProps {
   readonly isSecret?: (key: string) => boolean
   /** Shows an added flag as its status, with the definition collapsed. */
   readonly summarizesFlags?: boolean
+  /** Selects the brief form, with this many keys and a few lines of each. The user can expand it. */
+  readonly keysMax?: number
 }
 
 const LINE_MARKS = { same: ' ', removed: '-', added: '+' } as const
@@ -54,24 +57,37 @@ export function EntryChanges({
   changes,
   isSecret = () => false,
   summarizesFlags = false,
+  keysMax,
 }: EntryChangesProps) {
+  const [isExpanded, setExpanded] = useState(false)
+  const shownMax = isExpanded ? SHOWN_MAX : (keysMax ?? SHOWN_MAX)
   if (changes.length === 0) return <p class="quiet">No changes.</p>
   return (
     <>
       <ul class="changes">
         {changes
           .toSorted((a, b) => byName(a.key, b.key))
-          .slice(0, SHOWN_MAX)
+          .slice(0, shownMax)
           .map(change => (
             <Changed
               key={change.key}
               change={change}
               isHidden={isSecret(change.key)}
               summarizesFlags={summarizesFlags}
+              isBrief={keysMax !== undefined}
             />
           ))}
       </ul>
-      {changes.length > SHOWN_MAX && <p class="quiet">and {changes.length - SHOWN_MAX} more</p>}
+      {shownMax === SHOWN_MAX && changes.length > SHOWN_MAX && (
+        <p class="quiet">and {changes.length - SHOWN_MAX} more</p>
+      )}
+      {keysMax !== undefined && changes.length > keysMax && (
+        <p>
+          <button type="button" aria-expanded={isExpanded} onClick={() => setExpanded(!isExpanded)}>
+            {isExpanded ? 'Show fewer keys' : `Show ${plural(changes.length - keysMax, 'more key')}`}
+          </button>
+        </p>
+      )}
     </>
   )
 }
@@ -80,10 +96,11 @@ interface ChangedProps {
   readonly change: EntryDiff
   readonly isHidden: boolean
   readonly summarizesFlags: boolean
+  readonly isBrief: boolean
 }
 
-function Changed({ change, isHidden, summarizesFlags }: ChangedProps) {
-  const [bounds, setBounds] = useState(change.op === 'changed' ? INITIAL_BOUNDS : NEW_TEXT_BOUNDS)
+function Changed({ change, isHidden, summarizesFlags, isBrief }: ChangedProps) {
+  const [bounds, setBounds] = useState(initialBounds(change, isBrief))
   const [isRevealed, setRevealed] = useState(false)
   const { key, before, after, resealed } = change
   const isRedacted = useMemo(
@@ -148,6 +165,11 @@ function Changed({ change, isHidden, summarizesFlags }: ChangedProps) {
       )}
     </>
   )
+}
+
+function initialBounds({ op }: EntryDiff, isBrief: boolean): DiffBounds {
+  if (isBrief) return BRIEF_BOUNDS
+  return op === 'changed' ? INITIAL_BOUNDS : NEW_TEXT_BOUNDS
 }
 
 function Part({ before, after, note, text }: DiffPart) {

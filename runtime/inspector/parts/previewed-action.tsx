@@ -10,7 +10,7 @@ import { GroupEffects } from './group-effects.tsx'
 import { ProblemNotice } from './panel.tsx'
 
 /** A write whose route accepts `dryRun`. */
-interface JobWrite extends Write {
+export interface JobWrite extends Write {
   readonly method: 'POST' | 'PATCH'
   readonly path: string
   readonly query?: Readonly<Record<string, string>>
@@ -53,7 +53,7 @@ export function PreviewedAction({
   )
 }
 
-function sendWrite<Body>({ method, path, query, ...write }: JobWrite): Promise<Body> {
+export function sendWrite<Body>({ method, path, query, ...write }: JobWrite): Promise<Body> {
   const search = new URLSearchParams(query).toString()
   return send<Body>(method, search === '' ? path : `${path}?${search}`, write)
 }
@@ -65,7 +65,8 @@ interface PreviewProps {
   readonly isShown: Store<boolean>
 }
 
-function Preview({ write, isSecret, isShown, fallback }: PreviewProps) {
+/** Shows the dry run of a write. */
+export function Preview({ write, isSecret, isShown, fallback }: PreviewProps) {
   const [found, setFound] = useState<DiffView | Problem>()
   useEffect(() => {
     const closed = new AbortController()

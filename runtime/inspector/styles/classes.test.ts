@@ -7,7 +7,7 @@ const ROOT = join('runtime', 'inspector')
 /** Classes that reach a `class` attribute through a variable, by the source of their values. */
 const COMPUTED = {
   Tone: ['good'],
-  SIDES: ['unchanged'],
+  SIDES: ['changed', 'unchanged'],
   RowProps: ['band', 'marks', 'phases'],
   STATUS_STYLES: ['ill', 'doubt', 'offered', 'stored', 'has', 'done', 'idle'].map(paint => `paint-${paint}`),
 }

@@ -1,14 +1,14 @@
 import { versionText } from '../../../lib/text/version-text.ts'
 import { useAll } from '../../app/list.ts'
 import { useRoute } from '../../app/route.ts'
-import { useStoredDraftNames } from '../../data/stored-drafts.ts'
+import { useStoredDrafts } from '../../data/stored-drafts.ts'
 import { useResource } from '../../data/resource.ts'
 import { Heading, Loaded, Panel } from '../../parts/panel.tsx'
 import { Time } from '../../parts/time.tsx'
 import { pathHref, groupHref } from '../../parts/format-text.ts'
 import { EntryEditor } from './entry-editor.tsx'
 import { History, KeyHistory } from './history.tsx'
-import { draftName } from './use-edits.ts'
+import { type Draft, DRAFT_PREFIX, unsentKeys } from './edits.ts'
 import type { SetPage } from './set-page.ts'
 import { StepLink, LinkList, GroupLink } from '../../parts/links.tsx'
 import { ListTable } from '../../parts/table.tsx'
@@ -23,7 +23,9 @@ interface SetRow {
 
 export function ConfigListPage() {
   const sets = useAll<SetRow>('/config/')
-  const drafts = useStoredDraftNames()
+  const unsent = useStoredDrafts<Draft>(DRAFT_PREFIX).flatMap(([path, draft]) =>
+    unsentKeys(draft).length > 0 ? [path] : [],
+  )
   return (
     <>
       <Heading title="Config" aside={<StepLink href="/begin/config">New ConfigSet</StepLink>} />
@@ -44,7 +46,7 @@ export function ConfigListPage() {
             cell: ({ path }) => (
               <span>
                 <a href={pathHref(path)}>{path}</a>{' '}
-                {drafts.includes(draftName(path)) && <span class="tag">unsaved changes</span>}
+                {unsent.includes(path) && <span class="tag unsent">unsent changes</span>}
               </span>
             ),
           },
@@ -70,13 +72,7 @@ export function ConfigPage({ path }: { readonly path: string }) {
             <p>
               Version {found.version} by {found.by}, <Time at={found.updatedAt} />.
             </p>
-            {found.running?.map(({ version, plus, groups }) => (
-              <p class="note warn" key={groups[0]}>
-                <LinkList names={groups} hrefOf={groupHref} /> {groups.length === 1 ? 'runs' : 'run'}{' '}
-                {versionText(version, plus)}, which {plus === undefined ? 'is not' : 'differs from'} the
-                latest version.
-              </p>
-            ))}
+            <OlderVersions set={found} />
             {Object.entries(found.warnings ?? {}).map(([key, warning]) => (
               <p class="note warn" key={key}>
                 <code>{key}</code> {warning}.
@@ -89,6 +85,30 @@ export function ConfigPage({ path }: { readonly path: string }) {
       </Loaded>
       <History path={path} />
     </>
+  )
+}
+
+/** Names the groups that do not run the latest version. It is still on its way to those whose edits start from it. */
+function OlderVersions({
+  set: { version: latest, running = [], startsFrom = [] },
+}: {
+  readonly set: SetPage
+}) {
+  const receiving = startsFrom.find(({ version }) => version === latest)?.groups ?? []
+  return running.flatMap(({ version, plus, groups }) =>
+    [false, true].map(isPending => {
+      const names = groups.filter(group => isPending === (version !== latest && receiving.includes(group)))
+      if (names.length === 0) return null
+      const state = version === latest ? 'does not run in full' : 'was rolled back or stopped'
+      return (
+        <p class={isPending ? 'note busy' : 'note warn'} key={names[0]}>
+          Version {latest} {isPending ? 'is on its way' : state}.{' '}
+          <LinkList names={names} hrefOf={groupHref} /> {names.length === 1 ? 'runs' : 'run'}{' '}
+          {versionText(version, plus)}
+          {isPending && ' until the rollout commits'}.
+        </p>
+      )
+    }),
   )
 }
 

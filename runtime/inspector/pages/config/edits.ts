@@ -18,6 +18,23 @@ export interface Draft {
   readonly dropped: readonly string[]
 }
 
+export const DRAFT_PREFIX = 'edits'
+
+/** Returns the name of a ConfigSet's stored draft. */
+export function draftName(path: string): string {
+  return `${DRAFT_PREFIX}${path}`
+}
+
+/** Returns the keys whose edits differ from their baseline, or are invalid. A field that was only opened is not one. */
+export function unsentKeys({ edits, begun }: Pick<Draft, 'edits' | 'begun'>): readonly string[] {
+  const items = Object.entries(begun).map(([key, value]) => ({ key, value }))
+  const made = effectiveEdits(edits, items)
+  const changed = new Set(changesOf(made, items).map(({ key }) => key))
+  return Object.entries(made)
+    .filter(([key, text]) => changed.has(key) || (text !== null && 'problem' in parseTypedText(text)))
+    .map(([key]) => key)
+}
+
 /** Returns a draft that is safe for browser storage, without keys whose old or new value may be a secret. */
 export function withoutSecrets(draft: Draft, isSecret: (key: string) => boolean): Draft {
   const { edits, begun: baseline, dropped } = draft

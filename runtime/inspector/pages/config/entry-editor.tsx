@@ -1,10 +1,10 @@
 import { type Flag, FLAG_KEY } from '../../../core/manifest/flags/flag.ts'
 import { useState } from 'preact/hooks'
-import { usePointInTime } from '../../data/point-in-time.ts'
 import { session } from '../../data/session.ts'
 import { useStore } from '../../data/store.ts'
 import { useUnsavedInput } from '../../data/unsaved-input.ts'
 import { Value } from '../../parts/redacted.tsx'
+import { Options } from '../../parts/inputs.tsx'
 import { Panel, useAttempt } from '../../parts/panel.tsx'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { isSealed } from '../../../lib/sealing/sealed-value.ts'
@@ -14,18 +14,25 @@ import type { SetPage } from './set-page.ts'
 import { DiscardedEdits } from './discarded-edits.tsx'
 import { effectiveEdits, initialText } from './edits.ts'
 import { Review } from './review.tsx'
-import { type IsSecret, useSecrets } from './secrets.ts'
+import { type IsSecret, secretsOf, useSchema } from './secrets.ts'
 import { BaseVersionChoice, useBaseVersion } from './base-version.tsx'
 import { isTypedSecret, type TypedText, typedTextOf } from './typed-value.ts'
-import { useEdits } from './use-edits.ts'
+import { useCanEdit, useEdits } from './use-edits.ts'
 import { FlagCard, shownFlag } from './flag-card.tsx'
+import { flagStatus } from '../../../core/contract/flag-status.ts'
+import { type EntryHints, hintsOf, namedKeys } from './entry-hints.ts'
+import { TurnOffFlag } from './turn-off-flag.tsx'
+import { turnedOff } from './turned-off.ts'
+import { requestedReview } from './unsent-bar.tsx'
 import { ValueField } from './value-field.tsx'
 
 /** Edits several keys together. Nothing is sent before the user has reviewed the impact. */
 export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const start = useBaseVersion(declared)
   const { set } = start
-  const isSecret = useSecrets(set)
+  const found = useSchema(set)
+  const schema = found.data?.schema
+  const isSecret = secretsOf(set, found)
   const editing = useEdits(start, isSecret)
   const { edits, edit } = editing
   const known = set.items.map(({ key }) => key)
@@ -38,7 +45,9 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
   const isReader = useStore(session)?.role === 'viewer'
   const edited = new Set(declared.edited?.map(({ key }) => key))
   const made = effectiveEdits(edits, set.items)
-  useUnsavedInput(Object.keys(made).length > 0)
+  const hasReview = Object.keys(made).length > 0
+  const approvals = set.rules?.approvals ?? 0
+  useUnsavedInput(hasReview)
   return (
     <Panel title="Values" aside={isReader && <span class="quiet">Your API key is read-only.</span>}>
       {editing.dropped.length > 0 && (
@@ -64,7 +73,11 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
             value={value}
             text={Object.hasOwn(edits, key) ? edits[key] : undefined}
             isEdited={edited.has(key)}
+            isUnsent={editing.unsent.includes(key)}
+            hints={hintsOf(schema, key)}
             canEdit={canEdit}
+            canBeUrgent={canEdit && approvals === 0}
+            review={() => requestedReview.set(hasReview ? set.path : undefined)}
             isSecret={isSecret}
             edit={edit}
             discard={() => editing.discard([key])}
@@ -73,15 +86,15 @@ export function EntryEditor({ set: declared }: { readonly set: SetPage }) {
       </ul>
       {set.next !== null && <p class="quiet">Showing the first {set.items.length} keys.</p>}
       {canEdit && <DiscardedEdits editing={editing} />}
-      {canEdit && <NewKey taken={[...known, ...added]} add={key => edit(key, initialText(undefined))} />}
-      {Object.keys(made).length > 0 && (
-        <Review
-          start={start}
-          edits={made}
-          editing={editing}
-          isSecret={isSecret}
-          approvals={set.rules?.approvals ?? 0}
+      {canEdit && (
+        <NewKey
+          taken={[...known, ...added]}
+          suggested={namedKeys(schema)}
+          add={key => edit(key, initialText(undefined))}
         />
+      )}
+      {hasReview && (
+        <Review start={start} edits={made} editing={editing} isSecret={isSecret} approvals={approvals} />
       )}
     </Panel>
   )
@@ -99,21 +112,19 @@ function ManifestDifference({ edited }: Required<Pick<SetPage, 'edited'>>) {
   )
 }
 
-function EntryName({ name, isEdited }: EntryProps) {
-  if (!isEdited) return <code>{name}</code>
+function EntryName({ name, text, isEdited, isUnsent, hints: { description } }: EntryProps) {
   return (
-    <span>
+    <span class="entry-name">
       <code>{name}</code>{' '}
-      <span class="tag" title="Differs from the last manifest">
-        edited
-      </span>
+      {isEdited && (
+        <span class="tag" title="Differs from the last manifest">
+          edited
+        </span>
+      )}
+      {isUnsent && <span class="tag unsent">{text === null ? 'unsent removal' : 'unsent'}</span>}
+      {description !== undefined && <small class="quiet">{description}</small>}
     </span>
   )
-}
-
-function useCanEdit(): boolean {
-  const { seq } = usePointInTime()
-  return useStore(session)?.role === 'admin' && seq === undefined
 }
 
 interface EntryProps {
@@ -124,7 +135,11 @@ interface EntryProps {
   readonly text: TypedText | null | undefined
   /** Whether the declared value differs from the last manifest. */
   readonly isEdited: boolean
+  readonly isUnsent: boolean
+  readonly hints: EntryHints
   readonly canEdit: boolean
+  readonly canBeUrgent: boolean
+  readonly review: () => void
   readonly isSecret: IsSecret
   readonly edit: (key: string, text: TypedText | null | undefined) => void
   readonly discard: () => void
@@ -132,7 +147,7 @@ interface EntryProps {
 
 /** A flag has controls, unless the user asked to edit its JSON. */
 function Entry(props: EntryProps) {
-  const { name, value, text, canEdit, edit } = props
+  const { path, name, value, text, isUnsent, canEdit, canBeUrgent, edit } = props
   const [isJsonOpen, setJsonOpen] = useState(false)
   const flag = isJsonOpen && text !== undefined ? undefined : shownFlag(name, value, text)
   if (flag === undefined) {
@@ -154,7 +169,11 @@ function Entry(props: EntryProps) {
   return (
     <li>
       <EntryName {...props} />
-      <FlagCard name={name} flag={flag} change={canEdit ? change : undefined} />
+      <FlagCard {...{ name, flag, isUnsent }} change={canEdit ? change : undefined}>
+        {canBeUrgent && turnedOff(value) !== undefined && (
+          <TurnOffFlag path={path} name={name} isHidden={flagStatus(value).status === 'off'} />
+        )}
+      </FlagCard>
       <EntryActions {...props} open={openJson} />
     </li>
   )
@@ -184,8 +203,8 @@ function EntryActions({
               Remove
             </button>
           ) : (
-            <button type="button" onClick={discard}>
-              Undo
+            <button type="button" onClick={discard} aria-label={`Discard the edit of ${name}`}>
+              Discard
             </button>
           )}
         </>
@@ -195,7 +214,7 @@ function EntryActions({
 }
 
 function PlainEntry(props: EntryProps) {
-  const { path, version, name, value, text, isSecret, edit, discard } = props
+  const { path, version, name, value, text, hints, isSecret, edit, review, discard } = props
   if (text === undefined || text === null)
     return (
       <li class={text === null ? 'removed' : undefined}>
@@ -224,16 +243,24 @@ function PlainEntry(props: EntryProps) {
         name={name}
         text={text}
         isSecret={isSecret(name) || isLikelySecret(name, value) || isTypedSecret(name, text)}
+        choices={hints.choices}
         edit={next => edit(name, next)}
+        submit={review}
       />
-      <button type="button" onClick={discard}>
-        Undo
+      <button type="button" onClick={discard} aria-label={`Discard the edit of ${name}`}>
+        Discard
       </button>
     </li>
   )
 }
 
-function NewKey({ taken, add }: { readonly taken: readonly string[]; readonly add: (key: string) => void }) {
+interface NewKeyProps {
+  readonly taken: readonly string[]
+  readonly suggested: readonly string[]
+  readonly add: (key: string) => void
+}
+
+function NewKey({ taken, suggested, add }: NewKeyProps) {
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const form = event.currentTarget as HTMLFormElement
@@ -245,8 +272,11 @@ function NewKey({ taken, add }: { readonly taken: readonly string[]; readonly ad
   return (
     <form class="fields" onSubmit={submit}>
       <label>
-        New key <input name="key" />
+        New key <input name="key" list="schema-keys" autocapitalize="off" />
       </label>
+      <datalist id="schema-keys">
+        <Options of={suggested.filter(key => !taken.includes(key))} />
+      </datalist>
       <button type="submit">Add</button>
     </form>
   )

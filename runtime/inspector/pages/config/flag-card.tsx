@@ -1,3 +1,4 @@
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { type Flag, flagIn, hasTargeting } from '../../../core/manifest/flags/flag.ts'
@@ -8,7 +9,7 @@ import {
   splitText,
   withPercent,
 } from '../../../core/manifest/flags/split.ts'
-import { valueText } from '../../parts/format-text.ts'
+import { capitalize, valueText } from '../../parts/format-text.ts'
 import { type TypedText, parseTypedText } from './typed-value.ts'
 
 /** Returns a stored flag with its unapplied edit. A flag that may contain a secret is shown like any other value. */
@@ -29,14 +30,26 @@ interface FlagProps {
   readonly change: ((flag: Flag) => void) | undefined
 }
 
+interface FlagCardProps extends FlagProps {
+  /** Whether `flag` is an edit that central has not received. */
+  readonly isUnsent: boolean
+  /** Shown next to the switch. */
+  readonly children: ComponentChildren
+}
+
 /** A flag's state, variants and targeting. Its controls only prepare an edit, which the user then reviews. */
-export function FlagCard(props: FlagProps) {
-  const { name, flag } = props
+export function FlagCard(props: FlagCardProps) {
+  const { name, flag, isUnsent, children } = props
   const split = splitOf(flag)
   const fallback = flag.defaultVariant ?? "the default in the program's code"
+  const others = split ? 'unidentified users get' : 'users without a match get'
+  const audience = hasTargeting(flag) ? others : 'everyone gets'
   return (
-    <div class="flag" role="group" aria-label={`Flag ${name}`}>
-      <FlagSwitch {...props} />
+    <div class={isUnsent ? 'flag unsent' : 'flag'} role="group" aria-label={`Flag ${name}`}>
+      <div class="flag-controls">
+        <FlagSwitch {...props} />
+        {children}
+      </div>
       {flag.state === 'DISABLED' && (
         <p class="note warn">
           Programs ignore a disabled flag and use the default in their code, which may turn the feature on.
@@ -70,12 +83,7 @@ export function FlagCard(props: FlagProps) {
         </pre>
       )}
       <p class="quiet">
-        {!hasTargeting(flag)
-          ? 'Everyone gets'
-          : split
-            ? 'Unidentified users get'
-            : 'Without a match, users get'}{' '}
-        {fallback}
+        {isUnsent ? `Not applied yet. After you apply it, ${audience}` : capitalize(audience)} {fallback}
         {flag.state === 'DISABLED' && ' once the flag is enabled'}.
       </p>
     </div>

@@ -1,5 +1,7 @@
 import { FLAG_STATUS_TITLES, flagUseSuffix } from '../../../core/contract/flag-status.ts'
 import type { FlagsView, FlagUse, FlagView } from '../../../core/contract/views.ts'
+import { useCanEdit } from './use-edits.ts'
+import { TurnOffFlag } from './turn-off-flag.tsx'
 import { useResource } from '../../data/resource.ts'
 import { keyHref, namesText } from '../../parts/format-text.ts'
 import { LinkList } from '../../parts/links.tsx'
@@ -76,11 +78,15 @@ function FlagName({ flag: { key: name, paths, groups } }: { readonly flag: FlagV
 }
 
 function Groups({ name, uses }: { readonly name: string; readonly uses: readonly FlagUse[] }) {
+  const canEdit = useCanEdit()
   if (uses.length === 0) return null
   const lines = uses.map(use => (
     <div key={`${use.group}${flagUseSuffix(use)}`}>
       <a href={keyHref(use.from, name)}>{use.group}</a>
-      <span class="quiet">{flagUseSuffix(use)}</span>
+      <span class="quiet">{flagUseSuffix(use)}</span>{' '}
+      {canEdit && (use.status === 'on' || use.status === 'partial') && (
+        <TurnOffFlag path={use.from} name={name} />
+      )}
     </div>
   ))
   return (

@@ -1,9 +1,12 @@
-import { useState, useEffect } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DiffView, GroupView } from '../../../core/contract/views.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
-import { navigate } from '../../app/route.ts'
+import { openPage } from '../../app/route.ts'
 import { send, Problem, problemOf } from '../../data/api.ts'
 import { usePermissionBlocker } from '../../data/session.ts'
+import { useStore } from '../../data/store.ts'
+import { requestedReview, reviewProblem } from './unsent-bar.tsx'
+import { WhitespaceWarning } from './whitespace.tsx'
 import { Action } from '../../parts/action.tsx'
 import { EntryChanges } from '../../parts/diff.tsx'
 import { namesText, plural } from '../../parts/format-text.ts'
@@ -32,13 +35,6 @@ interface ReviewProps {
 
 /** Central is asked only after the user stops typing. */
 const DEBOUNCE_MS = 500
-
-interface EditEffectProps {
-  readonly groups: readonly GroupView[]
-  readonly start: BaseVersion
-  readonly change: Change
-  readonly isSecret: IsSecret
-}
 
 /** Shows the changes, their impact and a rehearsal before anything is sent. */
 export function Review({ start, edits, editing, isSecret, approvals }: ReviewProps) {
@@ -70,13 +66,16 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   // A secret would appear in the shell history and the process list.
   const hasSecret = open.length > 0 || changes.some(({ key, after }) => after !== undefined && isSecret(key))
   const command = hasSecret ? {} : changeCommands(set.path, body, from, message.trim(), isUrgent)
+  const effect = useEditEffect(start, reach.groups, wrong === undefined ? body : undefined)
+  useReportedProblem(set.path, disabledReason, effect)
   return (
     <section class="review">
-      <h3>Review changes</h3>
+      <ReviewHeading path={set.path} />
       <EntryChanges changes={changes} isSecret={isSecret} />
+      <WhitespaceWarning values={body.set} />
       <ConcurrentChanges changes={concurrentChanges} isSecret={isSecret} editing={editing} />
       {open.length > 0 && <SealChoice open={open} isSealing={isSealing} setSealing={setSealing} />}
-      <p>{reach.text}</p>
+      <p>{isUrgent ? URGENT_EFFECT : reach.text}</p>
       {approvals > 0 && (
         <p>This path needs {plural(approvals, 'approval')}. Select Request to start a review.</p>
       )}
@@ -109,12 +108,40 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
         </button>
       </div>
       {/* The effect loads late, and must not move the buttons. */}
-      {wrong === undefined && <EditEffect {...{ start, isSecret }} groups={reach.groups} change={body} />}
+      {wrong === undefined && <EditEffect found={effect} isSecret={isSecret} />}
     </section>
   )
 }
 
-const URGENT_EFFECT =
+/** Takes the focus when the user asks for the review. */
+function ReviewHeading({ path }: { readonly path: string }) {
+  const heading = useRef<HTMLHeadingElement>(null)
+  const isRequested = useStore(requestedReview) === path
+  useLayoutEffect(() => {
+    if (!isRequested) return
+    requestedReview.set(undefined)
+    heading.current?.focus({ preventScroll: true })
+    heading.current?.scrollIntoView()
+  }, [isRequested])
+  return (
+    <h3 ref={heading} tabIndex={-1}>
+      Review changes
+    </h3>
+  )
+}
+
+/** The review may be out of sight, so the bar repeats its problems. Schema errors are a preview's last warnings. */
+function useReportedProblem(path: string, blocker: string | undefined, effect: EditEffectResult): void {
+  const warnings = effect instanceof Problem ? [effect.message] : (effect?.warnings ?? [])
+  const warning = warnings.length > 0 ? `Warning: ${warnings.toReversed().join('; ')}` : undefined
+  const text = blocker === undefined ? warning : `Blocked: ${blocker}`
+  useLayoutEffect(() => {
+    reviewProblem.set(text === undefined ? undefined : { path, text })
+    return () => reviewProblem.set(undefined)
+  }, [path, text])
+}
+
+export const URGENT_EFFECT =
   'This change goes to all nodes at once. It does not wait for group order, soak times, windows or waves. A rejection still rolls it back.'
 
 interface ApplyActionProps extends Omit<RequestActionProps, 'title'> {
@@ -144,9 +171,22 @@ function ApplyAction({
         action.disabledReason ?? (isUrgent && message === '' ? 'an urgent change needs a message' : undefined)
       }
       effect={isUrgent ? URGENT_EFFECT : action.effect}
-      warnings={<SyntaxWarnings values={change.set} />}
+      warnings={<ValueWarnings values={change.set} />}
+      done={({ id }) => {
+        action.done()
+        openPage(`/jobs/${id}`)
+      }}
       write={{ method: 'PATCH', path: `/config${set.path}/`, query, body: change, ifMatch, message }}
     />
+  )
+}
+
+function ValueWarnings({ values }: { readonly values: Change['set'] }) {
+  return (
+    <>
+      <SyntaxWarnings values={values} />
+      <WhitespaceWarning values={values} />
+    </>
   )
 }
 
@@ -244,7 +284,7 @@ function RequestAction({
             This submits a change request for review. Nothing changes until the request is approved and
             published.
           </p>
-          <SyntaxWarnings values={change.set} />
+          <ValueWarnings values={change.set} />
         </>
       }
       command={command}
@@ -253,14 +293,21 @@ function RequestAction({
           body: { changes: [requested], submit: true, ...(title !== '' && { title }) },
         })
         done()
-        navigate(`/requests/${id}`)
+        openPage(`/requests/${id}`)
       }}
     />
   )
 }
 
-/** Shows what an unsent edit changes in each group. It previews a request, which needs no approval or publisher role. */
-function EditEffect({ start: { set, from }, groups, change, isSecret }: EditEffectProps) {
+/** Undefined while it is being computed. */
+type EditEffectResult = DiffView | Problem | undefined
+
+/** Returns what an edit changes in each group. It previews a request, which needs no approval or publisher role. */
+function useEditEffect(
+  { set, from }: BaseVersion,
+  groups: readonly GroupView[],
+  change: Change | undefined,
+): EditEffectResult {
   const body = { changes: [{ path: set.path, ...change, from }] }
   const id = JSON.stringify([body, set.version])
   // The effect is relative to each group's revision, which can change long after the ConfigSet's version.
@@ -269,6 +316,7 @@ function EditEffect({ start: { set, from }, groups, change, isSecret }: EditEffe
   )
   const [result, setResult] = useState<{ readonly id: string; readonly found: DiffView | Problem }>()
   useEffect(() => {
+    if (change === undefined) return undefined
     const superseded = new AbortController()
     const { signal } = superseded
     const preview = async (): Promise<void> => {
@@ -284,8 +332,11 @@ function EditEffect({ start: { set, from }, groups, change, isSecret }: EditEffe
       superseded.abort()
     }
   }, [id, revisions])
-  if (result?.id !== id) return <p class="quiet">Computing the effect in each group…</p>
-  const { found } = result
+  return result?.id === id ? result.found : undefined
+}
+
+function EditEffect({ found, isSecret }: { readonly found: EditEffectResult; readonly isSecret: IsSecret }) {
+  if (found === undefined) return <p class="quiet">Computing the effect in each group…</p>
   if (found instanceof Problem)
     return <p class="note warn">Cannot compute the effect in each group: {found.message}</p>
   return (

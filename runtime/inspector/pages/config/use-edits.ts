@@ -1,15 +1,19 @@
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { EntryDiff } from '../../../core/contract/views.ts'
 import { useStoredDraft } from '../../data/stored-drafts.ts'
+import { session } from '../../data/session.ts'
+import { useStore } from '../../data/store.ts'
 import { usePointInTime } from '../../data/point-in-time.ts'
 import {
   rebasedBaseline,
   changedSince,
   combined,
+  draftName,
   initialText,
   partOf,
   type Draft,
   type Edits,
+  unsentKeys,
   withoutSecrets,
 } from './edits.ts'
 import type { IsSecret } from './secrets.ts'
@@ -18,6 +22,7 @@ import type { BaseVersion } from './base-version.tsx'
 
 export interface Editing {
   readonly edits: Edits
+  readonly unsent: readonly string[]
   readonly dropped: Draft['dropped']
   /** Concurrent changes to the edited keys. */
   readonly concurrentChanges: readonly EntryDiff[]
@@ -37,9 +42,9 @@ export interface Editing {
 
 const NONE: Draft = { edits: {}, begun: {}, dropped: [] }
 
-/** Returns the name of a ConfigSet's stored draft. */
-export function draftName(path: string): string {
-  return `edits${path}`
+export function useCanEdit(): boolean {
+  const { seq } = usePointInTime()
+  return useStore(session)?.role === 'admin' && seq === undefined
 }
 
 /** A reload discards the edits of possible secrets, so the browser asks first. */
@@ -84,6 +89,7 @@ export function useEdits({ set: { path, items }, from, isLoaded }: BaseVersion, 
   useUnloadPrompt(withoutSecrets(touched(Object.keys(edits)), isSecret).dropped.length > 0)
   return {
     edits,
+    unsent: unsentKeys(current),
     dropped,
     concurrentChanges: isLoaded ? changedSince(baseline, items) : [],
     edit(key, text) {

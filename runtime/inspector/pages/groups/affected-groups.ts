@@ -1,6 +1,7 @@
 import type { GroupView } from '../../../core/contract/views.ts'
+import { upstreamOf } from '../../../core/kinds/group/order.ts'
 import { useAll } from '../../app/list.ts'
-import { plural } from '../../parts/format-text.ts'
+import { namesText, plural } from '../../parts/format-text.ts'
 
 /** Maximum number of groups named. The rest are only counted. */
 const NAMED_MAX = 10
@@ -23,13 +24,31 @@ export function useAffectedGroups(isReached: (group: GroupView) => boolean): Aff
   }
   const groups = data.items.filter(isReached)
   if (groups.length === 0) return { groups, text: 'This change affects no group, so no rollout starts.' }
-  // A node can be in several groups, so the counts have no meaningful sum.
-  const named = groups
-    .slice(0, NAMED_MAX)
-    .map(({ name, policy, counts }) => `${name} (${plural(counts.nodes, 'node')}, policy ${policy})`)
+  const afterOf = new Map(data.items.map(({ name, after }) => [name, after?.groups ?? []]))
+  const affected = new Set(groups.map(({ name }) => name))
+  // A group has more upstream groups than each of them has, so this is the order of the plan.
+  const ordered = groups
+    .map(group => ({
+      group,
+      upstream: upstreamOf(group.name, name => afterOf.get(name) ?? []).filter(name => affected.has(name)),
+    }))
+    .toSorted((a, b) => a.upstream.length - b.upstream.length)
+  const named = ordered.slice(0, NAMED_MAX)
+  const first = named.filter(({ upstream }) => upstream.length === 0).map(({ group }) => groupText(group))
+  const waits = named
+    .filter(({ upstream }) => upstream.length > 0)
+    .map(({ group, upstream }) => {
+      const soak = group.after?.soak === undefined ? '' : `, and then for a soak of ${group.after.soak}`
+      return `${groupText(group)} waits for ${namesText(upstream)}${soak}.`
+    })
   const others = groups.length - named.length
-  const names = [...named, ...(others > 0 ? [plural(others, 'more group')] : [])].join(', ')
-  return { groups, text: `A rollout starts in ${names}.` }
+  const rest = others > 0 ? [`The change also affects ${plural(others, 'more group')}.`] : []
+  return { groups, text: [`A rollout starts in ${first.join(', ')}.`, ...waits, ...rest].join(' ') }
+}
+
+/** A node can be in several groups, so the counts have no meaningful sum. */
+function groupText({ name, policy, counts }: GroupView): string {
+  return `${name} (${plural(counts.nodes, 'node')}, policy ${policy})`
 }
 
 /** Returns a group's ConfigSets, including those of its overrides. */

@@ -7,7 +7,14 @@ import { namesText, pathHref, plural } from '../../parts/format-text.ts'
 import { isTypedSecret, type TypedText, parseTypedText } from '../config/typed-value.ts'
 import { ResourceForm } from './resource-form.tsx'
 import { documentOf } from './documents.ts'
-import { TypeSelect } from '../config/value-field.tsx'
+import { ONE_LINE_HINT, submitOnEnter } from '../config/editor/text-input.tsx'
+import { syntaxOf } from '../config/editor/syntax.ts'
+import { WhitespaceNotice } from '../config/whitespace.tsx'
+import { type EntryHints, hintsOf } from '../config/entry-hints.ts'
+import { useAll } from '../../app/list.ts'
+import { type NamespaceSpec, schemaPathFor } from '../../../core/governance/vocabulary.ts'
+import type { Schema } from '../../../core/manifest/json-schema.ts'
+import { ChoiceSelect, TypeSelect } from '../config/value-field.tsx'
 
 interface Row extends TypedText {
   readonly key: string
@@ -36,6 +43,7 @@ export function NewSet() {
     keep(next, { ...next, rows })
   }
   const path = draft.path.trim()
+  const schema = useSchemaOfNewSet(path)
   const rows = draft.rows.filter(({ key, text }) => key !== '' || text !== '')
   const entries = rows.flatMap(row => {
     const read = parseTypedText(row)
@@ -56,11 +64,13 @@ export function NewSet() {
       <Field label="Path" hint="Example: /shop/web" value={draft.path} set={text => change({ path: text })} />
       <fieldset>
         <legend>Values</legend>
+        <small>{ONE_LINE_HINT}</small>
         {draft.rows.map((row, at) => (
           <EntryRow
             key={at}
             row={row}
             number={at + 1}
+            hints={hintsOf(schema, row.key.trim())}
             edit={next => change({ rows: draft.rows.with(at, next) })}
             remove={() => change({ rows: draft.rows.toSpliced(at, 1) })}
           />
@@ -79,6 +89,20 @@ export function NewSet() {
       )}
     </ResourceForm>
   )
+}
+
+/** Central reports a schema only for a ConfigSet that exists. This one provides hints, and the review validates. */
+function useSchemaOfNewSet(path: string): Schema | undefined {
+  const all = useAll<NamespaceSpec & { readonly path: string }>('/namespaces').data?.items ?? []
+  const around = all
+    .filter(one => `${path}/`.startsWith(`${one.path}/`))
+    .toSorted((a, b) => b.path.length - a.path.length)
+  const inherited = around.slice(0, around.findIndex(({ inherit }) => inherit === false) + 1 || undefined)
+  const at = schemaPathFor(
+    inherited.map(spec => ({ path: spec.path, spec })),
+    path,
+  )
+  return useResource<{ readonly schema: Schema }>(at && `/schemas${at}`).data?.schema
 }
 
 function hasSecret(row: Row): boolean {
@@ -104,11 +128,13 @@ function problemIn(rows: readonly Row[]): string | undefined {
 interface EntryRowProps {
   readonly row: Row
   readonly number: number
+  readonly hints: EntryHints
   readonly edit: (row: Row) => void
   readonly remove: () => void
 }
 
-function EntryRow({ row, number, edit, remove }: EntryRowProps) {
+function EntryRow({ row, number, hints: { description, choices }, edit, remove }: EntryRowProps) {
+  const isOneLine = row.type !== 'JSON' && syntaxOf(row.key) === undefined && !row.text.includes('\n')
   return (
     <div class="form-entry">
       <input
@@ -120,20 +146,37 @@ function EntryRow({ row, number, edit, remove }: EntryRowProps) {
         value={row.key}
         onInput={event => edit({ ...row, key: event.currentTarget.value })}
       />
-      <textarea
-        aria-label={`Value ${number}`}
-        placeholder={row.isDropped === true ? 'not saved: enter it again' : 'value'}
-        class={hasSecret(row) ? 'covered' : undefined}
-        autocomplete="off"
-        spellcheck={false}
-        rows={Math.min(ROWS_MAX, row.text.split('\n').length)}
-        value={row.text}
-        onInput={event => edit({ ...row, text: event.currentTarget.value, isDropped: false })}
-      />
-      <TypeSelect of={`value ${number}`} text={row} choose={type => edit({ ...row, type })} />
+      {choices !== undefined && !hasSecret(row) ? (
+        <ChoiceSelect
+          label={`Value ${number}`}
+          text={row}
+          choices={choices}
+          edit={text => edit({ ...row, ...text, isDropped: false })}
+        />
+      ) : (
+        <>
+          <textarea
+            aria-label={`Value ${number}`}
+            placeholder={row.isDropped === true ? 'not saved: enter it again' : 'value'}
+            class={hasSecret(row) ? 'covered' : undefined}
+            autocomplete="off"
+            spellcheck={false}
+            autocapitalize="off"
+            onKeyDown={event =>
+              isOneLine && submitOnEnter(event, () => event.currentTarget.form?.requestSubmit())
+            }
+            rows={Math.min(ROWS_MAX, row.text.split('\n').length)}
+            value={row.text}
+            onInput={event => edit({ ...row, text: event.currentTarget.value, isDropped: false })}
+          />
+          <TypeSelect of={`value ${number}`} text={row} choose={type => edit({ ...row, type })} />
+        </>
+      )}
       <button type="button" aria-label={`Remove key ${number}`} onClick={remove}>
         Remove
       </button>
+      {description !== undefined && <small>{description}</small>}
+      <WhitespaceNotice name={row.key} text={row} trim={text => edit({ ...row, text })} />
     </div>
   )
 }

@@ -47,12 +47,13 @@ export function openEditor(
   host: HTMLElement,
   { label, hint, field, onEdit, onCheck }: EditorOptions,
 ): CodeEditor {
+  const hasFocus = document.activeElement === field
   const language = new Compartment()
   const view = new EditorView({
     parent: host.attachShadow({ mode: 'open' }),
     doc: field.value,
     selection: { anchor: field.selectionStart, head: field.selectionEnd },
-    scrollTo: EditorView.scrollIntoView(field.selectionEnd),
+    ...(hasFocus && { scrollTo: EditorView.scrollIntoView(field.selectionEnd) }),
     extensions: [
       lineNumbers(),
       lintGutter(),
@@ -69,6 +70,10 @@ export function openEditor(
       ]),
       language.of([]),
       EDITOR_THEME,
+      // CodeMirror ignores the page's scroll padding, which keeps the cursor clear of the bar of unsent edits.
+      EditorView.scrollMargins.of(() => ({
+        bottom: Number.parseFloat(document.documentElement.style.scrollPaddingBottom) || 0,
+      })),
       EditorView.contentAttributes.of({ 'aria-label': label, 'aria-description': hint, tabindex: '0' }),
       EditorView.updateListener.of(({ transactions, state }) => {
         if (transactions.some(one => one.docChanged && one.annotation(Transaction.addToHistory) !== false))
@@ -76,7 +81,7 @@ export function openEditor(
       }),
     ],
   })
-  if (document.activeElement === field) view.focus()
+  if (hasFocus) view.focus()
   return {
     setText(text) {
       const shown = view.state.doc.toString()

@@ -8,6 +8,7 @@ import { useEditorBundle } from './use-editor-bundle.ts'
 /** Longer text scrolls. */
 const ROWS_MAX = 20
 const HINT = 'Tab indents. Escape, then Tab leaves the editor. Ctrl-F or ⌘F searches.'
+export const ONE_LINE_HINT = 'Enter opens the review. Shift-Enter adds a line.'
 
 interface TextInputProps {
   readonly label: string
@@ -16,19 +17,22 @@ interface TextInputProps {
   readonly isMasked: boolean
   readonly isInvalid: boolean
   readonly edit: (text: string) => void
+  /** Called for Enter in a one-line value. */
+  readonly submit: () => void
 }
 
 /**
  * A textarea that becomes a code editor if its text has a syntax or several lines. Autocomplete is off so that the
  * browser does not restore a secret, and spell checking is off because some browsers do it remotely.
  */
-export function TextInput({ label, text, syntax, isMasked, isInvalid, edit }: TextInputProps) {
+export function TextInput({ label, text, syntax, isMasked, isInvalid, edit, submit }: TextInputProps) {
   const [shown, onEdit] = useEditableText(text, edit)
   const field = useRef<HTMLTextAreaElement>(null)
   const host = useRef<HTMLDivElement>(null)
   const [editor, setEditor] = useState<CodeEditor>()
   const [problem, onCheck] = useState<SyntaxProblem>()
   const bundle = useEditorBundle(editor !== undefined || syntax !== undefined || shown.includes('\n'))
+  const isOneLine = editor === undefined && syntax === undefined && !shown.includes('\n')
   // The button that opened this field is gone, so restore the keyboard focus.
   useLayoutEffect(() => {
     if (shown.includes('\n')) field.current?.setSelectionRange(0, 0)
@@ -58,7 +62,9 @@ export function TextInput({ label, text, syntax, isMasked, isInvalid, edit }: Te
           aria-invalid={isInvalid}
           class={isMasked ? 'covered' : undefined}
           autocomplete="off"
+          autocapitalize="off"
           spellcheck={false}
+          onKeyDown={isOneLine ? event => submitOnEnter(event, submit) : undefined}
           rows={Math.min(ROWS_MAX, Math.max(syntax === undefined ? 1 : 6, shown.split('\n').length))}
           value={shown}
           onInput={event => onEdit(event.currentTarget.value)}
@@ -71,6 +77,7 @@ export function TextInput({ label, text, syntax, isMasked, isInvalid, edit }: Te
           </div>
         </>
       )}
+      {isOneLine && <small class="quiet">{ONE_LINE_HINT}</small>}
       {bundle === 'failed' && (
         <div class="syntax-warning" role="status">
           The editor did not load, so there are no syntax warnings. You can still edit and submit the text.
@@ -78,6 +85,13 @@ export function TextInput({ label, text, syntax, isMasked, isInvalid, edit }: Te
       )}
     </>
   )
+}
+
+/** Makes a textarea treat Enter as an input does. An input method uses Enter to confirm its text. */
+export function submitOnEnter(event: KeyboardEvent, submit: () => void): void {
+  if (event.key !== 'Enter' || event.shiftKey || event.isComposing) return
+  event.preventDefault()
+  submit()
 }
 
 /** Converts between a value and the text of an input. The callback of any render stays valid. */
