@@ -37,7 +37,7 @@ testInBrowser('the overview lists each cause once, and its buttons resolve it', 
   await person.waitForText('2 items need attention')
   await needs.getByText(/n2: .*n2-a is configured to reject/).waitFor()
   await needs.getByRole('link', { name: 'n2', exact: true }).waitFor()
-  await needs.getByText('limit added: 250').waitFor()
+  await needs.getByText(/added\s*limit\s*250/).waitFor()
   for (const colorScheme of ['dark', 'light'] as const) {
     await page.emulateMedia({ colorScheme })
     t.deepEqual(await person.accessibilityViolations(), [])

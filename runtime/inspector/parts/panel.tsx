@@ -90,9 +90,16 @@ export function Heading({ title, kind, aside, children }: HeadingProps) {
   useEffect(() => {
     document.title = `${title} · Konorkestra`
   }, [title])
+  // A heading that waits for its data appears after the navigation, when nothing has the focus.
+  const heading = useRef<HTMLHeadingElement>(null)
+  useLayoutEffect(() => {
+    if (document.activeElement === document.body) heading.current?.focus({ preventScroll: true })
+  }, [])
   return (
     <header class="heading">
-      <h1 tabIndex={-1}>{title}</h1>
+      <h1 ref={heading} tabIndex={-1}>
+        {title}
+      </h1>
       {kind !== undefined && <span class="quiet">{kind}</span>}
       {children}
       {aside !== undefined && <span class="aside">{aside}</span>}
