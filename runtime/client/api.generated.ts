@@ -889,7 +889,7 @@ export interface Job {
     readonly evidence?: {
       /** `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed */
       readonly result: "harmed" | "tested" | "untested"
-      /** why: failed-requests, worse-requests, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, stopped */
+      /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, stopped */
       readonly basis: string
       readonly nodes: {
         /** the nodes that were offered the change */
@@ -1656,7 +1656,7 @@ export interface Rollout {
   readonly evidence?: {
     /** `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed */
     readonly result: "harmed" | "tested" | "untested"
-    /** why: failed-requests, worse-requests, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, stopped */
+    /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, stopped */
     readonly basis: string
     readonly nodes: {
       /** the nodes that were offered the change */

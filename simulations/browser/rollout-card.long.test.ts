@@ -56,7 +56,8 @@ async function inspect(t: ExecutionContext, person: InspectorUser, state: string
   for (const [view, width, colorScheme] of VIEWS) {
     await page.emulateMedia({ colorScheme })
     await page.setViewportSize({ width, height: 900 })
-    if (directory !== undefined) await page.screenshot({ path: join(directory, `${state}-${view}.png`) })
+    if (directory !== undefined)
+      await page.screenshot({ path: join(directory, `${state}-${view}.png`), fullPage: true })
     t.is(await page.evaluate('document.documentElement.scrollWidth'), width, `${state} ${view}`)
     if (view !== 'phone') t.deepEqual(await person.accessibilityViolations(), [], `${state} ${view}`)
   }
@@ -113,6 +114,7 @@ testWith('chromium')('the rollout card follows the evidence in each environment'
   await inspect(t, person, 'paused')
   await cluster.konor('rollout', 'resume', 'prod')
 
+  await shows('prod', /harmed.*Rolling back from 1 of 4 nodes/)
   await person.goTo(`/jobs/${job.id}`)
   await shows('prod', /harmed.*Rolling back from 1 of 4 nodes/)
   await inspect(t, person, 'rolling-back')

@@ -41,11 +41,18 @@ export function CurrentRollout({ group }: { readonly group: GroupView }) {
           <div class="actions">
             <GroupActions group={group.name} of={status} />
           </div>
-          {status.subject !== 'failure' && <Environments group={group} status={status} />}
+          {hasCard(group, status) && <Environments group={group} status={status} />}
         </div>
       ))}
     </>
   )
+}
+
+/** A job has one card, although it has two statuses while it rolls back. A failure has its own summary. */
+function hasCard({ statuses = [] }: GroupView, status: GroupStatus): boolean {
+  const isOfSameJob = (one: GroupStatus): boolean =>
+    one.subject !== 'failure' && (one === status || (one.job !== undefined && one.job === status.job))
+  return statuses.find(isOfSameJob) === status
 }
 
 function Environments({ group, status }: { readonly group: GroupView; readonly status: GroupStatus }) {

@@ -116,8 +116,9 @@ const IN_PROGRESS: ReadonlySet<NodeRolloutStatus> = new Set(['offered', 'stored'
 /** The counts of a wave that has not applied the change everywhere, and its deadline. */
 function Delivery({ group, rollout }: { readonly group: string; readonly rollout: RolloutView }) {
   const { wave, counts, by, until, revision } = rollout
-  const { nodes = 0, applied = 0, failed = counts['rejected'] ?? 0 } = wave ?? counts
-  const expected = wave === undefined && by === 'programs' ? (counts['programs'] ?? nodes) : nodes
+  const applied = wave?.applied ?? counts['applied'] ?? 0
+  const expected = wave?.nodes ?? counts[by === 'programs' ? 'programs' : 'nodes'] ?? 0
+  const failed = wave?.failed ?? counts['rejected'] ?? 0
   const isLacking = applied < expected
   const path = isLacking ? `${groupHref(group)}/nodes?awaited=true` : undefined
   const { items = [], next = null } =

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import { policyRunAddress } from '../../../../actors/domain/addresses.ts'
-import { isInState } from '../../../core/kernel/actor-record.ts'
+import { contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import { TestFleet } from '../../../core/leader/scenarios/lost-nodes.test.kit.ts'
 import { PollPacer } from './poll-pacer.ts'
 import { watchWaitingRollouts } from './watch-waiting.ts'
@@ -48,6 +48,20 @@ test('only a changed verdict is journaled, and a suspicion refuses a promotion',
   await t.throwsAsync(fleet.control('promote'), { message: /requests may be worse/ })
   t.is(await serve([]), 1)
   await t.notThrowsAsync(fleet.control('promote'))
+})
+
+test('a suspicion from before a pause ends when the requests recover', async t => {
+  const { fleet, core, serve } = await waiting(t)
+  const judgement = () => contextOf(core.record(policyRunAddress('fleet', 2))).requests?.judgement
+  const latest = { changed: { total: 50, failed: 50 }, unchanged: { total: 50, failed: 0 } }
+  core.verdict = 'inconclusive'
+  core.checkFields = { requests: { latest, finding: '', isUnjudged: false, judgement: 'suspect' } }
+  await fleet.control('promote')
+  await fleet.load(...fleet.offered)
+  await fleet.control('pause')
+  t.is(judgement(), 'suspect')
+  await serve([])
+  t.is(judgement(), 'passed')
 })
 
 test('lasting failures roll a waiting rollout back, unless a user has paused it', async t => {

@@ -2,7 +2,7 @@ import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import type { AlertView } from '../../../core/contract/analytics-views.ts'
 import type { CaseView } from '../../../core/contract/overview-views.ts'
 import type { StateReads, Pause } from '../../../core/contract/reads.ts'
-import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
+import type { GroupNodeView, GroupView, RolloutView } from '../../../core/contract/views.ts'
 import { waveText } from '../../../core/contract/wave-text.ts'
 import type { NeedKind } from '../../../core/contract/need-kinds.ts'
 import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
@@ -42,11 +42,7 @@ export async function describeGroups<Description>(
 /** Returns a group's most urgent case, if any. A group has at most one. */
 export function groupCase(reads: StateReads, group: GroupView): Case | undefined {
   const { name, state, rollout, candidate, committed, wentBack: rolledBack } = group
-  const one = (kind: NeedKind, view: Omit<CaseView, 'name'>): Case => ({
-    kind,
-    cause: view.job ?? name,
-    view: { name, ...(committed && { committed: committed.revision }), ...view },
-  })
+  const one = caseMaker(group)
   const heldStatus = statusOf(group, 'held')
   if (state === 'degraded') {
     const failure = statusOf(group, 'failure')
@@ -59,30 +55,7 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
       ...(job && { job }),
     })
   }
-  if (rollout !== undefined && candidate !== undefined) {
-    const { revision, job, startedAt: at, waitsFor } = rollout
-    const { needsPerson, actions = [] } = statusOf(group, 'rollout') ?? {}
-    const refusing =
-      (rollout.counts['rejected'] ?? 0) > 0 ? listNodeFindings(reads, name, refusalOf(revision)) : undefined
-    const decisions = actions.filter(action => action !== 'pause' && (needsPerson || action !== 'promote'))
-    const about = { revision, job, at, ...actionFields(decisions) }
-    const isLost = hasLostNodes(rollout.waitCause)
-    if (refusing === undefined && hasHarmedRequests(rollout.evidence))
-      return one('rollout-harmed', {
-        ...about,
-        reason: rollout.requestFinding ?? '',
-        ...actionFields(decisions.filter(action => action !== 'promote')),
-        ...(needsPerson && waitsFor !== undefined && { waits: waitsFor }),
-      })
-    // A freeze is reported once, not for each group that it blocks.
-    if (!needsPerson)
-      return refusing === undefined ? undefined : one('rollout-refused', { ...about, ...refusing })
-    const why = state === 'paused' && !isLost ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
-    const waits = `${progressText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`
-    return refusing === undefined
-      ? one('rollout-waits', { ...about, reason: waits })
-      : one('rollout-refused', { ...about, ...refusing, waits })
-  }
+  if (rollout !== undefined && candidate !== undefined) return rolloutCase(reads, group, rollout)
   const paused = group.statuses?.find(({ subject, needsPerson }) => subject === 'pending' && needsPerson)
   if (paused?.job !== undefined)
     return one('rollout-waits', {
@@ -107,6 +80,41 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
   if (committed === null || group.counts.has >= group.counts.live) return undefined
   const drift = listNodeFindings(reads, name, driftOf(committed.revision))
   return drift === undefined ? undefined : one('group-drifted', drift)
+}
+
+function caseMaker({ name, committed }: GroupView): (kind: NeedKind, view: Omit<CaseView, 'name'>) => Case {
+  return (kind, view) => ({
+    kind,
+    cause: view.job ?? name,
+    view: { name, ...(committed && { committed: committed.revision }), ...view },
+  })
+}
+
+function rolloutCase(reads: StateReads, group: GroupView, rollout: RolloutView): Case | undefined {
+  const { name, state } = group
+  const one = caseMaker(group)
+  const { revision, job, startedAt: at, waitsFor } = rollout
+  const { needsPerson, actions = [] } = statusOf(group, 'rollout') ?? {}
+  const refusing =
+    (rollout.counts['rejected'] ?? 0) > 0 ? listNodeFindings(reads, name, refusalOf(revision)) : undefined
+  const decisions = actions.filter(action => action !== 'pause' && (needsPerson || action !== 'promote'))
+  const about = { revision, job, at, ...actionFields(decisions) }
+  const isLost = hasLostNodes(rollout.waitCause)
+  if (refusing === undefined && hasHarmedRequests(rollout.evidence))
+    return one('rollout-harmed', {
+      ...about,
+      reason: rollout.requestFinding ?? '',
+      ...actionFields(decisions.filter(action => action !== 'promote')),
+      ...(needsPerson && waitsFor !== undefined && { waits: waitsFor }),
+    })
+  // A freeze is reported once, not for each group that it blocks.
+  if (!needsPerson)
+    return refusing === undefined ? undefined : one('rollout-refused', { ...about, ...refusing })
+  const why = state === 'paused' && !isLost ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
+  const waits = `${progressText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`
+  return refusing === undefined
+    ? one('rollout-waits', { ...about, reason: waits })
+    : one('rollout-refused', { ...about, ...refusing, waits })
 }
 
 const VERBS = ['abort', 'retry', 'keep', 'resume', 'promote'] as const

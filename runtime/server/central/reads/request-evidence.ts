@@ -22,7 +22,8 @@ export function requestFindingField({
   wave = 1,
   pauseReason,
 }: PolicyContext): Pick<RolloutView, 'requestFinding'> {
-  if (requests?.status === 'suspect') return { requestFinding: requests.finding }
+  if (requests?.status === 'suspect' || requests?.judgement === 'suspect')
+    return { requestFinding: requests.finding }
   if (requests === undefined || pauseReason !== undefined) return {}
   // The first check runs as the bake starts, when even a busy wave has served no requests.
   const isKnown = requests.samples.at(-2)?.wave === wave

@@ -53,7 +53,7 @@ test('a canary that fails requests is harmed before its rollback, while paused, 
   t.like(need(), { kind: 'rollout-harmed', view: { reason: finding } })
   t.is(fleet.alerts, '')
   await fleet.control('pause')
-  t.like(group().rollout?.evidence, harmed)
+  t.like(group().rollout, { evidence: harmed, requestFinding: finding })
   await fleet.control('resume')
   judge('failed', counted(50, 50))
   await fleet.load(...fleet.offered)
@@ -83,6 +83,23 @@ for (const [basis, verdict, requests, uses] of [
     t.like(group().rollout?.evidence, { result: 'untested', basis })
     t.is(need(), undefined)
   })
+
+test('a warning is not tested, and adds no second item to its alert', async t => {
+  const { group, need } = await start(t, 'passed', { ...counted(50, 0), warning: 'app refused 90%' })
+  t.like(group().rollout?.evidence, { result: 'harmed', basis: 'warning' })
+  t.is(need(), undefined)
+})
+
+test('a rejection is harm, and an abort leaves a change untested', async t => {
+  const rejected = await start(t, 'passed', counted(50, 0))
+  const { core, offered, revision } = rejected.fleet
+  await core.rejected('fleet', revision, ...offered)
+  await core.quiet()
+  t.like(rejected.ofJob(), { result: 'harmed', basis: 'rejections' })
+  const aborted = await start(t, 'passed', counted(50, 0))
+  await aborted.fleet.control('abort')
+  t.like(aborted.ofJob(), { result: 'untested', basis: 'stopped' })
+})
 
 test('only the waves that add nodes have a size', async t => {
   const sizesOf = async (size: number) =>

@@ -52,8 +52,7 @@ export function evidenceOf(view: StateView, group: string, revision: number): Ro
 function harmOf(view: StateView, rollout: RolloutContext, run: PolicyContext): EvidenceBasis | undefined {
   const { requests, verdict } = run
   const cause = parseCause(rollout.reason, rollout.refusals)
-  const hasWarning = REQUEST_WARNINGS.some(name => requests?.[name] !== undefined)
-  if (isCausedByRequests(cause) || requests?.judgement === 'suspect' || hasWarning) {
+  if (isCausedByRequests(cause) || requests?.judgement === 'suspect') {
     // The judge also finds refusals, slow answers and broken routes, which the counts do not show.
     const { changed, unchanged } = sumOf(newestSamples(requests).slice(-HALF_MINUTE))
     const failsMore =
@@ -64,7 +63,8 @@ function harmOf(view: StateView, rollout: RolloutContext, run: PolicyContext): E
   // A process that does not answer in time is no evidence of harm.
   const isRejected = parseRejections(rollout.refusals ?? []).some(({ code }) => code !== 'unacknowledged')
   if (isRejected && (rollout.counts.rejected > 0 || cause !== undefined)) return 'rejections'
-  return rollout.committed && hasFailedSince(view, rollout) ? 'failure-after-commit' : undefined
+  if (rollout.committed && hasFailedSince(view, rollout)) return 'failure-after-commit'
+  return REQUEST_WARNINGS.some(name => requests?.[name] !== undefined) ? 'warning' : undefined
 }
 
 function hasFailedSince(view: StateView, { group: name, revision, job }: RolloutContext): boolean {

@@ -77,7 +77,6 @@ export function rolloutView(
     freezeOf(view) !== null ? undefined : firstDueMs([record, ...(run === undefined ? [] : [run])])
   const until =
     dueMs === undefined ? undefined : isoTime(finishing?.untilMs ?? now.wallMs + dueMs - now.timeMs)
-  const evidence = evidenceOf(view, group.name, revision)
   return {
     revision,
     state: rollout.paused ? 'paused' : stateText(record),
@@ -100,7 +99,7 @@ export function rolloutView(
     ...(rollout.cohort === undefined ? {} : { wave: waveView(view, rollout, rollout.cohort) }),
     ...(waiting === undefined ? {} : { waitsFor: waiting.text }),
     ...(running && requestFindingField(contextOf(running))),
-    ...(evidence && { evidence, waveSizes: waveSizes(view, rollout, evidence.nodes) }),
+    ...evidenceFields(view, rollout),
     ...(waiting?.cause && { waitCause: waiting.cause }),
     ...(group.candidate !== null &&
     (freezeOf(view) !== null ||
@@ -112,6 +111,14 @@ export function rolloutView(
     startedAt: isoTime(rollout.startedAtMs),
     ...(until === undefined ? {} : { until, deadlineAt: until }),
   }
+}
+
+function evidenceFields(
+  view: StateView,
+  rollout: RolloutContext,
+): Pick<RolloutView, 'evidence' | 'waveSizes'> {
+  const evidence = evidenceOf(view, rollout.group, rollout.revision)
+  return evidence === undefined ? {} : { evidence, waveSizes: waveSizes(view, rollout, evidence.nodes) }
 }
 
 /** Processes that count requests finish their bakes just after the policy's timer. They do not block it yet. */
