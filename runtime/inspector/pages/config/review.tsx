@@ -1,5 +1,6 @@
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { DiffView, GroupView } from '../../../core/contract/views.ts'
+import { unreplacedWarnings } from '../../../core/contract/preview-warnings.ts'
 import { isLikelySecret } from '../../../core/manifest/detect-secrets.ts'
 import { openPage } from '../../app/route.ts'
 import { send, Problem, problemOf } from '../../data/api.ts'
@@ -132,7 +133,7 @@ function ReviewHeading({ path }: { readonly path: string }) {
 
 /** The review may be out of sight, so the bar repeats its problems. Schema errors are a preview's last warnings. */
 function useReportedProblem(path: string, blocker: string | undefined, effect: EditEffectResult): void {
-  const warnings = effect instanceof Problem ? [effect.message] : (effect?.warnings ?? [])
+  const warnings = effect instanceof Problem ? [effect.message] : unreplacedWarnings(effect ?? {})
   const warning = warnings.length > 0 ? `Warning: ${warnings.toReversed().join('; ')}` : undefined
   const text = blocker === undefined ? warning : `Blocked: ${blocker}`
   useLayoutEffect(() => {
