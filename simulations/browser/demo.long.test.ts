@@ -1,4 +1,7 @@
+import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { dirname, join } from 'node:path'
 import { ChildProgram } from '../kit/child-program.test.kit.ts'
 import { tempDir } from '../kit/temp-dir.test.kit.ts'
@@ -18,6 +21,14 @@ testInBrowser(
     t.notRegex(commands.join('\n'), /#/, 'an interactive zsh has no comments')
 
     // The second terminal is outside the clone, and its user has selected another cluster.
+    const strayRequests: unknown[] = []
+    const prod = createServer((request, response) => {
+      strayRequests.push(request.url)
+      response.writeHead(403).end()
+    })
+    await once(prod.listen(0, '127.0.0.1'), 'listening')
+    t.teardown(() => void prod.close())
+    const prodUrl = `http://127.0.0.1:${(prod.address() as AddressInfo).port}`
     const home = tempDir(t)
     const env = {
       HOME: home,
@@ -30,7 +41,7 @@ testInBrowser(
       const shell = new ChildProgram(t, 'bash', ['-c', `${source}\n${line}`], { cwd: home, env })
       return { code: (await shell.exited).code, output: shell.stdout + shell.stderr }
     }
-    await paste('konor context set prod --url http://127.0.0.1:1 && konor context use prod')
+    await paste(`konor context set prod --url ${prodUrl} && konor context use prod`)
     const contexts = readFileSync(contextsFile, 'utf8')
 
     const browser = await openBrowser(t, chromium)
@@ -69,6 +80,7 @@ testInBrowser(
       .first()
       .waitFor()
 
+    t.deepEqual(strayRequests, [])
     t.is(readFileSync(contextsFile, 'utf8'), contexts)
     t.is((await program.stop()).code, 0)
     t.false(existsSync(dirname(source.replace('source ', ''))))
