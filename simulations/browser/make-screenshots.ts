@@ -39,6 +39,7 @@ async function photographDemo(run: TeardownContext, browser: Browser): Promise<v
   await setScreen(page, 960)
   await page.goto(links.group)
   await page.getByText('acne', { exact: true }).first().waitFor()
+  await page.getByText('harmed', { exact: true }).first().waitFor()
   const timeline = page.getByRole('region', { name: /^Rollout of revision/ })
   await timeline.getByText('Failed requests').waitFor()
   // Both pictures end above the timeline's list of events, which repeats the reason.
