@@ -9,6 +9,7 @@ import { avaCommand, computingCommand } from './run-queue.mjs'
  */
 const TESTS = [
   ['environments', 'simulations/end-to-end/manual-path'],
+  ['platforms', 'simulations/end-to-end/platforms'],
   ['git', 'simulations/end-to-end/production-example'],
   ['demo', 'simulations/browser/demo'],
   ['doctor', 'simulations/doctor/real-servers'],

@@ -5,9 +5,9 @@ import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync } from 'nod
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
+import { LIBRARIES } from './shipped-libraries.mjs'
 import { ARCH, copy, link, put, run, runAsync } from './tools.mjs'
 
-const LIBRARIES = ['libc6', 'libgcc-s1', 'libstdc++6']
 const USER = 1000
 const OCI = 'application/vnd.oci.image'
 
@@ -21,7 +21,7 @@ export async function writeImages(build, trees) {
 function systemTree({ work }) {
   const [downloads, root] = [join(work, 'libraries'), join(work, 'system')]
   mkdirSync(downloads)
-  run('apt-get', ['download', ...LIBRARIES], downloads)
+  run('apt-get', ['download', ...Object.keys(LIBRARIES)], downloads)
   for (const file of readdirSync(downloads)) {
     run('dpkg-deb', ['--extract', file, root], downloads)
     // Vulnerability scanners read the image's packages and versions from here.

@@ -23,7 +23,7 @@ export async function writeDeb(build, tree) {
     Architecture: ARCH,
     Maintainer: 'The authors of Konorkestra',
     'Installed-Size': Number.parseInt(run('du', ['-sk', root]), 10),
-    Depends: `libc6 (>= ${tree.glibc}), libstdc++6, passwd, procps`,
+    Depends: 'passwd, procps',
     ...(replaces === undefined
       ? {}
       : { Suggests: 'git', Provides: replaces, Conflicts: replaces, Replaces: replaces }),
@@ -47,7 +47,7 @@ export async function writeDeb(build, tree) {
 }
 
 export async function writeRpm(build, tree) {
-  const { name, summary, replaces, root, home, services } = tree
+  const { name, summary, replaces, root, folder, services } = tree
   const top = join(build.work, `${name}.rpm`)
   // RPM removes a replaced package after the new package's `%post` and before its `%posttrans`.
   const script = call => scriptOf(tree, call).replaceAll('%', '%%')
@@ -55,7 +55,7 @@ export async function writeRpm(build, tree) {
     ...readdirSync(join(root, 'usr/bin')).map(program => `/usr/bin/${program}`),
     ...services.map(service => `/usr/lib/systemd/system/${service}.service`),
     `/usr/share/doc/${name}`,
-    ...(home === undefined ? [] : [home]),
+    folder,
   ]
   put(
     join(top, 'spec'),
@@ -65,7 +65,7 @@ Release: 1
 Summary: ${summary}
 License: MIT
 AutoReqProv: no
-Requires: glibc >= ${tree.glibc}, libstdc++, /usr/sbin/useradd, /usr/bin/kill
+Requires: /usr/sbin/useradd, /usr/bin/kill
 ${replaces === undefined ? '' : `Conflicts: ${replaces}\nSuggests: git`}
 %description
 ${summary}.

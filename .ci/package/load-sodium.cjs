@@ -2,8 +2,9 @@
 // written to a private folder, loaded, and removed. The unit's cache folder comes first, since /tmp may be `noexec`.
 const { mkdtempSync, rmSync, statSync, writeFileSync } = require('node:fs')
 const { tmpdir } = require('node:os')
-const { join } = require('node:path')
+const { join, resolve } = require('node:path')
 const { getRawAsset } = require('node:sea')
+const { parseArgs } = require('node:util')
 
 function loadIn(parent) {
   const folder = mkdtempSync(join(parent, 'konor-sodium-'))
@@ -28,9 +29,15 @@ function cacheFolder() {
   }
 }
 
+/** An image without /tmp has no other folder to write to. */
+function dataFolder() {
+  const { data } = parseArgs({ options: { data: { type: 'string' } }, strict: false }).values
+  return typeof data === 'string' ? resolve(data) : process.env.KONOR_DATA
+}
+
 function load() {
   const failures = []
-  for (const parent of [cacheFolder(), tmpdir(), process.env.KONOR_DATA].filter(Boolean))
+  for (const parent of [cacheFolder(), tmpdir(), dataFolder()].filter(Boolean))
     try {
       return loadIn(parent)
     } catch (error) {

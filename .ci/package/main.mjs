@@ -18,9 +18,11 @@ import {
 import { writeImages } from './images.mjs'
 import { writeDeb, writeRpm } from './linux-packages.mjs'
 import { agentTree, wholeTree } from './package-trees.mjs'
+import { gatherLibraries } from './shipped-libraries.mjs'
 import { buildSingleFile, fetchNode, writeDownload } from './single-file.mjs'
 import { requirePrograms } from './tools.mjs'
 
+const LINUX = ['strip', 'gcc', 'dpkg-query']
 /** The programs that each kind needs. `writeLinuxKinds` builds the kinds without `write`. */
 const KINDS = {
   npm: { needs: [], write: ({ out }) => packNpm(out) },
@@ -29,19 +31,20 @@ const KINDS = {
   java: { needs: ['mvn', 'javac', 'zip'], write: writeJava },
   chart: { needs: ['helm'], write: writeChart },
   provider: { needs: ['go', 'zip'], write: writeProvider },
-  file: { needs: ['strip'] },
-  deb: { needs: ['strip', 'tar', 'dpkg-deb'] },
-  rpm: { needs: ['strip', 'tar', 'rpmbuild'] },
-  image: { needs: ['strip', 'tar', 'apt-get', 'dpkg-deb'] },
+  file: { needs: LINUX },
+  deb: { needs: [...LINUX, 'tar', 'dpkg-deb'] },
+  rpm: { needs: [...LINUX, 'tar', 'rpmbuild'] },
+  image: { needs: [...LINUX, 'tar', 'apt-get', 'dpkg-deb'] },
 }
 
-/** These kinds share the downloaded Node and the single file. */
+/** These kinds share the downloaded Node, its libraries and the single file. */
 async function writeLinuxKinds(build, kinds) {
   const node = fetchNode(build)
-  const single = await buildSingleFile(build, node)
-  const made = kinds.includes('file') ? [writeDownload(build, single)] : []
+  const libraries = gatherLibraries(build)
+  const single = await buildSingleFile(build, node, libraries)
+  const made = kinds.includes('file') ? [writeDownload(build, single, libraries)] : []
   if (kinds.some(kind => kind !== 'file')) {
-    const trees = [agentTree(build, single), wholeTree(build, node)]
+    const trees = [agentTree(build, single, libraries), wholeTree(build, node, libraries)]
     if (kinds.includes('deb')) made.push(...trees.map(tree => writeDeb(build, tree)))
     if (kinds.includes('rpm')) made.push(...trees.map(tree => writeRpm(build, tree)))
     if (kinds.includes('image')) made.push(writeImages(build, trees))

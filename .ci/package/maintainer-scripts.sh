@@ -27,6 +27,7 @@ adopt_agent() {
   if grep -qs '^ExecStart=/usr/local/bin/konor agent ' "$drop_in" && [ -f "$copy" ] && [ ! -L "$copy" ]; then
     # The units of programs may name this path.
     ln -sf /usr/bin/konor "$copy"
+    rm -rf "$root/usr/local/lib/konor-lib"
     echo 'konor-agent now runs /usr/bin/konor from this package; /usr/local/bin/konor is a link to it.'
   fi
   if [ -f "$drop_in" ]; then

@@ -1,15 +1,17 @@
 // Builds the file trees of the two packages, laid out as installed. The Debian packages, RPM packages and images are
-// built from them.
-import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+// built from them. A tree's `folder` is the one below /usr/lib that its package owns.
+import { chmodSync, cpSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { addLibraryChoice } from './choose-libraries.mjs'
 import { packNpm } from './ecosystem-packages.mjs'
-import { requiredGlibc } from './required-glibc.mjs'
+import { assertHostGlibcSuffices } from './required-glibc.mjs'
+import { LIBRARY_FOLDER } from './shipped-libraries.mjs'
 import { copy, link, put, run } from './tools.mjs'
 
 const HOME = '/usr/lib/konorkestra'
 
 /** `konorkestra-agent`: the single executable. */
-export function agentTree({ work }, { program, licenses, sodium }) {
+export function agentTree({ work }, { program, licenses }, libraries) {
   const summary = 'Konorkestra for nodes: the agent, konor run and konor read'
   const tree = treeOf(
     work,
@@ -17,15 +19,20 @@ export function agentTree({ work }, { program, licenses, sodium }) {
     licenses,
   )
   copy(program, join(tree.root, 'usr/bin/konor'))
-  // The executable embeds libsodium as data, so its own headers do not cover it.
-  return { ...tree, glibc: requiredGlibc([tree.root, sodium]) }
+  const folder = `/usr/lib/${LIBRARY_FOLDER}`
+  cpSync(libraries.folder, join(tree.root, folder), { recursive: true })
+  return { ...tree, folder }
 }
 
 /** `konorkestra`: the npm package with its locked dependencies and a bundled Node. */
-export function wholeTree({ work }, node) {
+export function wholeTree({ work }, node, libraries) {
   const summary = 'Configuration rollouts with automatic rollback: central, agent and the full CLI'
   const about = { name: 'konorkestra', summary, services: ['konor', 'konor-agent'], verb: 'up' }
-  const tree = treeOf(work, about, `${readFileSync('LICENSE', 'utf8')}\n${node.license}`)
+  const tree = treeOf(
+    work,
+    about,
+    [readFileSync('LICENSE', 'utf8'), node.license, libraries.licenses].join('\n'),
+  )
   const home = join(tree.root, HOME)
   mkdirSync(home, { recursive: true })
   run('tar', ['-xf', packNpm(work), '--no-same-owner', '--strip-components=1'], home)
@@ -33,13 +40,16 @@ export function wholeTree({ work }, node) {
   run('npm', ['ci', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'], home)
   removeOtherPlatforms(join(home, 'node_modules'))
   copy(node.program, join(home, 'node'))
+  assertHostGlibcSuffices([home])
+  addLibraryChoice(join(home, 'node'))
+  cpSync(libraries.folder, join(home, LIBRARY_FOLDER), { recursive: true })
   for (const [name, script] of Object.entries(JSON.parse(readFileSync('package.json', 'utf8')).bin)) {
     const file = join(home, script)
     put(file, readFileSync(file, 'utf8').replace(/^#!.*/, `#!${HOME}/node`))
     chmodSync(file, 0o755)
     link(`../lib/konorkestra/${script}`, join(tree.root, 'usr/bin', name))
   }
-  return { ...tree, home: HOME, replaces: 'konorkestra-agent', glibc: requiredGlibc([tree.root]) }
+  return { ...tree, home: HOME, folder: HOME, replaces: 'konorkestra-agent' }
 }
 
 function treeOf(work, about, licenses) {

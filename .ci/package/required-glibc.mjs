@@ -1,10 +1,11 @@
-// Derives the glibc version that a package needs from its binaries.
+// Checks that the binaries work on each host that the executables' entry point accepts.
 import { lstatSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { HOST_GLIBC } from './choose-libraries.mjs'
 import { run } from './tools.mjs'
 
-/** Returns the newest glibc version that a program or native module in these files and folders requires. */
-export function requiredGlibc(paths) {
+/** Throws if a program or native module in these files and folders requires a newer glibc than `HOST_GLIBC`. */
+export function assertHostGlibcSuffices(paths) {
   const versions = paths
     .flatMap(filesIn)
     // Node never loads the binaries for the Bare runtime.
@@ -12,7 +13,9 @@ export function requiredGlibc(paths) {
     .filter(file => readFileSync(file).toString('latin1', 0, 4) === '\u007FELF')
     .flatMap(file => run('objdump', ['--private-headers', file]).match(/(?<=\bGLIBC_)\d[\d.]*/g) ?? [])
   if (versions.length === 0) throw new Error(`no binary in ${paths.join(', ')} names a glibc version`)
-  return versions.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true })).at(-1)
+  const newer = versions.find(version => version.localeCompare(HOST_GLIBC, 'en', { numeric: true }) > 0)
+  if (newer !== undefined)
+    throw new Error(`a binary in ${paths.join(', ')} needs glibc ${newer}: raise HOST_GLIBC`)
 }
 
 function filesIn(path) {

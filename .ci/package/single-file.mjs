@@ -8,11 +8,13 @@ import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'
 import { bundleScript } from '../bundle-programs.mjs'
 import { licenseOf } from '../package-licenses.mjs'
-import { requiredGlibc } from './required-glibc.mjs'
+import { addLibraryChoice } from './choose-libraries.mjs'
+import { assertHostGlibcSuffices } from './required-glibc.mjs'
+import { LIBRARY_FOLDER } from './shipped-libraries.mjs'
 import { copy, put, run } from './tools.mjs'
 
 /** Node 25 and later need libatomic, which minimal installations lack. */
-const NODE_VERSION = '24.24.0'
+export const NODE_VERSION = '24.24.0'
 const POSTJECT_VERSION = '1.0.0-alpha.6'
 /** The sentinel from Node's documentation that marks an embedded script. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'
@@ -28,8 +30,8 @@ export function fetchNode({ work }) {
   return { program, license, postject: join(tools, 'node_modules/postject/dist/cli.js') }
 }
 
-/** Returns the paths of the executable and its native module, and the licenses of everything in it. */
-export async function buildSingleFile({ work, version }, node) {
+/** Returns the path of the executable, and the licenses of everything in it. */
+export async function buildSingleFile({ work, version }, node, libraries) {
   const [main, blob, config, program] = ['main.js', 'blob', 'sea.json', 'konor'].map(name => join(work, name))
   const packages = new Set()
   await bundleScript('runtime/cli/single-file-main.ts', main, {
@@ -45,12 +47,17 @@ export async function buildSingleFile({ work, version }, node) {
   const licenses = [
     readFileSync('LICENSE', 'utf8'),
     node.license,
+    libraries.licenses,
     ...[...packages].toSorted((a, b) => (a < b ? -1 : 1)).map(licenseOf),
   ]
   const assets = {
     'konor-agent.service': resolve('docs/install/konor-agent.service'),
     sodium: resolve(`node_modules/sodium-native/prebuilds/linux-${process.arch}/sodium-native.node`),
+    ...Object.fromEntries(
+      libraries.names.map(name => [`${LIBRARY_FOLDER}/${name}`, join(libraries.folder, name)]),
+    ),
   }
+  assertHostGlibcSuffices([node.program, assets.sodium])
   put(
     config,
     JSON.stringify({
@@ -64,10 +71,11 @@ export async function buildSingleFile({ work, version }, node) {
   run(node.program, ['--experimental-sea-config', config], work)
   copy(node.program, program)
   run(node.program, [node.postject, program, 'NODE_SEA_BLOB', blob, '--sentinel-fuse', FUSE])
+  addLibraryChoice(program)
   const reported = run(program, ['--version']).trim()
   if (reported !== version)
     throw new Error(`the single-file binary reports version ${reported} instead of ${version}`)
-  return { program, sodium: assets.sodium, licenses: licenses.join(`\n${'-'.repeat(80)}\n`) }
+  return { program, licenses: licenses.join(`\n${'-'.repeat(80)}\n`) }
 }
 
 /**
@@ -103,13 +111,18 @@ function inlineEverything(version, packages) {
 }
 
 /** Writes the self-extracting `konor-linux-ARCH` and its licenses. */
-export async function writeDownload({ out }, { program, licenses, sodium }) {
+export async function writeDownload({ out }, { program, licenses }, libraries) {
   const bytes = readFileSync(program)
+  const extractions = libraries.names.map(name => {
+    const library = readFileSync(join(libraries.folder, name))
+    const start = bytes.indexOf(library)
+    if (start < 0) throw new Error(`the single-file binary does not embed ${name} unchanged`)
+    return `extract ${name} ${start + 1} ${library.length}`
+  })
   const template = readFileSync('.ci/package/unpack.sh', 'utf8')
   const head = template
     .replace('@DIGEST@', createHash('sha256').update(bytes).digest('hex').slice(0, 16))
-    .replaceAll('@NODE_GLIBC_MINOR@', requiredGlibc([program]).split('.')[1])
-    .replace('@GLIBC@', requiredGlibc([program, sodium]))
+    .replace('@EXTRACT@', extractions.join(' && '))
     .replace('@FIRST_LINE@', String(template.split('\n').length))
   const packed = await promisify(gzip)(bytes)
   put(join(out, `konor-linux-${process.arch}`), Buffer.concat([Buffer.from(head), packed]), 0o755)

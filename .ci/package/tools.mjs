@@ -8,6 +8,8 @@ const SOURCES = {
   strip: 'the Debian package binutils',
   rpmbuild: 'the Debian package rpm',
   'dpkg-deb': 'the Debian package dpkg',
+  'dpkg-query': 'the Debian package dpkg',
+  gcc: 'the Debian packages gcc and libc6-dev',
   'apt-get': 'the Debian package apt',
   python3: 'the Debian package python3-venv',
   mvn: 'the Debian package maven',

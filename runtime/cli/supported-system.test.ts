@@ -29,6 +29,6 @@ test('a native module that does not fit the system is not reported as a bug', t 
     reportError(new Error('Cannot load addon', { cause: Object.assign(new Error(message), { code }) }), false)
       .text
   t.regex(report('ERR_DLOPEN_FAILED'), /SYSTEM_UNSUPPORTED.*glibc is too old/)
-  t.regex(report('ADDON_NOT_FOUND'), /SYSTEM_UNSUPPORTED.*musl/)
+  t.regex(report('ADDON_NOT_FOUND'), /SYSTEM_UNSUPPORTED.*no binary for this system/)
   t.regex(report('EIO'), /KONOR_CLI_INTERNAL/)
 })

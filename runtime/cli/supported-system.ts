@@ -4,6 +4,9 @@ import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 /** The newest glibc that a native module requires. A test compares it with the binaries. */
 export const GLIBC_MIN = '2.34'
 const CAUSES_MAX = 4
+const LIBRARIES_HELP =
+  `The npm package needs glibc ${GLIBC_MIN} or later, or Alpine. The single executable and the packages bring their own ` +
+  'libraries. Keep their folder `konor-lib`, which `konor agent copy PATH` writes.'
 
 /** These commands and their subcommands use Unix sockets, or sync a directory. */
 const NEEDS_UNIX =
@@ -28,18 +31,18 @@ export function unsupportedSystem(thrown: unknown): KonorError | undefined {
   for (let depth = 0; depth < CAUSES_MAX && error instanceof Error; depth++, error = error.cause) {
     const problem = loadProblemOf(error)
     if (problem === undefined) continue
-    const message = `${problem}. This command needs Linux with glibc ${GLIBC_MIN} or later`
-    return new KonorError('KONOR_CLI_SYSTEM_UNSUPPORTED', message, { cause: thrown })
+    return new KonorError('KONOR_CLI_SYSTEM_UNSUPPORTED', problem, { cause: thrown, help: LIBRARIES_HELP })
   }
   return undefined
 }
 
 /** Checks the code first, because the output of a user's program can contain the same text. */
 function loadProblemOf({ code, message }: NodeJS.ErrnoException): string | undefined {
-  if (code === 'ADDON_NOT_FOUND')
-    return 'a native module has no binary for this system (Alpine and other musl systems are not supported)'
+  if (code === 'ADDON_NOT_FOUND') return 'a native module has no binary for this system'
   if (code !== 'ERR_DLOPEN_FAILED') return undefined
   if (/GLIBC_[\d.]+' not found/.test(message)) return "this system's glibc is too old"
   if (/(?:GLIBCXX|CXXABI)_[\d.]+' not found/.test(message)) return "this system's libstdc++ is too old"
-  return /Error relocating|Error loading shared library/.test(message) ? 'this system uses musl' : undefined
+  return /Error relocating|Error loading shared library/.test(message)
+    ? "a native module does not fit this system's musl"
+    : undefined
 }

@@ -38,7 +38,7 @@ test.before(async t => {
   const build = ['.ci/package/main.mjs', 'image', '--out', join(folder, 'dist')]
   await promisify(execFile)(process.execPath, build, { cwd: ROOT })
   node = await startKubernetesNode(context)
-  const base = busyboxImage(folder, 'debian:stable-slim', { libraries: true })
+  const base = busyboxImage(folder, 'debian:stable-slim')
   await node.shell(`for image in ${base} ${folder}/dist/*.image.tar; do ctr images import "$image"; done`)
 })
 test.after.always(async () => {

@@ -40,7 +40,8 @@ export type SystemProgram =
 
 /** Daemon directories that are not on every user's PATH. */
 const EXTRA_DIRECTORIES = ['/usr/local/sbin', '/usr/sbin', '/sbin']
-const TOOLS = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'konorkestra-tools')
+/** The folder that `.ci/tools.sh` fills. */
+export const TOOLS = join(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'konorkestra-tools')
 
 /**
  * Finds a system program, or returns a message for the user. Installs nothing.

@@ -48,7 +48,7 @@ spec:
             - { name: konor-socket, mountPath: /run/konor }
             - { name: konor-token, mountPath: /etc/konor, readOnly: true }
             - { name: tmp, mountPath: /tmp }
-        # Copies konor to a shared volume. The application's image needs glibc and libstdc++, so Alpine does not work.
+        # Copies konor and its libraries to a shared volume, so that it runs in any image.
         - name: konor-copy
           image: konorkestra-agent:0.8.0
           args: [agent, copy, /konor/konor]

@@ -53,7 +53,7 @@ export function declareAgentInstall(agent: CliCommand): void {
 
   agent
     .command('copy')
-    .summary('copy the single-file executable, for example into a shared volume')
+    .summary('copy the single-file executable and its folder konor-lib, for use in any Linux image')
     .argument('<path>', 'destination file or directory')
     .example('konor agent copy /shared/konor', 'Copy the executable in an init container that has no shell')
     .next('/shared/konor run --group GROUP -- COMMAND, in the application container.')

@@ -1,7 +1,7 @@
 // Implements `konor agent install`, `uninstall` and `copy`. They inspect this machine, run the steps and report the
 // result.
 import { existsSync, lstatSync, readFileSync, realpathSync, statSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import process from 'node:process'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { decodeToken } from '../../../actors/domain/token.ts'
@@ -23,7 +23,7 @@ import {
   uninstallSteps,
 } from './service-steps.ts'
 import { installServicesSteps, SERVICES, uninstallServicesSteps } from './services-unit.ts'
-import { isSingleFile, shippedUnit } from './single-file.ts'
+import { isSingleFile, LIBRARY_FOLDER, shippedUnit } from './single-file.ts'
 import { waitForJoin } from './join-status.ts'
 import { usageError } from '../arguments.ts'
 
@@ -127,14 +127,18 @@ export async function uninstallAgent(session: Session, purge: boolean, isDryRun:
   )
 }
 
-/** Copies the single-file executable to `target`, or into it if it is a folder. */
+/** Copies the single-file executable to `target`, or into it if it is a folder. Its libraries go beside it. */
 export function copyProgram(session: Session, target: string): void {
   if (!isSingleFile())
     throw usageError('cannot copy this konor: it is not the single-file executable', {
       help: 'The single-file executable is in the konorkestra-agent image and packages.',
     })
   const isFolder = statSync(target, { throwIfNoEntry: false })?.isDirectory() === true
-  runSteps(session, [{ do: 'copy', from: process.execPath, path: isFolder ? join(target, 'konor') : target }])
+  const path = isFolder ? join(target, 'konor') : target
+  runSteps(session, [
+    { do: 'unpack', path: join(dirname(path), LIBRARY_FOLDER) },
+    { do: 'copy', from: process.execPath, path },
+  ])
 }
 
 function assertRootWithSystemd(action: string): void {

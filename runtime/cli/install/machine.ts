@@ -1,7 +1,8 @@
 import { spawnSync } from 'node:child_process'
-import { chmodSync, copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { chmodSync, copyFileSync, existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { shippedLibraries } from './single-file.ts'
 
 /** Exceeds the unit's stop timeout for the agent. */
 const PROGRAM_TIMEOUT_MS = 90_000
@@ -11,6 +12,8 @@ const OUTPUT_BYTES_MAX = 16 * 1024 * 1024
 export type Step =
   | { readonly do: 'write'; readonly path: string; readonly text: string; readonly isSecret?: true }
   | { readonly do: 'copy'; readonly from: string; readonly path: string }
+  /** Writes the single executable's libraries into a folder. */
+  | { readonly do: 'unpack'; readonly path: string }
   | { readonly do: 'remove'; readonly path: string }
   | { readonly do: 'run'; readonly line: readonly [string, ...string[]] }
 
@@ -27,6 +30,9 @@ export function runStep(step: Step): void {
     if (step.do === 'run') mustRun(step.line)
     else if (step.do === 'remove') rmSync(step.path, { recursive: true, force: true })
     else if (step.do === 'copy') replace(step.path, 0o755, fresh => copyFileSync(step.from, fresh))
+    else if (step.do === 'unpack')
+      for (const [name, bytes] of shippedLibraries())
+        replace(join(step.path, name), 0o755, fresh => writeFileSync(fresh, bytes))
     else {
       const mode = step.isSecret === true ? 0o600 : 0o644
       replace(step.path, mode, fresh => writeFileSync(fresh, step.text, { mode, flag: 'wx' }))
@@ -57,12 +63,18 @@ function run([file, ...args]: readonly [string, ...string[]]) {
  * Replaces a file by atomic rename. Readers never see a partial file, and a process that runs the old file continues.
  */
 function replace(path: string, mode: number, write: (fresh: string) => void): void {
-  // The agent's user must be able to enter the folder, regardless of this shell's umask.
-  const made = mkdirSync(dirname(path), { recursive: true })
-  if (made !== undefined) chmodSync(made, 0o755)
+  makeFolder(dirname(path))
   const fresh = `${path}.new`
   rmSync(fresh, { force: true })
   write(fresh)
   chmodSync(fresh, mode)
   renameSync(fresh, path)
+}
+
+/** The agent's user must be able to enter each new folder, regardless of this shell's umask. */
+function makeFolder(path: string): void {
+  if (existsSync(path)) return
+  makeFolder(dirname(path))
+  mkdirSync(path, { recursive: true })
+  chmodSync(path, 0o755)
 }

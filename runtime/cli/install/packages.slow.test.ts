@@ -77,11 +77,11 @@ onDebian('package versions follow commit order, regardless of the hashes', t => 
     t.is(spawnSync('dpkg', ['--compare-versions', versions[index] ?? '', 'lt', later]).status, 0, later)
 })
 
-onDebian('the CLI and the docs name the glibc version that the native modules require', t => {
+onDebian('the CLI and the docs name the glibc version that the native modules require', async t => {
   const folders = ['sqlite3', 'sodium-native'].map(name => `node_modules/${name}/prebuilds/linux-x64`)
-  const module = JSON.stringify(resolve('.ci/package/required-glibc.mjs'))
-  const script = `import(${module}).then(m => console.log(m.requiredGlibc(process.argv.slice(1))))`
-  t.is(execFileSync(process.execPath, ['-e', script, ...folders], { encoding: 'utf8' }).trim(), GLIBC_MIN)
-  for (const page of ['README.md', 'docs/guides/operate/install.md'])
-    t.true(readFileSync(page, 'utf8').includes(`glibc ${GLIBC_MIN} or later`), page)
+  const { assertHostGlibcSuffices } = await import(resolve('.ci/package/required-glibc.mjs'))
+  const { HOST_GLIBC } = await import(resolve('.ci/package/choose-libraries.mjs'))
+  t.notThrows(() => assertHostGlibcSuffices(folders))
+  t.is(HOST_GLIBC, GLIBC_MIN)
+  t.true(readFileSync('docs/guides/operate/install.md', 'utf8').includes(`glibc ${GLIBC_MIN} or later`))
 })

@@ -1,5 +1,6 @@
 // Computes the steps that install and uninstall the agent as a systemd service. This module has no side effects.
 import type { Step } from './machine.ts'
+import { LIBRARY_FOLDER } from './single-file.ts'
 
 export const SERVICE = 'konor-agent'
 export const PATHS = {
@@ -12,6 +13,7 @@ export const PATHS = {
   cache: `/var/cache/${SERVICE}`,
   socket: '/run/konor/konor.sock',
   program: '/usr/local/bin/konor',
+  libraries: `/usr/local/lib/${LIBRARY_FOLDER}`,
 } as const
 
 /** Matches a `--group-socket` in the runtime directory or one folder below it. Captures that folder. */
@@ -54,7 +56,11 @@ export function installSteps(wanted: DesiredInstall, installed: Installed): read
     const options = ['--system', '--user-group', '--home-dir', PATHS.data, '--shell', '/usr/sbin/nologin']
     steps.push({ do: 'run', line: ['useradd', ...options, SERVICE] })
   }
-  if (wanted.copyFrom !== undefined) steps.push({ do: 'copy', from: wanted.copyFrom, path: PATHS.program })
+  if (wanted.copyFrom !== undefined)
+    steps.push(
+      { do: 'unpack', path: PATHS.libraries },
+      { do: 'copy', from: wanted.copyFrom, path: PATHS.program },
+    )
   // Never overwrite a packaged unit, which its package upgrades, or a unit that a user wrote.
   if (installed.hasPackagedUnit) steps.push(...withoutOwnUnit(installed))
   else if (installed.unit === undefined || isOurs(installed.unit))

@@ -1,15 +1,21 @@
 // Support for the single-file executable that `npm run package` builds: Node with the agent's script embedded.
 import { readFileSync } from 'node:fs'
+import { basename, dirname } from 'node:path'
 import process from 'node:process'
+
+/** The executable looks for this folder beside itself and in `../lib`, if the host's libraries do not fit. */
+export const LIBRARY_FOLDER = 'konor-lib'
 
 interface Embedded {
   isSea(): boolean
+  getAssetKeys(): readonly string[]
+  getRawAsset(name: string): ArrayBuffer
   getAsset(name: string, encoding: 'utf8'): string
 }
 
 function embedded(): Embedded | undefined {
   // Available since Node 22.3.
-  const sea = process.getBuiltinModule?.('node:sea') as Embedded | undefined
+  const sea = process.getBuiltinModule?.('node:sea') as unknown as Embedded | undefined
   return sea?.isSea() === true ? sea : undefined
 }
 
@@ -23,4 +29,14 @@ export function shippedUnit(): string {
     embedded()?.getAsset('konor-agent.service', 'utf8') ??
     readFileSync(new URL('../../../../docs/install/konor-agent.service', import.meta.url), 'utf8')
   )
+}
+
+/** Returns the name and the content of each file in `LIBRARY_FOLDER`. */
+export function shippedLibraries(): readonly (readonly [name: string, bytes: Uint8Array])[] {
+  const sea = embedded()
+  if (sea === undefined) return []
+  return sea
+    .getAssetKeys()
+    .filter(key => dirname(key) === LIBRARY_FOLDER)
+    .map(key => [basename(key), new Uint8Array(sea.getRawAsset(key))])
 }
