@@ -7,6 +7,7 @@ import { maskSecrets } from '../sdk/secret-mask.ts'
 import { LastLines } from './process-output.ts'
 import { healthUrlOf } from './run-command-options.ts'
 import { exitText } from './running-command.ts'
+import { commandLineOf } from './shell-command.ts'
 
 export const PROBE_TIMEOUT_MS = 5_000
 /** The pause after a success, and after a failure. A rollout may be waiting for the next success. */
@@ -124,7 +125,8 @@ function parseHealthProbe(text: string, log: AccessLog | undefined): HealthProbe
 /** Unlike the other hooks, a probe runs every few seconds, so its output is not forwarded to the program's log. */
 function probeCommand(script: string, env: NodeJS.ProcessEnv, signal: AbortSignal): ReturnType<HealthProbe> {
   return new Promise((resolve, reject) => {
-    const child = spawn('/bin/sh', ['-c', script], { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
+    const [program, ...args] = commandLineOf(script, env)
+    const child = spawn(program, args, { env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] })
     const output = new LastLines()
     const streams = [child.stdout, child.stderr]
     const kill = (): void => {

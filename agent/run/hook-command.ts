@@ -1,12 +1,14 @@
 import { KonorError, isKonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import type { OutputMask } from './output-mask.ts'
-import { RunningCommand } from './running-command.ts'
+import { isExecutableUnavailable, RunningCommand } from './running-command.ts'
+import { commandLineOf, hasShell } from './shell-command.ts'
 
 /** The time limit of `--check` and `--reload`. The rollout waits while they run. */
 const HOOK_TIMEOUT_MS = 60_000
+const NOT_FOUND = 127
 /** The exit codes of a shell for a command that is not executable or not found. */
-const NOT_RUNNABLE: ReadonlySet<unknown> = new Set([126, 127])
+const NOT_RUNNABLE: ReadonlySet<unknown> = new Set([126, NOT_FOUND])
 
 const HOOKS = {
   check: { code: 'KONOR_RUN_CHECK_FAILED', subject: 'the check' },
@@ -51,7 +53,15 @@ export async function runHook(
   script: string,
   { environment, clock, ending, outputMask, timeoutMs = HOOK_TIMEOUT_MS, wrapper = [] }: HookContext,
 ): Promise<KonorError | undefined> {
-  const running = await RunningCommand.start([...wrapper, '/bin/sh', '-c', script], environment, clock)
+  const { code, subject } = HOOKS[hook]
+  const line = [...wrapper, ...commandLineOf(script, environment)]
+  const running = await RunningCommand.start(line, environment, clock).catch((thrown: KonorError) => {
+    if (hasShell() || !isExecutableUnavailable(thrown)) throw thrown
+    // Callers treat a missing program alike with and without a shell.
+    const details = { exitCode: NOT_FOUND, timedOut: false }
+    return new KonorError(code, `${subject} failed: ${thrown.message}`, { details })
+  })
+  if (running instanceof KonorError) return running
   const kill = (): void => running.kill()
   if (ending?.aborted === true) kill()
   ending?.addEventListener('abort', kill, { once: true })
@@ -62,7 +72,6 @@ export async function runHook(
   if (exit === undefined || hook !== 'reload') kill()
   const how =
     exit === undefined ? `did not finish within ${timeoutMs / 1_000} s` : await running.describeExit()
-  const { code, subject } = HOOKS[hook]
   const details = { exitCode: exit?.code ?? null, timedOut: exit === undefined }
   return new KonorError(code, `${subject} ${outputMask?.reportable(how) ?? how}`, { details })
 }

@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs'
+import { hasShell, SHELL } from './shell-command.ts'
 
 /**
  * A minimal init script. It runs the command in its arguments, reaps orphans, forwards signals and exits with the
@@ -16,8 +16,6 @@ wait $program; late=$?
 test $late = 127 || code=$late
 exit $code`
 
-const SHELL = '/bin/sh'
-
 type Execve = (file: string, args: readonly string[], environment: NodeJS.ProcessEnv) => void
 
 /**
@@ -27,7 +25,7 @@ type Execve = (file: string, args: readonly string[], environment: NodeJS.Proces
  */
 export function reexecUnderInit(): void {
   const { execve } = process as { readonly execve?: Execve }
-  if (process.pid !== 1 || execve === undefined || !existsSync(SHELL)) return
+  if (process.pid !== 1 || execve === undefined || !hasShell()) return
   // The single executable has no script path. Node puts the invoked name in that position.
   const isSingleFile = (process.getBuiltinModule('node:sea') as { isSea(): boolean }).isSea()
   const again = [process.execPath, ...process.execArgv, ...process.argv.slice(isSingleFile ? 2 : 1)]

@@ -19,6 +19,9 @@ const SCRIPT_RUNNER = /^(?:npm|npx|yarn|pnpm|bunx?)\b/
 /** Without a handler, these signals do nothing. */
 const IGNORED_BY_DEFAULT: ReadonlySet<string> = new Set(['SIGCHLD', 'SIGCONT', 'SIGURG', 'SIGWINCH'])
 
+/** The environments of all processes exceed Node's default of 1 MiB. */
+const PS_OUTPUT_BYTES_MAX = 64 * 1024 * 1024
+
 let starts = 0
 
 /** Returns a unique value for `MARK`. */
@@ -124,7 +127,7 @@ export interface ProcessInfo {
 /** Lists all live processes, or none if the system cannot list them. `mark` is a full `NAME=value`. */
 function listProcesses(mark: string): ProcessInfo[] {
   try {
-    if (process.platform !== 'linux') return listWithPs()
+    if (process.platform !== 'linux') return listWithPs(mark)
     return readdirSync('/proc').flatMap(name =>
       /^\d+$/.test(name) ? inspectProcess(Number(name), mark) : [],
     )
@@ -193,12 +196,30 @@ function read(path: string): string {
   }
 }
 
-function listWithPs(): ProcessInfo[] {
-  const lines = execFileSync('ps', ['-Ao', 'pid=,ppid=,stat=,comm='], { encoding: 'utf8' }).split('\n')
-  return lines.flatMap(line => {
-    const [pid, parent, state, ...name] = line.trim().split(/\s+/)
+function listWithPs(mark: string): ProcessInfo[] {
+  const marked = markedByPs(mark)
+  return ps('-o', 'pid=,ppid=,stat=,comm=').flatMap(([pid, parent, state, ...name]) => {
     if (state === undefined || state.startsWith('Z')) return []
     const program = name.join(' ').replace(/^.*\//, '')
-    return [{ pid: Number(pid), parentPid: Number(parent), name: program, startTime: '', isMarked: false }]
+    const isMarked = marked.has(pid)
+    return [{ pid: Number(pid), parentPid: Number(parent), name: program, startTime: '', isMarked }]
   })
+}
+
+/** Returns the PIDs whose environment has the mark. macOS prints the environment after the command. */
+function markedByPs(mark: string): ReadonlySet<string | undefined> {
+  try {
+    const rows = ps('-E', '-o', 'pid=,command=')
+    return new Set(rows.filter(words => words.includes(mark)).map(([pid]) => pid))
+  } catch {
+    // The error holds the output, and so other programs' secrets. Without marks, descendants are still found.
+    return new Set()
+  }
+}
+
+/** Returns the words of each process's line. */
+function ps(...args: string[]): string[][] {
+  const options = { encoding: 'utf8', maxBuffer: PS_OUTPUT_BYTES_MAX, stdio: 'pipe' } as const
+  const lines = execFileSync('ps', ['-A', '-ww', ...args], options).split('\n')
+  return lines.map(line => line.trim().split(/\s+/))
 }

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import type { SecretResolver } from '../../sdk/konor-client.ts'
 import { SECRET_MAX_BYTES } from '../../sdk/read-references.ts'
+import { commandLineOf } from '../shell-command.ts'
 
 /** `EX_TEMPFAIL` of sysexits.h. */
 const TRY_AGAIN = 75
@@ -16,8 +17,10 @@ const DRAIN_MS = 500
 export function commandResolver(script: string, environment: NodeJS.ProcessEnv): SecretResolver {
   return (reference, signal) =>
     new Promise<string>((resolve, reject) => {
-      const child = spawn('/bin/sh', ['-c', script], {
-        env: { ...environment, KONOR_SECRET_REF: reference },
+      const env = { ...environment, KONOR_SECRET_REF: reference }
+      const [program, ...args] = commandLineOf(script, env)
+      const child = spawn(program, args, {
+        env,
         stdio: ['ignore', 'pipe', 'inherit'],
         // Its own process group lets a timeout kill every process of a pipeline.
         detached: true,
@@ -39,9 +42,12 @@ export function commandResolver(script: string, environment: NodeJS.ProcessEnv):
         reject(new Error(`the value is larger than ${SECRET_MAX_BYTES / 1024} KiB`))
         kill()
       })
-      child.once('error', ({ message }) =>
-        reject(new KonorError('KONOR_SECRET_UNAVAILABLE', `cannot start the --resolve command: ${message}`)),
-      )
+      child.once('error', ({ code, message }: NodeJS.ErrnoException) => {
+        const why = `cannot start the --resolve command: ${message}`
+        // As with a shell's exit codes 126 and 127, a retry would not help.
+        const isMissing = code === 'ENOENT' || code === 'EACCES'
+        reject(isMissing ? new Error(why) : new KonorError('KONOR_SECRET_UNAVAILABLE', why))
+      })
       child.once('exit', () => {
         // After a stall, the timer expires before the event loop has read the pipe.
         const drain = setTimeout(() => setImmediate(() => child.stdout.destroy()), DRAIN_MS)

@@ -5,6 +5,7 @@ import { ResolvedSecrets, type ResolvedSecretsOptions } from '../../sdk/resolved
 import type { OutputMask } from '../output-mask.ts'
 import type { RunCommandOptions } from '../run-command-options.ts'
 import { allowedReferences } from './allowed-references.ts'
+import { requireRunnable } from '../shell-command.ts'
 import { commandResolver } from './command-resolver.ts'
 import type { VaultApi } from './vault-api.ts'
 import { usesVault, withoutVaultToken } from './vault-token.ts'
@@ -90,6 +91,7 @@ async function resolversOf(
     if (script === undefined && scheme !== 'vault')
       throw new KonorError('KONOR_RUN_USAGE', '--resolve accepts vault or SCHEME=COMMAND')
     if (resolvers.has(scheme)) throw new KonorError('KONOR_RUN_USAGE', `--resolve names ${scheme} twice`)
+    requireRunnable(`--resolve ${scheme}`, script)
     if (script === undefined) {
       vault = new (await import('./vault-api.ts')).VaultApi(withToken)
       resolvers.set(scheme, (await import('./vault-resolver.ts')).vaultResolver(vault))

@@ -10,6 +10,7 @@ import {
   scrapeMetricOf,
 } from '../../../agent/run/run-command-options.ts'
 import { compileFormat } from '../../../agent/run/access-log/line-format.ts'
+import { requireRunnable } from '../../../agent/run/shell-command.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, usageError } from '../arguments.ts'
@@ -207,7 +208,9 @@ function settingsOf(line: readonly string[], command: Command) {
   if (options.dryRun) throw new KonorError('KONOR_RUN_USAGE', '--dry-run needs --services')
   parseOnChange(options.onChange)
   refuseUnusable(line, options, command)
-  if (options.health !== undefined) healthUrlOf(options.health)
+  if (options.health !== undefined && healthUrlOf(options.health) === undefined)
+    requireRunnable('--health', options.health)
+  for (const hook of ['check', 'reload', 'verify'] as const) requireRunnable(`--${hook}`, options[hook])
   if (options.scrape !== undefined) loopbackUrlOf('--scrape', options.scrape)
   scrapeMetricOf(options)
   if (options.accessLogFormat !== undefined) compileFormat(options.accessLogFormat)
