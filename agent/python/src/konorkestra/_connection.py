@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import _socket
-import fcntl
 import struct
-import termios
+import sys
 import time
 from collections import deque
 from typing import Any
@@ -13,6 +12,10 @@ from typing import Any
 from ._cbor import decode, encode
 from ._errors import KonorError
 from ._threads import new_lock
+
+if sys.platform != "win32":  # Windows has only the clients of `konorkestra.testing`, which open no connection.
+    import fcntl
+    import termios
 
 FRAME_MAX_BYTES = 2 * 1024 * 1024
 REQUEST_TIMEOUT_S = 10.0

@@ -110,7 +110,8 @@ def _leave_at_exit() -> None:
             client._leave()
 
 
-os.register_at_fork(after_in_child=_notice_fork)
+if hasattr(os, "register_at_fork"):  # Windows has no fork.
+    os.register_at_fork(after_in_child=_notice_fork)
 atexit.register(_leave_at_exit)
 sys.exit = _noting_exit(sys.exit)
 for _name in ("exit", "quit"):
