@@ -7,14 +7,14 @@ import { KONOR_MAIN, QUICK_START } from './spawn-konor.test.kit.ts'
 import type { TeardownContext } from './teardown-context.test.kit.ts'
 
 /**
- * Returns a page's `sh` blocks, each with the `text` block that directly follows it. A command with the comment
- * `# exits with code N` succeeds only with that code.
+ * Returns a page's `sh` blocks, each with the `text` block that directly follows it. A command that ends with
+ * `|| echo "exit $?, expected N"` succeeds only with that code.
  */
 export function stepsOfPage(path: string): { commands: string; output: string }[] {
   const blocks = readPage(path).matchAll(/^```sh\n(.*?)^```\n(?:\n```text\n(.*?)^```)?/gms)
   return [...blocks].map(([, commands = '', output = '']) => ({
     commands: commands.replaceAll(
-      /^(.*)# exits with code (\d+)$/gm,
+      /^(.*)\|\| echo "exit \$\?, expected (\d+)"$/gm,
       'code=0; $1|| code=$?; test $code -eq $2',
     ),
     output,

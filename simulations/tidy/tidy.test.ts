@@ -3,6 +3,7 @@ import { join } from 'node:path'
 import test from 'ava'
 import { expectNone } from './expect-none.ts'
 import { checkLinks, checkShippedLinks } from './links.ts'
+import { checkPastedCommands } from './pasted-commands.ts'
 import { asSource, findProjectRoot, readProjectFiles, sourcesOf } from './project-files.ts'
 import { checkSources, FILE_LINES_MAX } from './source-rules.ts'
 import { checkLeaks, checkLicenses, checkNames, checkReadmes, checkTop } from './tree-rules.ts'
@@ -79,6 +80,21 @@ test('shipped documents link only to shipped files', t => {
 
 test('pages, messages, comments and test titles use no retired word', t => {
   expectNone(t, 'Use the standard term (docs/reference/glossary.md):', checkVocabulary(files))
+})
+
+test('the commands in pages can be pasted on a Mac', t => {
+  expectNone(t, 'The default shell of macOS is zsh, and its tools are not GNU:', checkPastedCommands(files))
+})
+
+test('comments and GNU options are found in commands, but not in quotes or here-documents', t => {
+  const count = (path: string, block: string): number =>
+    checkPastedCommands([{ path, text: `\`\`\`sh\n${block}\n\`\`\`\n` }]).length
+  t.is(count('docs/a.md', "npm test  # quick\n# it's quick\nsed -i s/a/b/ c\ntimeout 5 a"), 4)
+  t.is(
+    count('docs/a.md', "# quick\na '# b' c#d --timeout 5m\ncat <<'END'\na: 1 # b\nEND\nsed -i.bak s/a/b/ c"),
+    0,
+  )
+  t.is(count('README.md', '# quick'), 1)
 })
 
 const found = (path: string, text: string) => checkVocabulary([{ path, text }]).length
