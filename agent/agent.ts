@@ -17,6 +17,7 @@ import { type AgentHost, nodeAgentHost } from './agent-host.ts'
 import type { AppsHost, LinkedRunner } from './central-link/central-link-options.ts'
 import { CentralLink, type CentralLinkStatus } from './central-link/central-link.ts'
 import { mustHaveToken, logIgnoredName, withTokens } from './central-link/joining.ts'
+import { Container } from './container.ts'
 import type { UpdateKind } from './groups/group-views.ts'
 import { createBundleSource, withDecryption } from './groups/bundle-source.ts'
 import { GroupHost } from './groups/group-host.ts'
@@ -70,6 +71,8 @@ export interface AgentOptions {
   readonly runner?: LinkedRunner
   /** Platform facts in addition to the detected ones. */
   readonly platform?: Readonly<Record<string, string>>
+  /** The agent serves one program and ends with it. An end without `container.stopRequested` counts as a crash. */
+  readonly isContainer?: boolean
   /** The agent version, reported to central. */
   readonly version: string
   readonly transport: LinkTransport
@@ -89,6 +92,8 @@ export interface RunningAgent {
   /** The view that local processes get, for embedded use, and each group's status, for metrics. */
   readonly groups: GroupService & Pick<GroupHost, 'groups' | 'report' | 'programs'>
   readonly link: CentralLinkStatus
+  /** Set with `isContainer`. */
+  readonly container: Pick<Container, 'stopRequested' | 'failed'> | undefined
   /** Central has rejected the node's identity, so no change reaches the node until it joins again. */
   readonly isUnknownToCentral: boolean
   /** The advertised gossip address as `IP:PORT`. Undefined while the node does not take part in gossip. */
@@ -147,6 +152,7 @@ type HostedOptions = AgentOptions & { readonly host: AgentHost; readonly rejoinW
 class Agent implements RunningAgent {
   readonly socketPath: string
   readonly groups: GroupHost
+  readonly container: Container | undefined
   readonly ended: Promise<Error | undefined>
   readonly #options: HostedOptions
   readonly #store: AgentStore
@@ -216,10 +222,19 @@ class Agent implements RunningAgent {
       ...(options.runner === undefined ? {} : { runner: options.runner }),
       rejoinWith: options.rejoinWith,
       chosenName: options.name,
+      markReport: report => this.container?.mark(report) ?? report,
       onFatal: error => this.#end(error),
       onUp: () => this.#linkUp(),
       onDown: () => this.#linkDown(),
     })
+    this.container = options.isContainer
+      ? new Container({
+          id: Buffer.from(random.bytes(8)).toString('hex'),
+          groups,
+          central: this.#central,
+          clock,
+        })
+      : undefined
     this.#measurements = new Measurements({ clock, send: message => this.#central.sendMeasurements(message) })
   }
 
@@ -298,8 +313,9 @@ class Agent implements RunningAgent {
     this.#linking = this.#startLink(startOf)
   }
 
-  /** A failed start must count as a crash if it is on a candidate, or if the process has run here before. */
+  /** A failed start must count as a crash in a container, on a candidate, or if the process has run here before. */
   #mayWithdraw(group: string, process: string): boolean {
+    if (this.container !== undefined) return false
     const committed = this.groups.proofOf(group)?.revision
     if (committed === undefined || committed !== this.groups.state(group)?.revision) return false
     return !this.groups.programs(group).some(program => program.process === process)
@@ -344,14 +360,16 @@ class Agent implements RunningAgent {
   }
 
   async #stop(): Promise<void> {
+    await this.container?.reportEnd()
+    const isGraceful = this.container?.mustKeepPlace !== true
     await this.#socket?.close()
     await this.groups.recordCleanStop()
     this.#measurements.stop()
     await this.#linking
     this.#peers.stop()
     this.#keyRecovery.stop()
-    await this.#membership.leave()
-    await this.#central.stop()
+    await (isGraceful ? this.#membership.leave() : this.#membership.close())
+    await this.#central.stop(isGraceful)
     await this.groups.stop()
     this.#statistics?.stop()
     await this.#release()

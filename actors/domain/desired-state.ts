@@ -77,6 +77,15 @@ export interface Candidate extends Generation {
   readonly leaseMs?: number
   /** Its failed requests are intended. */
   readonly ignoreRequests?: true
+  /** The node replaces containers that ended uncleanly on this candidate. */
+  readonly inherited?: InheritedCrashes
+}
+
+export interface InheritedCrashes {
+  readonly process: string
+  readonly crashes: number
+  /** The last output of the process, if a container reported one. */
+  readonly said?: string
 }
 
 export interface BakeRules {

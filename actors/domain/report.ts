@@ -130,6 +130,10 @@ export interface ProcessReport {
   readonly ends?: ProcessEnd
   /** The client is `konor run`, which acts for another program. */
   readonly wrapper?: true
+  /** The agent ends with its program, as under `konor run --join`. The text differs for each start. */
+  readonly container?: string
+  /** With `container`: a stop was requested while the process had no fault. Its end is then no crash. */
+  readonly stopping?: true
   /** Set by `konor run` for a service. Releases up to 0.8.0 omit it. */
   readonly loads?: LoadMode
   /** `konor run` does not start the program. */

@@ -1,3 +1,4 @@
+import type { GroupReport } from '../../actors/domain/report.ts'
 import type { Token } from '../../actors/domain/token.ts'
 import type { LinkTransport } from '../../runtime/network/links/link.ts'
 import { LongMessages } from '../../runtime/network/links/long-messages.ts'
@@ -50,6 +51,8 @@ export interface CentralLinkOptions {
   readonly version: string
   /** The name that the operator requested, if any. */
   readonly chosenName?: string | undefined
+  /** Adds to each report what only the agent as a whole knows. */
+  readonly markReport?: (report: GroupReport) => GroupReport
   readonly backoff?: Backoff
   readonly apps?: AppsHost
   readonly runner?: LinkedRunner

@@ -62,7 +62,10 @@ export class CentralLink {
     options.apps?.onChanged(() => this.#session?.sendApps())
     this.#reporter = new Reporter({
       groups: () => groups.groups(),
-      report: group => groups.report(group),
+      report: group => {
+        const report = groups.report(group)
+        return report && (options.markReport?.(report) ?? report)
+      },
       traceparent: group => groups.traceparent(group),
       nextSeq: () => {
         this.#sent++
@@ -75,6 +78,11 @@ export class CentralLink {
 
   get status(): CentralLinkStatus {
     return this.#status
+  }
+
+  /** Whether central has recorded every change. */
+  get hasReportedAll(): boolean {
+    return this.#reporter.isQuiet
   }
 
   /** Returns why the node has not joined the group yet, or `undefined` if it is not waiting to join. */
@@ -163,9 +171,9 @@ export class CentralLink {
     this.#session?.pingNow()
   }
 
-  /** Sends `leave` if possible, and closes the link. */
-  async stop(): Promise<void> {
-    this.#session?.leave()
+  /** Closes the link. A graceful stop first sends `leave`, if possible. */
+  async stop(isGraceful = true): Promise<void> {
+    if (isGraceful) this.#session?.leave()
     this.#reporter.linkDown()
     await this.#reconnectingLink?.stop()
     await this.history.persist()

@@ -1,6 +1,7 @@
 // Detects processes that crashed together with the agent, as in a host crash. The agent cannot observe such an exit.
 // It therefore records which processes have a candidate before they receive it, and checks which of them return.
 
+import type { InheritedCrashes } from '../../actors/domain/desired-state.ts'
 import type { HeldGeneration, StoredExposure } from '../store/group-record.ts'
 import { type Bake, TRACKED_MAX } from './bake.ts'
 import type { Registration } from './group-service.ts'
@@ -22,6 +23,14 @@ export interface Exposure {
 export function restoredExposure({ candidate, rules, services, running }: StoredExposure): Exposure {
   const crashes = new Map(services.map(one => [one.process, one.crashes]))
   return { candidate, rules, crashes, missing: new Set(running), replacedBy: new Map(), restarting: [] }
+}
+
+/** Returns how many of the inherited crashes the count of their process still lacks. */
+export function uncountedCrashes(
+  { crashes: known }: Exposure,
+  { process, crashes }: InheritedCrashes,
+): number {
+  return Math.max(0, crashes - (known.get(process) ?? 0))
 }
 
 export function withRestarting(exposure: Exposure, process: string): Exposure {

@@ -7,6 +7,7 @@ import {
   isBaking,
   isSameStoredBake,
   withBakeTime,
+  withCrashesAdded,
   withHealth,
   withoutCrashes,
   withRules,
@@ -36,7 +37,7 @@ import {
   unhealthyProcesses,
   withTime,
 } from './process-table.ts'
-import { type Exposure, restoredExposure, withCrashesOf } from './exposure.ts'
+import { type Exposure, restoredExposure, uncountedCrashes, withCrashesOf } from './exposure.ts'
 import { isolationDueAtMs, withIsolationTime } from './lease.ts'
 import { reconcile } from './reconcile.ts'
 import { isDiverged, servedState, revisionReportOf } from './group-views.ts'
@@ -69,6 +70,7 @@ export function stepGroup(state: GroupState, input: GroupInput, now: Now): Group
   excuseOldFaults(draft)
   countExcusedAcks(draft)
   watchExposure(draft)
+  inheritCrashes(draft)
   watchBake(draft, state.bake)
   watchBlocked(draft)
   watchIsolation(draft)
@@ -254,6 +256,18 @@ function watchExposure(draft: Draft): void {
     (committed !== null && compareGenerations(committed, latest.candidate) >= 0)
   const exposure = isOver ? null : latest
   if (exposure !== state.exposure) change(draft, { exposure })
+}
+
+/** Central may learn of a predecessor's end only after this node's bake has begun. */
+function inheritCrashes(draft: Draft): void {
+  const { desire, exposure, bake } = draft.state
+  const inherited = desire?.candidate?.inherited
+  if (inherited === undefined || exposure === null || uncountedCrashes(exposure, inherited) === 0) return
+  const { process, crashes } = inherited
+  change(draft, {
+    exposure: { ...exposure, crashes: new Map(exposure.crashes).set(process, crashes) },
+    bake: bake && withCrashesAdded(bake, process, uncountedCrashes(exposure, inherited)),
+  })
 }
 
 /** A paused rollout withholds its candidate from a node that fell back, so the exposure outlasts the offer. */

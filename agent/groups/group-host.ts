@@ -221,6 +221,13 @@ export class GroupHost implements GroupService {
     return runtime === undefined ? [] : listProcesses(runtime.state.programs)
   }
 
+  /** Whether a process has lost its connection, and that is not counted as a crash yet. */
+  hasLostConnection(group: string): boolean {
+    return [...(this.#runtimes.get(group)?.state.crashes.values() ?? [])].some(
+      ({ lost }) => lost !== undefined,
+    )
+  }
+
   traceparent(group: string): string | undefined {
     return this.#runtimes.get(group)?.traceparent
   }

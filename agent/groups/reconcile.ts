@@ -203,8 +203,11 @@ function refuseHostCrashes(draft: Draft): void {
   if (exposure === null || falling !== null || sameGeneration(record.active, exposure.candidate)) return
   const looping = [...exposure.crashes].filter(([, crashes]) => crashes > exposure.rules.maxRestarts)
   if (looping[0] === undefined) return
+  const inherited = draft.state.desire?.candidate?.inherited
+  const output = inherited?.said === undefined ? '' : `: ${inherited.said}`
+  const how = inherited === undefined ? 'together with its host or agent' : `across containers${output}`
   const verdict = {
-    reason: clipReason(`crash-loop: ${crashText(...looping[0])}, together with its host or agent`),
+    reason: clipReason(`crash-loop: ${crashText(...looping[0])}, ${how}`),
     outcomes: mergeOutcomes(looping.map(([process]) => ({ process, code: 'host-crash' }))),
   }
   if (sameGeneration(candidateOf(draft.state), exposure.candidate))

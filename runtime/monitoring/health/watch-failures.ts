@@ -24,6 +24,7 @@ import {
   symptomsOf,
   withSample,
 } from './anomalies/failing-process.ts'
+import { type Chain, GroupContainers } from './container-chains.ts'
 import { withoutIdleServices } from './idle-services.ts'
 import {
   afterUrgentAlert,
@@ -58,6 +59,7 @@ export class FailureWatch {
   #histories = new Map<string, Map<string, NodeHistory>>()
   /** By group, the processes that worked at the last evaluation. A report must not cause a scan of all nodes. */
   readonly #working = new Map<string, GroupFacts['working']>()
+  #containers = new Map<string, GroupContainers>()
 
   /** Crashes from before the start have no known time, so they count only for an alert that is already raised. */
   constructor(view: StateView, nowMs: number, wallMs: number) {
@@ -95,12 +97,16 @@ export class FailureWatch {
       const facts = { view, group, wallMs, working: this.#working.get(sub.group) ?? new Set<string>() }
       const next = nextHistory(nodes.get(sub.node), facts, sub, nowMs)
       this.#histories.set(sub.group, nodes.set(sub.node, next))
+      const containers = this.#containers.get(sub.group) ?? new GroupContainers()
+      this.#containers.set(sub.group, containers)
+      recordContainer(containers, facts, sub, next, nowMs)
     }
   }
 
   evaluate(view: StateView, nowMs: number, wallMs: number): Failures {
-    const before = this.#histories
+    const [before, containersBefore] = [this.#histories, this.#containers]
     this.#histories = new Map()
+    this.#containers = new Map()
     this.#working.clear()
     const alerts: Anomaly[] = []
     const byGroup = new Map<string, GroupFailure>()
@@ -118,14 +124,17 @@ export class FailureWatch {
       )
       this.#histories.set(group.name, nodes)
       this.#working.set(group.name, facts.working)
+      const containers = containersBefore.get(group.name) ?? new GroupContainers()
+      this.#containers.set(group.name, containers)
+      for (const sub of members) recordContainer(containers, facts, sub, nodes.get(sub.node), nowMs)
+      containers.prune(nodes, nowMs)
       const isRaised = (kind: AnomalyKind): boolean => hasAlert(view, group, kind)
       const at = { ...facts, monotonicMs: nowMs, isRaised }
+      const online = members.flatMap(sub =>
+        containers.hasEnded(sub.node) ? [] : (judgedNode(at, sub, nodes.get(sub.node)) ?? []),
+      )
       const judged = withSymptoms(
-        withoutIdleServices(
-          at,
-          members,
-          members.flatMap(sub => judgedNode(at, sub, nodes.get(sub.node)) ?? []),
-        ),
+        withChains(at, withoutIdleServices(at, members, online), containers.chains(nowMs), undoneIn),
         ({ is, onset }) => is !== 'flagged' || onset >= (undoneIn ?? 0),
       )
       const lasting = groupFailure(
@@ -151,6 +160,7 @@ export class FailureWatch {
       if (isReverted(view, group, failure) || (alerted === undefined && isRaised('failing-group'))) {
         // A new alert needs evidence from the current values.
         for (const [node, one] of nodes) nodes.set(node, { ...one, processes: NONE })
+        containers.forgetEnded()
         continue
       }
       byGroup.set(group.name, failure)
@@ -201,15 +211,56 @@ function judgedNode(
     ...flagsOf(sub, at),
     ...unseenLoopsOf(sub, at),
   ]
-  // A policy may roll a revision back after its commit.
-  const isKept = ({ onset }: Symptom): boolean =>
-    !at.group.revisions.some(({ revision, outcome }) => revision === onset && outcome !== 'committed')
   return {
     node,
     processes: [...known.map(({ process }) => process), ...finished],
     hasRunningProcess: known.some(({ state }) => state === 'running'),
-    symptoms: symptoms.filter(isKept).map(one => withChangeBeforeStop(one, at, sub)),
+    symptoms: symptoms.filter(one => isKept(at.group, one)).map(one => withChangeBeforeStop(one, at, sub)),
   }
+}
+
+/** A policy may roll a revision back after its commit. */
+function isKept({ revisions }: GroupContext, { onset }: Symptom): boolean {
+  return !revisions.some(({ revision, outcome }) => revision === onset && outcome !== 'committed')
+}
+
+function recordContainer(
+  containers: GroupContainers,
+  { view, group }: GroupFacts,
+  sub: SubscriptionContext,
+  history: NodeHistory | undefined,
+  nowMs: number,
+): void {
+  // A container that dies before its first activation would have run the committed revision.
+  const active = sub.active ?? group.committed?.revision
+  const revision = active !== undefined && isCommitted(group, active) ? active : undefined
+  containers.record(view, sub, { revision, histories: history?.processes ?? NONE }, nowMs)
+}
+
+/** A successor has the symptoms of its chain too. A chain without one counts as a node. */
+function withChains(
+  { group, monotonicMs }: Evaluation,
+  nodes: readonly JudgedNode[],
+  chains: readonly Chain[],
+  undoneIn: Revision | undefined,
+): readonly JudgedNode[] {
+  if (chains.length === 0) return nodes
+  const symptomsIn = ({ history, works, process }: Chain): readonly ProcessSymptom[] =>
+    symptomsOf(undoneIn === undefined ? history : afterUndo(history, undoneIn, works, monotonicMs))
+      .filter(one => isKept(group, one))
+      .map(one => ({ ...one, process }))
+  const living = new Map(chains.filter(one => !one.hasEnded).map(one => [one.node, symptomsIn(one)]))
+  return [
+    ...nodes.map(one => ({ ...one, symptoms: [...one.symptoms, ...(living.get(one.node) ?? [])] })),
+    ...chains
+      .filter(one => one.hasEnded)
+      .map(one => ({
+        node: one.node,
+        processes: [one.process],
+        hasRunningProcess: false,
+        symptoms: symptomsIn(one),
+      })),
+  ]
 }
 
 /** The alert must not advise undoing a kill switch that came between a change and the stop. */

@@ -10,6 +10,7 @@ import {
   type AfterCommit,
   type BakeRules,
   type Candidate,
+  type InheritedCrashes,
   type DesiredState,
 } from '../../../actors/domain/desired-state.ts'
 import {
@@ -294,6 +295,15 @@ function decodeCandidate(fields: MessageFields): Candidate {
     ...(fields.has('bake') ? { bake: fields.map('bake', decodeBakeRules) } : {}),
     ...(fields.has('leaseMs') ? { leaseMs: fields.integer('leaseMs') } : {}),
     ...fields.flags('ignoreRequests'),
+    ...(fields.has('inherited') && { inherited: fields.map('inherited', decodeInheritedCrashes) }),
+  }
+}
+
+function decodeInheritedCrashes(fields: MessageFields): InheritedCrashes {
+  return {
+    process: fields.text('process', LINK_TEXT_LENGTH_MAX),
+    crashes: fields.integer('crashes'),
+    ...(fields.has('said') && { said: fields.text('said', LINK_REASON_LENGTH_MAX) }),
   }
 }
 
@@ -365,7 +375,9 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'refusing',
       'idle',
       'paused',
+      'stopping',
     ),
+    ...(fields.has('container') && { container: fields.text('container', LINK_TEXT_LENGTH_MAX) }),
     ...(fields.has('loads') && { loads: fields.oneOf('loads', LOAD_MODES) }),
     ...(fields.has('traffic') && { traffic: fields.map('traffic', decodeTraffic) }),
     ...(fields.has('idleSinceMs') && { idleSinceMs: fields.integer('idleSinceMs') }),

@@ -471,7 +471,8 @@ function desiredStateKey({
   if (candidate === null) return base
   const { revision, digest, activate, prepareTimeoutMs, applyTimeoutMs, bake, leaseMs } = candidate
   const limits = `${prepareTimeoutMs} ${applyTimeoutMs} ${bake?.bakeMs} ${bake?.maxRestarts} ${leaseMs}`
-  return `${base} ${revision}:${digest} ${activate} ${limits}`
+  const inherited = candidate.inherited ? ` ${JSON.stringify(candidate.inherited)}` : ''
+  return `${base} ${revision}:${digest} ${activate} ${limits}${inherited}`
 }
 
 /** Changes whenever the desired state or the peer key of any node of the group may. */
@@ -487,5 +488,6 @@ function groupStateKey(view: StateView, groupState: GroupDesiredState): string {
     cohortFingerprint(groupState),
     excused,
     desiredStateKey(groupState),
+    ...[...(groupState.inherited ?? [])].map(([node, { crashes }]) => `${node}=${crashes}`),
   ].join(' ')
 }

@@ -16,7 +16,12 @@ import {
 } from '../../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
 import type { Cohort } from '../../../../actors/domain/cohort.ts'
-import type { AfterCommit, Candidate, DesiredState } from '../../../../actors/domain/desired-state.ts'
+import type {
+  AfterCommit,
+  Candidate,
+  DesiredState,
+  InheritedCrashes,
+} from '../../../../actors/domain/desired-state.ts'
 import type { Generation, Revision } from '../../../../actors/domain/revision.ts'
 import { builtInPolicies } from '../../../../policies/built-in.ts'
 import { hasSlowProcess } from '../../../../actors/domain/report.ts'
@@ -38,6 +43,7 @@ import { tokenLabelsOf } from '../../../core/leader/commands/machine-rights.ts'
 import type { NodeLabels } from '../../../../actors/domain/node-labels.ts'
 import { bundleFor } from '../../../../actors/domain/layering.ts'
 import { afterCommitOf } from './after-commit.ts'
+import { inheritedCrashes } from './inherited-crashes.ts'
 
 /** The timeout for processes if a policy does not set it. */
 const PREPARE_TIMEOUT_DEFAULT = '30s'
@@ -65,6 +71,8 @@ export interface GroupDesiredState {
   readonly cohort?: Cohort | undefined
   /** The nodes that the rollouts of the candidate and of the committed revision have excused. */
   readonly excuses?: { readonly candidate: Excuses | undefined; readonly committed: Excuses | undefined }
+  /** By node, the crashes on the candidate that it takes over from earlier containers. */
+  readonly inherited?: ReadonlyMap<string, InheritedCrashes> | undefined
   /** True if paused or frozen. A node that has not staged the candidate then does not start. */
   readonly isHeld: boolean
   /** After a takeover, selects the nodes that keep their values in place of the committed revision. */
@@ -179,6 +187,7 @@ export function groupDesiredStateOf(view: StateView, group: string): GroupDesire
       one !== null && isImmediate(view, one) ? one.revision : [],
     ),
     cohort: rollout?.cohort,
+    inherited: rollout && inheritedCrashes(view, rollout),
     excuses: { candidate: rollout, committed: tracked },
     oldFaults: mitigation && oldFaultsOf(mitigation),
     isHeld: rollout !== undefined && (rollout.paused || isFrozenFor(view, rollout)),
@@ -229,9 +238,11 @@ function revisionsFor(
   const subscription = contextOf(record)
   const { slowTimeouts, keepsValues } = groupState
   const committed = keepsValues?.(subscription) === true ? null : groupState.committed
+  const offered = candidateFor(groupState, subscription, sent)
+  const inherited = groupState.inherited?.get(subscription.node)
   const wanted = isInState(record, 'draining')
     ? drainingNodeState(groupState, subscription)
-    : { committed, candidate: candidateFor(groupState, subscription, sent), removed: false }
+    : { committed, candidate: offered && inherited ? { ...offered, inherited } : offered, removed: false }
   const excuses = groupState.excuses?.[wanted.candidate === null ? 'committed' : 'candidate']
   const share: NodeGroupState =
     excuses && isExcused(excuses, subscription.node, subscription.told)

@@ -96,6 +96,8 @@ export function processViews(subscription: SubscriptionContext): readonly Proces
       withoutDurations: _withoutDurations,
       ends: _ends,
       wrapper: _wrapper,
+      container: _container,
+      stopping: _stopping,
       loads: _loads,
       withoutCommand: _withoutCommand,
       traffic: _traffic,

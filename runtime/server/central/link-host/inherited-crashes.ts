@@ -1,0 +1,54 @@
+// A container that replaces a lost one continues its bake, including its crashes. Otherwise a value that ends each
+// container would never exceed `maxRestarts`.
+
+import { subscriptionAddress } from '../../../../actors/domain/addresses.ts'
+import type { InheritedCrashes } from '../../../../actors/domain/desired-state.ts'
+import { isOpen, type Place } from '../../../../actors/domain/places.ts'
+import type { RolloutContext } from '../../../../actors/rollout/context.ts'
+import { contextAt } from '../../../core/kernel/actor-record.ts'
+import type { StateView } from '../../../core/kernel/kernel-state.ts'
+
+/**
+ * Returns the crashes that each successor inherits, by node. A place does not name its earlier nodes. So a node
+ * inherits from the worst of those that were lost one refill before it.
+ */
+export function inheritedCrashes(
+  view: StateView,
+  rollout: RolloutContext,
+): ReadonlyMap<string, InheritedCrashes> {
+  const places = rollout.roster?.places ?? []
+  const byRefills: (InheritedCrashes | undefined)[] = []
+  const replaced = places.filter(({ state, isBaked }) => state === 'replaced' && !isBaked)
+  for (const place of replaced.toSorted((one, other) => refillsOf(one) - refillsOf(other))) {
+    const refills = refillsOf(place)
+    const left = crashesLeftBy(view, rollout, place.node, byRefills[refills])
+    if ((left?.crashes ?? 0) > (byRefills[refills + 1]?.crashes ?? 0)) byRefills[refills + 1] = left
+  }
+  return new Map(
+    places.flatMap(place => {
+      const inherited = isOpen(place) || place.state === 'replaced' ? undefined : byRefills[refillsOf(place)]
+      return inherited === undefined ? [] : [[place.node, inherited]]
+    }),
+  )
+}
+
+function refillsOf({ refills }: Place): number {
+  return refills.filter(kind => kind === 'lost').length
+}
+
+function crashesLeftBy(
+  view: StateView,
+  { group, revision }: RolloutContext,
+  node: string,
+  inherited: InheritedCrashes | undefined,
+): InheritedCrashes | undefined {
+  const { known = [], active, progress } = contextAt(view, subscriptionAddress(group, node)) ?? {}
+  const last = known.find(one => one.container !== undefined && !one.unlisted)
+  if (last === undefined || (active !== revision && progress?.revision !== revision)) return inherited
+  const { process, state, stopping, crashes: reported = 0 } = last
+  const wasKilled = state === 'running' && !stopping
+  // A short-lived container may not have reported what it inherited.
+  const crashes = Math.max((inherited?.crashes ?? 0) + Number(!stopping), reported + Number(wasKilled))
+  const said = last.said ?? inherited?.said
+  return { process, crashes, ...(said !== undefined && { said }) }
+}
