@@ -36,7 +36,8 @@ function queue(atOnce, runs, minutes = LIMIT_MINUTES.ordinary) {
   return () =>
     runQueue(selected, atOnce, (name, hasPassed, output) => {
       writeFileSync(logOf(name), output)
-      const isIncomplete = process.env.CI === 'true' && /^\s*\d+ tests? (skipped|todo)\b/m.test(output)
+      const hasSkipped = name !== MACOS_RUN.name && /^\s*\d+ tests? (skipped|todo)\b/m.test(output)
+      const isIncomplete = process.env.CI === 'true' && hasSkipped
       record.add(name, hasPassed && !isIncomplete)
     })
 }
@@ -53,6 +54,21 @@ const slowParts = Array.from({ length: SLOW_PARTS }, (_none, index) => ({
   ],
 }))
 
+/** The tests of processes, on the branches for macOS. It is the only run that may skip tests, those that need Linux. */
+const MACOS_RUN = {
+  name: 'simulated-macos',
+  command: [
+    'env',
+    `NODE_OPTIONS=--import=${new URL('simulate-macos.mjs', import.meta.url).href}`,
+    'node_modules/.bin/ava',
+    '--concurrency=2',
+    'build/agent/run/{health-monitor,process-output,run-once,running-command}.test.js',
+    'build/agent/run/{crashed-command,run-command,supervised-command}.slow.test.js',
+    'build/runtime/cli/dev/dev.slow.test.js',
+    'build/runtime/cli/end-to-end.test.js',
+  ],
+}
+
 /** The queues of one stage run side by side. */
 const STAGES = [
   // The Spring starter ends an inspection after 20 s, so its tests must not compete with a tier for the cores.
@@ -65,7 +81,7 @@ const STAGES = [
     ]),
   ],
   [queue(1, [{ name: 'quick', command: ['.ci/as-ordinary-user', 'npm', 'test'] }])],
-  [queue(2, slowParts)],
+  [queue(2, [...slowParts, MACOS_RUN])],
   [
     queue(PROGRAMS_AT_ONCE, PROGRAM_RUNS),
     // These never wait, so they use the CPU time that the tests of programs leave.

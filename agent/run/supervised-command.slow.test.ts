@@ -1,18 +1,15 @@
+import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test from 'ava'
-import { testWithout } from '../../simulations/kit/test-with.test.kit.ts'
+import { testOnLinux } from '../../simulations/kit/test-with.test.kit.ts'
 import { outcomes, setupRun, SERVICE, SETTLE_MS, settlingClock, until } from './command-run.test.kit.ts'
 import { syncFiles } from './sync-files.ts'
 
 const LOOP = 'echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done'
 
 function isAlive(pid: number): boolean {
-  try {
-    return !/\) Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'))
-  } catch {
-    return false
-  }
+  return /^\s*[^Z\s]/.test(spawnSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).stdout)
 }
 
 test('the stop signal is used for a restart and instead of SIGTERM', async t => {
@@ -45,7 +42,7 @@ test('a kill after the grace period is reported to the user and to the agent', a
   await done
 })
 
-test('a daemon is reported even if it has cleared its environment', async t => {
+testOnLinux('a daemon is reported even if it has cleared its environment', async t => {
   const run = await setupRun(t)
   const notes: string[] = []
   run.groups.activate('g', { a: 1 })
@@ -108,8 +105,6 @@ test('a crash after a successful start is a disconnect, even outside a rollout',
   run.signals.emit('SIGTERM')
   await done
 })
-
-const testOnLinux = process.platform === 'linux' ? test : testWithout('Only Linux shows ignored signals.')
 
 testOnLinux(
   'a change is rejected if the program ignores the signal, and its rollback is applied',

@@ -1,7 +1,6 @@
-import test from 'ava'
 import { ChildProgram } from './child-program.test.kit.ts'
 import { processorMs, processTreeMs } from './resources.test.kit.ts'
-import { testWithout } from './test-with.test.kit.ts'
+import { testOnLinux } from './test-with.test.kit.ts'
 
 const BURN_MS = 200
 /** Each of the four counters of two children is rounded down to a tick. */
@@ -11,7 +10,6 @@ const PARENT = `
   const { spawn, spawnSync } = require('node:child_process')
   spawnSync(process.execPath, ['--eval', '${BURN}'])
   spawn(process.execPath, ['--eval', '${BURN} console.log("burned"); process.stdin.resume()'], { stdio: 'inherit' })`
-const testOnLinux = process.platform === 'linux' ? test : testWithout('only Linux has /proc')
 
 testOnLinux('the CPU time of a process tree includes an ended child and a running one', async t => {
   const parent = new ChildProgram(t, process.execPath, ['--eval', PARENT])

@@ -25,3 +25,9 @@ export function testWithout(missing: string): (title: string, body: unknown) => 
   if (process.env['CI'] === 'true') throw new Error(missing)
   return title => test.skip(`${title} [skipped: ${missing}]`, () => {})
 }
+
+/** Declares a test of something that only Linux has. Other systems skip it, even under `CI=true`. */
+export function testOnLinux(title: string, body: (t: ExecutionContext) => void | Promise<void>): void {
+  if (process.platform === 'linux') test(title, body)
+  else test.skip(`${title} [skipped: it needs Linux]`, () => {})
+}

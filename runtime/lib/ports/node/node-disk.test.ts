@@ -3,6 +3,7 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import test from 'ava'
+import { testOnLinux } from '../../../../simulations/kit/test-with.test.kit.ts'
 import { nodeDisk } from './node-disk.ts'
 
 async function scratch(t: { teardown(fn: () => Promise<void>): void }): Promise<string> {
@@ -37,22 +38,21 @@ test('overwriteFile writes in place and creates a missing file', async t => {
   t.is(Buffer.from((await nodeDisk.readFile(file, 10)) ?? []).toString(), 'xyzdef')
 })
 
-if (process.platform === 'linux')
-  test('on Linux, overwriteFile opens the file with O_DSYNC, because no sync follows', async t => {
-    const file = join(await scratch(t), 'slot')
-    await writeFile(file, 'old')
-    const { dev, ino } = statSync(file)
-    // The file is opened synchronously, and stays open until the write has finished.
-    const writing = nodeDisk.overwriteFile(file, Buffer.from('new'), 0o600)
-    const descriptor = readdirSync('/proc/self/fd').find(one => {
-      const found = statSync(`/proc/self/fd/${one}`, { throwIfNoEntry: false })
-      return found?.dev === dev && found.ino === ino
-    })
-    const [, flags = ''] =
-      /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8')) ?? []
-    await writing
-    t.is(Number.parseInt(flags, 8) & constants.O_DSYNC, constants.O_DSYNC)
+testOnLinux('overwriteFile opens the file with O_DSYNC, because no sync follows', async t => {
+  const file = join(await scratch(t), 'slot')
+  await writeFile(file, 'old')
+  const { dev, ino } = statSync(file)
+  // The file is opened synchronously, and stays open until the write has finished.
+  const writing = nodeDisk.overwriteFile(file, Buffer.from('new'), 0o600)
+  const descriptor = readdirSync('/proc/self/fd').find(one => {
+    const found = statSync(`/proc/self/fd/${one}`, { throwIfNoEntry: false })
+    return found?.dev === dev && found.ino === ino
   })
+  const [, flags = ''] =
+    /^flags:\s*(\d+)/m.exec(readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8')) ?? []
+  await writing
+  t.is(Number.parseInt(flags, 8) & constants.O_DSYNC, constants.O_DSYNC)
+})
 
 test('list hides and removes the leftovers of an interrupted write', async t => {
   const directory = await scratch(t)
