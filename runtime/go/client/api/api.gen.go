@@ -1023,6 +1023,7 @@ const (
 	GetNeedsAnswerItemsKindGroupHeld          GetNeedsAnswerItemsKind = "group-held"
 	GetNeedsAnswerItemsKindRequestToPublish   GetNeedsAnswerItemsKind = "request-to-publish"
 	GetNeedsAnswerItemsKindRequestToReview    GetNeedsAnswerItemsKind = "request-to-review"
+	GetNeedsAnswerItemsKindRolloutHarmed      GetNeedsAnswerItemsKind = "rollout-harmed"
 	GetNeedsAnswerItemsKindRolloutRefused     GetNeedsAnswerItemsKind = "rollout-refused"
 	GetNeedsAnswerItemsKindRolloutWaits       GetNeedsAnswerItemsKind = "rollout-waits"
 	GetNeedsAnswerItemsKindSourceBehind       GetNeedsAnswerItemsKind = "source-behind"
@@ -1062,6 +1063,8 @@ func (e GetNeedsAnswerItemsKind) Valid() bool {
 	case GetNeedsAnswerItemsKindRequestToPublish:
 		return true
 	case GetNeedsAnswerItemsKindRequestToReview:
+		return true
+	case GetNeedsAnswerItemsKindRolloutHarmed:
 		return true
 	case GetNeedsAnswerItemsKindRolloutRefused:
 		return true
@@ -1591,6 +1594,27 @@ func (e JobDeploymentsOutcome) Valid() bool {
 	case JobDeploymentsOutcomePending:
 		return true
 	case JobDeploymentsOutcomeSucceeded:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for JobGroupsEvidenceResult.
+const (
+	JobGroupsEvidenceResultHarmed   JobGroupsEvidenceResult = "harmed"
+	JobGroupsEvidenceResultTested   JobGroupsEvidenceResult = "tested"
+	JobGroupsEvidenceResultUntested JobGroupsEvidenceResult = "untested"
+)
+
+// Valid indicates whether the value is a known member of the JobGroupsEvidenceResult enum.
+func (e JobGroupsEvidenceResult) Valid() bool {
+	switch e {
+	case JobGroupsEvidenceResultHarmed:
+		return true
+	case JobGroupsEvidenceResultTested:
+		return true
+	case JobGroupsEvidenceResultUntested:
 		return true
 	default:
 		return false
@@ -2560,6 +2584,27 @@ func (e RolloutBy) Valid() bool {
 	case RolloutByAgents:
 		return true
 	case RolloutByPrograms:
+		return true
+	default:
+		return false
+	}
+}
+
+// Defines values for RolloutEvidenceResult.
+const (
+	RolloutEvidenceResultHarmed   RolloutEvidenceResult = "harmed"
+	RolloutEvidenceResultTested   RolloutEvidenceResult = "tested"
+	RolloutEvidenceResultUntested RolloutEvidenceResult = "untested"
+)
+
+// Valid indicates whether the value is a known member of the RolloutEvidenceResult enum.
+func (e RolloutEvidenceResult) Valid() bool {
+	switch e {
+	case RolloutEvidenceResultHarmed:
+		return true
+	case RolloutEvidenceResultTested:
+		return true
+	case RolloutEvidenceResultUntested:
 		return true
 	default:
 		return false
@@ -4240,6 +4285,9 @@ type GetGroupsNameRevisionsRevisionCourseAnswer struct {
 	EndedAt *time.Time `json:"endedAt,omitempty"`
 	Group   string     `json:"group"`
 
+	// IsHarmed true if the change harmed the nodes that applied it. Omitted for a past position
+	IsHarmed *bool `json:"isHarmed,omitempty"`
+
 	// IsPartial true if central is still reading the journal. Repeat the request for the rest
 	IsPartial *bool  `json:"isPartial,omitempty"`
 	IsUndone  *bool  `json:"isUndone,omitempty"`
@@ -4375,6 +4423,9 @@ type GetGroupsNameRevisionsRevisionTimelineAnswer struct {
 	// EndedAt ISO 8601, UTC
 	EndedAt *time.Time `json:"endedAt,omitempty"`
 	Group   string     `json:"group"`
+
+	// IsHarmed true if the change harmed the nodes that applied it. Omitted for a past position
+	IsHarmed *bool `json:"isHarmed,omitempty"`
 
 	// IsPartial true if central is still reading the journal. Repeat the request for the rest
 	IsPartial *bool  `json:"isPartial,omitempty"`
@@ -4690,10 +4741,10 @@ type GetOverviewAnswer struct {
 				// Phase rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady
 				Phase string `json:"phase"`
 
-				// Reason what a pending change is waiting for, or why a held change failed
+				// Reason what a pending change is waiting for, or why a change is held or rolls back
 				Reason *string `json:"reason,omitempty"`
 
-				// Revision the revision that had the held change
+				// Revision the revision of the change that is held or rolls back
 				Revision *int64 `json:"revision,omitempty"`
 
 				// Subject rollout, failure, pending, held, committed
@@ -5113,10 +5164,10 @@ type Group struct {
 		// Phase rolling, rolling-back, paused, frozen, awaiting-promotion, awaiting-window, awaiting-nodes, awaiting-upstream, soaking, queued, degraded, failing, held, steady
 		Phase string `json:"phase"`
 
-		// Reason what a pending change is waiting for, or why a held change failed
+		// Reason what a pending change is waiting for, or why a change is held or rolls back
 		Reason *string `json:"reason,omitempty"`
 
-		// Revision the revision that had the held change
+		// Revision the revision of the change that is held or rolls back
 		Revision *int64 `json:"revision,omitempty"`
 
 		// Subject rollout, failure, pending, held, committed
@@ -5419,6 +5470,41 @@ type Job struct {
 			// WithValues the online nodes whose agent and processes all have the values
 			WithValues int64 `json:"withValues"`
 		} `json:"delivery,omitempty"`
+
+		// Evidence what the rollout shows about the change, for up to 50 groups of a job. Responses to writes omit it
+		Evidence *struct {
+			// Basis why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped
+			Basis string `json:"basis"`
+			Nodes struct {
+				// Reached the nodes that were offered the change
+				Reached int64 `json:"reached"`
+				Total   int64 `json:"total"`
+			} `json:"nodes"`
+
+			// Requests the sampled requests of the newest wave that has any, or its last six samples if it is harmed. Omitted if the caller may not read reasons
+			Requests *struct {
+				// Changed on the nodes that the wave added
+				Changed struct {
+					Failed int64 `json:"failed"`
+					Total  int64 `json:"total"`
+				} `json:"changed"`
+
+				// Unchanged on the nodes without the change
+				Unchanged struct {
+					Failed int64 `json:"failed"`
+					Total  int64 `json:"total"`
+				} `json:"unchanged"`
+
+				// Worst where the requests fail most clearly. The counts include every process and route
+				Worst *struct {
+					Process string  `json:"process"`
+					Route   *string `json:"route,omitempty"`
+				} `json:"worst,omitempty"`
+			} `json:"requests,omitempty"`
+
+			// Result `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed
+			Result JobGroupsEvidenceResult `json:"result"`
+		} `json:"evidence,omitempty"`
 		Group   string           `json:"group"`
 		Outcome JobGroupsOutcome `json:"outcome"`
 
@@ -5535,6 +5621,9 @@ type Job struct {
 
 // JobDeploymentsOutcome defines model for Job.Deployments.Outcome.
 type JobDeploymentsOutcome string
+
+// JobGroupsEvidenceResult `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed
+type JobGroupsEvidenceResult string
 
 // JobGroupsOutcome defines model for Job.Groups.Outcome.
 type JobGroupsOutcome string
@@ -7566,7 +7655,40 @@ type Rollout struct {
 
 	// DeadlineAt same as `until`
 	DeadlineAt *time.Time `json:"deadlineAt,omitempty"`
-	Job        string     `json:"job"`
+	Evidence   *struct {
+		// Basis why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped
+		Basis string `json:"basis"`
+		Nodes struct {
+			// Reached the nodes that were offered the change
+			Reached int64 `json:"reached"`
+			Total   int64 `json:"total"`
+		} `json:"nodes"`
+
+		// Requests the sampled requests of the newest wave that has any, or its last six samples if it is harmed. Omitted if the caller may not read reasons
+		Requests *struct {
+			// Changed on the nodes that the wave added
+			Changed struct {
+				Failed int64 `json:"failed"`
+				Total  int64 `json:"total"`
+			} `json:"changed"`
+
+			// Unchanged on the nodes without the change
+			Unchanged struct {
+				Failed int64 `json:"failed"`
+				Total  int64 `json:"total"`
+			} `json:"unchanged"`
+
+			// Worst where the requests fail most clearly. The counts include every process and route
+			Worst *struct {
+				Process string  `json:"process"`
+				Route   *string `json:"route,omitempty"`
+			} `json:"worst,omitempty"`
+		} `json:"requests,omitempty"`
+
+		// Result `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed
+		Result RolloutEvidenceResult `json:"result"`
+	} `json:"evidence,omitempty"`
+	Job string `json:"job"`
 
 	// NeedsPerson true if the rollout continues only after a resume, a promote or a thaw
 	NeedsPerson *bool   `json:"needsPerson,omitempty"`
@@ -7611,10 +7733,16 @@ type Rollout struct {
 		// Target a node count, a percentage or a label selector
 		Target string `json:"target"`
 	} `json:"wave,omitempty"`
+
+	// WaveSizes the expected number of nodes with the change after each wave that adds any, for up to 20 waves
+	WaveSizes []int64 `json:"waveSizes,omitempty"`
 }
 
 // RolloutBy whose acknowledgements the rollout uses: `agents` only if no process reads the group on any node
 type RolloutBy string
+
+// RolloutEvidenceResult `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed
+type RolloutEvidenceResult string
 
 // Rule defines model for Rule.
 type Rule struct {
@@ -8500,10 +8628,10 @@ type GetAuditParams struct {
 	// At include only records up to this journal sequence number
 	At *int64 `form:"at,omitempty" json:"at,omitempty"`
 
-	// Actor filter by caller, such as `key/ID`
+	// Actor filter by caller, such as `ana` or `key/ana`
 	Actor *string `form:"actor,omitempty" json:"actor,omitempty"`
 
-	// Resource filter by resource, as the start of an actor address. A group also matches the changes that rolled out to it
+	// Resource filter by resource, as a name, a path or the start of an actor address. A group also matches the changes that rolled out to it
 	Resource *string `form:"resource,omitempty" json:"resource,omitempty"`
 	Action   *string `form:"action,omitempty" json:"action,omitempty"`
 
