@@ -33,6 +33,22 @@ export function judgementOf(verdict: string, status: RequestStatus | undefined):
   return verdict === 'unknown' ? 'unclear' : 'suspect'
 }
 
+export interface JudgedComparison extends RequestComparison {
+  /** The check that took this sample passed. A user can promote a wave without that. No guard reads this. */
+  readonly hasPassed?: true
+}
+
+/** Returns the fields of a check's result that keep its verdict for views. */
+export function judgedFields(
+  verdict: string,
+  { status, latest }: Pick<RequestResult, 'status' | 'latest'>,
+): Pick<RequestResult, 'judgement' | 'latest'> {
+  return {
+    judgement: judgementOf(verdict, status),
+    latest: { ...latest, ...(verdict === 'passed' && { hasPassed: true }) },
+  }
+}
+
 export interface UnjudgedProcess {
   readonly process: string
   /** False if it has never counted a request. */
@@ -45,7 +61,7 @@ export type RequestWarnings = { readonly [name in (typeof REQUEST_WARNINGS)[numb
 
 /** The result of one request check. Its optional fields exist since fold version 27. */
 export interface RequestResult extends RequestWarnings {
-  readonly latest: RequestComparison
+  readonly latest: JudgedComparison
   readonly finding: string
   /** The wave had too few requests, so only its uptime is evidence. */
   readonly isUnjudged: boolean
@@ -61,7 +77,7 @@ export interface WatchResult
   readonly isSuspect: boolean
 }
 
-export interface RequestSample extends RequestComparison {
+export interface RequestSample extends JudgedComparison {
   /** Wall-clock time of the sample's end. */
   readonly atMs: number
   readonly wave: number

@@ -1,6 +1,6 @@
 import test from 'ava'
 import { digestOfBytes } from '../../actors/domain/canonical/digest.ts'
-import type { KonorError } from '../../actors/domain/errors/konor-error.ts'
+import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { GroupView, RevisionView } from '../core/contract/views.ts'
 import type { CliIo } from './cli-io.ts'
 import { followRollout } from './follow-rollout.ts'
@@ -46,6 +46,13 @@ const rolling = (committed: number, rolls: number): GroupView => ({
   },
 })
 
+const harmed = { result: 'harmed', basis: 'failed-requests', nodes: { reached: 1, total: 4 } } as const
+
+function jobAt(route: string): object {
+  if (route.endsWith('/expired')) throw new KonorError('KONOR_ENGINE_NOT_FOUND', 'job not found')
+  return { groups: route.endsWith('/typo') ? [{ group: 'payments', evidence: harmed }] : [] }
+}
+
 function setUp(...answers: readonly GroupView[]) {
   return setUpWith([], ...answers)
 }
@@ -65,7 +72,8 @@ function setUpWith(revisions: readonly RevisionView[], ...answers: readonly Grou
   }
   let asked = 0
   const client = {
-    get: async <Answer>() => answers[Math.min(asked++, answers.length - 1)] as Answer,
+    get: async <Answer>(route: string) =>
+      (route.includes('/jobs/') ? jobAt(route) : answers[Math.min(asked++, answers.length - 1)]) as Answer,
     list: async <Item>(route: string) => (route.endsWith('/revisions') ? [...revisions] : []) as Item[],
   }
   const follow = (timeoutMs: number) =>
@@ -179,4 +187,14 @@ test('offline nodes without the committed revision are named, and fail nothing',
   client.list = <Item>() => Promise.resolve(nodes as Item[])
   await follow(60_000)
   t.deepEqual(notes, ['payments: 2 offline nodes have not confirmed the committed revision: n1, n2'])
+})
+
+test('the status gives the evidence of the last change, while its job is retained', async t => {
+  const evidenceAfter = async (job: string): Promise<readonly string[]> => {
+    const { notes, follow } = setUp({ ...steady, wentBack: { job, outcome: 'rolled-back' } })
+    await t.throwsAsync(follow(1_000), { code: 'KONOR_CLI_ROLLOUT_FAILED' })
+    return notes.filter(line => line.includes('evidence'))
+  }
+  t.deepEqual(await evidenceAfter('typo'), ['payments: evidence: harmed (failed-requests)'])
+  t.deepEqual(await evidenceAfter('expired'), [])
 })

@@ -1,5 +1,5 @@
-import { KonorError } from '../../actors/domain/errors/konor-error.ts'
-import type { GroupNodeView, GroupView, RevisionView, WaveView } from '../core/contract/views.ts'
+import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
+import type { GroupNodeView, GroupView, JobView, RevisionView, WaveView } from '../core/contract/views.ts'
 import { waveText } from '../core/contract/wave-text.ts'
 import { groupColumns } from '../core/kinds/group/columns.ts'
 import { describeUnhealthyProcess } from '../core/kinds/group/revision-progress.ts'
@@ -18,7 +18,8 @@ import { progressText, RolloutProgress } from './output/rollout-progress.ts'
 import { timeoutHelp } from './output/timeout-help.ts'
 import { timeOfDay } from './output/waiting-text.ts'
 import type { GroupStatus } from '../core/contract/group-views.ts'
-import { groupRoute } from './client/routes.ts'
+import type { RolloutEvidence } from '../core/contract/rollout-evidence.ts'
+import { groupRoute, jobRoute } from './client/routes.ts'
 import { outputsHelp } from './follow-job.ts'
 import { causeField, isTimeout } from '../core/contract/cause.ts'
 import { brokenText, laggingText, NODES_NAMED_MAX } from '../core/contract/node-delivery.ts'
@@ -48,13 +49,13 @@ export async function followRollout(
   await session.print(printableItem(group, groupColumns, `group/${name}`))
   const { policy, unproved, requestFinding } = group.rollout ?? {}
   if (group.rollout !== undefined) io.note(progressText(group))
+  for (const line of await evidenceLines(client, group)) io.note(line)
   if (requestFinding !== undefined) io.note(requestFinding)
   if (unproved !== undefined)
     io.note(`${name}: policy ${policy} has not passed a full policy check: ${unproved}`)
   if (group.frozen !== undefined && group.frozen !== group.rollout?.waitsFor)
     io.note(`${name}: ${group.frozen}`)
-  for (const line of nodeLines(group)) io.note(line)
-  for (const line of await offlineLines(client, group)) io.note(line)
+  for (const line of [...nodeLines(group), ...(await offlineLines(client, group))]) io.note(line)
   for (const held of group.held) io.note(heldText(held, isStopped(group)))
   for (const line of waitLines(group)) io.note(line)
   if (hintOf(group) !== '') io.note(hintOf(group))
@@ -80,6 +81,23 @@ export async function followRollout(
   if (undone !== undefined) throw failed(group, `revision ${rolled} was not committed`, undone)
   if (group.state === 'degraded') throw failed(group, 'the group is degraded', group)
   if (wentBack !== undefined) throw failed(group, rolledBackText(wentBack), causeField(wentBack.cause))
+}
+
+/** Gives the evidence of the open rollout, or else of the last change. Its job may be expired or hidden. */
+async function evidenceLines(client: Pick<Client, 'get'>, group: GroupView): Promise<readonly string[]> {
+  const { name, rollout, wentBack, committed } = group
+  const id = rollout?.job ?? wentBack?.job ?? committed?.job
+  const ofJob = async (): Promise<RolloutEvidence | undefined> => {
+    try {
+      const job = id ? await client.get<JobView>(jobRoute(id)) : undefined
+      return job?.groups.find(one => one.group === name)?.evidence
+    } catch (thrown) {
+      if (isKonorError(thrown)) return undefined
+      throw thrown
+    }
+  }
+  const evidence = rollout?.evidence ?? (await ofJob())
+  return evidence === undefined ? [] : [`${name}: evidence: ${evidence.result} (${evidence.basis})`]
 }
 
 function nodeLines({ name, lagging, broken }: GroupView): readonly string[] {

@@ -601,12 +601,12 @@ export interface Group {
     /** what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group */
     readonly actions: ReadonlyArray<string>
     readonly job?: string
-    /** what a pending change is waiting for, or why a held change failed */
+    /** what a pending change is waiting for, or why a change is held or rolls back */
     readonly reason?: string
     readonly cause?: Cause
     /** how a held change ended: rolled-back, aborted or failed */
     readonly outcome?: string
-    /** the revision that had the held change */
+    /** the revision of the change that is held or rolls back */
     readonly revision?: number
     /** the end of the soak, or the next deadline of the rollout */
     readonly until?: string
@@ -889,7 +889,7 @@ export interface Job {
     readonly evidence?: {
       /** `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed */
       readonly result: "harmed" | "tested" | "untested"
-      /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, stopped */
+      /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped */
       readonly basis: string
       readonly nodes: {
         /** the nodes that were offered the change */
@@ -907,6 +907,11 @@ export interface Job {
         readonly unchanged: {
           readonly total: number
           readonly failed: number
+        }
+        /** where the requests fail most clearly. The counts include every process and route */
+        readonly worst?: {
+          readonly process: string
+          readonly route?: string
         }
       }
     }
@@ -1656,7 +1661,7 @@ export interface Rollout {
   readonly evidence?: {
     /** `harmed` includes a suspicion that may clear. `untested` is neither safe nor harmed */
     readonly result: "harmed" | "tested" | "untested"
-    /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, stopped */
+    /** why: failed-requests, worse-requests, warning, rejections, failed-check, failure-after-commit, passed-requests, passed-checks, pending, unclear, few-requests, unloaded, unwatched, skipped, stopped */
     readonly basis: string
     readonly nodes: {
       /** the nodes that were offered the change */
@@ -1674,6 +1679,11 @@ export interface Rollout {
       readonly unchanged: {
         readonly total: number
         readonly failed: number
+      }
+      /** where the requests fail most clearly. The counts include every process and route */
+      readonly worst?: {
+        readonly process: string
+        readonly route?: string
       }
     }
   }
@@ -2249,12 +2259,12 @@ export interface GetOverviewAnswer {
         /** what the caller can do now. `undo` undoes `job`, and the others control the rollout of the group */
         readonly actions: ReadonlyArray<string>
         readonly job?: string
-        /** what a pending change is waiting for, or why a held change failed */
+        /** what a pending change is waiting for, or why a change is held or rolls back */
         readonly reason?: string
         readonly cause?: Cause
         /** how a held change ended: rolled-back, aborted or failed */
         readonly outcome?: string
-        /** the revision that had the held change */
+        /** the revision of the change that is held or rolls back */
         readonly revision?: number
         /** the end of the soak, or the next deadline of the rollout */
         readonly until?: string
@@ -2757,6 +2767,8 @@ export interface GetGroupsNameRevisionsRevisionTimelineAnswer {
   /** ISO 8601, UTC */
   readonly endedAt?: string
   readonly isUndone?: boolean
+  /** true if the change harmed the nodes that applied it. Omitted for a past position */
+  readonly isHarmed?: boolean
   readonly leftOut?: number
   readonly way?: {
     readonly node: string
@@ -2863,6 +2875,8 @@ export interface GetGroupsNameRevisionsRevisionCourseAnswer {
   /** ISO 8601, UTC */
   readonly endedAt?: string
   readonly isUndone?: boolean
+  /** true if the change harmed the nodes that applied it. Omitted for a past position */
+  readonly isHarmed?: boolean
   readonly leftOut?: number
   readonly way?: {
     readonly node: string

@@ -52,6 +52,7 @@ testInBrowser(
       .getByText(/failed 100% of/)
       .first()
       .waitFor()
+    await job.getByText('Most affected: process checkout').waitFor()
     await job.getByRole('cell', { name: 'POST /pay' }).first().waitFor()
 
     const doctor = await paste('konor doctor')

@@ -63,6 +63,14 @@ async function inspect(t: ExecutionContext, person: InspectorUser, state: string
   }
 }
 
+/** Runs in the browser. */
+function paintOf(element: unknown, property: string): string {
+  const page = globalThis as unknown as {
+    getComputedStyle(of: unknown): { getPropertyValue(name: string): string }
+  }
+  return page.getComputedStyle(element).getPropertyValue(property)
+}
+
 testWith('chromium')('the rollout card follows the evidence in each environment', async (t, chromium) => {
   t.timeout(10 * 60_000)
   let restore = (): void => {}
@@ -96,11 +104,22 @@ testWith('chromium')('the rollout card follows the evidence in each environment'
   await shows('prod', harmed)
   t.deepEqual(await waves('prod'), ['1', '2', '4'])
   t.is(await page.getByText('No nodes are in progress or have problems').count(), 0)
+  await shows('prod', /Most affected: process web/)
+  const red = await row('prod').locator('.shape.bad').first().evaluate(paintOf, 'color')
+  for (const [selector, property] of [
+    ['.course .step.paint-done', 'background-color'],
+    ['.map-cells .paint-done', 'fill'],
+  ] as const)
+    t.is(await page.locator(`[data-harmed] ${selector}`).evaluate(paintOf, property), red)
+  const status = await cluster.konor('rollout', 'status', 'prod', '--no-follow')
+  t.regex(status.stderr, /^prod: evidence: harmed \(failed-requests\)$/m)
   await page.getByRole('button', { name: 'Promote', exact: true }).click()
   await page.getByRole('dialog').getByText('Requests failed with the change').waitFor()
   await page.keyboard.press('Escape')
   await person.goTo(`/jobs/${job.id}`)
   await shows('prod', harmed)
+  const skipWait = row('prod-asia').getByRole('button', { name: 'Skip the wait' })
+  await skipWait.waitFor()
   await person.goTo('/')
   await page.getByRole('heading', { name: 'prod has worse requests with a change' }).waitFor()
   await shows('prod', harmed)
@@ -118,8 +137,14 @@ testWith('chromium')('the rollout card follows the evidence in each environment'
   await person.goTo(`/jobs/${job.id}`)
   await shows('prod', /harmed.*Rolling back from 1 of 4 nodes/)
   await inspect(t, person, 'rolling-back')
+  t.is(await skipWait.count(), 0)
+  await person.goTo('/')
+  await page.getByText('The change is rolling back.').waitFor()
+  await person.goTo(`/jobs/${job.id}`)
   restore()
   await shows('prod', /rolled-back.*harmed.*Stopped at 1 of 4 nodes.*With the change[\d,]+100%/)
+  t.notRegex(await row('prod').innerText(), /check-failed|\d+ requests/)
+  await page.locator('[data-harmed] .course').waitFor()
   await inspect(t, person, 'rolled-back')
   await person.goTo('/environments')
   await page

@@ -13,6 +13,7 @@ export const EVIDENCE_BASES = {
   'few-requests': ['untested', 'A process served too few requests to compare'],
   unloaded: ['untested', 'A service may not have loaded the change'],
   unwatched: ['untested', 'The rollout does not watch requests'],
+  skipped: ['untested', 'The rollout did not wait for a verdict'],
   stopped: ['untested', 'The rollout ended early'],
 } as const satisfies Record<string, readonly ['harmed' | 'tested' | 'untested', string]>
 
@@ -20,6 +21,15 @@ export type EvidenceBasis = keyof typeof EVIDENCE_BASES
 
 export function basisText(basis: EvidenceBasis): string {
   return EVIDENCE_BASES[basis][1]
+}
+
+/** Whether the nodes that applied a change are harmed by it. A rejection shows in the status of its own node. */
+export function harmsAppliedNodes(evidence: { readonly basis: EvidenceBasis } | undefined): boolean {
+  return (
+    evidence !== undefined &&
+    evidence.basis !== 'rejections' &&
+    EVIDENCE_BASES[evidence.basis][0] === 'harmed'
+  )
 }
 
 /** Whether the requests of an open rollout show harm, which may soon roll it back. */

@@ -183,10 +183,10 @@ export const groupStatusSchema = object(
   },
   {
     job: text(),
-    reason: text('what a pending change is waiting for, or why a held change failed'),
+    reason: text('what a pending change is waiting for, or why a change is held or rolls back'),
     cause,
     outcome: narrow<GroupOutcome['outcome']>(text('how a held change ended: rolled-back, aborted or failed')),
-    revision: { ...integer, description: 'the revision that had the held change' },
+    revision: { ...integer, description: 'the revision of the change that is held or rolls back' },
     until: { ...time, description: 'the end of the soak, or the next deadline of the rollout' },
     needsPerson: flag('true if the change continues only after an action in this group'),
     holdsOutputs: flag("true if the held values include a deployment's outputs"),

@@ -17,10 +17,18 @@ export const rolloutEvidence = object(
   },
   {
     requests: {
-      ...object({
-        changed: { ...requestCount, description: 'on the nodes that the wave added' },
-        unchanged: { ...requestCount, description: 'on the nodes without the change' },
-      }),
+      ...object(
+        {
+          changed: { ...requestCount, description: 'on the nodes that the wave added' },
+          unchanged: { ...requestCount, description: 'on the nodes without the change' },
+        },
+        {
+          worst: {
+            ...object({ process: text() }, { route: text() }),
+            description: 'where the requests fail most clearly. The counts include every process and route',
+          },
+        },
+      ),
       description:
         'the sampled requests of the newest wave that has any, or its last six samples if it is harmed. Omitted if the caller may not read reasons',
     },

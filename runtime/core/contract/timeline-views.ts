@@ -136,6 +136,7 @@ export const rolloutTimelineSchema = object(
     endedAt: time,
     /** The revision was rolled back, so its nodes moved on to the next revision. */
     isUndone: flag(),
+    isHarmed: flag('true if the change harmed the nodes that applied it. Omitted for a past position'),
     /** The number of omitted older phases, checks and decisions. */
     leftOut: integer,
     /** The timeline of the requested node, if the rollout reached it. */

@@ -72,6 +72,21 @@ export function parseCause(
   return nodes.length === 0 ? { code } : { code, nodes }
 }
 
+const FAILING_PROCESS = new RegExp(
+  String.raw`^(?:in an earlier wave, )?(?<process>${PROCESS}) failed [\d.]+% of \d+ requests with the change`,
+)
+const FAILING_ROUTE =
+  /^(?<route>.+) has failed \d+ times, [^,]+, since the change\. Before that, (?<process>.+) failed \d+ of \d+ /
+
+/** Returns the process and the route that a finding on failed requests names, or the reason that quotes it. */
+export function parseFailingRequests(
+  text: string,
+): { readonly process: string; readonly route?: string } | undefined {
+  const finding = text.replace(/^check-failed: /, '')
+  const { process, route } = (FAILING_ROUTE.exec(finding) ?? FAILING_PROCESS.exec(finding))?.groups ?? {}
+  return process === undefined ? undefined : { process, ...(route !== undefined && { route }) }
+}
+
 /** Parses a rollout's `NODE: REASON` entries. */
 export function parseRejections(rejections: readonly string[]): readonly NodeCause[] {
   return rejections.flatMap(one => {

@@ -11,7 +11,7 @@ import { nameOf } from '../../../actors/domain/places.ts'
 import type { Revision } from '../../../actors/domain/revision.ts'
 import type { RolloutContext } from '../../../actors/rollout/context.ts'
 import { isEvidence } from '../../../actors/rollout/judged-status.ts'
-import { judgementOf, type RequestResult } from '../../../policies/vocabulary/request-record.ts'
+import { judgedFields, type RequestResult } from '../../../policies/vocabulary/request-record.ts'
 import { CHECKS_MAX } from '../../../policies/kit/check-options.ts'
 import type { HealthStore } from '../health/health-store.ts'
 import type { StepExecutor } from '../../core/leader/step-runner.ts'
@@ -119,7 +119,7 @@ async function checkRequests(options: CheckStepOptions, effect: CheckEffect): Pr
     ...result,
     ...(status && other.verdict !== 'failed' && { status }),
     finding: findings[0] ?? '',
-    judgement: judgementOf(verdict, status),
+    ...judgedFields(verdict, { status, latest: result.latest }),
   }
   return { ...(other.verdict === 'failed' ? other : own), requests }
 }

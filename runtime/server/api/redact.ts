@@ -3,6 +3,7 @@
 
 import { groupAddress, jobAddress, nodeAddress, rolloutAddress } from '../../../actors/domain/addresses.ts'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
+import type { GroupStatus } from '../../core/contract/group-views.ts'
 import { withoutRequests } from '../../core/contract/rollout-evidence.ts'
 import type { RolloutTimelineView, NodeTimeline } from '../../core/contract/timeline-views.ts'
 import type { ProcessView } from '../../core/contract/process-view.ts'
@@ -51,10 +52,7 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
     ...(reader.mayReadText(groupAddress(name)) ? visible : redactFields(visible, 'reason')),
     ...(rolledBack && !isReader && { wentBack: redactFields(rolledBack, 'reason') }),
     ...(group.failure && !reader.mayReadText(groupAddress(name)) && { failure: { summary: WITHHELD } }),
-    ...(group.statuses &&
-      !reader.mayReadText(groupAddress(name)) && {
-        statuses: group.statuses.map(one => redactFields(one, 'reason')),
-      }),
+    ...(group.statuses && { statuses: group.statuses.map(one => redactStatus(reader, name, one)) }),
     ...(waiting && !reader.mayReadText(groupAddress(name)) && { waiting: redactFields(waiting, 'reason') }),
     ...(rollout &&
       !reader.mayReadText(groupAddress(name)) && {
@@ -64,6 +62,16 @@ export function redactGroup(reader: Reader, group: GroupView): GroupView {
         },
       }),
   }
+}
+
+/** The reason of a failed revision can quote a ConfigSet that the group does not use now. */
+function redactStatus(reader: Reader, group: string, status: GroupStatus): GroupStatus {
+  const { subject, revision } = status
+  const isOfRevision = subject === 'held' || revision !== undefined
+  const isOpen =
+    reader.mayReadText(groupAddress(group)) &&
+    (!isOfRevision || reader.mayReadText(rolloutAddress(group, revision ?? 0)))
+  return isOpen ? status : redactFields(status, 'reason')
 }
 
 function redactFailure(reader: Reader, { summary: full, ...all }: NonNullable<GroupView['failure']>) {

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { isBaking } from '../../../core/contract/bake-phases.ts'
-import { basisText } from '../../../core/contract/evidence-basis.ts'
+import { isCausedByRequests } from '../../../core/contract/cause.ts'
+import { basisText, hasHarmedRequests } from '../../../core/contract/evidence-basis.ts'
 import type { GroupPhase } from '../../../core/contract/group-status.ts'
 import { type NodeRolloutStatus, nodeStatusOf } from '../../../core/contract/node-status.ts'
 import type { RolloutEvidence } from '../../../core/contract/rollout-evidence.ts'
@@ -42,6 +43,9 @@ export function EnvironmentRow({ of, rollout, children }: EnvironmentRowProps) {
   const evidence = open?.evidence ?? of.evidence
   const tone = evidence === undefined ? 'quiet' : toneOf(evidence.result)
   const activity = phase === 'rolling' && open && isBaking(open.phase) ? 'Baking on' : ACTIVITIES[phase]
+  const worst = evidence?.requests?.worst
+  // A row has one set of numbers. The table has no refusals or durations, so their finding replaces it.
+  const finding = worst === undefined ? findingOf(of, open, evidence) : undefined
   return (
     <div class="rollout-row" role="group" aria-label={group} data-evidence={evidence?.result}>
       <div class="environment-name">
@@ -64,7 +68,17 @@ export function EnvironmentRow({ of, rollout, children }: EnvironmentRowProps) {
             <WaveBar nodes={evidence.nodes} sizes={open?.waveSizes} />
           </>
         )}
-        {detailsOf(of, open, evidence).map(text => (
+        {worst !== undefined && (
+          <p class="quiet">
+            Most affected: process <code>{worst.process}</code>
+            {worst.route !== undefined && (
+              <>
+                , route <code>{worst.route}</code>
+              </>
+            )}
+          </p>
+        )}
+        {detailsOf(of, open, finding).map(text => (
           <p key={text} class="quiet">
             <Reason text={text} />
           </p>
@@ -78,7 +92,7 @@ export function EnvironmentRow({ of, rollout, children }: EnvironmentRowProps) {
         {untested && <p class="quiet">Untested: {untested.join(', ')}</p>}
         {children}
       </div>
-      {evidence?.requests !== undefined && <RequestTable of={evidence.requests} />}
+      {evidence?.requests !== undefined && finding === undefined && <RequestTable of={evidence.requests} />}
     </div>
   )
 }
@@ -88,23 +102,32 @@ function reachText({ reached, total }: RolloutEvidence['nodes']): string {
   return reached === total ? all : `${reached.toLocaleString()} of ${all}`
 }
 
-/** Returns central's explanations, except those that the sentence and the table already give. */
-function detailsOf(
-  { outcome, reason, progress }: GroupOutcome,
+/** Returns what central found in the requests, if they did not pass. */
+function findingOf(
+  { reason, cause }: GroupOutcome,
   rollout: RolloutView | undefined,
   evidence: RolloutEvidence | undefined,
+): string | undefined {
+  if (isCausedByRequests(cause)) return reason?.replace(`${cause?.code}: `, '')
+  return hasHarmedRequests(evidence) || evidence?.basis === 'unclear' ? rollout?.requestFinding : undefined
+}
+
+/** Returns central's explanations, except those that the sentence and the table already give. */
+function detailsOf(
+  { outcome, reason, cause, progress }: GroupOutcome,
+  rollout: RolloutView | undefined,
+  finding: string | undefined,
 ): readonly string[] {
   if (rollout === undefined) {
-    const text = progress?.waitsFor ?? reason
+    const text = isCausedByRequests(cause) ? finding : (progress?.waitsFor ?? reason)
     return text === undefined || text === outcome ? [] : [text]
   }
   const isRoutine =
     progress?.phase === 'rolling' && isBaking(rollout.phase) && rollout.waitCause === undefined
-  const needsFinding = evidence?.basis === 'worse-requests' || evidence?.basis === 'unclear'
   const texts = [
     rollout.reason,
     isRoutine ? undefined : (progress?.waitsFor ?? rollout.waitsFor),
-    needsFinding ? rollout.requestFinding : undefined,
+    finding,
   ].filter(text => text !== undefined)
   return texts.filter((text, at) => !texts.slice(at + 1).some(later => later.includes(text)))
 }

@@ -1,4 +1,4 @@
-import { hasHarmedRequests } from '../../../core/contract/evidence-basis.ts'
+import { harmsAppliedNodes, hasHarmedRequests } from '../../../core/contract/evidence-basis.ts'
 import { laggingText } from '../../../core/contract/node-delivery.ts'
 import type { GroupNodeView, GroupView } from '../../../core/contract/views.ts'
 import { useAll } from '../../app/list.ts'
@@ -119,7 +119,11 @@ function GroupNodes({ path, group }: { readonly path: string; readonly group: Gr
     : 'No nodes are in progress or have problems.'
   return (
     <Panel title="Nodes" aside={<StepLink href={`/begin/machine?group=${group.name}`}>Add a node</StepLink>}>
-      <NodeMap group={group.name} isRolling={changesContinuously} />
+      <NodeMap
+        group={group.name}
+        isRolling={changesContinuously}
+        isHarmed={harmsAppliedNodes(group.rollout?.evidence)}
+      />
       <Loaded of={nodes}>
         {({ items, next }) => (
           <LongTable

@@ -46,7 +46,7 @@ export function RolloutTimeline({ group, revision, aside }: RolloutTimelineProps
               </p>
             )}
             {(found.waves.length > 0 || found.phases.length > 0) && (
-              <>
+              <div data-harmed={found.isHarmed}>
                 {found.refusals !== undefined && (
                   <p class="note warn">Refusals halved the share of successes: {found.refusals}.</p>
                 )}
@@ -57,12 +57,12 @@ export function RolloutTimeline({ group, revision, aside }: RolloutTimelineProps
                   {LEGEND.map(([is, whose]) => (
                     <span key={is}>
                       <NodeStatusTag is={is} />
-                      {whose}
+                      {is === 'applied' && found.isHarmed ? ' (and harmed)' : whose}
                     </span>
                   ))}
                   <span>Times show when central recorded each event. Long intervals are compressed.</span>
                 </p>
-              </>
+              </div>
             )}
             {found.decisions.length > 0 && <TimelineEvents timeline={found} />}
           </>

@@ -17,13 +17,15 @@ interface NodeMapProps {
   /** Omit it to show all nodes. */
   readonly group?: string
   readonly isRolling?: boolean
+  /** The revision harms the nodes that applied it. */
+  readonly isHarmed?: boolean
 }
 
 /**
  * Draws every node as a cell, grouped by a label or version. The counts and names below each part are the text
  * equivalent.
  */
-export function NodeMap({ group, isRolling = false }: NodeMapProps) {
+export function NodeMap({ group, isRolling = false, isHarmed = false }: NodeMapProps) {
   const route = useRoute()
   const by = route.query.get('by')
   const query = new URLSearchParams({ ...(group && { group }), ...(by && { by }) }).toString()
@@ -39,10 +41,15 @@ export function NodeMap({ group, isRolling = false }: NodeMapProps) {
     <Loaded of={{ ...map, data: map.data ?? shown }}>
       {({ by: chosen, choices, counts, parts, revision, leftOut }) =>
         parts.length > 0 && (
-          <div>
+          <div data-harmed={isHarmed || undefined}>
             <p class="fields">
               <QuerySelect label="Group by" name="by" value={by ?? chosen} choices={choices} />
-              {revision !== undefined && <span class="quiet">Status of revision {revision}</span>}
+              {revision !== undefined && (
+                <span class="quiet">
+                  Status of revision {revision}
+                  {isHarmed && ', which harms the nodes that applied it'}
+                </span>
+              )}
               {parts.length > 1 && <Counts of={counts} />}
             </p>
             <div class="map-parts">

@@ -7,7 +7,13 @@ import { waveText } from '../../../core/contract/wave-text.ts'
 import type { NeedKind } from '../../../core/contract/need-kinds.ts'
 import { revisionProgressOf } from '../../../core/kinds/group/revision-progress.ts'
 import { firstLineOf } from '../../../core/contract/change-message.ts'
-import { type Cause, hasLostNodes, isUserRollback, rejectingNodes } from '../../../core/contract/cause.ts'
+import {
+  type Cause,
+  hasLostNodes,
+  isCausedByRequests,
+  isUserRollback,
+  rejectingNodes,
+} from '../../../core/contract/cause.ts'
 import { type GroupAction, statusOf } from '../../../core/contract/group-status.ts'
 import { hasHarmedRequests } from '../../../core/contract/evidence-basis.ts'
 import { readInSteps } from '../read-in-steps.ts'
@@ -56,6 +62,8 @@ export function groupCase(reads: StateReads, group: GroupView): Case | undefined
     })
   }
   if (rollout !== undefined && candidate !== undefined) return rolloutCase(reads, group, rollout)
+  const undoing = rollbackCase(group)
+  if (undoing !== undefined) return undoing
   const paused = group.statuses?.find(({ subject, needsPerson }) => subject === 'pending' && needsPerson)
   if (paused?.job !== undefined)
     return one('rollout-waits', {
@@ -115,6 +123,16 @@ function rolloutCase(reads: StateReads, group: GroupView, rollout: RolloutView):
   return refusing === undefined
     ? one('rollout-waits', { ...about, reason: waits })
     : one('rollout-refused', { ...about, ...refusing, waits })
+}
+
+/** Keeps the item of a harmed rollout until its rollback ends. */
+function rollbackCase(group: GroupView): Case | undefined {
+  const { phase, job, revision, reason = '', cause } = statusOf(group, 'rollout') ?? {}
+  if (phase !== 'rolling-back' || job === undefined || revision === undefined) return undefined
+  const nodes = nodesOf(cause)
+  if (nodes.length === 0 && !isCausedByRequests(cause)) return undefined
+  const kind = nodes.length === 0 ? 'rollout-harmed' : 'rollout-refused'
+  return caseMaker(group)(kind, { job, revision, reason, nodes, waits: 'The change is rolling back.' })
 }
 
 const VERBS = ['abort', 'retry', 'keep', 'resume', 'promote'] as const

@@ -1,6 +1,7 @@
 import { grantOf } from '../../../../actors/token/statechart.ts'
 import { identityAddress } from '../../../../actors/domain/addresses.ts'
 import { isKonorError } from '../../../../actors/domain/errors/konor-error.ts'
+import { harmsAppliedNodes } from '../../../core/contract/evidence-basis.ts'
 import type { ControlReads } from '../../../core/contract/reads.ts'
 import { freezeOf } from '../../../core/leader/state-queries.ts'
 import { whyTokenInvalid } from '../../../core/leader/commands/token-validity.ts'
@@ -19,6 +20,7 @@ import { contextAt, contextOf, isDone, type ActorRecord } from '../../../core/ke
 import type { Kernel } from '../../../core/kernel/kernel.ts'
 import type { Clock } from '../../../lib/ports/clock.ts'
 import { createActorReads } from './actor-reads.ts'
+import { evidenceOf } from './rollout-evidence.ts'
 import { RolloutTimelines } from './rollout-timelines.ts'
 import { DecodedBlobs } from './decoded-blobs.ts'
 import { streamEvents } from './event-stream.ts'
@@ -115,7 +117,12 @@ export function createReads(options: ReadsOptions): ControlReads {
     records: (around, limit) => readRecords(leader, journal, around, limit),
     recordAtTime: atMs => readMoment(leader, journal, atMs ?? clock.wallMs(), clock.wallMs()),
     record: (seq, signal, actor) => readRecord(journal, past, seq, signal, actor),
-    rolloutTimeline: (group, revision, query, signal) => timelines.of(group, revision, query, signal),
+    async rolloutTimeline(group, revision, query, signal) {
+      const timeline = await timelines.of(group, revision, query, signal)
+      const isHarmed =
+        query.atSeq === undefined && harmsAppliedNodes(evidenceOf(leader.view, group, revision))
+      return isHarmed ? { ...timeline, isHarmed } : timeline
+    },
     waitForJob: (id, timeoutMs) => waitForJob(leader, waiters, id, timeoutMs),
     jobSubmission: (id, reader, pause) =>
       readSubmission(

@@ -1,6 +1,11 @@
-import { jobAddress, lockAddress, policyRunAddress } from '../../../../actors/domain/addresses.ts'
+import {
+  jobAddress,
+  lockAddress,
+  policyRunAddress,
+  rolloutAddress,
+} from '../../../../actors/domain/addresses.ts'
 import { lockOf } from '../../../../actors/job/locks.ts'
-import { hasLostNodes } from '../../../core/contract/cause.ts'
+import { causeField, hasLostNodes } from '../../../core/contract/cause.ts'
 import { GROUP_ACTIONS, type GroupAction, type GroupPhase } from '../../../core/contract/group-status.ts'
 import type { GroupStatus, GroupView } from '../../../core/contract/group-views.ts'
 import { undoCommand } from '../../../core/contract/stop-command.ts'
@@ -11,7 +16,7 @@ import {
   isDone,
   isInState,
 } from '../../../core/kernel/actor-record.ts'
-import type { StateView } from '../../../core/kernel/kernel-state.ts'
+import type { ActorIndex, StateView } from '../../../core/kernel/kernel-state.ts'
 import { activeStates, awaitsPromotion, awaitsRefill } from '../../../core/leader/awaits-user.ts'
 import { waitsOf } from '../../../core/leader/commands/waits.ts'
 import { undoOf } from '../../../core/leader/prepare/undo/prepare-undo.ts'
@@ -19,7 +24,7 @@ import { isWaitPaused } from '../../../core/leader/state-queries.ts'
 import { lastChange } from '../../../core/leader/suspected-change.ts'
 import { frozenJob } from './explain-rollout-wait.ts'
 import { heldChange } from './rolled-back-change.ts'
-import type { TimeReference } from './rollout-view.ts'
+import { revisionCause, type TimeReference } from './rollout-view.ts'
 import { carrierText, holderBefore, waitRecordOf, waitView } from './wait-view.ts'
 import { configSetAddress } from '../../../../actors/domain/address.ts'
 import { deliversOutputs, lacksOutputs } from '../../../core/leader/output-jobs.ts'
@@ -70,7 +75,8 @@ function rolloutStatus(facts: GroupFacts): GroupStatus | undefined {
   if (group.state !== 'rolling' && group.state !== 'paused') return undefined
   const { job, until, revision = 0 } = group.rollout ?? {}
   const about = { subject: 'rollout', ...(job && { job }), ...(until && { until }) } as const
-  if (isInState(record, 'restoring')) return { ...about, phase: 'rolling-back', actions: [] }
+  if (isInState(record, 'restoring'))
+    return { ...about, phase: 'rolling-back', ...undoneFields(facts, job), actions: [] }
   const found = view.get(policyRunAddress(group.name, revision))
   const run = found === undefined || isDone(found) ? undefined : found
   const phase = rolloutPhase(group, run)
@@ -90,6 +96,26 @@ function rolloutStatus(facts: GroupFacts): GroupStatus | undefined {
       abort: isOpen,
     }),
   }
+}
+
+/** Returns the revision that a group is rolling back, and why. */
+function undoneFields(
+  { view, record }: GroupFacts,
+  job = '',
+): Pick<GroupStatus, 'revision' | 'reason' | 'cause'> {
+  const { name, revisions } = contextOf(record)
+  const revision = revisions.find(one => one.job === job && one.kind !== 'restore')?.revision
+  const reason = contextAt(view, rolloutAddress(name, revision ?? 0))?.reason ?? undefined
+  if (revision === undefined || reason === undefined) return {}
+  return { revision, reason, ...causeField(revisionCause(view, name, revision, reason)) }
+}
+
+const RESTORING_BY_JOB: ActorIndex<'group'> = {
+  kind: 'group',
+  keysOf(record) {
+    const [restore] = contextOf(record).revisions
+    return restore !== undefined && isInState(record, 'restoring') ? [restore.job] : []
+  },
 }
 
 function accepts(run: ActorRecord<'policy-run'> | undefined, event: string): boolean {
@@ -150,6 +176,7 @@ function pendingStatus(facts: GroupFacts, job: string): GroupStatus {
     shared !== undefined && group.state === 'rolling' ? 'rolling' : pendingPhase(view, group.name, job)
   // `skip-wait` and `abort` name only the group, so they act on its first wait.
   const isFirst = group.waiting?.job === job
+  const isRollingBack = view.listUnder(RESTORING_BY_JOB, job).length > 0
   return {
     subject: 'pending',
     phase,
@@ -158,7 +185,8 @@ function pendingStatus(facts: GroupFacts, job: string): GroupStatus {
     ...(until && { until }),
     ...(needsPerson && { needsPerson }),
     actions: actionsOf({
-      'skip-wait': isFirst && shared === undefined && phase !== 'queued' && phase !== 'frozen',
+      'skip-wait':
+        isFirst && !isRollingBack && shared === undefined && phase !== 'queued' && phase !== 'frozen',
       undo: canUndo(facts, job),
       abort: isFirst && group.rollout === undefined,
     }),

@@ -1,11 +1,13 @@
 import test, { type ExecutionContext } from 'ava'
-import { judgementOf, type RequestResult } from '../../../../policies/vocabulary/request-record.ts'
+import { judgedFields, type RequestResult } from '../../../../policies/vocabulary/request-record.ts'
 import type { GroupView } from '../../../core/contract/views.ts'
+import { SYSTEM } from '../../../core/leader/core.test.kit.ts'
 import { TestFleet } from '../../../core/leader/scenarios/lost-nodes.test.kit.ts'
 import { VirtualClock } from '../../../lib/ports/virtual-clock.ts'
 import { REGISTRY } from '../../../modules.ts'
 import { groupCase } from '../../api/overview/group-cases.ts'
 import { redactGroup } from '../../api/redact.ts'
+import { brokenRouteText, routeHistoryText } from '../../../monitoring/checks/requests/route-text.ts'
 import { createReads } from './create-reads.ts'
 
 const finding = 'app failed 100% of 50 requests with the change, against 0% on nodes without it'
@@ -16,15 +18,16 @@ async function start(
   requests: Partial<RequestResult>,
   uses = 'guarded',
   size = 4,
+  options = {},
 ) {
-  const fleet = await TestFleet.start({ uses, with: { bake: '1m' } }, size)
+  const fleet = await TestFleet.start({ uses, with: { bake: '1m', ...options } }, size)
   const { core } = fleet
   const { leader, journal } = core
   t.teardown(() => core.stop())
   const judge = (found: string, fields: Partial<RequestResult>): void => {
-    const judgement = judgementOf(found, fields.status)
+    const judged = judgedFields(found, { latest: counted(0, 0).latest, ...fields })
     core.verdict = found
-    core.checkFields = { findings: [finding], requests: { finding, isUnjudged: false, judgement, ...fields } }
+    core.checkFields = { findings: [finding], requests: { finding, isUnjudged: false, ...fields, ...judged } }
   }
   judge(verdict, requests)
   await fleet.load(await fleet.write())
@@ -35,6 +38,7 @@ async function start(
   return {
     fleet,
     judge,
+    reads,
     group: (): GroupView => reads.group('fleet'),
     need: () => groupCase(reads, reads.group('fleet')),
     ofJob: (reader?: object) => reads.withProgress([reads.job(job)], reader as never)[0]?.groups[0]?.evidence,
@@ -117,4 +121,113 @@ test('a caller who may not read reasons gets the result without the counts', asy
   }
   for (const evidence of [redactGroup(reader as never, group()).rollout?.evidence, ofJob(reader)])
     t.deepEqual(evidence, { result: 'harmed', basis: 'failed-requests', nodes: { reached: 1, total: 4 } })
+})
+
+test('offline nodes add no wave', async t => {
+  const { fleet, group } = await start(t, 'passed', counted(50, 0), 'guarded', 20)
+  await fleet.kill([...fleet.online].find(node => !fleet.offered.includes(node)) ?? '')
+  t.deepEqual(group().rollout?.waveSizes, [1, 2, 10, 20])
+})
+
+test('waves that a user promotes before their verdict are untested', async t => {
+  const { fleet, ofJob } = await start(t, 'inconclusive', { ...counted(50, 0), status: 'pending' })
+  await fleet.control('promote')
+  t.like(ofJob(), { result: 'untested', basis: 'pending', nodes: { reached: 2 } })
+  for (let wave = 0; wave < 4 && fleet.outcome === 'pending'; wave++) {
+    await fleet.load(...fleet.offered)
+    await fleet.control('promote')
+  }
+  t.is(fleet.outcome, 'committed')
+  t.like(ofJob(), { result: 'untested', basis: 'skipped' })
+})
+
+const CHECKS = { checks: [{ metric: 'errorRate', max: 1 }] }
+
+for (const [verdict, result, basis] of [
+  ['passed', 'tested', 'passed-checks'],
+  ['failed', 'harmed', 'failed-check'],
+  ['unknown', 'untested', 'pending'],
+] as const)
+  test(`a health check with the verdict ${verdict} is ${result}`, async t => {
+    const { fleet, ofJob } = await start(t, verdict, {}, 'gradual', 1, CHECKS)
+    fleet.core.checkFields = {}
+    await fleet.finish()
+    t.like(ofJob(), { result, basis })
+  })
+
+test('a service that may not have loaded the change is untested, although requests pass', async t => {
+  const { fleet, ofJob } = await start(t, 'passed', counted(50, 0), 'guarded', 1)
+  t.is(await fleet.finish(), 'committed')
+  t.is(ofJob()?.result, 'tested')
+  await fleet.report('old-1', fleet.revision, { wrapper: true, loads: 'never' })
+  t.like(ofJob(), { result: 'untested', basis: 'unloaded' })
+})
+
+test('a failure after the commit harms only the change that it suspects', async t => {
+  for (const isSuspected of [true, false]) {
+    const { fleet, ofJob } = await start(t, 'passed', counted(50, 0), 'guarded', 1)
+    t.is(await fleet.finish(), 'committed')
+    const { job, revision } = fleet.rollout
+    const suspect = isSuspected && { job, revision, committedAt: '2026-01-01T12:00:00.000Z' }
+    await fleet.core.submit(SYSTEM, 'alert', {
+      change: 'raise',
+      kind: 'failing-group',
+      subject: 'group/fleet',
+      severity: 'critical',
+      summary: 'fleet is failing',
+      evidence: { group: 'fleet', onset: revision, symptom: 'app crashes', crashIntervalMs: 0, ...suspect },
+      targets: [],
+    })
+    t.is(ofJob()?.basis, isSuspected ? 'failure-after-commit' : 'passed-requests')
+  }
+})
+
+test('failed requests name their process and route', async t => {
+  const route = {
+    process: 'app',
+    route: 'POST /pay',
+    before: { total: 90, failed: 0 },
+    since: { total: 14, failed: 14 },
+  }
+  const ofRoute = `${brokenRouteText(route, 'the change')}. ${routeHistoryText(route as never)}`
+  for (const [text, worst] of [
+    [`in an earlier wave, ${finding}`, { process: 'app' }],
+    [ofRoute, { process: 'app', route: 'POST /pay' }],
+  ] as const) {
+    const { ofJob } = await start(t, 'inconclusive', { ...counted(50, 50), finding: text })
+    t.deepEqual(ofJob()?.requests?.worst, worst)
+  }
+})
+
+test('a rollback keeps its item, and its reason needs access to the revision', async t => {
+  const { fleet, judge, group, need } = await start(t, 'inconclusive', counted(50, 50))
+  const { revision, job } = fleet.rollout
+  const reader = {
+    may: () => true,
+    mayReadText: (address: string) => address === 'group/fleet',
+  }
+  judge('failed', counted(50, 50))
+  await fleet.wait(5_000)
+  t.like(need(), { kind: 'rollout-harmed', view: { job, revision, waits: 'The change is rolling back.' } })
+  t.notRegex(JSON.stringify(redactGroup(reader as never, group()).statuses), /100%/)
+  await fleet.load(...fleet.online)
+  await fleet.wait(5_000)
+  t.like(need(), { kind: 'went-back', view: { reason: `check-failed: ${finding}` } })
+  t.notRegex(JSON.stringify(redactGroup(reader as never, group()).statuses), /100%/)
+})
+
+test('a later group cannot skip its wait while the change rolls back', async t => {
+  const { fleet, judge, reads } = await start(t, 'passed', counted(50, 0))
+  t.is(await fleet.finish(), 'committed')
+  const spec = { sets: ['/fleet'], policy: 'fleet', after: { groups: ['fleet'] } }
+  await fleet.core.apply(
+    JSON.stringify({ apiVersion: 'konorkestra/v1', kind: 'Group', metadata: { name: 'later' }, spec }),
+  )
+  await fleet.wait(1_000)
+  await fleet.load(await fleet.write())
+  const actions = () => reads.group('later').statuses?.find(one => one.subject === 'pending')?.actions
+  t.true(actions()?.includes('skip-wait'))
+  judge('failed', counted(50, 50))
+  await fleet.wait(5_000)
+  t.false(actions()?.includes('skip-wait'))
 })

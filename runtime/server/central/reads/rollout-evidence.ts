@@ -19,7 +19,7 @@ import { EVIDENCE_BASES, type EvidenceBasis } from '../../../core/contract/evide
 import type { RolloutEvidence } from '../../../core/contract/rollout-evidence.ts'
 import { contextAt, contextOf, isInState } from '../../../core/kernel/actor-record.ts'
 import type { StateView } from '../../../core/kernel/kernel-state.ts'
-import { parseCause, parseRejections } from '../../../core/leader/parse-cause.ts'
+import { parseCause, parseFailingRequests, parseRejections } from '../../../core/leader/parse-cause.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { alertedFailure, suspectOf } from '../../../core/leader/suspected-change.ts'
 import { HALF_MINUTE, isWorseThan, SUSPICION } from '../../../monitoring/checks/requests/process-evidence.ts'
@@ -41,11 +41,13 @@ export function evidenceOf(view: StateView, group: string, revision: number): Ro
   const requests = sumOf(result === 'harmed' ? samples.slice(-HALF_MINUTE) : samples)
   // The watch of a waiting rollout adds no samples, so they predate its suspicion.
   const hasCounts = requests.changed.total > 0 && run.requests?.status !== 'suspect'
+  const finding = isCausedByRequests(parseCause(rollout.reason)) ? rollout.reason : run.requests?.finding
+  const worst = basis === 'failed-requests' ? parseFailingRequests(finding ?? '') : undefined
   return {
     result,
     basis,
     nodes: { reached: Math.min(members?.length ?? total, total), total },
-    ...(hasCounts && { requests }),
+    ...(hasCounts && { requests: { ...requests, ...(worst && { worst }) } }),
   }
 }
 
@@ -82,13 +84,16 @@ function proofOf(view: StateView, rollout: RolloutContext, run: PolicyContext): 
   const finishedAtMs = contextAt(view, jobAddress(job))?.finishedAtMs ?? null
   if (untestedServices(view, group, revision, finishedAtMs).length > 0) return 'unloaded'
   if (requests?.judgement === 'unclear') return 'unclear'
-  const samples = requests?.samples ?? []
-  const isSettled = committed || requests?.judgement === 'passed'
-  const settled = new Set(samples.map(one => one.wave).filter(one => one < wave || isSettled))
-  if (requests !== undefined && [...settled].some(one => isJudged(requests, one))) return 'passed-requests'
+  const lastSamples = new Map(requests?.samples.map(one => [one.wave, one]))
+  // An older record has no verdicts, so its finished waves count as passed.
+  const passed = [...lastSamples.values()].filter(one =>
+    requests?.judgement === undefined ? one.wave < wave || committed : one.hasPassed,
+  )
+  if (requests !== undefined && passed.some(one => isJudged(requests, one.wave))) return 'passed-requests'
   if (hasChecks(options) && verdict === 'passed') return 'passed-checks'
   if (options['watchRequests'] !== true) return hasChecks(options) && !committed ? 'pending' : 'unwatched'
-  return settled.size > 0 || committed ? 'few-requests' : 'pending'
+  if (passed.length > 0) return 'few-requests'
+  return committed ? 'skipped' : 'pending'
 }
 
 /** A job's note names the same waves and processes as decided by uptime. */

@@ -246,10 +246,12 @@ export class TimelineTrace {
 
   #recordRequests(seq: number, run: ActorRecord<'policy-run'>): void {
     const seqs = new Map(this.requests.map(one => [one.at, one.seq]))
-    this.requests = (contextOf(run).requests?.samples ?? []).map(({ atMs, ...sample }) => {
-      const at = isoTime(atMs)
-      return { ...sample, at, seq: seqs.get(at) ?? seq }
-    })
+    this.requests = (contextOf(run).requests?.samples ?? []).map(
+      ({ atMs, hasPassed: _hasPassed, ...sample }) => {
+        const at = isoTime(atMs)
+        return { ...sample, at, seq: seqs.get(at) ?? seq }
+      },
+    )
   }
 
   /** Requests are judged every five seconds. A wave lists only its first suspicions and its last verdict. */

@@ -20,7 +20,8 @@ export function waveSizes(
   rollout: RolloutContext,
   { reached, total }: RolloutEvidence['nodes'],
 ): readonly number[] {
-  const expected = forecast(view, rollout).filter(size => size < total)
+  // A forecast counts online nodes. The offline ones belong to the last wave.
+  const expected = forecast(view, rollout).filter(size => size < total - rollout.counts.offline)
   const near = expected
     .toSorted((a, b) => Math.abs(a - reached) - Math.abs(b - reached))
     .slice(0, WAVE_SIZES_MAX - 2)
