@@ -2,11 +2,12 @@
 #
 #   source .ci/tools.sh && install_tools [full]
 #   source .ci/tools.sh && install_bench_tools
+#   source .ci/tools.sh && install_release_tools
 #
 # conda-forge needs `micromamba`, and Debian's packages need root. Without those, the tests name what they skip.
 
 tools=${XDG_CACHE_HOME:-$HOME/.cache}/konorkestra-tools
-export PATH=$tools/ci/bin:$tools/argocd/bin:$tools/full/bin:$tools/linters/bin:$tools/nats/bin:$PATH
+export PATH=$tools/ci/bin:$tools/argocd/bin:$tools/full/bin:$tools/linters/bin:$tools/nats/bin:$tools/release/bin:$PATH
 # Terraform and Pulumi check for updates by default.
 export CHECKPOINT_DISABLE=1 PULUMI_SKIP_UPDATE_CHECK=true
 
@@ -15,20 +16,25 @@ install_tools() {
     etcd docker-compose=5 vault=2 &&
     install_conda argocd argocd-cli=3.4.3 redis-server &&
     install_conda linters ruff=0.16 mypy=2 actionlint=1 &&
+    install_release_tools &&
     install_nats &&
     install_debian age ansible-core binutils busybox-static chromium chromium-headless-shell curl \
-      docker.io gcc git-lfs gunicorn haproxy iproute2 iptables libc6-dev \
-      nginx openssh-server openssl php-fpm postgresql procps prometheus &&
+      docker-registry docker.io gcc git-lfs gunicorn haproxy iproute2 iptables libc6-dev \
+      nginx openssh-server openssl php-fpm postgresql procps prometheus zip &&
     install_platforms &&
     link_php_fpm || return
   [ "${1:-}" = full ] || return 0
   install_conda full kubernetes-node=1.34 coredns &&
-    install_debian conntrack containerd containernetworking-plugins debootstrap docker-registry rpm runc \
+    install_debian conntrack containerd containernetworking-plugins debootstrap rpm runc \
       serf systemd-container uwsgi-plugin-python3
 }
 
 install_bench_tools() {
   install_conda bench consul && install_nats && install_debian chromium etcd-server iproute2 iptables serf
+}
+
+install_release_tools() {
+  install_conda release kubernetes-helm=4 skopeo=1 twine
 }
 
 # Other systems for `platforms.long.test.ts`: two old glibc versions, musl, and arm64 in an emulator.
@@ -71,7 +77,7 @@ install_conda() {
     echo "$*" >"$prefix/packages"
   fi
   mkdir -p "$prefix/bin"
-  for program in "$prefix"/env/bin/{actionlint,argocd,consul,coredns,docker-compose,etcd,helm,kube*,mypy,redis-{cli,server},ruff,terraform,tofu,vault}; do
+  for program in "$prefix"/env/bin/{actionlint,argocd,consul,coredns,docker-compose,etcd,helm,kube*,mypy,redis-{cli,server},ruff,skopeo,terraform,tofu,twine,vault}; do
     [ ! -e "$program" ] || ln -sf "$program" "$prefix/bin/"
   done
 }

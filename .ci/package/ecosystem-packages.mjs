@@ -1,7 +1,15 @@
 // The artifacts for npm, pip, Maven, Helm and Terraform. Each function writes its files to `build.out`.
 import { cpSync, readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { ARCH, copy, run } from './tools.mjs'
+import { copy, run } from './tools.mjs'
+
+export const PROVIDER_PLATFORMS = [
+  'darwin_amd64',
+  'darwin_arm64',
+  'linux_amd64',
+  'linux_arm64',
+  'windows_amd64',
+]
 
 /** Returns the path of the tarball. The project must already be compiled. */
 export function packNpm(destination) {
@@ -46,13 +54,21 @@ export function writeChart({ work, out, release }) {
   copy(join(folder, `konorkestra-${release}.tgz`), join(out, `konorkestra-chart-${release}.tgz`))
 }
 
-/** The archive and the executable have the names that Terraform's registries and mirrors require. */
+/** The archives and the executables have the names that Terraform's registries and mirrors require. */
 export function writeProvider({ work, out, release }) {
   const name = 'terraform-provider-konorkestra'
-  const program = join(work, `${name}_v${release}`)
-  const build = ['go', 'build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', program]
-  run('env', ['CGO_ENABLED=0', 'GOOS=linux', `GOARCH=${ARCH}`, ...build], 'runtime/go/terraform-provider')
-  run('zip', ['--junk-paths', join(out, `${name}_${release}_linux_${ARCH}.zip`), program, 'LICENSE'])
+  for (const platform of PROVIDER_PLATFORMS) {
+    const program = join(work, platform, `${name}_v${release}${platform.startsWith('windows') ? '.exe' : ''}`)
+    runGoFor(platform, ['build', '-trimpath', '-buildvcs=false', '-ldflags=-s -w', '-o', program])
+    run('zip', ['--junk-paths', join(out, `${name}_${release}_${platform}.zip`), program, 'LICENSE'])
+  }
+}
+
+/** Runs `go` in the provider's module, for one of `PROVIDER_PLATFORMS`. */
+export function runGoFor(platform, args) {
+  const [system, arch] = platform.split('_')
+  const target = ['CGO_ENABLED=0', `GOOS=${system}`, `GOARCH=${arch}`]
+  return run('env', [...target, 'go', ...args], 'runtime/go/terraform-provider')
 }
 
 /** Copies a source folder without the output of earlier builds, which could end up in an artifact. */

@@ -59,25 +59,24 @@ function productLayer({ work }, { name, root: from, home }) {
   return layerOf({ root, entries: ['usr'] }, 0)
 }
 
-async function layerOf({ root, entries }, owner) {
+export async function layerOf({ root, entries }, owner) {
   const same = ['--sort=name', '--mtime=@0', '--numeric-owner', `--owner=${owner}`, `--group=${owner}`]
   await runAsync('tar', ['-cf', `${root}.tar`, ...same, '-C', root, ...entries])
   const plain = readFileSync(`${root}.tar`)
   return { plainDigest: digestOf(plain), packed: await promisify(gzip)(plain) }
 }
 
-async function writeImage({ work, out, release, version }, { name, summary, verb }, layers) {
+export async function writeImage(
+  { work, out, release, version },
+  { name, summary, verb },
+  layers,
+  arch = ARCH,
+) {
   const root = join(work, `${name}.image`)
-  const pathOf = ({ digest }) => `blobs/${digest.replace(':', '/')}`
-  const blob = (mediaType, content) => {
-    const bytes = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content))
-    const described = { mediaType, digest: digestOf(bytes), size: bytes.length }
-    put(join(root, pathOf(described)), bytes)
-    return described
-  }
+  const blob = (mediaType, content) => putBlob(root, mediaType, content)
   const config = blob(`${OCI}.config.v1+json`, {
     created: new Date().toISOString(),
-    architecture: ARCH,
+    architecture: arch,
     os: 'linux',
     config: {
       User: `${USER}:${USER}`,
@@ -96,27 +95,52 @@ async function writeImage({ work, out, release, version }, { name, summary, verb
   const stored = layers.map(({ packed }) => blob(`${OCI}.layer.v1.tar+gzip`, packed))
   const mediaType = `${OCI}.manifest.v1+json`
   const manifest = blob(mediaType, { schemaVersion: 2, mediaType, config, layers: stored })
-  const tag = `${name}:${release}`
+  put(
+    join(root, 'manifest.json'),
+    JSON.stringify([
+      { Config: pathOf(config), RepoTags: [`${name}:${release}`], Layers: stored.map(pathOf) },
+    ]),
+  )
+  await writeLayout(root, manifest, { name, release }, join(out, `${name}-${release}-${arch}.image.tar`))
+}
+
+/** Joins one image's archives for several architectures into one with an OCI index. Returns the index's digest. */
+export async function joinImages({ work, out, release }, name, archives) {
+  const root = join(work, `${name}.index`)
+  const read = path => JSON.parse(readFileSync(join(root, path), 'utf8'))
+  mkdirSync(root)
+  const manifests = archives.map(archive => {
+    run('tar', ['-xf', archive, '--no-same-owner', '--exclude=manifest.json', '-C', root])
+    const [{ mediaType, digest, size }] = read('index.json').manifests
+    const { architecture, os } = read(pathOf(read(pathOf({ digest })).config))
+    return { mediaType, digest, size, platform: { architecture, os } }
+  })
+  const mediaType = `${OCI}.index.v1+json`
+  const index = putBlob(root, mediaType, { schemaVersion: 2, mediaType, manifests })
+  await writeLayout(root, index, { name, release }, join(out, `${name}-${release}.image.tar`))
+  return index.digest
+}
+
+/** Archives the blobs in `root`, with `top` as the image's manifest or index. */
+async function writeLayout(root, top, { name, release }, archive) {
   const annotations = {
-    'io.containerd.image.name': `docker.io/library/${tag}`,
+    'io.containerd.image.name': `docker.io/library/${name}:${release}`,
     'org.opencontainers.image.ref.name': release,
   }
   put(join(root, 'oci-layout'), JSON.stringify({ imageLayoutVersion: '1.0.0' }))
-  put(
-    join(root, 'index.json'),
-    JSON.stringify({ schemaVersion: 2, manifests: [{ ...manifest, annotations }] }),
-  )
-  put(
-    join(root, 'manifest.json'),
-    JSON.stringify([{ Config: pathOf(config), RepoTags: [tag], Layers: stored.map(pathOf) }]),
-  )
-  await runAsync('tar', [
-    '-cf',
-    join(out, `${name}-${release}-${ARCH}.image.tar`),
-    '-C',
-    root,
-    ...readdirSync(root),
-  ])
+  put(join(root, 'index.json'), JSON.stringify({ schemaVersion: 2, manifests: [{ ...top, annotations }] }))
+  await runAsync('tar', ['-cf', archive, '-C', root, ...readdirSync(root)])
+}
+
+function putBlob(root, mediaType, content) {
+  const bytes = Buffer.isBuffer(content) ? content : Buffer.from(JSON.stringify(content))
+  const described = { mediaType, digest: digestOf(bytes), size: bytes.length }
+  put(join(root, pathOf(described)), bytes)
+  return described
+}
+
+function pathOf({ digest }) {
+  return `blobs/${digest.replace(':', '/')}`
 }
 
 function digestOf(bytes) {

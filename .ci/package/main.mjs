@@ -1,12 +1,14 @@
 // Builds the release artifacts and their checksums into dist/, for this machine's architecture. It runs on Debian or
 // Ubuntu and needs neither root nor Docker. docs/guides/operate/install.md lists the kinds.
 //
-//   npm run package [-- KIND...] [--out NEW_FOLDER]
-import { createHash } from 'node:crypto'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+//   npm run package [-- KIND...] [--out NEW_FOLDER] [--tag TAG]
+//
+// With `--tag`, it builds nothing unless the build is the release of that tag.
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { writeChecksums } from './checksums.mjs'
 import {
   packNpm,
   writeChart,
@@ -18,6 +20,7 @@ import {
 import { writeImages } from './images.mjs'
 import { writeDeb, writeRpm } from './linux-packages.mjs'
 import { agentTree, wholeTree } from './package-trees.mjs'
+import { writeSbom } from './sbom.mjs'
 import { gatherLibraries } from './shipped-libraries.mjs'
 import { buildSingleFile, fetchNode, writeDownload } from './single-file.mjs'
 import { requirePrograms } from './tools.mjs'
@@ -31,6 +34,7 @@ const KINDS = {
   java: { needs: ['mvn', 'javac', 'zip'], write: writeJava },
   chart: { needs: ['helm'], write: writeChart },
   provider: { needs: ['go', 'zip'], write: writeProvider },
+  sbom: { needs: ['go', 'dpkg-query', 'apt-cache'], write: writeSbom },
   file: { needs: LINUX },
   deb: { needs: [...LINUX, 'tar', 'dpkg-deb'] },
   rpm: { needs: [...LINUX, 'tar', 'rpmbuild'] },
@@ -54,12 +58,21 @@ async function writeLinuxKinds(build, kinds) {
   if (failed !== undefined) throw failed.reason
 }
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { out: { type: 'string' } } })
+const options = { out: { type: 'string' }, tag: { type: 'string' } }
+const { values, positionals } = parseArgs({ allowPositionals: true, options })
 const requested = positionals.length > 0 ? [...new Set(positionals)] : Object.keys(KINDS)
 const unknown = requested.find(kind => !Object.hasOwn(KINDS, kind))
 if (unknown !== undefined || process.platform !== 'linux') {
   console.error(`npm run package requires Linux and accepts any of: ${Object.keys(KINDS).join(' ')}`)
   process.exit(2)
+}
+const { version: release } = JSON.parse(readFileSync('package.json', 'utf8'))
+const { version } = JSON.parse(readFileSync('build/version.json', 'utf8'))
+if (values.tag !== undefined && (values.tag !== `v${release}` || version !== release)) {
+  console.error(
+    `This build is version ${version}, not the release ${values.tag}. Create the tag with \`npm version\`, and build it without changes.`,
+  )
+  process.exit(1)
 }
 requirePrograms(requested.flatMap(kind => KINDS[kind].needs))
 
@@ -69,12 +82,7 @@ mkdirSync(out)
 
 // Packages retain the modes of the files created here.
 process.umask(0o022)
-const build = {
-  work: mkdtempSync(join(tmpdir(), 'konor-package-')),
-  out,
-  release: JSON.parse(readFileSync('package.json', 'utf8')).version,
-  version: JSON.parse(readFileSync('build/version.json', 'utf8')).version,
-}
+const build = { work: mkdtempSync(join(tmpdir(), 'konor-package-')), out, release, version }
 try {
   for (const kind of requested) KINDS[kind].write?.(build)
   const linuxKinds = requested.filter(kind => KINDS[kind].write === undefined)
@@ -83,11 +91,4 @@ try {
   rmSync(build.work, { recursive: true, force: true })
 }
 
-const names = readdirSync(build.out).toSorted()
-const sumOf = name =>
-  createHash('sha256')
-    .update(readFileSync(join(build.out, name)))
-    .digest('hex')
-writeFileSync(join(build.out, 'SHA256SUMS'), names.map(name => `${sumOf(name)}  ${name}\n`).join(''))
-for (const name of names)
-  console.log(`${(statSync(join(build.out, name)).size / 1e6).toFixed(1).padStart(6)} MB  ${name}`)
+writeChecksums(out)

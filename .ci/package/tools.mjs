@@ -11,6 +11,7 @@ const SOURCES = {
   'dpkg-query': 'the Debian package dpkg',
   gcc: 'the Debian packages gcc and libc6-dev',
   'apt-get': 'the Debian package apt',
+  'apt-cache': 'the Debian package apt',
   python3: 'the Debian package python3-venv',
   mvn: 'the Debian package maven',
   javac: 'a JDK 17 or later',
@@ -38,7 +39,7 @@ export function requirePrograms(programs) {
 
 /** Returns the program's stdout. Throws with its output if it fails. */
 export function run(file, args, cwd) {
-  return execFileSync(file, args, { cwd, encoding: 'utf8', stdio: 'pipe' })
+  return execFileSync(file, args, { cwd, encoding: 'utf8', stdio: 'pipe', maxBuffer: Infinity })
 }
 
 /** An asynchronous `run`, because compression takes most of the build time. */

@@ -68,6 +68,58 @@ jobs:
       - run: npm install --no-audit --no-fund
       - run: npm test
 
+  # Without CI, the tests that need Linux are skipped by name.
+  quick-on-macos:
+    runs-on: macos-15
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm install --no-audit --no-fund
+      - run: env -u CI npm test
+
+  # JavaScript actions run in an Alpine container only on x64.
+  quick-on-alpine:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    container:
+      image: node:24-alpine
+      options: --init
+    steps:
+      # Without Git, the checkout is an archive and not a clone.
+      - run: apk add --no-cache bash git tar
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      # Some tests need a user whom file modes restrict. Without CI, those that need glibc are skipped by name.
+      - run: |
+          chown -R node: .
+          su node -c 'npm install --no-audit --no-fund && env -u CI npm test'
+
+  # Also builds the artifacts for arm64 as a release does, and runs the single executable.
+  quick-on-arm64:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 30
+    container:
+      image: node:24-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: |
+          chown -R root: .
+          apt-get -qq update
+          apt-get -qq install --yes --no-install-recommends rpm
+          npm ci --no-audit --no-fund
+      - run: .ci/as-ordinary-user npm test
+      - run: npm run package -- file deb rpm image
+      - run: npx ava --timeout=10m build/runtime/cli/install/single-file.long.test.js
+
   # Measures the simulator, and takes too long to share the time limit of the tests.
   mutate:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -1,0 +1,125 @@
+# "Releases" in docs/CONTRIBUTING.md describes the jobs and the secrets.
+name: Release
+
+on:
+  push:
+    tags: ['v[0-9]+.[0-9]+.[0-9]+']
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+
+defaults:
+  run:
+    shell: bash
+
+jobs:
+  build:
+    strategy:
+      matrix:
+        include:
+          # Without kinds, it builds all of them, including the portable ones.
+          - { arch: amd64, runner: ubuntu-24.04, kinds: '' }
+          - { arch: arm64, runner: ubuntu-24.04-arm, kinds: file deb rpm image sbom }
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 45
+    # The executables ship this system's libraries, so it must be Debian 12.
+    container:
+      image: node:24-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - run: |
+          chown -R root: .
+          apt-get -qq update
+          apt-get -qq install --yes --no-install-recommends libc6 libgcc-s1 libstdc++6 rpm
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: runtime/go/terraform-provider/go.mod
+          cache: false
+      - if: matrix.kinds == ''
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - if: matrix.kinds == ''
+        run: |
+          apt-get -qq install --yes --no-install-recommends default-jdk-headless maven python3-venv zip
+          source .ci/tools.sh
+          install_release_tools
+      - run: npm ci --no-audit --no-fund
+      - run: |
+          source .ci/tools.sh
+          npm run package -- --tag "$GITHUB_REF_NAME" ${{ matrix.kinds }}
+      - run: npx ava --timeout=10m build/runtime/cli/install/single-file.long.test.js
+      - uses: actions/upload-artifact@v4
+        with:
+          name: build-${{ matrix.arch }}
+          path: dist
+          compression-level: 0
+          retention-days: 7
+
+  # This job can write, so it installs no dependency.
+  release:
+    needs: build
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    permissions:
+      attestations: write
+      contents: write
+      id-token: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: build-*
+      - run: node .ci/package/join-builds.mjs dist build-amd64 build-arm64
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-path: dist/*
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-checksums: dist/IMAGE-DIGESTS
+      - run: |
+          gh release create "$GITHUB_REF_NAME" dist/* --verify-tag --title "$GITHUB_REF_NAME" \
+            --notes "See the [changelog]($GITHUB_SERVER_URL/$GITHUB_REPOSITORY/blob/$GITHUB_REF_NAME/docs/CHANGELOG.md)."
+        env:
+          GH_TOKEN: ${{ github.token }}
+
+  # One job for each registry, so that each sees only its own secret and can be repeated alone.
+  publish:
+    needs: release
+    strategy:
+      fail-fast: false
+      matrix:
+        registry: [npm, pypi, oci]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    environment: release
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: |
+          source .ci/tools.sh
+          install_release_tools
+      - run: gh release download "$GITHUB_REF_NAME" --dir dist
+        env:
+          GH_TOKEN: ${{ github.token }}
+      - run: |
+          source .ci/tools.sh
+          .ci/publish ${{ matrix.registry }} dist
+        env:
+          NPM_TOKEN: ${{ matrix.registry == 'npm' && secrets.NPM_TOKEN || '' }}
+          PYPI_TOKEN: ${{ matrix.registry == 'pypi' && secrets.PYPI_TOKEN || '' }}
+          OCI_PASSWORD: ${{ matrix.registry == 'oci' && secrets.OCI_PASSWORD || '' }}
+          OCI_USERNAME: ${{ vars.OCI_USERNAME }}
+          OCI_REPOSITORY: ${{ vars.OCI_REPOSITORY }}
