@@ -39,7 +39,9 @@ jobs:
           apt-get -qq install --yes --no-install-recommends libc6 libgcc-s1 libstdc++6 rpm
       - uses: actions/setup-go@v5
         with:
-          go-version-file: runtime/go/terraform-provider/go.mod
+          # go.mod would select the oldest patch release.
+          go-version: '1.26'
+          check-latest: true
           cache: false
       - if: matrix.kinds == ''
         uses: mamba-org/setup-micromamba@v2
