@@ -30,11 +30,15 @@ const BUNDLED = [
   'yaml',
 ]
 
-/** Every start reads its whole bundle, so `agent` and `run` have only the packages that they always need. */
+/**
+ * Every start reads its whole bundle, so `agent`, `run` and `join` have only the packages that they always need. `run`
+ * also omits the import that loads an agent.
+ */
 const BUNDLES = {
   konor: { main: 'runtime/cli/main.ts', packages: BUNDLED },
   agent: { main: 'runtime/cli/agent-main.ts', packages: ['commander', 'pino'] },
-  run: { main: 'runtime/cli/run-main.ts', packages: ['commander'] },
+  run: { main: 'runtime/cli/run-main.ts', packages: ['commander'], omitted: ['*/run-joined.ts'] },
+  join: { main: 'runtime/cli/run-main.ts', packages: ['commander', 'pino'] },
   client: { main: 'runtime/cli/client-main.ts', packages: BUNDLED },
   konta: { main: 'runtime/cli/konta/main.ts', packages: BUNDLED },
 }
@@ -46,7 +50,8 @@ import { runBundle } from './run-bundle.js'
 
 const verb = process.argv[2]
 const isClient = ${JSON.stringify(clientVerbs)}.includes(verb)
-const name = isClient ? 'client' : verb === 'agent' || verb === 'run' ? verb : 'konor'
+const isJoin = verb === 'run' && process.argv.includes('--join')
+const name = isClient ? 'client' : isJoin ? 'join' : verb === 'agent' || verb === 'run' ? verb : 'konor'
 const bundle = new URL('../../bundle/' + name + '.js', import.meta.url)
 await runBundle(bundle, isClient ? verb : verb === 'up' ? 'central' : 'main')
 `,
@@ -71,17 +76,17 @@ export async function bundlePrograms() {
     if (readFileSync(file, 'utf8') !== text) writeFileSync(file, text)
 }
 
-async function bundle(name, { main, packages }) {
+async function bundle(name, { main, packages, omitted = [] }) {
   const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
     readFileSync('package.json', 'utf8'),
   )
   const all = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })
-  const external = all.filter(one => !packages.includes(one))
+  const external = [...all.filter(one => !packages.includes(one)), ...omitted]
   await bundleScript(main, join(TARGET, `${name}.js`), {
     external,
     plugins: [moduleLocations],
     // V8 keeps the source in memory, and many copies of these run at once. Stack traces keep their function names.
-    ...(['agent', 'run', 'client'].includes(name) && { minifyWhitespace: true, lineLimit: 200 }),
+    ...(['agent', 'run', 'join', 'client'].includes(name) && { minifyWhitespace: true, lineLimit: 200 }),
   })
 }
 

@@ -13,6 +13,7 @@ const TESTS = [
   ['git', 'simulations/end-to-end/production-example'],
   ['demo', 'simulations/browser/demo'],
   ['doctor', 'simulations/doctor/real-servers'],
+  ['join', 'runtime/cli/join/run-joined'],
   ['access-log', 'simulations/end-to-end/nginx-tutorial'],
   ['go', 'runtime/go/modules'],
   ['go', 'agent/go/modules'],

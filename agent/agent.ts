@@ -90,7 +90,7 @@ export interface RunningAgent {
   readonly node: string
   readonly socketPath: string
   /** The view that local processes get, for embedded use, and each group's status, for metrics. */
-  readonly groups: GroupService & Pick<GroupHost, 'groups' | 'report' | 'programs'>
+  readonly groups: GroupService & Pick<GroupHost, 'groups' | 'report' | 'programs' | 'listedProcesses'>
   readonly link: CentralLinkStatus
   /** Set with `isContainer`. */
   readonly container: Pick<Container, 'stopRequested' | 'failed'> | undefined
@@ -106,6 +106,8 @@ export interface RunningAgent {
    * Resolves when the agent exits: with `undefined` after `stop`, or with an error if central permanently rejects it.
    */
   readonly ended: Promise<Error | undefined>
+  /** Returns why the node has not joined the group yet, or `undefined` if it is not waiting to join. */
+  whyUnserved(group: string): string | undefined
   /** Shuts down gracefully, and notifies processes and central. Idempotent. */
   stop(): Promise<void>
 }
@@ -289,6 +291,10 @@ class Agent implements RunningAgent {
     return this.#peers.stats
   }
 
+  whyUnserved(group: string): string | undefined {
+    return this.#central.whyUnserved(group)
+  }
+
   async start(startOf: (state: NodeState) => NodeState): Promise<void> {
     const { socketPath: path, host, clock, random, logger, faults } = this.#options
     const ports = {
@@ -302,7 +308,7 @@ class Agent implements RunningAgent {
       await this.groups.start()
       const onMeasured = this.#measurements.record.bind(this.#measurements)
       const placeOf = this.#rankOf.bind(this)
-      const whyUnserved = (group: string) => this.#central.whyUnserved(group)
+      const whyUnserved = this.whyUnserved.bind(this)
       const mayWithdraw = this.#mayWithdraw.bind(this)
       const served = { service: this.groups, onMeasured, placeOf, whyUnserved, mayWithdraw }
       this.#socket = await startNodeSockets({ path, ...served, ...ports }, this.#options.groupSockets)

@@ -221,6 +221,12 @@ export class GroupHost implements GroupService {
     return runtime === undefined ? [] : listProcesses(runtime.state.programs)
   }
 
+  /** Returns the group's `processes`, or undefined until central has sent a desired state since the start. */
+  listedProcesses(group: string): readonly string[] | undefined {
+    const state = this.#runtimes.get(group)?.state
+    return state?.desire && !state.isFromPeer ? (state.desire.processes ?? []) : undefined
+  }
+
   /** Whether a process has lost its connection, and that is not counted as a crash yet. */
   hasLostConnection(group: string): boolean {
     return [...(this.#runtimes.get(group)?.state.crashes.values() ?? [])].some(

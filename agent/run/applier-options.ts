@@ -16,6 +16,8 @@ export interface ApplierOptions {
   readonly otherFiles?: readonly FileSpec[] | undefined
   /** Whether `konor run` starts the process. */
   readonly hasCommand: boolean
+  /** Set if the command reads the entries from the socket. */
+  readonly variablesOnlyFor?: 'hooks' | 'nobody' | undefined
   readonly isDev?: boolean | undefined
   readonly newFileMode?: number
   readonly check?: string | undefined

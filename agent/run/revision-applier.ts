@@ -360,8 +360,9 @@ export class RevisionApplier {
   }: Pick<Snapshot, 'revision' | 'digest' | 'values' | 'sealed'>): Promise<RenderedRevision> {
     const { files, hasCommand, check, reload, verify, monitor, isDev, environment } = this.#options
     const warn = (message: string): void => this.warnOnce(message)
-    const hasVariables = hasCommand || (check ?? reload ?? verify ?? monitor) !== undefined
-    const { group, otherFiles = [], secrets } = this.#options
+    const { group, otherFiles = [], secrets, variablesOnlyFor } = this.#options
+    const hasReader = hasCommand || (check ?? reload ?? verify ?? monitor) !== undefined
+    const hasVariables = hasReader && variablesOnlyFor !== 'nobody'
     const otherFolders = otherFiles.filter(file => 'prefix' in file && file.group === group)
     const exported = hasVariables ? withoutKeys(values, keysInFolders(Object.keys(values), otherFolders)) : {}
     const sealedKeys = new Set(sealed)
@@ -378,7 +379,7 @@ export class RevisionApplier {
     )
     await this.#inspectForSecrets(rendered, { revision, values })
     const references = secretReferenceKeys(entriesInUse(values, this.#options))
-    if (references.length > 0)
+    if (references.length > 0 && variablesOnlyFor === undefined)
       warn(
         `unresolved $secret in ${listKeys(references)}: the program receives the reference, not the secret`,
       )

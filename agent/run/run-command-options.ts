@@ -61,6 +61,12 @@ export interface RunCommandOptions {
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */
   readonly cleanEnvironment?: boolean
+  /** Variables for the command and its hooks, even with `cleanEnvironment`. */
+  readonly ownVariables?: Readonly<Record<string, string>>
+  /** Set if the command reads the entries from the socket. It names who still gets them as variables. */
+  readonly variablesOnlyFor?: 'hooks' | 'nobody' | undefined
+  /** Called at a stop request, before the command is signaled, and when the command exits with code 0. */
+  readonly onCleanEnd?: () => void
   /** Set by `konor dev`, whose command may also read the socket. */
   readonly isDev?: boolean
   /** The arguments of `--resolve`: `vault` or `SCHEME=COMMAND`. */

@@ -124,7 +124,7 @@ class CommandRun {
         warn: this.#print,
       })
     const ours = options.environment ?? process.env
-    const environment = inheritedEnvironment(ours, options.cleanEnvironment)
+    const environment = { ...inheritedEnvironment(ours, options.cleanEnvironment), ...options.ownVariables }
     const oldFault = new OldFault({
       clock: this.#clock,
       signal: this.#shutdown.signal,
@@ -370,6 +370,7 @@ class CommandRun {
   /** Handles an unrequested exit. `isReported`: the response to an activation already reports it to the agent. */
   async #onExit(exit: CommandExit, isReported: boolean, isOldFault: boolean): Promise<void> {
     if (exit.code === 0 || this.#isShuttingDown) {
+      if (exit.code === 0) this.#options.onCleanEnd?.()
       // The command is done, so a change that is being checked must not restart it.
       this.#command.stopStarting()
       return this.#finish(exitCodeOf(exit))
@@ -468,6 +469,7 @@ class CommandRun {
   }
 
   #stopRequested(signal: NodeJS.Signals): void {
+    this.#options.onCleanEnd?.()
     this.#stopWaiting?.()
     // A requested stop is not evidence about the values.
     void this.#client?.close()

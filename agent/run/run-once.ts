@@ -42,7 +42,7 @@ async function runWithServedValues(
     group: options.group,
     socket: options.socket,
     command: options.command,
-    environment: inheritedEnvironment(environment, options.cleanEnvironment),
+    environment: { ...inheritedEnvironment(environment, options.cleanEnvironment), ...options.ownVariables },
     check: options.check,
     followsMitigation: () => served?.isMitigation === true,
     secrets: options.secrets,

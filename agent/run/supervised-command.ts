@@ -24,7 +24,10 @@ export interface SupervisedCommandOptions
       ApplierOptions,
       'group' | 'socket' | 'monitor' | 'outputMask' | 'resolve' | 'isDev' | 'followsMitigation'
     >,
-    Pick<ApplierOptions, 'secrets' | 'otherFiles' | 'kindOf' | 'hasQueuedRevision' | 'oldFault'>,
+    Pick<
+      ApplierOptions,
+      'secrets' | 'otherFiles' | 'kindOf' | 'hasQueuedRevision' | 'oldFault' | 'variablesOnlyFor'
+    >,
     Pick<ApplierOptions, 'check' | 'reload' | 'verify' | 'settleMs' | 'environment' | 'clock' | 'warn'> {
   readonly command: readonly string[]
   readonly log?: AccessLog | undefined
@@ -327,7 +330,8 @@ export class SupervisedCommand {
     this.#running = undefined
     if (this.#latest !== undefined) await this.#stopWithinGrace(this.#latest)
     if (this.#ending.signal.aborted) return
-    const started = await this.#startReplaced({ ...this.#options.environment, ...variables })
+    const { environment, variablesOnlyFor } = this.#options
+    const started = await this.#startReplaced({ ...environment, ...(variablesOnlyFor ? {} : variables) })
     this.#latest = started
     this.#hasUnknownSecrets = isFromLastRun && (this.#options.resolve ?? []).length > 0
     this.#starts++
@@ -425,6 +429,7 @@ export class SupervisedCommand {
 
   /** Keys that changed and that reach the command only as variables. */
   #keysOnlyInVariables(values: Entries, before: Entries): string[] {
+    if (this.#options.variablesOnlyFor !== undefined) return []
     const keys = Object.keys({ ...before, ...values })
     const changed = keys.filter(key => !isDeepStrictEqual(before[key], values[key]))
     return keysInNoFile(changed, this.#options.files, values)

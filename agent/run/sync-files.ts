@@ -38,7 +38,7 @@ type FileOptions = 'template' | 'folder' | 'otherFiles' | 'fileMode' | 'fileOwne
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,
-  Shared | FileOptions | 'health' | RequestOptions | 'environment' | 'clock' | SecretOptions
+  Shared | FileOptions | 'health' | RequestOptions | 'environment' | 'ownVariables' | 'clock' | SecretOptions
 > {
   /** The arguments of `--file`. */
   readonly files: readonly string[]
@@ -58,17 +58,22 @@ export interface SyncFilesOptions extends Pick<
  */
 export async function syncFiles(options: SyncFilesOptions): Promise<void> {
   const files = fileSpecsOf({ ...options, file: options.files })
-  if (files.length === 0 && options.reload === undefined)
-    throw new KonorError(
-      'KONOR_RUN_USAGE',
-      'specify a command after --, or use --file, --folder, --template or --reload to run without one',
-    )
+  requireWork(files, options.reload)
   const inUse = (values: Entries): Entries => {
     // The text of a template can itself be a secret.
     const isOpaque = files.some(file => 'template' in file && templateText(file, values) === undefined)
     return isOpaque ? values : entriesInUse(values, { ...options, files, hasCommand: false })
   }
   await withSecrets(options, resolving => new FileSync(resolving, files).run(), inUse)
+}
+
+/** Throws `KONOR_RUN_USAGE` if a run without a command would do nothing. */
+export function requireWork(files: readonly FileSpec[], reload: string | undefined): void {
+  if (files.length === 0 && reload === undefined)
+    throw new KonorError(
+      'KONOR_RUN_USAGE',
+      'specify a command after --, or use --file, --folder, --template or --reload to run without one',
+    )
 }
 
 class FileSync {
@@ -138,7 +143,10 @@ class FileSync {
       kindOf: activation => this.#client?.markOf(activation)?.kind,
       hasCommand: false,
       newFileMode: SHARED_FILE_MODE,
-      environment: inheritedEnvironment(environment, options.cleanEnvironment),
+      environment: {
+        ...inheritedEnvironment(environment, options.cleanEnvironment),
+        ...options.ownVariables,
+      },
       clock,
       warn: print,
     })

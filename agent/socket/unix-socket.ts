@@ -77,7 +77,7 @@ function listenFailure(path: string, cause: NodeJS.ErrnoException): KonorError {
 }
 
 /** The smallest `sockaddr_un` path on common systems, excluding the NUL. */
-const PATH_MAX_BYTES = 103
+export const PATH_MAX_BYTES = 103
 const FOLDER_MODE = 0o755
 
 /**

@@ -5,6 +5,7 @@ import { countRepeats } from '../lib/ports/counting-logger.ts'
 import { GAP_MESSAGE, protectOutput } from '../lib/ports/node/daemon-output.ts'
 import { createEnvFaults } from '../lib/ports/node/env-faults.ts'
 import { nodeClock } from '../lib/ports/node/node-clock.ts'
+import type { LogLevel } from '../lib/ports/node/pino-logger.ts'
 import { nodeRandom } from '../lib/ports/node/node-random.ts'
 import type { DhtOptions } from '../network/links/swarm/load-hyperswarm.ts'
 import type { Settings } from './settings/resolve-settings.ts'
@@ -45,9 +46,12 @@ export async function runUntilSignalled({ logger, close, ended }: Program): Prom
 const COUNTS_EVERY_MS = 5_000
 
 /** Creates the ports of a long-running program. Logs go to standard error. */
-export async function programPorts(name: string, settings: Settings) {
+export async function programPorts(name: string, settings: Settings, defaultLevel: LogLevel = 'info') {
   const { createPinoLogger } = await import('../lib/ports/node/pino-logger.ts')
-  const level = (settings.text('log-level') ?? 'info') as Parameters<typeof createPinoLogger>[0]['level']
+  const level =
+    settings.origin('log-level') === 'fallback'
+      ? defaultLevel
+      : ((settings.text('log-level') ?? defaultLevel) as LogLevel)
   const pretty = process.stderr.isTTY === true
   let gapLine = ''
   const destination = { write: (line: string): void => void (gapLine = line) }

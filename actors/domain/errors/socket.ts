@@ -316,6 +316,13 @@ export const socketErrors = errorTable({
     title: 'The command could not be started',
     help: 'Check that the command exists, is executable and is on the PATH.',
   },
+  KONOR_RUN_NOT_JOINED: {
+    status: 503,
+    exit: 6,
+    retryable: true,
+    title: 'The node has no stored values and cannot join',
+    help: 'Check that central runs, and that this machine reaches the address in the token. `--timeout` sets how long to wait. A kept data directory starts without central.',
+  },
   KONOR_RUN_NO_REVISION: {
     status: 504,
     exit: 7,

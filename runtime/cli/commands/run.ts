@@ -12,12 +12,14 @@ import {
 import { compileFormat } from '../../../agent/run/access-log/line-format.ts'
 import { requireRunnable } from '../../../agent/run/shell-command.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
+import { declareJoinFlags, refuseMisplacedJoinFlags } from '../join/join-flags.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, usageError } from '../arguments.ts'
 import { GAP_MESSAGE, protectOutput } from '../../lib/ports/node/daemon-output.ts'
 
 interface RunOptions {
-  readonly group: string
+  readonly group?: string
+  readonly join?: true
   readonly onChange: string
   readonly file?: readonly string[]
   readonly resolve?: readonly string[]
@@ -57,7 +59,7 @@ export function declareRun(program: CliCommand): void {
       "Run a command with a group's entries as environment variables (rate-limit becomes RATE_LIMIT), and apply every change. A process reads its environment only at startup, so the default is to restart it. Without a command, konor run updates the --file files and runs --reload for a process that another supervisor manages.",
     )
     .argument('[command...]', 'command and its arguments, after --')
-    .option('--group <name>', 'group to read (required without --services)')
+    .option('--group <name>', 'group to read (required without --join or --services)')
     .option(
       '--on-change <action>',
       'restart | signal:NAME | none: action after a change. To run a shell command, use --reload',
@@ -112,14 +114,15 @@ export function declareRun(program: CliCommand): void {
       '--report',
       'set KONOR_REPORT to a file where the process writes metrics, one per line, such as errorRate=0.002',
     )
-    .option('--socket <path>', 'agent socket (KONOR_SOCKET)')
+    .option('--socket <path>', 'agent socket (KONOR_SOCKET); with --join, where its own agent listens')
     .option(
       '--process <name>',
-      'process name to report; each application needs its own name (default: the command name)',
+      'process name to report; each application needs its own name (default: the command name; with --join, the only process that the group lists)',
     )
     .option('--services <file>', 'run the services of this YAML file, whose fields are the flags above')
     .option('--dry-run', 'with --services: validate the file and start nothing')
     .action(run)
+  declareJoinFlags(subcommand)
   declareExamples(subcommand)
 }
 
@@ -139,6 +142,10 @@ function declareExamples(subcommand: CliCommand): void {
     .example(
       'konor run --group shop --health http://localhost:8080/ready --scrape http://localhost:8080/metrics -- ./shop',
       'Apply a change only when the server is ready with it, and count requests from its metrics',
+    )
+    .example(
+      'konor run --join --token-file token --access-log - -- ./shop',
+      'Join with an agent of its own, as the only command of a container',
     )
     .example('konor run --group nightly --once -- ./backup.sh', 'Run a script once and return its exit code')
     .example(
@@ -190,6 +197,7 @@ function declareSecretOptions(subcommand: CliCommand): CliCommand {
 }
 
 async function run(line: readonly string[], options: RunOptions, command: Command): Promise<void> {
+  refuseMisplacedJoinFlags(command)
   if (options.services !== undefined) {
     const { runServices } = await import('../services/run-services.ts')
     process.exitCode = await runServices(options.services, command, { settingsOf, start })
@@ -197,14 +205,20 @@ async function run(line: readonly string[], options: RunOptions, command: Comman
   }
   const settings = settingsOf(line, command)
   if (line.length > 0) (await import('../../../agent/run/init-process.ts')).reexecUnderInit()
-  await openSession(command)
-  process.exitCode = await start(settings, {})
+  const session = await openSession(command)
+  if (options.join) {
+    // The bundle of a plain `konor run` omits this module (.ci/bundle-programs.mjs).
+    const { runJoined } = await import('../join/run-joined.ts')
+    protectRunOutput()
+    process.exitCode = await runJoined(settings, command, session, start)
+  } else process.exitCode = await start(settings, {})
 }
 
 /** Validates the flags of the command line, or the fields of one service. */
 function settingsOf(line: readonly string[], command: Command) {
   const options = command.opts<RunOptions>()
-  if (!options.group) throw new KonorError('KONOR_RUN_USAGE', '--group is required')
+  if (options.join ? options.group === '' : !options.group)
+    throw new KonorError('KONOR_RUN_USAGE', '--group is required')
   if (options.dryRun) throw new KonorError('KONOR_RUN_USAGE', '--dry-run needs --services')
   parseOnChange(options.onChange)
   refuseUnusable(line, options, command)
@@ -217,6 +231,8 @@ function settingsOf(line: readonly string[], command: Command) {
   const { spread, settle, grace, cleanEnv } = options
   return {
     ...options,
+    // With --join, the token supplies a missing group.
+    group: options.group ?? '',
     ...(spread === undefined ? {} : { spreadMs: parseDurationFlag('--spread', spread) }),
     ...(settle === undefined ? {} : { settleMs: parseDurationFlag('--settle', settle) }),
     ...(grace === undefined ? {} : { graceMs: parseDurationFlag('--grace', grace) }),
@@ -225,10 +241,14 @@ function settingsOf(line: readonly string[], command: Command) {
   }
 }
 
+/** `ProcessOutput` writes the command's output to the descriptors, so this affects only the lines of `konor run`. */
+function protectRunOutput(): void {
+  protectOutput({ describeGap: lines => `konor run: ${GAP_MESSAGE}: ${lines}\n`, isInherited: true })
+}
+
 /** Runs one service until it ends. Resolves with its exit code. */
 async function start(settings: ReturnType<typeof settingsOf>, host: ServiceHost): Promise<number> {
-  // `ProcessOutput` writes the command's output to the descriptors, so this affects only the lines of `konor run`.
-  protectOutput({ describeGap: lines => `konor run: ${GAP_MESSAGE}: ${lines}\n`, isInherited: true })
+  protectRunOutput()
   if (settings.command.length === 0) {
     const { syncFiles } = await import('../../../agent/run/sync-files.ts')
     await syncFiles({

@@ -7,13 +7,14 @@ import { reexecUnderInit } from '../../../agent/run/init-process.ts'
 import { OutputMask } from '../../../agent/run/output-mask.ts'
 import { deliveryOf, type FileSpec, type RunCommandOptions } from '../../../agent/run/run-command-options.ts'
 import { usesVault, withoutVaultToken } from '../../../agent/run/secrets/vault-token.ts'
+import { JOIN_FLAGS } from '../join/join-flags.ts'
 import { openSession } from '../session.ts'
 import { readServices, type DeclaredService } from './read-services.ts'
 import { type ServiceHost, superviseServices } from './supervise-services.ts'
 import { withSecrets } from '../../../agent/run/with-secrets.ts'
 
-/** The flags that apply to the whole file, and are not fields of a service. */
-const FILE_FLAGS = ['services', 'dry-run']
+/** The flags that are not fields of a service. */
+const FILE_FLAGS = ['services', 'dry-run', ...JOIN_FLAGS]
 /** A dry run validates only the file, because the shell may lack the variables that a systemd unit has. */
 const DRY_RUN_ENVIRONMENT = { VAULT_ADDR: 'https://vault.invalid', VAULT_TOKEN: 'unused' }
 

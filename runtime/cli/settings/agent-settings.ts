@@ -16,12 +16,7 @@ export async function withTokensOf<Started>(
   start: (tokens: readonly string[]) => Promise<Started>,
 ): Promise<Started> {
   const gone = files.filter(file => !existsSync(file))
-  // The name of a missing file is printed, which here would leak the token.
-  if (gone.some(containsToken))
-    throw usageError(
-      '--token-file expects a file name but got a token: write the token to a file, or use --token',
-    )
-  const tokens = files.filter(file => !gone.includes(file)).map(tokenIn)
+  const tokens = tokensInFiles(files)
   try {
     const started = await start(tokens)
     for (const file of gone)
@@ -31,6 +26,16 @@ export async function withTokensOf<Started>(
     if (isKonorError(thrown, 'KONOR_AGENT_NOT_JOINED')) gone.forEach(tokenIn)
     throw thrown
   }
+}
+
+/** Returns the tokens in the files that exist. */
+export function tokensInFiles(files: readonly string[]): string[] {
+  // The name of a missing file is printed, which here would leak the token.
+  if (files.some(file => !existsSync(file) && containsToken(file)))
+    throw usageError(
+      '--token-file expects a file name but got a token: write the token to a file, or use --token',
+    )
+  return files.filter(file => existsSync(file)).map(tokenIn)
 }
 
 /** Lines that start with `#` are comments. Decodes the token early, so that an error names its file. */

@@ -25,14 +25,20 @@ export function contextsFile(environment: Environment): string {
  */
 export function writableDataDir(configured: string | undefined, environment: Environment): string {
   const folder = resolve(configured ?? defaultDataDir(environment))
+  if (isWritable(folder)) return folder
+  throw usageError(`cannot write to ${folder}: specify a writable data directory with --data or KONOR_DATA`)
+}
+
+/** Whether this user can write to the folder, or can create it. */
+export function isWritable(folder: string): boolean {
   let nearest = folder
   while (!existsSync(nearest) && nearest !== dirname(nearest)) nearest = dirname(nearest)
   try {
     accessSync(nearest, constants.W_OK | constants.X_OK)
-    return folder
-  } catch (cause) {
-    const message = `cannot write to ${folder}: specify a writable data directory with --data or KONOR_DATA`
-    throw usageError(message, { cause })
+    return true
+  } catch {
+    // The folder belongs to another user, or its file system is read-only.
+    return false
   }
 }
 

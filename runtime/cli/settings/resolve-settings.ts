@@ -159,12 +159,15 @@ function expect(
 export function declareSettings(command: Command, section: SettingSection): void {
   for (const setting of SETTINGS) {
     if (setting.section !== section || setting.hasFlag === false) continue
-    const choices = setting.choices === undefined ? '' : ` (${setting.choices.join(', ')})`
-    const fallback = setting.fallback === undefined ? '' : ` (default: ${setting.fallback})`
-    const option = new Option(flagsOf(setting), `${setting.help}${choices}${fallback}`)
-    if (setting.type === 'list') option.argParser(repeated)
-    command.addOption(option)
+    command.addOption(optionOf(setting))
   }
+}
+
+export function optionOf(setting: Setting): Option {
+  const choices = setting.choices === undefined ? '' : ` (${setting.choices.join(', ')})`
+  const fallback = setting.fallback === undefined ? '' : ` (default: ${setting.fallback})`
+  const option = new Option(flagsOf(setting), `${setting.help}${choices}${fallback}`)
+  return setting.type === 'list' ? option.argParser(repeated) : option
 }
 
 /** Returns the values passed as flags, by setting name. */

@@ -1,0 +1,71 @@
+// The wait of `konor run --join` between the start of its agent and the start of its command.
+import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import type { RunningAgent } from '../../../agent/agent.ts'
+import type { Clock } from '../../lib/ports/clock.ts'
+import type { LastJoin } from './node-directory.ts'
+
+/** How long a node without stored values waits for central, unless `--timeout` is set. */
+const FIRST_JOIN_MS = 60_000
+/** How long a node with stored values waits for central. Any other node then prints why it waits. */
+const GRACE_MS = 2_000
+const POLL_MS = 10
+
+export interface GroupWait {
+  readonly agent: RunningAgent
+  /** Undefined if the node's only group is meant. */
+  readonly group: string | undefined
+  readonly last: LastJoin | undefined
+  readonly timeoutMs: number | undefined
+  readonly stop: AbortSignal
+  readonly clock: Clock
+  readonly print: (line: string) => void
+}
+
+/**
+ * Resolves when central has described the group, or soon without central if the node has stored values. Resolves with
+ * undefined if it is stopped first. Throws `KONOR_AGENT_BAD_TOKEN`, `KONOR_RUN_NOT_JOINED` and `KONOR_RUN_USAGE`.
+ */
+export async function awaitGroup(wait: GroupWait): Promise<LastJoin | undefined> {
+  const { agent, last, timeoutMs = FIRST_JOIN_MS, stop, clock, print } = wait
+  const beganMs = clock.monotonicMs()
+  let rejection: Error | undefined
+  void agent.ended.then(error => (rejection = error))
+  for (let hasPrinted = false; !stop.aborted;) {
+    if (rejection !== undefined) throw rejection
+    const group = groupOf(wait)
+    const processes = agent.groups.listedProcesses(group)
+    if (processes !== undefined) return { node: agent.node, group, processes }
+    const waitedMs = clock.monotonicMs() - beganMs
+    if (waitedMs >= Math.min(GRACE_MS, timeoutMs) && agent.groups.state(group) !== undefined) {
+      print('central has not responded: starting with the stored values')
+      return { node: agent.node, group, processes: last?.group === group ? last.processes : [] }
+    }
+    const why = (): string => agent.whyUnserved(group) ?? 'central has not responded'
+    if (waitedMs >= timeoutMs)
+      throw new KonorError(
+        'KONOR_RUN_NOT_JOINED',
+        `gave up after ${timeoutMs / 1_000} s without stored values: ${why().replace('. The agent is retrying', '')}`,
+      )
+    if (waitedMs >= GRACE_MS && !hasPrinted) {
+      hasPrinted = true
+      print(`no stored values, so waiting up to ${timeoutMs / 1_000} s for central: ${why()}`)
+    }
+    await new Promise<void>(next => clock.startTimer(POLL_MS, next))
+  }
+  return undefined
+}
+
+/** Returns an empty name while only central can tell the group, as for a token that has only labels. */
+function groupOf({ agent, group, last }: GroupWait): string {
+  const groups = agent.groups.groups()
+  const only = groups.length === 1 ? groups[0] : groups.find(one => one === last?.group)
+  const chosen = group ?? only ?? ''
+  if (agent.link !== 'up' || groups.includes(chosen)) return chosen
+  const actual = groups.length === 0 ? 'in no group' : `in ${groups.join(', ')}`
+  const why = agent.whyUnserved(chosen)
+  throw new KonorError(
+    'KONOR_RUN_USAGE',
+    `node ${agent.node} is ${actual}${group === undefined ? '' : `, but not in ${group}`}${why ? `: ${why}` : ''}`,
+    { help: 'Pass a valid token of the group. If the node has several groups, select one with --group.' },
+  )
+}
