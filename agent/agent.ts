@@ -73,6 +73,8 @@ export interface AgentOptions {
   readonly platform?: Readonly<Record<string, string>>
   /** The agent serves one program and ends with it. An end without `container.stopRequested` counts as a crash. */
   readonly isContainer?: boolean
+  /** Returns the name under which a process registers. Defaults to the name that it sends. */
+  readonly processNameOf?: (name: string) => string
   /** The agent version, reported to central. */
   readonly version: string
   readonly transport: LinkTransport
@@ -296,7 +298,7 @@ class Agent implements RunningAgent {
   }
 
   async start(startOf: (state: NodeState) => NodeState): Promise<void> {
-    const { socketPath: path, host, clock, random, logger, faults } = this.#options
+    const { socketPath: path, host, clock, random, logger, faults, processNameOf } = this.#options
     const ports = {
       clock,
       random,
@@ -310,7 +312,7 @@ class Agent implements RunningAgent {
       const placeOf = this.#rankOf.bind(this)
       const whyUnserved = this.whyUnserved.bind(this)
       const mayWithdraw = this.#mayWithdraw.bind(this)
-      const served = { service: this.groups, onMeasured, placeOf, whyUnserved, mayWithdraw }
+      const served = { service: this.groups, onMeasured, placeOf, whyUnserved, mayWithdraw, processNameOf }
       this.#socket = await startNodeSockets({ path, ...served, ...ports }, this.#options.groupSockets)
     } catch (error) {
       await this.groups.stop()

@@ -45,6 +45,8 @@ export interface SessionContext {
   readonly whyUnserved?: ((group: string) => string | undefined) | undefined
   /** Whether the node serves the committed revision and has no record of this process. Default: false. */
   readonly mayWithdraw?: ((group: string, process: string) => boolean) | undefined
+  /** Returns the name under which a process registers. Default: the name in its `hello`. */
+  readonly processNameOf?: ((name: string) => string) | undefined
   /** Whether this socket may serve a group. Default: it serves every group. */
   readonly serves?: ((group: string) => boolean) | undefined
   /** The session that holds each instance's registration, so that a reconnect can take it over. */

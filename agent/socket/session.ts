@@ -312,7 +312,8 @@ export class ProcessSession implements RegistrationHolder {
   /** Registers every group of the `hello`, and returns which of them need an acknowledgement. */
   #registerAll(hello: Hello): Map<string, Registered> {
     const { service, holders } = this.#context
-    const { process, instance, pid, prepare, slow, restartsOnChange, requests, wrapper } = hello
+    const { instance, pid, prepare, slow, restartsOnChange, requests, wrapper } = hello
+    const process = this.#context.processNameOf?.(hello.process) ?? hello.process
     const traits = {
       ...(slow && { slow }),
       ...(restartsOnChange && { restartsOnChange }),

@@ -27,6 +27,7 @@ export interface SocketServerOptions {
   readonly placeOf?: SessionContext['placeOf']
   readonly whyUnserved?: SessionContext['whyUnserved']
   readonly mayWithdraw?: SessionContext['mayWithdraw']
+  readonly processNameOf?: SessionContext['processNameOf']
   readonly serves?: SessionContext['serves']
   readonly onMeasured?: (measured: Measured) => void
 }
@@ -81,6 +82,7 @@ class SocketHostServer implements SocketServer {
       placeOf,
       whyUnserved,
       mayWithdraw,
+      processNameOf: options.processNameOf,
       serves,
       holders,
       buffered,

@@ -12,7 +12,7 @@ import {
 import { compileFormat } from '../../../agent/run/access-log/line-format.ts'
 import { requireRunnable } from '../../../agent/run/shell-command.ts'
 import type { ServiceHost } from '../services/supervise-services.ts'
-import { declareJoinFlags, refuseMisplacedJoinFlags } from '../join/join-flags.ts'
+import { declareJoinFlags, refuseMisplacedJoinFlags } from '../settings/join-flags.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, usageError } from '../arguments.ts'
 import { GAP_MESSAGE, protectOutput } from '../../lib/ports/node/daemon-output.ts'

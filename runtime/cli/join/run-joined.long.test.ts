@@ -133,6 +133,9 @@ test('with --on-change none, the program gets no variables, and its SDK rejects 
   await running.waitForOutput(/^hangup$/m)
   t.regex(running.stdout, /^limit 1000 undefined\nchanged to 5\n/)
   t.notRegex(running.stderr, /variables|old value/)
+  const doctor = await konor(['doctor', 'payments'])
+  t.regex(doctor.out, /^shop: .*SDK/m)
+  t.notRegex(doctor.out, /unloaded/)
 })
 
 test('a usage error comes before the node joins, and a rejected token names its cause', async t => {
@@ -166,7 +169,7 @@ test('a usage error comes before the node joins, and a rejected token names its 
   t.regex(second.stderr, /error KONOR_AGENT_BAD_TOKEN: central rejected token .*use/)
 })
 
-test('without stored values it waits for central, says why, and a signal ends the wait', async t => {
+test('without stored values it waits for central, prints why, and a signal ends the wait', async t => {
   const { joining, central, up } = await startPayments(t)
   await central.stop()
   const [waiting, stopped, impatient] = [

@@ -1,6 +1,6 @@
 // `konor run --join`: an agent and the wrapper in one process. They communicate over the socket, as two processes do.
 import { constants, hostname } from 'node:os'
-import { resolve } from 'node:path'
+import { basename, resolve } from 'node:path'
 import process from 'node:process'
 import { isDeepStrictEqual } from 'node:util'
 import type { Command } from 'commander'
@@ -63,11 +63,14 @@ export async function runJoined<Run extends RunSettings>(
     const name = last?.node ?? `${hostname().slice(0, HOST_LENGTH_MAX)}-${suffix}`
     // `KONOR_SOCKET` and `konor.yaml` name the socket of the host's agent.
     const socket = run.socket === undefined ? socketOf(directory) : resolve(run.socket)
+    let processNameOf = (sent: string): string => sent
     const { agent, stop } = await launchAgent(settings, text => io.note(`konor run: ${text}`), {
       ...ports,
       dataDir: path,
       socketPath: socket,
       isContainer: run.once !== true,
+      processNameOf: sent => processNameOf(sent),
+      // This function holds the lock until the agent has stopped.
       host: { name: () => name, claim: () => Promise.resolve(() => Promise.resolve()) },
     })
     try {
@@ -81,8 +84,12 @@ export async function runJoined<Run extends RunSettings>(
       io.note(`konor run: node ${joined.node} in group ${joined.group}, with its data in ${path}`)
       if (run.once !== true) io.note('next: konor doctor')
       void agent.ended.then(printRejection)
+      const defaults = defaultsOf(run, joined)
+      // An SDK names its process after the script. Under that name, the wrapper's process would load no change.
+      const wrapper = defaults.process ?? run.process ?? basename(line[0] ?? '')
+      if (run.onChange === 'none') processNameOf = sent => (joined.processes.includes(sent) ? sent : wrapper)
       const own = { socket, environment, ownVariables: { KONOR_SOCKET: socket }, onCleanEnd }
-      return await start({ ...run, ...own, ...defaultsOf(run, joined) }, signals.host)
+      return await start({ ...run, ...own, ...defaults }, signals.host)
     } catch (thrown) {
       reportFailure(agent, thrown)
       throw thrown

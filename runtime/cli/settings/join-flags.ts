@@ -1,9 +1,9 @@
 // The flags of `konor run --join`. A plain `konor run` loads this file, so it imports nothing of the agent.
 import type { Command } from 'commander'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
-import { camelCase, optionOf } from '../settings/resolve-settings.ts'
-import type { Setting } from '../settings/setting.ts'
-import { SETTINGS } from '../settings/settings.ts'
+import { camelCase, optionOf } from './resolve-settings.ts'
+import type { Setting } from './setting.ts'
+import { SETTINGS } from './settings.ts'
 
 /** The agent's settings that `--join` takes, with what differs from `konor agent`. `konor run` has `--socket`. */
 const AGENT_FLAGS: Readonly<Record<string, Partial<Setting>>> = {
