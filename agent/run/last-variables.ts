@@ -38,7 +38,8 @@ export async function readLastRunVariables(
     if (!index?.files.length) return undefined
   }
   for (const file of files) {
-    const variables = 'format' in file ? await variablesOf(file.path, file.format, files) : undefined
+    const hasAllEntries = 'format' in file && file.keys === undefined
+    const variables = hasAllEntries ? await variablesOf(file.path, file.format, files) : undefined
     if (variables !== undefined) return variables
   }
   return {}

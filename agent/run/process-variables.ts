@@ -29,14 +29,14 @@ export function processVariables(
   if (reserved.length > 0)
     warn(`cannot pass ${reserved.join(', ')} as ${names}, which the system reserves: rename the key`)
   // An entry that has its own file is not also a variable.
-  const keysWithOwnFile = files.flatMap(file => ('key' in file ? [file.key] : []))
+  const keysWithOwnFile = files.flatMap(namedKeys)
   const given = withoutKeys(values, [
     ...reserved,
     ...keysWithOwnFile,
     ...keysInFolders(Object.keys(values), files),
     ...keysThatHideProperties(values, files),
   ])
-  const whole = files.find(file => 'format' in file)
+  const whole = files.find(hasAllEntries)
   if (whole === undefined && !files.some(selectsEntries)) return entriesAsEnvironment(given)
   const onlyIn = (subject: string): string =>
     whole
@@ -51,12 +51,21 @@ export function processVariables(
   return {}
 }
 
+function namedKeys(file: FileSpec): readonly string[] {
+  if ('key' in file) return [file.key]
+  return 'format' in file ? (file.keys ?? []) : []
+}
+
+function hasAllEntries(file: FileSpec): boolean {
+  return 'format' in file && file.keys === undefined
+}
+
 /** Returns the keys that no file contains. A template has those that it names, or all if it uses `values` whole. */
 export function keysInNoFile(keys: readonly string[], files: readonly FileSpec[], values: Entries): string[] {
-  const contained = new Set<string | undefined>(files.flatMap(file => ('key' in file ? [file.key] : [])))
+  const contained = new Set<string | undefined>(files.flatMap(namedKeys))
   for (const key of keysInFolders(keys, files)) contained.add(key)
   for (const file of files) {
-    if ('format' in file) return []
+    if (hasAllEntries(file)) return []
     const text = 'text' in file ? file.text : 'template' in file && values[file.key]
     if (typeof text !== 'string') continue
     for (const [, name, quoted] of text.matchAll(USE_OF_VALUES)) contained.add(name ?? quoted)
@@ -69,7 +78,9 @@ export function keysInNoFile(keys: readonly string[], files: readonly FileSpec[]
  * would hide the correct form in the file.
  */
 function keysThatHideProperties(values: Entries, files: readonly FileSpec[]): string[] {
-  const formats = new Set(files.flatMap(file => ('format' in file ? [file.format] : [])))
+  const formats = new Set(
+    files.flatMap(file => ('format' in file && hasAllEntries(file) ? [file.format] : [])),
+  )
   if (formats.size !== 1 || !formats.has('properties')) return []
   return Object.entries(values).flatMap(([key, value]) =>
     value === null || Array.isArray(value) || (isCborMap(value) && Object.keys(value).length === 0)

@@ -3,7 +3,7 @@ import { type Entries, reservedKeys, withoutKeys } from './entries-as-environmen
 import { fileNamesOf, type FolderSpec, keysInFolders } from './folders/folder-spec.ts'
 import { inBatches } from './in-batches.ts'
 import { keysReadDifferently } from './render-entries.ts'
-import { type FileSpec, renderFileSpec } from './run-command-options.ts'
+import { entriesOfFile, type FileSpec, renderFileSpec } from './run-command-options.ts'
 import type { TemplateSource } from './templates/template-spec.ts'
 import { hasContent, type RenderedFile } from './write-files.ts'
 
@@ -28,7 +28,8 @@ export async function renderFiles(
   const render = async (file: Exclude<FileSpec, FolderSpec>): Promise<string | Buffer> => {
     if ('template' in file) return renderTemplate(file)
     const text = renderFileSpec(file, 'format' in file && file.format === 'env' ? entries : values)
-    const ambiguousKeys = 'format' in file ? keysReadDifferently(entries, file.format) : []
+    const ambiguousKeys =
+      'format' in file ? keysReadDifferently(entriesOfFile(file, entries), file.format) : []
     if (ambiguousKeys.length > 0)
       warn(
         `${file.path}: parsers of this format may read ${ambiguousKeys.join(', ')} differently. Use a .json file to avoid this`,

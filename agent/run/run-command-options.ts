@@ -220,10 +220,11 @@ function signalNamed(text: string): NodeJS.Signals | undefined {
 export type FileSpec = (EntriesFileSpec | TemplateSpec | FolderSpec) & { readonly access?: FileAccess }
 
 const BASE64_PREFIX = 'base64:'
+const KEYS_PREFIX = 'keys:'
 
-/** All entries in a format, or one entry, verbatim or decoded from base64. */
+/** All entries or those of `keys` in a format, or one entry, verbatim or decoded from base64. */
 type EntriesFileSpec =
-  | { readonly path: string; readonly format: EntriesFormat }
+  | { readonly path: string; readonly format: EntriesFormat; readonly keys?: readonly string[] }
   | { readonly path: string; readonly key: string; readonly isBase64?: true }
 
 const FORMATS: Readonly<Record<string, EntriesFormat>> = {
@@ -237,13 +238,15 @@ const FORMATS: Readonly<Record<string, EntriesFormat>> = {
 }
 
 /**
- * Parses the argument of `--file`: `PATH`, whose extension selects the format, or `[base64:]KEY=PATH` for one entry.
- * Throws `KONOR_RUN_USAGE`.
+ * Parses the argument of `--file`: `PATH`, whose extension selects the format, `keys:A,B=PATH` for some entries in
+ * that format, or `[base64:]KEY=PATH` for one entry. Throws `KONOR_RUN_USAGE`.
  */
 export function parseFileSpec(text: string): EntriesFileSpec {
   const at = text.indexOf('=')
   const key = text.slice(0, Math.max(0, at))
   const path = text.slice(at + 1)
+  if (key.startsWith(KEYS_PREFIX) && path !== '')
+    return { path, format: formatOfFile(path), keys: key.slice(KEYS_PREFIX.length).split(',') }
   if (key !== '' && !isOnePath(key, path)) {
     if (path !== '' && key.startsWith(BASE64_PREFIX))
       return { key: key.slice(BASE64_PREFIX.length), path, isBase64: true }
@@ -270,9 +273,15 @@ export function formatOfFile(path: string): EntriesFormat {
   )
 }
 
+/** Returns the entries that a file with a format contains. A listed key may be missing, because a change removed it. */
+export function entriesOfFile({ keys }: { readonly keys?: readonly string[] }, entries: Entries): Entries {
+  if (keys === undefined) return entries
+  return Object.fromEntries(Object.entries(entries).filter(([key]) => keys.includes(key)))
+}
+
 /** Renders a file's content. Throws `KONOR_SOCKET_KEY_UNKNOWN` if its entry is missing. */
 export function renderFileSpec(file: EntriesFileSpec, entries: Entries): string | Buffer {
-  if ('format' in file) return renderEntries(entries, file.format)
+  if ('format' in file) return renderEntries(entriesOfFile(file, entries), file.format)
   const value: CborValue | undefined = Object.hasOwn(entries, file.key) ? entries[file.key] : undefined
   if (value === undefined)
     throw new KonorError(
@@ -296,7 +305,8 @@ function bytesOf(value: CborValue, { key, path }: { key: string; path: string })
   throw new KonorError('KONOR_RUN_ENV_INVALID', `cannot write ${path}: the entry ${key} is not base64`)
 }
 
-function formatOf(path: string): EntriesFormat | undefined {
+/** Like `formatOfFile`, but returns undefined for an unknown extension. */
+export function formatOf(path: string): EntriesFormat | undefined {
   // .env.local, .env.production
   if (basename(path).startsWith('.env.')) return 'env'
   return FORMATS[(extname(path) || basename(path)).toLowerCase()]

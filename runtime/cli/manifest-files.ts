@@ -81,6 +81,12 @@ export async function loadManifests(
   })
 }
 
+/** Whether `-f DIRECTORY` would find any file. */
+export function hasManifests(directory: string): boolean {
+  const search: Search = { isPruning: false, refuseEscape: repositoryGuard(), failures: new Map() }
+  return filesIn(directory, search, []).length + search.failures.size > 0
+}
+
 /** Like `loadManifests`, with only the fields that central accepts. */
 export async function readManifests(
   named: readonly string[],

@@ -22,6 +22,7 @@ import { declareFlag } from './commands/flag.ts'
 import { declareFreeze } from './commands/freeze.ts'
 import { declareGet } from './commands/get.ts'
 import { declareGossip } from './commands/gossip.ts'
+import { declareInit } from './commands/init.ts'
 import { declareJob } from './commands/job.ts'
 import { declareJournal } from './commands/journal.ts'
 import { declareKey } from './commands/key.ts'
@@ -60,7 +61,7 @@ type DeclareCliCommand = (program: CliCommand, parts: ProgramParts) => void
  * when it runs.
  */
 const COMMAND_GROUPS: Readonly<Record<string, readonly DeclareCliCommand[]>> = {
-  'Get started:': [declareDemo, declareDev, declareUp, declareToken, declareAgent],
+  'Get started:': [declareDemo, declareDev, declareUp, declareInit, declareToken, declareAgent],
   'Change configuration:': [
     declareApply,
     declareDiff,

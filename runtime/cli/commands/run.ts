@@ -160,7 +160,7 @@ function declareFileOptions(subcommand: CliCommand): CliCommand {
   return subcommand
     .option(
       '--file <path>',
-      'also write the entries to this .json, .yaml, .env, .toml, .properties or .ini file; KEY=PATH writes one raw value, and base64:KEY=PATH its decoded bytes (repeatable)',
+      'also write the entries to this .json, .yaml, .env, .toml, .properties or .ini file; keys:A,B=PATH writes only those entries, KEY=PATH one raw value, and base64:KEY=PATH its decoded bytes (repeatable)',
       repeated,
     )
     .option(

@@ -1,5 +1,4 @@
 import { labelsText, type NodeLabels } from '../../../actors/domain/node-labels.ts'
-import { isLoopback } from '../../core/contract/rest-terms.ts'
 import type { NewToken, TokenView } from '../../core/contract/views.ts'
 import type { CliIo } from '../cli-io.ts'
 import { jsonBody } from '../client/client.ts'
@@ -8,6 +7,7 @@ import { printableList } from '../output/print.ts'
 import { parseLabel } from '../settings/agent-settings.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { repeated, positiveInteger, usageError } from '../arguments.ts'
+import { isLocalToken } from '../local-token.ts'
 import { groupRoute } from '../client/routes.ts'
 
 interface CreateOptions {
@@ -112,15 +112,18 @@ function declareCreate(token: CliCommand): void {
       // Repeat the token only on a terminal that already shows it. A script's standard error is often a log.
       const given =
         session.io.redacts && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
-      session.io.note(`the token is not shown again. On the node, run:\n  sudo konor agent install ${given}`)
+      const command =
+        options.ephemeral && group !== undefined
+          ? `konor run --join ${given} --access-log - -- COMMAND`
+          : `sudo konor agent install ${given}`
+      session.io.note(`the token is not shown again. On the node, run:\n  ${command}`)
     })
 }
 
-function warnOfLoopback(io: CliIo, { address }: NewToken): void {
-  const hosts = address?.split(',').map(one => one.replace(/:\d+$/, '').replace(/^\[|\]$/g, ''))
-  if (hosts?.every(isLoopback) !== true) return
+function warnOfLoopback(io: CliIo, token: NewToken): void {
+  if (!isLocalToken(token)) return
   io.note(
-    `warning: the token contains the address ${address}, which works only on central's machine. For other machines, start central with --link and --advertise, then create a new token`,
+    `warning: the token contains the address ${token.address}, which works only on central's machine. For other machines, start central with --link and --advertise, then create a new token`,
   )
 }
 

@@ -15,6 +15,7 @@ import { proxyWarnings } from '../../lib/ports/node/proxy-rules.ts'
 import type { Reloads } from '../../lib/ports/reloads.ts'
 import { REHEARSALS_RUNNING_MAX } from '../../core/rehearsals/rehearsals.ts'
 import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
+import { shellWord } from '../demo/demo-shell.ts'
 import { programVersion } from '../program-version.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
@@ -25,7 +26,8 @@ import { traceSettings } from '../settings/trace-settings.ts'
 import type { CliCommand, ProgramParts } from '../cli-command.ts'
 import { usageError, invalidValue } from '../arguments.ts'
 
-const NEXT = 'next: konor apply -f FILE, then konor token create GROUP'
+const DEFAULT_URL = 'http://127.0.0.1:7600'
+const NEXT = "next, in your service's directory: konor init NAME [FILE...]"
 const NEXT_IN_RECOVERY_MODE =
   'central is in read-only recovery mode. next: run konor diff, then restart central once with --take-over --frozen'
 
@@ -34,10 +36,15 @@ export interface TakeOverFlags {
   readonly frozen?: boolean
 }
 
-/** `keyFile` is set for a non-default data directory, where the CLI does not find the root key. */
-function nextSteps(role: string | undefined, keyFile: string | undefined): string {
-  const next = role === 'looking' ? NEXT_IN_RECOVERY_MODE : NEXT
-  return keyFile ? `to use the CLI, run: export KONOR_API_KEY_FILE=${keyFile}\n${next}` : next
+/** The CLI finds a central on its default address, and the root key in the default data directory. */
+function nextSteps(central: RunningCentral, settings: Settings): string {
+  const next = central.control.health().role === 'looking' ? NEXT_IN_RECOVERY_MODE : NEXT
+  const url = central.httpUrl.replace(/\/\/(0\.0\.0\.0|\[::\]):/, '//127.0.0.1:')
+  const variables = [
+    ...(settings.text('data') ? [`KONOR_API_KEY_FILE=${shellWord(central.adminKeyFile)}`] : []),
+    ...(url === DEFAULT_URL ? [] : [`KONOR_URL=${shellWord(url)}`]),
+  ]
+  return variables.length === 0 ? next : `to use the CLI, run: export ${variables.join(' ')}\n${next}`
 }
 
 export function declareUp(program: CliCommand, { simulator }: ProgramParts): void {
@@ -66,7 +73,7 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
       'konor up --journal nats://n1:4222,nats://n2:4222,nats://n3:4222 --cluster-key cluster.key',
       'Run one central of a high availability cluster',
     )
-    .next('konor apply -f FILE, then konor token create GROUP for the first agent.')
+    .next('konor init NAME [FILE...] for a first service, or konor apply -f FILE.')
     .action(async ({ takeOver = false, frozen = false }: TakeOverFlags, command: Command) => {
       if (frozen && !takeOver) throw usageError('--frozen needs --take-over')
       const reloads = new SignalledReloads()
@@ -101,7 +108,7 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
         text: () =>
           `http   ${httpUrl}\nlink   ${linkAddress}\ngossip ${gossipAddress}\nkey    ${adminKeyFile}\n`,
       })
-      session.io.note(nextSteps(central.control.health().role, settings.text('data') && adminKeyFile))
+      session.io.note(nextSteps(central, settings))
       const file = session.settings.text('config')
       startReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>
         sectionSettings(command, 'up'),

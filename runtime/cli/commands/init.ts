@@ -1,0 +1,37 @@
+import { Option } from 'commander'
+import type { CliCommand } from '../cli-command.ts'
+import { INI_COMMENTS } from '../formats/read-ini.ts'
+import type { InitOptions } from '../init/init-service.ts'
+
+export function declareInit(program: CliCommand): void {
+  program
+    .command('init')
+    .summary('set up a service from its configuration files')
+    .description(
+      "Write a service's manifests and apply them: the ConfigSet /NAME/base with the files' values, and for each environment the ConfigSet /NAME/ENV and the Group NAME-ENV. Then print one konor run --join command for each environment, with an ephemeral token. Likely secrets are sealed. The command overwrites no file and no resource.",
+    )
+    .argument('<name>', 'name of the service')
+    .argument(
+      '[file...]',
+      "the service's configuration. Each key of a .env, .json, .yaml, .toml, .properties or .ini file becomes an entry. Any other file is one entry",
+    )
+    .option('--environments <names>', 'environments, in the order that a change reaches them', 'staging,prod')
+    .option('--dir <path>', 'directory for the manifests', 'config')
+    .option('--whole', 'store each file except a .env file as one entry, with its comments and its layout')
+    .option('--expand', 'expand ${NAME} in a .env file, using the variables that the file defines')
+    .addOption(
+      new Option(
+        '--comments <where>',
+        'in an .ini file, whether # or ; after a value starts a comment (inline) or is part of the value (lines)',
+      ).choices(INI_COMMENTS),
+    )
+    .option('--dry-run', 'run every check and print the manifests, without writing or applying them')
+    .example('konor init shop .env', 'Set up a service that reads variables')
+    .example('konor init forge conf/app.ini --dry-run', 'Preview the manifests for a configuration file')
+    .example('konor init web nginx.conf --environments dev,staging,prod', 'Use three environments')
+    .next('run the printed konor run --join command on each node, then konor doctor.')
+    .run(async (session, name: string, files: readonly string[], options: InitOptions) => {
+      const { initService } = await import('../init/init-service.ts')
+      await initService(session, name, files, options)
+    })
+}
