@@ -15,7 +15,6 @@ export const COMMANDS_OF_OTHER_TOOLS: ReadonlyMap<string, readonly string[]> = n
     destroy: ['konor delete deployment PATH'],
     edit: EDITS,
     events: ['konor watch'],
-    init: ['konor up', 'konor demo'],
     inspect: ['konor describe KIND NAME', 'konor ui'],
     join: JOINS,
     list: LISTS,
