@@ -68,7 +68,6 @@ jobs:
       - run: npm install --no-audit --no-fund
       - run: npm test
 
-  # Without CI, the tests that need Linux are skipped by name.
   quick-on-macos:
     runs-on: macos-15
     timeout-minutes: 20
@@ -80,7 +79,7 @@ jobs:
         with:
           node-version: 24
       - run: npm install --no-audit --no-fund
-      - run: env -u CI npm test
+      - run: npm test
 
   # JavaScript actions run in an Alpine container only on x64.
   quick-on-alpine:
@@ -95,10 +94,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      # Some tests need a user whom file modes restrict. Without CI, those that need glibc are skipped by name.
+      # Some tests need a user whom file modes restrict.
       - run: |
           chown -R node: .
-          su node -c 'npm install --no-audit --no-fund && env -u CI npm test'
+          su node -c 'npm install --no-audit --no-fund && npm test'
 
   # Also builds the artifacts for arm64 as a release does, and runs the single executable.
   quick-on-arm64:
