@@ -104,6 +104,10 @@ export class GroupContainers {
     this.#drop(one => one.endedMs !== undefined)
   }
 
+  has(node: string): boolean {
+    return this.#idOf.has(node)
+  }
+
   hasEnded(node: string): boolean {
     return this.#byId.get(this.#idOf.get(node) ?? '')?.endedMs !== undefined
   }

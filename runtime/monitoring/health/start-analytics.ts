@@ -152,8 +152,14 @@ class RunningAnalytics implements Analytics {
   }
 
   *#watchChanges(): Sliced<readonly Anomaly[]> {
-    const { leader, clock } = this.#options
-    const { alerts, byGroup } = this.#failures.evaluate(leader.view, clock.monotonicMs(), clock.wallMs())
+    const { leader, clock, fleet } = this.#options
+    const isSeen = (node: string): boolean => fleet.lastSeenMs(node) !== undefined
+    const { alerts, byGroup } = this.#failures.evaluate(
+      leader.view,
+      clock.monotonicMs(),
+      clock.wallMs(),
+      isSeen,
+    )
     yield
     return [...alerts, ...(yield* watchRollouts(leader.view, this.#alerts.open(), byGroup, clock.wallMs()))]
   }

@@ -103,7 +103,8 @@ export class FailureWatch {
     }
   }
 
-  evaluate(view: StateView, nowMs: number, wallMs: number): Failures {
+  /** @param isSeen Whether this leader has received a heartbeat from the node. */
+  evaluate(view: StateView, nowMs: number, wallMs: number, isSeen: (node: string) => boolean): Failures {
     const [before, containersBefore] = [this.#histories, this.#containers]
     this.#histories = new Map()
     this.#containers = new Map()
@@ -126,7 +127,10 @@ export class FailureWatch {
       this.#working.set(group.name, facts.working)
       const containers = containersBefore.get(group.name) ?? new GroupContainers()
       this.#containers.set(group.name, containers)
-      for (const sub of members) recordContainer(containers, facts, sub, nodes.get(sub.node), nowMs)
+      // The journal also lists as alive a container that stopped cleanly while central was down.
+      for (const sub of members)
+        if (containers.has(sub.node) || isSeen(sub.node))
+          recordContainer(containers, facts, sub, nodes.get(sub.node), nowMs)
       containers.prune(nodes, nowMs)
       const isRaised = (kind: AnomalyKind): boolean => hasAlert(view, group, kind)
       const at = { ...facts, monotonicMs: nowMs, isRaised }

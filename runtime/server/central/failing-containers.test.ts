@@ -7,7 +7,7 @@ const CRASHED = { state: 'gone', exits: 1, said: 'Error: connect ECONNREFUSED' }
 
 /** Starts a group of three containers, and commits the job `bad` to it. */
 async function setup(t: ExecutionContext, keepsDisks = false) {
-  const { core, sendHeartbeats, reads } = await startAnalytics()
+  const { core, journal, started, sendHeartbeats, reads } = await startAnalytics()
   t.teardown(() => core.stop())
   const slots = ['n1', 'n2', 'n3']
   const starts = new Map<string, number>()
@@ -39,7 +39,7 @@ async function setup(t: ExecutionContext, keepsDisks = false) {
   const bad = await core.set({ bad: 1 })
   await report(slots)
   await pass(600)
-  return { core, slots, bad, report, start, pass, page }
+  return { core, journal, started, slots, bad, report, start, pass, page }
 }
 
 for (const keepsDisks of [false, true]) {
@@ -131,4 +131,21 @@ test('deploys, one lost container and a scale to zero page no one', async t => {
   await report(slots.slice(1), { stopping: true })
   await core.liveness('left', ...slots.slice(1))
   await passQuietly(120)
+})
+
+test('a new leader counts the end of a container only after a heartbeat of it', async t => {
+  const before = await setup(t)
+  await before.started.stop()
+  await before.core.stop()
+  const { core, sendHeartbeats, raised } = await startAnalytics({}, before.journal)
+  t.teardown(() => core.stop())
+  const isPaging = () => raised().includes('failing-group group/web')
+  // A scale-down stopped two containers while central was down.
+  await sendHeartbeats(2, ['n1'])
+  await core.liveness('offline', 'n2', 'n3')
+  await sendHeartbeats(9, ['n1'])
+  t.false(isPaging())
+  await core.liveness('offline', 'n1')
+  await sendHeartbeats(9, [])
+  t.true(isPaging())
 })
