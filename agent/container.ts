@@ -11,6 +11,7 @@ import { GONE_AFTER_MS } from './groups/process-table.ts'
 
 /** How long an ending container waits for central to record its last report. */
 const LAST_REPORT_MS_MAX = 2_000
+const DISCONNECT_MS_MAX = 500
 const POLL_MS = 20
 
 interface ContainerOptions {
@@ -18,7 +19,7 @@ interface ContainerOptions {
   readonly id: string
   readonly groups: Pick<
     GroupHost,
-    'groups' | 'report' | 'programs' | 'proofOf' | 'hasLostConnection' | 'recordCleanStop'
+    'groups' | 'report' | 'programs' | 'proofOf' | 'processes' | 'hasLostConnection' | 'recordCleanStop'
   >
   readonly central: Pick<CentralLink, 'changed' | 'status' | 'hasReportedAll'>
   readonly clock: Clock
@@ -67,6 +68,8 @@ export class Container {
   async reportEnd(): Promise<void> {
     const { groups, central } = this.#options
     await this.#recorded
+    // The wrapper has just closed its connection, and the agent may not have noticed yet.
+    if (!this.#isStopping) await this.#waitFor(() => groups.processes === 0, DISCONNECT_MS_MAX)
     // A lost connection becomes a crash only after a delay.
     if (!this.#isStopping)
       await this.#waitFor(

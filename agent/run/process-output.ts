@@ -1,4 +1,4 @@
-import { execFile } from 'node:child_process'
+import { type ChildProcess, execFile } from 'node:child_process'
 import { closeSync, constants, fstatSync, mkdtempSync, openSync, rmSync, write } from 'node:fs'
 import { Socket } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -21,21 +21,22 @@ const DRAIN_STEPS = 10
 /**
  * Forwards a process's output to our own, and retains the last lines to explain an exit. It uses named pipes because a
  * process may reopen `/dev/stderr`, which fails for a socket. On a terminal, or if no pipe can be created, the process
- * inherits our streams and no lines are captured.
+ * inherits our streams and no lines are captured. If the access log needs them, it gets pipes or else sockets.
  */
 export class ProcessOutput {
   /** The `stdio` option for the child process. */
-  readonly stdio: readonly ['inherit', number | 'inherit', number | 'inherit']
+  readonly stdio: readonly ['inherit', ChildStream, ChildStream]
   readonly #clock: Clock
   readonly #lines: Readonly<Record<typeof OUT | typeof ERR, LastLines>>
   readonly #writeEnds: readonly number[]
-  readonly #forwarded: Promise<unknown>
+  readonly #log: AccessLog | undefined
+  #forwarded: Promise<unknown>
 
   static async open(clock: Clock, log?: AccessLog): Promise<ProcessOutput> {
     let folder: string | undefined
     try {
       folder = mkdtempSync(join(tmpdir(), 'konor-run-'))
-      const streams = [OUT, ERR].filter(stream => !isatty(stream))
+      const streams = [OUT, ERR].filter(stream => log?.needsOutput === true || !isatty(stream))
       // Both streams have the same destination, so one pipe preserves their order.
       const isOne = streams.length === 2 && isSameDestination()
       const pipes = new Map<number, Pipe>()
@@ -55,15 +56,25 @@ export class ProcessOutput {
   private constructor(clock: Clock, pipes: ReadonlyMap<number, Pipe>, log: AccessLog | undefined) {
     this.#clock = clock
     this.#lines = { [OUT]: new LastLines(log?.isRequestLine), [ERR]: new LastLines(log?.isRequestLine) }
-    this.stdio = ['inherit', pipes.get(OUT)?.writeEnd ?? 'inherit', pipes.get(ERR)?.writeEnd ?? 'inherit']
-    if (pipes.size < 2) log?.reportMissingPipe()
+    this.#log = log
+    const fallback = log?.needsOutput === true ? 'pipe' : 'inherit'
+    this.stdio = ['inherit', pipes.get(OUT)?.writeEnd ?? fallback, pipes.get(ERR)?.writeEnd ?? fallback]
+    if (pipes.size < 2 && fallback === 'inherit') log?.reportMissingPipe()
     const streamByPipe = new Map(
       [...pipes].map(([stream, pipe]) => [pipe, stream as typeof OUT | typeof ERR]),
     )
     this.#writeEnds = [...streamByPipe.keys()].map(({ writeEnd }) => writeEnd)
     this.#forwarded = Promise.all(
-      [...streamByPipe].map(([pipe, stream]) => this.#forward(pipe, stream, log?.openPipe())),
+      [...streamByPipe].map(([{ readEnd }, stream]) =>
+        this.#forward(new Socket({ fd: readEnd, readable: true, writable: false }), stream),
+      ),
     )
+  }
+
+  /** Forwards the sockets that Node has created in place of named pipes. */
+  attach({ stdout, stderr }: ChildProcess): void {
+    if (stdout instanceof Socket && stderr instanceof Socket)
+      this.#forwarded = Promise.all([this.#forward(stdout, OUT), this.#forward(stderr, ERR)])
   }
 
   /** Closes our write ends after the spawn attempt, so that the pipes close when the process exits. */
@@ -92,12 +103,8 @@ export class ProcessOutput {
     return this.#lines[ERR].text() || this.#lines[OUT].text()
   }
 
-  async #forward(
-    { readEnd }: Pipe,
-    stream: typeof OUT | typeof ERR,
-    copy?: (chunk: Buffer) => void,
-  ): Promise<void> {
-    const reader = new Socket({ fd: readEnd, readable: true, writable: false })
+  async #forward(reader: Socket, stream: typeof OUT | typeof ERR): Promise<void> {
+    const copy = this.#log?.openPipe()
     // An orphaned child may hold the pipe open, which must not keep this process alive.
     reader.unref()
     try {
@@ -122,6 +129,9 @@ export class ProcessOutput {
       }
   }
 }
+
+/** Node implements `pipe` as a pair of sockets. */
+type ChildStream = number | 'inherit' | 'pipe'
 
 interface Pipe {
   readonly readEnd: number

@@ -57,6 +57,8 @@ export interface RunCommandOptions {
   readonly accessLog?: string
   /** The shape of its lines, such as `{status} {method} {path}`. Default: detected. */
   readonly accessLogFormat?: string
+  /** With `-`: also read output that goes to a terminal, or for which no named pipe can be created. */
+  readonly alwaysReadsOutput?: boolean
   /** The signal that stops the command, such as `QUIT`. Default: SIGTERM, or the signal that `konor run` received. */
   readonly stopSignal?: string
   /** Pass only the entries and essential variables (PATH, HOME, LANG, …) to the command. */

@@ -80,6 +80,7 @@ export class RunningCommand {
 
   private constructor(child: ChildProcess, mark: string, output: ProcessOutput) {
     this.#output = output
+    output.attach(child)
     this.#tree = new ProcessTree(child.pid ?? 0, mark)
     this.ended = new Promise(resolve => {
       child.once('exit', (code, signal) => {

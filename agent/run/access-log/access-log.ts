@@ -22,6 +22,8 @@ export interface AccessLogOptions {
   readonly accessLog?: string | undefined
   /** The argument of `--access-log-format`. */
   readonly accessLogFormat?: string | undefined
+  /** With `-`: also read output that goes to a terminal, or for which no named pipe can be created. */
+  readonly alwaysReadsOutput?: boolean | undefined
   readonly clock: Clock
   /** Returns the revision that the program has loaded, or 0 while it may run either of two. */
   readonly revision: () => number
@@ -88,6 +90,11 @@ export class AccessLog {
         })),
       stop: () => void enqueue(() => log.close()),
     }
+  }
+
+  /** Whether the command must not inherit our streams. */
+  get needsOutput(): boolean {
+    return this.#output !== undefined && this.#options.alwaysReadsOutput === true
   }
 
   /** Returns the receiver of one pipe of the command, if its output is the log. */

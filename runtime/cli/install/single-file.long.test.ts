@@ -42,6 +42,15 @@ const canBuild = process.platform === 'linux' && findProgram('strip') !== undefi
       await outputOf(single, 'run', '--group', 'payments', '--', '/bin/sh', '-c', 'echo $RATE_LIMIT'),
       '1000\n',
     )
+    const own = [
+      '--data',
+      'n3',
+      '--gossip',
+      '127.0.0.1:0',
+      '--token',
+      (await konor(['token', 'create', 'payments'])).out.trim(),
+    ]
+    t.is(await outputOf(single, 'run', '--join', ...own, '--', '/bin/sh', '-c', 'echo $REGION'), 'eu\n')
     writeFileSync(join(home, 'page.liquid'), '{{ values.region | json }}')
     t.is(await outputOf(single, 'render', '--group', 'payments', '--template', 'page.liquid'), '"eu"')
     t.regex(await outputOf(single, 'agent', 'install', '--help'), /--dry-run/)

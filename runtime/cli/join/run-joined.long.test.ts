@@ -138,6 +138,24 @@ test('with --on-change none, the program gets no variables, and its SDK rejects 
   t.notRegex(doctor.out, /unloaded/)
 })
 
+test('a failed start reaches central with its output, also without mkfifo and a temporary folder', async t => {
+  const { joining, succeed, home } = await startPayments(t)
+  const KONOR_TOKEN = await succeed('token', 'create', 'payments')
+  const bare = { KONOR_TOKEN, PATH: home, TMPDIR: join(home, 'missing') }
+  const script = 'test -f "$KONOR_REPORT" && echo no database >&2; exit 3'
+  const running = joining(
+    ['--name', 'n1', '--report', '--access-log', '-', '--', '/bin/sh', '-c', script],
+    bare,
+  )
+  t.like(await running.exited, { code: 3 })
+  t.regex(running.stderr, /^no database$/m)
+  t.notRegex(running.stderr, /mkfifo/)
+  t.regex(
+    await succeed('describe', 'node', 'n1', '-o', 'json'),
+    /"state": "gone",\s+"said": "exited 3: no database"/,
+  )
+})
+
 test('a usage error comes before the node joins, and a rejected token names its cause', async t => {
   const { joining, succeed, nodes, konor, data, home } = await startPayments(t)
   for (const [args, message] of [

@@ -1,5 +1,6 @@
 // `konor run --join`: an agent and the wrapper in one process. They communicate over the socket, as two processes do.
-import { constants, hostname } from 'node:os'
+import { existsSync } from 'node:fs'
+import { constants, hostname, tmpdir } from 'node:os'
 import { basename, resolve } from 'node:path'
 import process from 'node:process'
 import { isDeepStrictEqual } from 'node:util'
@@ -54,9 +55,7 @@ export async function runJoined<Run extends RunSettings>(
   const directory = await claimNodeDirectory({ settings, service, tokens, warn: printRunNote })
   const { path, release } = directory
   try {
-    // The single executable loads libsodium from `KONOR_DATA` if there is no /tmp.
-    process.env['KONOR_DATA'] = path
-    if (!isWritable(defaultDataDir(environment))) process.env['XDG_STATE_HOME'] ||= path
+    replaceMissingFolders(path)
     const last = readLastJoin(path)
     const { rootLogger: _root, ...ports } = await programPorts('konor-agent', settings, 'warn')
     const suffix = Buffer.from(ports.random.bytes(4)).toString('hex')
@@ -101,6 +100,14 @@ export async function runJoined<Run extends RunSettings>(
   }
 }
 
+/** A container may have neither /tmp nor a home. The program keeps its own variables. */
+function replaceMissingFolders(dataDir: string): void {
+  if (!isWritable(defaultDataDir(process.env))) process.env['XDG_STATE_HOME'] ||= dataDir
+  if (!existsSync(tmpdir()) || !isWritable(tmpdir())) process.env['TMPDIR'] = dataDir
+  // The single executable loads libsodium from here if it cannot run code from /tmp.
+  process.env['KONOR_DATA'] = dataDir
+}
+
 /** Throws the usage errors that the wrapper would throw only after the node has joined. */
 async function validate(run: RunSettings): Promise<void> {
   const { files } = deliveryOf(run)
@@ -137,6 +144,7 @@ function defaultsOf(run: RunSettings, { group, processes }: LastJoin): Partial<R
   const hasHooks = hasShellProbe || (run.check ?? run.verify) !== undefined
   return {
     group,
+    alwaysReadsOutput: true,
     ...(run.process === undefined && only !== undefined && { process: only }),
     ...(run.onChange === 'none' && { variablesOnlyFor: hasHooks ? 'hooks' : 'nobody' }),
   }

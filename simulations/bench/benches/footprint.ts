@@ -15,6 +15,7 @@ import {
 } from '../programs/central.ts'
 
 const GROUP = 'idle'
+const COMMAND = ['sh', '-c', 'echo up; exec sleep 600']
 const EMPTY = 'node with an empty program'
 /** A first start has written its code cache by this time. */
 const CACHED_MS = 4_000
@@ -24,16 +25,18 @@ const MINUTE_MS = 60_000
 
 export const footprintBench: Bench = {
   name: 'footprint',
-  about: 'memory and wake-ups of an idle agent and of konor run',
+  about: 'memory and wake-ups of an idle agent, konor run and konor run --join',
   async run(context) {
     const { http } = await startCentralProgram(context)
     await applyManifests(http, groupManifests(GROUP, '/bench/idle', { uses: 'eventual', with: {} }))
-    const token = await createToken(http, GROUP, 2)
+    const token = await createToken(http, GROUP, 4)
     // The first node is the gossip peer of the measured one.
     await startNode(context, 'peer', token)
+    await startJoined(context, token)
     await setTimeout(CACHED_MS)
     const { agent, run } = await startNode(context, 'measured', token)
-    await untilServed(http, GROUP, 2)
+    const joined = await startJoined(context, token)
+    await untilServed(http, GROUP, 4)
     const empty = new ChildProgram(context, process.execPath, ['-e', 'setInterval(() => {}, 1e9)'], {
       env: PLAIN_NODE,
     })
@@ -63,6 +66,8 @@ export const footprintBench: Bench = {
         beside: { name: EMPTY, ...megabytes(await privateBytes(empty.pid)) },
         goals: [{ of: 'value', atMost: 14 }],
       },
+      await joinedMemory('resident', residentBytes, joined, [agent, run]),
+      await joinedMemory('private', privateBytes, joined, [agent, run]),
     ]
   },
 }
@@ -82,12 +87,34 @@ async function startNode(
     env,
   )
   await program.waitUntil('the agent has started', () => program.stdout.includes(socketPath))
-  const command = ['sh', '-c', 'echo up; exec sleep 600']
-  const run = spawnKonor(context, ['run', '--group', GROUP, '--socket', socketPath, '--', ...command], {
+  const run = spawnKonor(context, ['run', '--group', GROUP, '--socket', socketPath, '--', ...COMMAND], {
     env,
   })
   await run.waitUntil('the program has started', () => run.stdout.includes('up'))
   return { agent: program, run }
+}
+
+async function startJoined(context: BenchContext, token: string): Promise<ChildProgram> {
+  const env = { ...PLAIN_NODE, KONOR_LOG_LEVEL: undefined, KONOR_TOKEN: token }
+  const run = spawnKonor(context, ['run', '--join', '--data', tempDir(context), '--', ...COMMAND], { env })
+  await run.waitUntil('the program has started', () => run.stdout.includes('up'))
+  return run
+}
+
+async function joinedMemory(
+  kind: string,
+  bytesOf: (pid: number) => Promise<number | undefined>,
+  joined: ChildProgram,
+  [agent, run]: readonly [ChildProgram, ChildProgram],
+) {
+  const [agentBytes = Number.NaN, runBytes = Number.NaN] = [await bytesOf(agent.pid), await bytesOf(run.pid)]
+  return {
+    name: `konor run --join: ${kind} memory`,
+    unit: 'MB',
+    ours: megabytes(await bytesOf(joined.pid)),
+    beside: { name: 'konor agent and konor run', ...megabytes(agentBytes + runBytes) },
+    goals: [{ of: 'ratio', atMost: 1 }],
+  } as const
 }
 
 function megabytes(bytes = Number.NaN): { readonly value: number } {
