@@ -51,6 +51,18 @@ test('a missing executable rejects nothing and leaves with bye', async t => {
   t.is(run.groups.count('bye'), 1)
 })
 
+test('a script without its interpreter is not reported as missing', async t => {
+  const run = await setupRun(t)
+  run.groups.activate('g', { a: 1 })
+  const script = join(run.folder, 'entry.sh')
+  await writeFile(script, '#!/nowhere/sh\n', { mode: 0o755 })
+  await t.throwsAsync(run.start('', { command: [script] }), {
+    code: 'KONOR_RUN_START_FAILED',
+    message: /entry\.sh exists, but its interpreter does not/,
+  })
+  await t.throwsAsync(run.start('', { command: [`${script}x`] }), { message: /ENOENT$/ })
+})
+
 test('a change restarts the command and is applied once the new process settles', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })

@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { closeSync } from 'node:fs'
+import { closeSync, existsSync } from 'node:fs'
 import { constants } from 'node:os'
+import { delimiter, join } from 'node:path'
 import { isKonorError, KonorError } from '../../actors/domain/errors/konor-error.ts'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
 import { maskSecrets } from '../sdk/secret-mask.ts'
@@ -70,7 +71,7 @@ export class RunningCommand {
       })
       return running
     } catch (cause) {
-      const why = cause instanceof Error ? cause.message : String(cause)
+      const why = whyNotStarted(program, environment, cause)
       throw new KonorError('KONOR_RUN_START_FAILED', `cannot start ${program}: ${why}`, { cause })
     } finally {
       output.closeWriteEnds()
@@ -194,6 +195,18 @@ export class RunningCommand {
     cancel()
     return this.#exit
   }
+}
+
+/** The kernel also returns ENOENT for a program that exists, if its interpreter or dynamic loader is missing. */
+function whyNotStarted(program: string, { PATH = '' }: NodeJS.ProcessEnv, cause: unknown): string {
+  if (!(cause instanceof Error)) return String(cause)
+  if (!('code' in cause) || cause.code !== 'ENOENT') return cause.message
+  const paths = program.includes('/') ? [program] : PATH.split(delimiter).map(folder => join(folder, program))
+  const found = paths.find(path => existsSync(path))
+  return found === undefined
+    ? cause.message
+    : `${found} exists, but its interpreter does not. A script needs the program in its #! line, ` +
+        'and Unix line ends. A binary needs the libc that it was built for'
 }
 
 /** Whether a start failed because the executable is missing or being written, regardless of the values. */

@@ -64,3 +64,15 @@ testWithMounts('without a shell, a missing program fails its hook', async t => {
   await until(() => outcomes(run).length === 1)
   t.regex(outcomes(run)[0] ?? '', /rejected the check failed: cannot start \/absent/)
 })
+
+testWithMounts('a new file in a read-only folder fails with one error, and needs no restore', async t => {
+  const run = await setupRun(t)
+  run.groups.activate('g', { limit: 1 })
+  const script = 'mkdir etc && mount -t tmpfs -o ro tmpfs etc && exec "$0" "$@"'
+  const flags = ['--group', 'g', '--socket', run.path, '--once', '--file=etc/app.json']
+  const args = ['--mount', 'sh', '-c', script, process.execPath, KONOR_MAIN, 'run', ...flags]
+  const konor = new ChildProgram(t, 'unshare', args, { cwd: run.folder })
+  await konor.exited
+  t.regex(konor.stderr, /KONOR_RUN_FILE_FAILED: .*EROFS/)
+  t.notRegex(konor.stderr, /could not restore/)
+})

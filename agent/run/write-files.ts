@@ -77,8 +77,10 @@ export async function rememberFiles(files: readonly RenderedFile[]): Promise<() 
         previous.push({ ...file, text: await readNoFollow(target), access: accessOf(existing) })
     }).catch((cause: unknown) => codeOf(cause) === 'ENOENT' && missing.push(file))
   return async () => {
+    // On a read-only file system, `unlink` fails with EROFS even for a missing file.
+    const remove = (target: string): Promise<void> => lstat(target).then(() => unlink(target))
     for (const { path, isGuarded = false } of missing)
-      await unlessMissing(withTarget(path, { isGuarded }, unlink)).catch(failureOf(path))
+      await unlessMissing(withTarget(path, { isGuarded }, remove)).catch(failureOf(path))
     await writeFiles(previous)
   }
 }

@@ -314,7 +314,7 @@ export const socketErrors = errorTable({
     exit: 20,
     retryable: false,
     title: 'The command could not be started',
-    help: 'Check that the command exists, is executable and is on the PATH.',
+    help: 'Check that the command exists, is executable and is on the PATH, and that this system has its interpreter or libc.',
   },
   KONOR_RUN_NOT_JOINED: {
     status: 503,
