@@ -13,7 +13,7 @@ import { addressHref, capitalize, formatLocalInput } from '../../parts/format-te
 import { StepLink } from '../../parts/links.tsx'
 import { SetDiffs } from '../jobs/job-diff.tsx'
 
-const FILTERS = { actor: 'admin', resource: 'shop-prod or /shop', action: 'apply' } as const
+const FILTERS = { actor: 'admin', resource: 'shop-prod or /shop', action: 'apply or job.undo' } as const
 const TIMES = ['from', 'to'] as const
 /** Query parameter with the cursor of an older page. */
 const CURSOR = 'cursor'
