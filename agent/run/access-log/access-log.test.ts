@@ -189,6 +189,14 @@ test('a log has unread lines while over a tenth of its recent requests are unrea
   t.false(log.hasUnreadLines)
 })
 
+test('the note about an unreadable log has a format that reads it', async t => {
+  const { count, notes } = await follow(t, 'output')
+  for (let line = 0; line < UNREAD_LINES_MIN; line++) await count(UNREADABLE)
+  const [, format] = /--access-log-format '(.+)'/.exec(notes.join('\n')) ?? []
+  t.notRegex(notes.join(), /secret|answer/)
+  t.deepEqual(await (await follow(t, 'output', format)).count(UNREADABLE), [1, 1])
+})
+
 test('the stray lines of a quiet log do not add up', async t => {
   const { count, log, clock } = await follow(t, 'output')
   for (let hour = 0; hour < 3; hour++) {

@@ -6,14 +6,17 @@ import { countOf, httpOutcome } from '../../sdk/request-outcome.ts'
 import { pathRoute } from '../../sdk/route-names.ts'
 import { FileLines } from './file-lines.ts'
 import { type Reading, UNANSWERED } from './log-entry.ts'
-import { LogParser } from './log-parser.ts'
+import { LogParser, plainText } from './log-parser.ts'
 import { OutputLines } from './output-lines.ts'
+import { sampleOf, suggestFormats } from './suggest-format.ts'
 import { UnreadShare } from './unread-share.ts'
 
 const LINES_BEFORE_NOTE = 100
 const NOTE_PAUSE_MS = 3_600_000
 /** A buffered log may lag behind by this many `--health` requests. */
 const AWAITED_PROBES_MAX = 32
+/** The lines of one poll that may enter the sample for a suggested format. */
+const SAMPLED_LINES_MAX = 100
 const PRINTED_SHAPES_MAX = 8
 const IGNORED_PATHS = ignoredPathPattern()
 
@@ -48,6 +51,7 @@ export class AccessLog {
   readonly #unread = new UnreadShare()
   #hasRequests = false
   #lines = 0
+  #sample: readonly string[] = []
   #note = ''
 
   constructor(path: string, options: AccessLogOptions) {
@@ -128,6 +132,8 @@ export class AccessLog {
     const [atMs, hadUnreadLines] = [this.#options.clock.monotonicMs(), this.hasUnreadLines]
     const readings = this.#parser.read(lines, { revision: pollRevision, atMs })
     this.#hasRequests ||= readings.some(({ status }) => status !== undefined)
+    if (!this.#hasRequests || readings.some(({ status }) => status === undefined))
+      this.#sample = sampleOf([...this.#sample, ...lines.slice(-SAMPLED_LINES_MAX).map(plainText)])
     if (
       !this.#hasRequests &&
       this.#lines < LINES_BEFORE_NOTE &&
@@ -135,8 +141,8 @@ export class AccessLog {
     )
       this.#print(
         this.#options.accessLogFormat === undefined
-          ? `recognized no request in ${LINES_BEFORE_NOTE} lines, so only uptime judges a change. Turn on the program's request log, or describe its lines with --access-log-format`
-          : `matched none of ${LINES_BEFORE_NOTE} lines with the given format, so only uptime judges a change. A format must match from the start of a line`,
+          ? `recognized no request in ${LINES_BEFORE_NOTE} lines, so only uptime judges a change. Turn on the program's request log, or describe its lines with ${this.#formatAdvice()}`
+          : `matched none of ${LINES_BEFORE_NOTE} lines with the given format, so only uptime judges a change. A format must match from the start of a line. Correct it: ${this.#formatAdvice()}`,
       )
     let hasCounted = false
     for (const request of readings) {
@@ -154,8 +160,14 @@ export class AccessLog {
     if (hasCounted) this.#print(`counts requests from ${this.#output ? "the command's output" : this.#path}`)
     if (this.hasUnreadLines && !hadUnreadLines)
       this.#print(
-        'cannot read over a tenth of the lines that look like requests, so it may miss failures. Describe the lines with --access-log-format',
+        `cannot read over a tenth of the lines that look like requests, so it may miss failures. Describe the lines with ${this.#formatAdvice()}`,
       )
+  }
+
+  #formatAdvice(): string {
+    const flags = suggestFormats(this.#sample).map(format => `--access-log-format ${quoted(format)}`)
+    if (flags.length === 0) return "--access-log-format, as in '{*} {method} {path} {status}'"
+    return `${flags.join(' or ')}. Check in the log that {status} is at the place of the status`
   }
 
   /** Without a user agent, one line is subtracted for each probe. Ignoring their path would hide real requests. */
@@ -189,4 +201,10 @@ export class AccessLog {
     this.#printedMs.set(note, nowMs)
     this.#options.warn(`--access-log ${note}`)
   }
+}
+
+/** Quotes a format for a shell. A tab would not survive a copy from a terminal. */
+function quoted(format: string): string {
+  if (!/['\t]/.test(format)) return `'${format}'`
+  return `$'${format.replaceAll(/['\\]/g, '\\$&').replaceAll('\t', '\\t')}'`
 }

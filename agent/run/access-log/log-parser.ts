@@ -98,7 +98,7 @@ export class LogParser {
 }
 
 /** Trimming also removes a carriage return and a byte order mark. */
-function plainText(line: string): string {
+export function plainText(line: string): string {
   return line.replace(COLORS, '').trim()
 }
 

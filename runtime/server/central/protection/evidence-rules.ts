@@ -142,7 +142,7 @@ function countingAdvice(facts: GroupFacts, process: string, report: ServiceRepor
     return {
       remedy:
         'Over a tenth of the requests in its access log are unreadable. Describe their shape with --access-log-format',
-      fix: `${flagLine("--access-log-format '{method} {path} {status}'", name)}. Use the order and the separators of its log, and {*} for any other field`,
+      fix: `${flagLine("--access-log-format '{method} {path} {status}'", name)}. This is an example: the output of that konor run has the format that fits its log`,
     }
   if (report && isKubeSync(report)) {
     const remedy = report.canary
@@ -167,7 +167,7 @@ function countingAdvice(facts: GroupFacts, process: string, report: ServiceRepor
   if (report?.traffic?.peak === 0 && report.traffic.perHour > 0)
     return { remedy: 'Repair it, or its log: status 0 counts as no response', fix }
   const check = report?.wrapper
-    ? 'check its log level, and what konor run prints about its access log or metrics'
+    ? "check its log level, and what konor run prints about its access log or metrics. An unknown log needs --access-log-format, such as '{method} {path} {status}'"
     : "add the SDK's HTTP middleware, or call countRequest"
   return {
     remedy: `It needs steady traffic that is no health probe, such as a smoke test every few seconds. If it has traffic, ${check}`,
