@@ -31,7 +31,7 @@ jobs:
         run: |
           git fetch -q origin main
           git reset -q --hard FETCH_HEAD
-          message=$(git log -1 --format='%h %an: %B' | head -c 1900)
+          message=$(git log -1 --format='%h %an: %B' | LC_ALL=C sed -E '1s/^(.{200}).*/\1/' | head -c 1900)
           job=$(konor apply -f config/ --request --keep-edits --skip-rejected --prune /shop --message "$message" -o name)
           echo "job=$job" >> "$GITHUB_OUTPUT"
   wait:
