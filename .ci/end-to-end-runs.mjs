@@ -11,6 +11,7 @@ const TESTS = [
   ['environments', 'simulations/end-to-end/manual-path'],
   ['platforms', 'simulations/end-to-end/platforms'],
   ['git', 'simulations/end-to-end/production-example'],
+  ['first-service', 'simulations/end-to-end/first-service'],
   ['demo', 'simulations/browser/demo'],
   ['doctor', 'simulations/doctor/real-servers'],
   ['join', 'runtime/cli/join/run-joined'],

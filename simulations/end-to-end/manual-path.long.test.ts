@@ -15,8 +15,11 @@ import {
 import { MANUAL_PATH } from '../tidy/manual-path.ts'
 import { findProjectRoot } from '../tidy/project-files.ts'
 
-/** The README's commands install Konorkestra, which `openTerminal` replaces with a link to this checkout. */
-const STEPS = MANUAL_PATH.slice(1).flatMap(stepsOfPage)
+/**
+ * The README's commands install Konorkestra, which `openTerminal` replaces with a link to this checkout. The page after
+ * it has its own cluster, and `first-service.long.test.ts`.
+ */
+const STEPS = MANUAL_PATH.slice(2).flatMap(stepsOfPage)
 const CLEAN_UP = blockOfPage('docs/tutorials/first-rollout.md', 'kill $(jobs -p)')
 const PIPELINE = exampleWorkflow()
 const KILL_SWITCH = blockOfPage('docs/guides/operate/stop-a-change.md', '--urgent')

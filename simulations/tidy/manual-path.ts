@@ -1,6 +1,7 @@
 /** The pages that take a new user from the README to production, in reading order. */
 export const MANUAL_PATH: readonly string[] = [
   'README.md',
+  'docs/tutorials/first-service.md',
   'docs/tutorials/first-rollout.md',
   'docs/explanation/concepts.md',
   'docs/guides/develop/node.md',

@@ -1,4 +1,7 @@
 import { DOCTOR_GROUPS_LENGTH_MAX, type DoctorView } from '../../core/contract/protection-views.ts'
+import type { GroupView } from '../../core/contract/views.ts'
+import { groupRoute } from '../client/routes.ts'
+import type { Session } from '../session.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 import { outputWidth } from '../cli-io.ts'
@@ -42,5 +45,17 @@ export function declareDoctor(program: CliCommand): void {
       })
       if (failing.length > 0) throw new ExitWith(1)
       if (data.groups.length < new Set(groups.split(',').filter(Boolean)).size) throw new ExitWith(5)
+      if (session.format === 'table') await suggestFirstChange(session, data)
     })
+}
+
+/** Only a new group gets the hint. It is optional, so a failed read does not fail the doctor. */
+async function suggestFirstChange(session: Session, { groups: [first] }: DoctorView): Promise<void> {
+  if (first === undefined) return
+  const group = await session
+    .client()
+    .get<GroupView>(groupRoute(first.name))
+    .catch(() => undefined)
+  const [path] = group?.committed?.revision === 1 ? group.sets : []
+  if (path !== undefined) session.io.note(`next: konor config set ${path} KEY=VALUE --wait`)
 }
