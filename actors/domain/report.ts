@@ -199,3 +199,7 @@ export interface NodeReport {
 export function hasSlowProcess(processes: readonly ProcessReport[] = []): boolean {
   return processes.some(({ slow }) => slow === true)
 }
+
+export function isContainer(processes: readonly ProcessReport[] = []): boolean {
+  return processes.some(({ container }) => container !== undefined)
+}

@@ -1,6 +1,7 @@
 import type { SubscriptionContext } from '../../../actors/subscription/statechart.ts'
 import { type Cohort, isOffered } from '../../../actors/domain/cohort.ts'
 import type { Candidate } from '../../../actors/domain/desired-state.ts'
+import { isContainer } from '../../../actors/domain/report.ts'
 
 /** The candidate that a group wants its nodes to have. */
 export interface WantedCandidate {
@@ -21,10 +22,17 @@ export interface SentCandidate {
 /** Returns the candidate for one node, or null if the node must not have it. */
 export function candidateFor(
   { candidate, cohort, isHeld }: WantedCandidate,
-  { node, active, progress }: Pick<SubscriptionContext, 'node' | 'active' | 'progress'>,
+  {
+    node,
+    active,
+    progress,
+    known: processes,
+  }: Pick<SubscriptionContext, 'node' | 'active' | 'progress' | 'known'>,
   sent: SentCandidate | null,
 ): Candidate | null {
   if (candidate === null) return null
+  // An ephemeral container loses its place when it leaves, but may join again with the candidate on its disk.
+  if (isContainer(processes) && !isOffered(cohort, node)) return null
   const { revision } = candidate
   const phase = progress?.revision === revision ? progress.phase : undefined
   const wasActivated = active === revision || phase === 'activated' || phase === 'applied'

@@ -18,6 +18,7 @@ import {
   recountProcesses,
 } from '../../../../actors/domain/counts.ts'
 import { includesSorted } from '../../../../actors/domain/lower-bound.ts'
+import { isContainer } from '../../../../actors/domain/report.ts'
 import type { GroupRevision } from '../../../../actors/group/context.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
 import { isExcused, isMember, judgedStatus } from '../../../../actors/rollout/judged-status.ts'
@@ -57,10 +58,16 @@ function fleetOf(view: StateView, rollout: RolloutContext): Fleet {
   const { group } = rollout
   const { committed, candidate, lostWaves, revisions = [] } = groupNamed(view, group) ?? {}
   const subscriptions = view.listBelow(`sub/${group}/`)
+  const nodes = subscriptions.filter(one => isInState(one, 'following')).map(one => contextOf(one))
+  // A platform replaces a lost container, so further attempts use up no hosts.
+  const isReplaced = ({ revision }: { readonly revision: number }): boolean => {
+    const { startedSeq = Infinity } = contextAt(view, rolloutAddress(group, revision))?.roster ?? {}
+    return nodes.some(one => !one.offline && isContainer(one.known) && (one.joinedSeq ?? 0) > startedSeq)
+  }
   return {
-    nodes: subscriptions.filter(one => isInState(one, 'following')).map(one => contextOf(one)),
+    nodes,
     absent: subscriptions.filter(one => isInState(one, 'absent')).map(one => contextOf(one).node),
-    lostWaves,
+    lostWaves: lostWaves?.filter(wave => !isReplaced(wave)),
     undone: undoneCandidates(view, group, revisions),
     isFrozen: isFrozenFor(view, rollout),
     labelsOf: node => contextAt(view, nodeAddress(node))?.labels ?? {},

@@ -30,7 +30,7 @@ async function setup(t: ExecutionContext) {
   await core.set({ limit: 0 })
   await core.quiet()
   const [first = ''] = core.cohort('web', 2) ?? []
-  return { first, run, replace }
+  return { core, first, run, replace, candidateOf }
 }
 
 test('each kill adds one crash, even if a container did not report those that it inherited', async t => {
@@ -56,4 +56,33 @@ test('a kill after a request to stop is no crash', async t => {
 test('a container that never had the candidate leaves no crash', async t => {
   const { first, replace } = await setup(t)
   t.is(await replace(first, 'd'), undefined)
+})
+
+test('a container that joins with the candidate on its disk, but has no place, must drop it', async t => {
+  const { core, first, run, candidateOf } = await setup(t)
+  await run(first, 2)
+  await core.join('web', 'd')
+  await run('d', 2)
+  t.deepEqual([candidateOf(first)?.revision, candidateOf('d')], [2, null])
+})
+
+test('a correction starts after two lost first waves, if the platform has replaced their containers', async t => {
+  const { core, run } = await setup(t)
+  for (const successor of ['d', 'e']) {
+    const revision = core.group('web').lastRevision
+    const [canary = ''] = core.cohort('web', revision) ?? []
+    await run(canary, revision, { baking: true })
+    await core.liveness('offline', canary)
+    await core.join('web', successor)
+    await run(successor, core.group('web').committed?.revision ?? 0)
+    await core.rejected('web', revision, successor)
+    await core.quiet()
+    for (const node of ['a', 'b', 'c', ...new Set(['d', successor])])
+      if (!core.group('web').lostWaves?.some(wave => wave.nodes.includes(node)))
+        await run(node, core.group('web').lastRevision)
+    await core.set({ limit: successor })
+    await core.quiet()
+  }
+  t.is(core.group('web').lostWaves?.length, 2)
+  t.is(core.cohort('web', core.group('web').lastRevision)?.size, 1)
 })
