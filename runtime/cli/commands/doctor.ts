@@ -1,11 +1,14 @@
+import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { DOCTOR_GROUPS_LENGTH_MAX, type DoctorView } from '../../core/contract/protection-views.ts'
 import type { GroupView } from '../../core/contract/views.ts'
+import { isMergeable } from '../../core/planner/resolve-bundle.ts'
 import { groupRoute } from '../client/routes.ts'
 import type { Session } from '../session.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 import { outputWidth } from '../cli-io.ts'
 import { renderDoctor } from '../output/render-doctor.ts'
+import { configRoute } from '../resources/config-sets.ts'
 import { ExitWith } from '../run-program.ts'
 
 export function declareDoctor(program: CliCommand): void {
@@ -57,5 +60,15 @@ async function suggestFirstChange(session: Session, { groups: [first] }: DoctorV
     .get<GroupView>(groupRoute(first.name))
     .catch(() => undefined)
   const [path] = group?.committed?.revision === 1 ? group.sets : []
-  if (path !== undefined) session.io.note(`next: konor config set ${path} KEY=VALUE --wait`)
+  if (path === undefined) return
+  const entries = await session
+    .client()
+    .list<{ readonly value: CborValue }>(configRoute(path))
+    .catch(() => [])
+  // `config set` cannot change one setting of a map: a dotted key would be a separate entry.
+  session.io.note(
+    entries.some(({ value }) => isMergeable(value))
+      ? `next: edit a value in the manifest of ${path}, and run: konor apply -f FILE --wait`
+      : `next: konor config set ${path} KEY=VALUE --wait`,
+  )
 }

@@ -74,6 +74,36 @@ test('writes and applies the manifests, and prints a command for each environmen
   t.like(await konor(['validate', '-f', 'config/', '--strict']), { code: 0 })
 })
 
+test('an environment overrides one setting of a section, and keeps the others', async t => {
+  const { home, konor } = await setup(t)
+  writeFileSync(join(home, 'app.ini'), `[db]\nhost = shared\npassword = ${PASSWORD}\n`)
+  t.like(await konor(['init', 'shop', 'app.ini']), { code: 0 })
+  const { code, out, err } = await konor([
+    'config',
+    'set',
+    '/shop/staging',
+    'db={"host":"test"}',
+    '--dry-run',
+  ])
+  t.is(code, 0, err)
+  t.notRegex(out + err, /replaces the whole map/)
+})
+
+test('the doctor suggests config set only if that can change a single setting', async t => {
+  const { konor, apply } = await setup(t)
+  await apply(
+    'ConfigSet /flat { entries: { limit: 1 } }',
+    'ConfigSet /nested { entries: { web: { limit: 1 } } }',
+    'Group flat { sets: [/flat], policy: guarded-strict, acceptRisks: [no-process] }',
+    'Group nested { sets: [/nested], policy: guarded-strict, acceptRisks: [no-process] }',
+  )
+  t.regex((await konor(['doctor', 'flat'])).err, /^next: konor config set \/flat KEY=VALUE --wait$/m)
+  t.regex(
+    (await konor(['doctor', 'nested'])).err,
+    /^next: edit .* of \/nested, and run: konor apply -f FILE/m,
+  )
+})
+
 test('overwrites no resource and no file', async t => {
   const { home, apply, refuses } = await setup(t)
   await apply(

@@ -4,6 +4,7 @@ import { RemoteError, unlessMissing } from '../../client/remote-error.ts'
 import { SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
 import type { DryRunView, JobView, NewToken } from '../../core/contract/views.ts'
 import type { ManifestSource } from '../../core/manifest/manifest-document.ts'
+import { isMergeable } from '../../core/planner/resolve-bundle.ts'
 import { formatNames } from '../../lib/text/format-names.ts'
 import { printWarnings } from '../cli-io.ts'
 import type { Client } from '../client/client.ts'
@@ -50,6 +51,7 @@ export async function initService(
   const manifests = serviceManifests(service, dir, {
     entries: await sealedEntries(client, service, files),
     namespace: owner === undefined ? undefined : `/${name}`,
+    hasMaps: Object.values(entriesOf(files)).some(isMergeable),
   })
   const body = { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources: manifests }) }
   // The plan's digest makes the apply fail if someone takes one of the names after this check.

@@ -46,6 +46,8 @@ interface Contents {
   readonly entries: Entries
   /** The Namespace that owns the groups. */
   readonly namespace: string | undefined
+  /** Whether an entry is a map, such as a section. Sealing hides that in `entries`. */
+  readonly hasMaps?: boolean
 }
 
 /** Returns one file for the shared values, and one for each environment. */
@@ -80,12 +82,13 @@ function environmentText(
   { name, basePath }: Service,
   { name: environment, group, path }: Environment,
   previous: Environment | undefined,
-  { namespace }: Contents,
+  { namespace, hasMaps = false }: Contents,
 ): string {
   const after =
     previous === undefined
       ? ''
       : `  after: { groups: [${scalar(previous.group)}] } # a change must commit there first\n`
+  const merge = hasMaps ? `  merge: deep # ${path} can override one setting of a section\n` : ''
   return `# The values for ${environment} alone, such as its database. They override ${basePath}.
 apiVersion: konorkestra/v1
 kind: ConfigSet
@@ -99,7 +102,7 @@ kind: Group
 metadata: { name: ${scalar(group)}${namespace === undefined ? '' : `, namespace: ${namespace}`} }
 spec:
   sets: [${basePath}, ${path}]
-  policy: guarded-strict # one node first, then waves. A crash or failed requests roll the change back
+${merge}  policy: guarded-strict # one node first, then waves. A crash or failed requests roll the change back
   processes: [${scalar(name)}] # what each node must run
 ${after}`
 }
