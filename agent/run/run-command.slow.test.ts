@@ -261,6 +261,20 @@ test('a command that ignores SIGTERM is killed after the grace period', async t 
   t.is(await done, 128 + 9)
 })
 
+test('a stop request is announced before the command receives its signal', async t => {
+  const run = await setupRun(t)
+  run.groups.activate('g', { a: 1 })
+  const trap = 'echo signaled >> "$OUT"; exit 3'
+  const script = `trap '${trap}' TERM; echo started >> "$OUT"; while :; do sleep 0.01; done`
+  const announcedAfter: (readonly string[])[] = []
+  const done = run.start(script, { onCleanEnd: () => void announcedAfter.push(run.lines()) })
+  await until(() => outcomes(run).length === 1 && run.lines().length === 1)
+  run.signals.emit('SIGTERM')
+  t.deepEqual(announcedAfter, [['started']])
+  t.is(await done, 3)
+  t.deepEqual(run.lines(), ['started', 'signaled'])
+})
+
 test('a process that dumps its threads on SIGQUIT keeps running and receives later changes', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })

@@ -13,6 +13,8 @@ import type { Settings } from './settings/resolve-settings.ts'
 /** The options that the command decides. */
 export interface LaunchOptions extends Omit<AgentOptions, 'tokens' | 'transport' | 'version' | 'host'> {
   readonly host?: Partial<AgentHost>
+  /** The tokens of `--token-file`, if the command has already read them. */
+  readonly fileTokens?: readonly string[]
 }
 
 export interface LaunchedAgent {
@@ -26,7 +28,7 @@ export interface LaunchedAgent {
 export async function launchAgent(
   settings: Settings,
   note: (line: string) => void,
-  options: LaunchOptions,
+  { fileTokens, ...options }: LaunchOptions,
 ): Promise<LaunchedAgent> {
   const { clock, logger, dataDir } = options
   const node = nodeOptions(settings)
@@ -48,7 +50,7 @@ export async function launchAgent(
     })
   try {
     const metrics = await servedMetrics(settings, dataDir, { clock, logger })
-    const agent = await withTokensOf(settings.list('token-file'), note, start)
+    const agent = await withTokensOf(settings.list('token-file'), note, start, fileTokens)
     metrics?.setAgent(agent)
     return { agent, metricsUrl: metrics?.url, stop: () => agent.stop().then(leave) }
   } catch (thrown) {

@@ -110,14 +110,21 @@ function declareCreate(token: CliCommand): void {
       )
       warnOfLoopback(session.io, created)
       // Repeat the token only on a terminal that already shows it. A script's standard error is often a log.
-      const given =
-        session.io.redacts && session.io.watched ? `--token ${created.token}` : '--token-file FILE'
-      const command =
-        options.ephemeral && group !== undefined
-          ? `konor run --join ${given} --access-log - -- COMMAND`
-          : `sudo konor agent install ${given}`
+      const shown = session.io.redacts && session.io.watched ? created.token : undefined
+      const command = options.ephemeral && group !== undefined ? joinCommand(shown) : installCommand(shown)
       session.io.note(`the token is not shown again. On the node, run:\n  ${command}`)
     })
+}
+
+/** The command keeps running, and every user of the machine can read its arguments. */
+function joinCommand(token: string | undefined): string {
+  const start =
+    token === undefined ? 'konor run --join --token-file FILE' : `KONOR_TOKEN=${token} konor run --join`
+  return `${start} --access-log - -- COMMAND`
+}
+
+function installCommand(token: string | undefined): string {
+  return `sudo konor agent install ${token === undefined ? '--token-file FILE' : `--token ${token}`}`
 }
 
 function warnOfLoopback(io: CliIo, token: NewToken): void {

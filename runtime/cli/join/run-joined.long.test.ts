@@ -1,10 +1,14 @@
+import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import anyTest, { type ExecutionContext } from 'ava'
+import { subscriptionAddress } from '../../../actors/domain/addresses.ts'
 import type { ChildProgram } from '../../../simulations/kit/child-program.test.kit.ts'
 import { MANIFEST, startCluster } from '../../../simulations/kit/cluster.test.kit.ts'
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
+import type { NewToken } from '../../core/contract/views.ts'
 
 const test = anyTest.serial
 const SDK = new URL('../../../agent/sdk/index.js', import.meta.url).href
@@ -185,6 +189,68 @@ test('a usage error comes before the node joins, and a rejected token names its 
   const second = once('second')
   t.like(await second.exited, { code: 2 })
   t.regex(second.stderr, /error KONOR_AGENT_BAD_TOKEN: central rejected token .*use/)
+})
+
+test("an error of konor run reaches central as the node's reason", async t => {
+  const { joining, succeed } = await startPayments(t)
+  const KONOR_TOKEN = await succeed('token', 'create', 'payments')
+  t.like(await joining(['--name', 'n1', '--', './missing'], { KONOR_TOKEN }).exited, { code: 20 })
+  t.regex(await succeed('describe', 'node', 'n1', '-o', 'json'), /"said": "cannot start \.\/missing/)
+})
+
+test('central learns of a stop request while the program runs, so a later kill is no crash', async t => {
+  const { joining, succeed, call } = await startPayments(t)
+  const KONOR_TOKEN = await succeed('token', 'create', 'payments')
+  const script = 'trap "" TERM; echo limit $RATE_LIMIT; exec sleep 600'
+  const running = joining(['--name', 'n1', '--grace', '10m', '--', 'sh', '-c', script], { KONOR_TOKEN })
+  const record = async (): Promise<string> =>
+    (await call(`/api/v1/actors/${subscriptionAddress('payments', 'n1')}`)).text()
+  await running.waitUntil('central sees the program', async () =>
+    (await record()).includes('"state":"running"'),
+  )
+  t.notRegex(await record(), /"stopping"/)
+  running.signal('SIGTERM')
+  await running.waitUntil('central sees the request', async () =>
+    (await record()).includes('"stopping":true'),
+  )
+  t.like(await running.kill(), { signal: 'SIGKILL' })
+  const last = await record()
+  t.regex(last, /"stopping":true/)
+  t.notRegex(last, /"crashes":[1-9]/)
+})
+
+test('the program keeps running if central rejects the token after the start', async t => {
+  const { joining, succeed } = await startPayments(t)
+  const created = await succeed('token', 'create', 'payments', '--ephemeral', '-o', 'json')
+  const { id, token } = JSON.parse(created) as NewToken
+  const script = 'trap "echo hangup" HUP; echo limit $RATE_LIMIT; while :; do sleep 0.05; done'
+  const running = joining(['--name', 'n1', '--', 'sh', '-c', script], { KONOR_TOKEN: token })
+  await nodeOf(running)
+  await succeed('token', 'revoke', id)
+  await succeed('node', 'remove', 'n1')
+  await running.waitForOutput(/KONOR_AGENT_BAD_TOKEN.*revoked[^]*the program keeps its values/)
+  running.signal('SIGHUP')
+  await running.waitForOutput(/^hangup$/m)
+  t.like(await running.stop(), { code: 143 })
+  t.is(running.stdout, 'limit 1000\nhangup\n')
+  t.false(running.stderr.includes(token))
+})
+
+test('the token file may be a pipe', async t => {
+  const { joining, home, token } = await startPayments(t)
+  execFileSync('mkfifo', ['token'], { cwd: home })
+  const running = joining(['--token-file', 'token', ...SERVICE], { KONOR_TOKEN: undefined })
+  await writeFile(join(home, 'token'), token)
+  t.truthy(await nodeOf(running))
+})
+
+test('on a terminal, konor token create prints a command without the token in its arguments', async t => {
+  const { konor } = await startPayments(t)
+  const asTerminal = 'process.stdout.isTTY=process.stderr.isTTY=true'
+  const { out, err } = await konor(['token', 'create', 'payments', '--ephemeral'], {
+    env: { NODE_OPTIONS: `--import=data:text/javascript,${asTerminal}` },
+  })
+  t.true(err.includes(`  KONOR_TOKEN=${out.trim()} konor run --join --access-log - -- COMMAND\n`), err)
 })
 
 test('without stored values it waits for central, prints why, and a signal ends the wait', async t => {

@@ -22,7 +22,6 @@ import type { ServiceHost } from '../services/supervise-services.ts'
 import { sectionSettings, type Session } from '../session.ts'
 import { tokensInFiles } from '../settings/agent-settings.ts'
 import { defaultDataDir, isWritable } from '../settings/default-paths.ts'
-import type { Settings } from '../settings/resolve-settings.ts'
 import { awaitGroup } from './await-group.ts'
 import { HeldSignals } from './held-signals.ts'
 import { claimNodeDirectory, type LastJoin, readLastJoin, socketOf, writeLastJoin } from './node-directory.ts'
@@ -48,7 +47,8 @@ export async function runJoined<Run extends RunSettings>(
   delete process.env['KONOR_TOKEN_FILE']
   const environment = { ...process.env }
   await validate(run)
-  const tokens = tokensOf(settings)
+  const fileTokens = tokensInFiles(settings.list('token-file'))
+  const tokens = decodeTokens([...settings.list('token'), ...fileTokens])
   const group = groupOf(run, tokens)
   const { command: line, file, template, folder, reload } = run
   const service = [line, run.process, line.length === 0 && [file, template, folder, reload]]
@@ -65,6 +65,7 @@ export async function runJoined<Run extends RunSettings>(
     let processNameOf = (sent: string): string => sent
     const { agent, stop } = await launchAgent(settings, text => io.note(`konor run: ${text}`), {
       ...ports,
+      fileTokens,
       dataDir: path,
       socketPath: socket,
       isContainer: run.once !== true,
@@ -116,10 +117,9 @@ async function validate(run: RunSettings): Promise<void> {
   await withSecrets({ ...run, print: () => {} }, () => Promise.resolve())
 }
 
-function tokensOf(settings: Settings): Token[] {
-  return [...settings.list('token'), ...tokensInFiles(settings.list('token-file'))].map(
-    (text, index, { length }) =>
-      decodeToken(text, length === 1 ? 'the token' : `token ${index + 1} of ${length}`),
+function decodeTokens(texts: readonly string[]): Token[] {
+  return texts.map((text, index, { length }) =>
+    decodeToken(text, length === 1 ? 'the token' : `token ${index + 1} of ${length}`),
   )
 }
 

@@ -8,15 +8,16 @@ import { usageError, invalidValue } from '../arguments.ts'
 
 /**
  * Calls `start` with the tokens in the files that exist. A token is needed only once and users then delete its file,
- * so a missing file is an error only for an agent that has never joined.
+ * so a missing file is an error only for an agent that has never joined. A caller that has read the files passes
+ * `tokens`, because a pipe can be read only once.
  */
 export async function withTokensOf<Started>(
   files: readonly string[],
   note: (line: string) => void,
   start: (tokens: readonly string[]) => Promise<Started>,
+  tokens: readonly string[] = tokensInFiles(files),
 ): Promise<Started> {
   const gone = files.filter(file => !existsSync(file))
-  const tokens = tokensInFiles(files)
   try {
     const started = await start(tokens)
     for (const file of gone)
