@@ -10,6 +10,7 @@ import { avaCommand, computingCommand } from './run-queue.mjs'
 const TESTS = [
   ['environments', 'simulations/end-to-end/manual-path'],
   ['join', 'simulations/end-to-end/container-restarts'],
+  ['join', 'simulations/end-to-end/first-service-containers'],
   ['platforms', 'simulations/end-to-end/platforms'],
   ['git', 'simulations/end-to-end/production-example'],
   ['first-service', 'simulations/end-to-end/first-service'],

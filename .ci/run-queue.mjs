@@ -44,6 +44,7 @@ export async function runQueue(runs, atOnce, onResult) {
 /** Returns the command that runs one file, given relative to `build`. */
 export function avaCommand(file, flags) {
   const ava = ['node_modules/.bin/ava', `build/${file}`, ...flags]
+  if (file.includes('-containers.long.')) return ['.ci/with-images', '.ci/with-docker', ...ava]
   return /^runtime\/konta\/.*\.long\./.test(file) ? ['.ci/with-docker', ...ava] : ava
 }
 
