@@ -102,6 +102,7 @@ testWith('chromium')('the rollout card follows the evidence in each environment'
   await cluster.konor('rollout', 'skip-wait', 'prod')
   const harmed = /harmed.*Baking on 1 of 4 nodes\. Requests fail.*With the change.*Without it[\d,]+0%/
   await shows('prod', harmed)
+  t.notRegex(await page.locator('main').innerText(), /next deadline/i)
   t.deepEqual(await waves('prod'), ['1', '2', '4'])
   t.is(await page.getByText('No nodes are in progress or have problems').count(), 0)
   await shows('prod', /Most affected: process web/)

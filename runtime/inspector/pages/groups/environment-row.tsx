@@ -152,13 +152,15 @@ function Delivery({ group, rollout }: { readonly group: string; readonly rollout
   const awaited =
     next === null ? namesText(names, NAMED_MAX) : `${names.slice(0, NAMED_MAX).join(', ')} and others`
   const leftMs = Date.parse(until ?? '') - useNow(1_000)
+  // The rollback of a harmed rollout usually comes long before its deadline.
+  const hasDeadline = leftMs > 0 && rollout.evidence?.result !== 'harmed'
   const verb = by === 'programs' ? 'applied' : 'delivered'
   const parts = [
     isLacking && `${verb} ${applied.toLocaleString()}/${expected.toLocaleString()}`,
     failed > 0 && `${failed.toLocaleString()} failed`,
     names.length > 0 && `waiting for ${awaited}`,
     by === 'agents' && 'no process reads this group',
-    leftMs > 0 && `next deadline in ${formatRemaining(leftMs)}`,
+    hasDeadline && `next deadline in ${formatRemaining(leftMs)}`,
   ].filter(Boolean)
   return parts.length === 0 ? null : <p class="quiet">{capitalize(parts.join(' · '))}</p>
 }
