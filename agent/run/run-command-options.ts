@@ -69,6 +69,8 @@ export interface RunCommandOptions {
   readonly variablesOnlyFor?: 'hooks' | 'nobody' | undefined
   /** Called at a stop request, before the command is signaled, and when the command exits with code 0. */
   readonly onCleanEnd?: () => void
+  /** Called instead if the stop request follows a crash. The agent may not know of that crash yet. */
+  readonly onFailedEnd?: (reason: string) => void
   /** Set by `konor dev`, whose command may also read the socket. */
   readonly isDev?: boolean
   /** The arguments of `--resolve`: `vault` or `SCHEME=COMMAND`. */

@@ -275,6 +275,18 @@ test('a stop request is announced before the command receives its signal', async
   t.deepEqual(run.lines(), ['started', 'signaled'])
 })
 
+test('a stop request right after a crash is no clean end', async t => {
+  const run = await setupRun(t)
+  run.groups.activate('g', { 'rate-limit': 1 })
+  const ends: string[] = []
+  await run.start('exit 3', {
+    print: line => line.includes('exited 3') && queueMicrotask(() => run.signals.emit('SIGTERM')),
+    onCleanEnd: () => ends.push('clean'),
+    onFailedEnd: reason => ends.push(reason),
+  })
+  t.deepEqual(ends, ['exited 3'])
+})
+
 test('a process that dumps its threads on SIGQUIT keeps running and receives later changes', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })

@@ -88,6 +88,8 @@ class CommandRun {
   /** True while the agent awaits the response to an activation. That response reports any crash. */
   #isResponding = false
   #worked = false
+  /** The last crash, until a start succeeds. */
+  #crash: CommandExit | undefined
   #finished = false
   #hasReportedKill = false
   #hasWaitedForStore = false
@@ -356,6 +358,7 @@ class CommandRun {
       if (snapshot.activation !== this.#delivered?.activation) this.#restarts.reset()
       this.#delivered = snapshot
       this.#worked = true
+      if (this.#command.running) this.#crash = undefined
     } catch (thrown) {
       // If the values cannot be passed to the command, it retains its previous ones, also across a restart. A missing
       // executable is not the fault of the values, so they are retried.
@@ -379,6 +382,7 @@ class CommandRun {
       this.#finish(exitCodeOf(exit))
       return this.#relay.stop('SIGTERM')
     }
+    this.#crash = exit
     this.#print(`${this.#options.command[0]} ${exitText(exit)}`)
     // The values of the last run were not enough, so the command starts when its secrets arrive.
     if (!this.#worked && this.#hasWaitedForStore && this.#desired === undefined) return
@@ -469,7 +473,8 @@ class CommandRun {
   }
 
   #stopRequested(signal: NodeJS.Signals): void {
-    this.#options.onCleanEnd?.()
+    if (this.#crash === undefined) this.#options.onCleanEnd?.()
+    else this.#options.onFailedEnd?.(exitText(this.#crash))
     this.#stopWaiting?.()
     // A requested stop is not evidence about the values.
     void this.#client?.close()

@@ -88,7 +88,8 @@ export async function runJoined<Run extends RunSettings>(
       // An SDK names its process after the script. Under that name, the wrapper's process would load no change.
       const wrapper = defaults.process ?? run.process ?? basename(line[0] ?? '')
       if (run.onChange === 'none') processNameOf = sent => (joined.processes.includes(sent) ? sent : wrapper)
-      const own = { socket, environment, ownVariables: { KONOR_SOCKET: socket }, onCleanEnd }
+      const onFailedEnd = (reason: string): void => agent.container?.failed(reason)
+      const own = { socket, environment, ownVariables: { KONOR_SOCKET: socket }, onCleanEnd, onFailedEnd }
       return await start({ ...run, ...own, ...defaults }, signals.host)
     } catch (thrown) {
       reportFailure(agent, thrown)
