@@ -141,8 +141,7 @@ test('a filter accepts a name or a path without its kind', async t => {
   t.is(await actions({ actor: 'key/ana' }), 'a')
   t.is(await actions({ resource: 'shop-prod' }), 'ea')
   t.is(await actions({ resource: 'shop-prod', sees: () => false }), 'a')
-  for (const resource of ['/shop/base', '/shop', '/shop/', 'configset/shop/base'])
-    t.is(await actions({ resource }), 'ec', resource)
+  for (const resource of ['/shop/base', '/shop', '/shop/']) t.is(await actions({ resource }), 'ec', resource)
 })
 
 test('time filters are inclusive at both ends', async t => {

@@ -46,7 +46,7 @@ function matches(
     (action === undefined || data['action'] === action) &&
     (resource === undefined ||
       String(data['resource']).startsWith(resource) ||
-      [String(data['resource']), ...changedSets(detail)].some(one => isNamed(one, resource)) ||
+      [String(data['resource']), ...changedSets(detail, resource)].some(one => isNamed(one, resource)) ||
       reachedGroups(view, detail).some(one => isNamed(one, resource) && sees(one))) &&
     keep?.(data, seq) !== false
   )
@@ -64,8 +64,9 @@ function isNamed(address: string, text: string): boolean {
   return text.startsWith('/') && `/${name}/`.startsWith(text.replace(/\/?$/, '/'))
 }
 
-function changedSets({ job, sets = [] }: JobDetail): readonly string[] {
-  return job === undefined ? [] : sets.map(({ path }) => configSetAddress(path))
+/** A path finds every ConfigSet of an apply. An address finds only the entry's own resource. */
+function changedSets({ job, sets = [] }: JobDetail, text: string): readonly string[] {
+  return job === undefined || !text.startsWith('/') ? [] : sets.map(({ path }) => configSetAddress(path))
 }
 
 interface JobDetail {
