@@ -168,8 +168,8 @@ function workedAfter(before: Container['worked'], isWorking: boolean, nowMs: num
 }
 
 /**
- * Maps each container that ended uncleanly to its successor: the later one that joined closest to that end. A deploy
- * may start it first. `all` is in the order of joining.
+ * Maps each container that ended uncleanly to its successor: the later one that joined closest to that end. One that
+ * joined before the end must have worked, as in a deploy. `all` is in the order of joining.
  */
 function successorsOf(all: readonly Container[]): ReadonlyMap<Container, Container | undefined> {
   const unclean = all.filter(one => one.endedMs !== undefined && !one.isStopping)
@@ -181,8 +181,9 @@ function successorsOf(all: readonly Container[]): ReadonlyMap<Container, Contain
       other === undefined || other.joinedMs <= joinedMs || other.joinedMs < endedMs - START_MAX_MS
         ? Infinity
         : Math.abs(other.joinedMs - endedMs)
-    const before = free.findLastIndex(other => other.joinedMs < endedMs)
-    const closest = distanceOf(free[before]) < distanceOf(free[before + 1]) ? before : before + 1
+    const before = free.findLastIndex(other => other.joinedMs < endedMs && other.worked !== undefined)
+    const after = free.findIndex(other => other.joinedMs >= endedMs && other !== one)
+    const closest = distanceOf(free[before]) < distanceOf(free[after]) ? before : after
     successors.set(one, distanceOf(free[closest]) <= FAILING_MS_MAX ? free.splice(closest, 1)[0] : undefined)
   }
   return successors

@@ -90,6 +90,18 @@ test('containers that are killed and never return page for 15 minutes', async t 
   t.is(page(), undefined)
 })
 
+test('containers that fail side by side are not successors of each other', async t => {
+  const { core, slots, report, start, pass, page } = await setup(t)
+  await report(slots, { stopping: true })
+  await core.liveness('left', ...slots)
+  for (let round = 0; round < 3; round++) {
+    await start({ ...CRASHED, revision: null })
+    await core.liveness('left', ...slots)
+    await pass(10)
+  }
+  t.regex(page()?.summary ?? '', /on 3 of 3 nodes/)
+})
+
 test('a page about crashes in place stays when the containers exit', async t => {
   const { core, slots, report, pass, page } = await setup(t)
   for (const exits of [1, 2, 3]) {

@@ -53,6 +53,12 @@ test('a kill after a request to stop is no crash', async t => {
   t.is(await replace(first, 'd'), undefined)
 })
 
+test('a program that crashed before its agent activated the candidate leaves no crash', async t => {
+  const { first, run, replace } = await setup(t)
+  await run(first, 2, { state: 'gone', revision: null, exits: 1, said: 'bad old value' })
+  t.is(await replace(first, 'd'), undefined)
+})
+
 test('a container that never had the candidate leaves no crash', async t => {
   const { first, replace } = await setup(t)
   t.is(await replace(first, 'd'), undefined)

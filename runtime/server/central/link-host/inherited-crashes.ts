@@ -42,10 +42,13 @@ function crashesLeftBy(
   node: string,
   inherited: InheritedCrashes | undefined,
 ): InheritedCrashes | undefined {
-  const { known = [], active, progress } = contextAt(view, subscriptionAddress(group, node)) ?? {}
+  const { known = [], active } = contextAt(view, subscriptionAddress(group, node)) ?? {}
   const last = known.find(one => one.container !== undefined && !one.unlisted)
-  if (last === undefined || (active !== revision && progress?.revision !== revision)) return inherited
+  if (last === undefined || active !== revision) return inherited
   const { process, state, stopping, crashes: reported = 0 } = last
+  // The candidate may arrive after the program has crashed on the committed values, and may be their fix.
+  const hasRun = state === 'running' || last.revision === revision || reported > (inherited?.crashes ?? 0)
+  if (!hasRun) return inherited
   const wasKilled = state === 'running' && !stopping
   // A short-lived container may not have reported what it inherited.
   const crashes = Math.max((inherited?.crashes ?? 0) + Number(!stopping), reported + Number(wasKilled))
