@@ -72,5 +72,16 @@ withSystemd(
     t.is(await until('konor config get /shop/greeting'), 'hi\n')
     await shell('konor config set /shop greeting=welcome --wait')
     await until(`${READ} | grep -x welcome`)
+
+    // The unit of the manual's first page runs beside the machine's own agent.
+    await shell(`cp -R /usr/lib/konorkestra/docs/examples/first-service /opt/shop; cd /opt/shop
+      ln -s /usr/lib/konorkestra/node /usr/local/bin/node; cp shop.service /etc/systemd/system/
+      echo LIMIT=100 >.env; konor init store .env | grep -m1 -o '^KONOR_TOKEN=[^ ]*' >/etc/shop.env
+      systemctl enable --now shop`)
+    await until(
+      `node -e 'fetch("http://127.0.0.1:3000").then(r => r.text()).then(console.log)' | grep limit=100`,
+    )
+    await shell('systemctl stop shop')
+    t.is(await shell('systemctl show --value --property=Result shop'), 'success\n')
   },
 )
