@@ -180,9 +180,11 @@ export function JobPage({ id }: { readonly id: string }) {
               </p>
             )}
             <JobActions job={found} path={path} />
-            <JobStages job={found} />
+            {/* After a success, what changed matters more than how it was rolled out. */}
+            {found.state !== 'succeeded' && <JobStages job={found} />}
             <BrokenRoutes job={found} />
             <WrittenValues job={found} path={path} />
+            {found.state === 'succeeded' && <JobStages job={found} />}
             <RestartNotes job={found} />
             <JobTimeline job={found} />
             <NodeDetailsPanel />
