@@ -16,7 +16,7 @@ if [ ! -f "$program" ]; then
       @EXTRACT@ &&
       chmod 755 "$program.$$" && mv -f "$program.$$" "$program"
   ) || {
-    echo "konor: cannot unpack $0 to $program. Unpacking requires gzip, a complete download, and 130 MB of free space there (XDG_CACHE_HOME)." >&2
+    echo "konor: cannot unpack $0 to $program. Unpacking requires gzip, a complete download, and 140 MB of free space there (XDG_CACHE_HOME)." >&2
     exit 1
   }
 fi
