@@ -12,6 +12,7 @@ import {
   until,
   lenientClock,
 } from './command-run.test.kit.ts'
+import { testOnLinux } from '../../simulations/kit/test-with.test.kit.ts'
 
 test('a command receives the entries, and its exit code is returned', async t => {
   const run = await setupRun(t)
@@ -165,7 +166,7 @@ test('a crashed service disconnects without bye and restarts as a new instance',
   t.is(await done, 128 + 2)
 })
 
-test('the change signal reaches the command after the file is written', async t => {
+testOnLinux('the change signal reaches the command after the file is written', async t => {
   const run = await setupRun(t)
   const file = join(run.folder, 'values.env')
   run.groups.activate('g', { a: 'one' })
@@ -261,7 +262,7 @@ test('a command that ignores SIGTERM is killed after the grace period', async t 
   t.is(await done, 128 + 9)
 })
 
-test('a stop request is announced before the command receives its signal', async t => {
+testOnLinux('a stop request is announced before the command receives its signal', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { a: 1 })
   const trap = 'echo signaled >> "$OUT"; exit 3'
@@ -287,25 +288,28 @@ test('a stop request right after a crash is no clean end', async t => {
   t.deepEqual(ends, ['exited 3'])
 })
 
-test('a process that dumps its threads on SIGQUIT keeps running and receives later changes', async t => {
-  const run = await setupRun(t)
-  run.groups.activate('g', { 'rate-limit': 1 })
-  const script = `trap 'echo threads >> "$OUT"' QUIT; trap 'sleep 0.3; echo bye >> "$OUT"; exit 0' TERM
+testOnLinux(
+  'a process that dumps its threads on SIGQUIT keeps running and receives later changes',
+  async t => {
+    const run = await setupRun(t)
+    run.groups.activate('g', { 'rate-limit': 1 })
+    const script = `trap 'echo threads >> "$OUT"' QUIT; trap 'sleep 0.3; echo bye >> "$OUT"; exit 0' TERM
     echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done`
-  const done = run.start(script)
-  await run.groups.until(() => outcomes(run).length === 1)
-  await until(() => run.lines().length === 1)
-  run.signals.emit('SIGQUIT')
-  await until(() => run.lines().length === 2)
-  run.groups.activate('g', { 'rate-limit': 2 })
-  await run.groups.until(() => outcomes(run).length === 2)
-  await until(() => run.lines().length === 4)
-  run.signals.emit('SIGTERM')
-  t.is(await done, 0)
-  t.deepEqual(run.lines(), ['1', 'threads', 'bye', '2', 'bye'])
-})
+    const done = run.start(script)
+    await run.groups.until(() => outcomes(run).length === 1)
+    await until(() => run.lines().length === 1)
+    run.signals.emit('SIGQUIT')
+    await until(() => run.lines().length === 2)
+    run.groups.activate('g', { 'rate-limit': 2 })
+    await run.groups.until(() => outcomes(run).length === 2)
+    await until(() => run.lines().length === 4)
+    run.signals.emit('SIGTERM')
+    t.is(await done, 0)
+    t.deepEqual(run.lines(), ['1', 'threads', 'bye', '2', 'bye'])
+  },
+)
 
-test('an exit caused by SIGQUIT counts as a requested stop', async t => {
+testOnLinux('an exit caused by SIGQUIT counts as a requested stop', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const script = `trap 'exit 2' QUIT; echo "$RATE_LIMIT" >> "$OUT"; while :; do sleep 0.01; done`

@@ -4,6 +4,7 @@ import test from 'ava'
 import { setupRun, type Run, until } from './command-run.test.kit.ts'
 import type { RunCommandOptions } from './run-command-options.ts'
 import { runOnce } from './run-once.ts'
+import { testOnLinux } from '../../simulations/kit/test-with.test.kit.ts'
 
 function once(run: Run, script: string, options: Partial<RunCommandOptions> = {}): Promise<number> {
   return runOnce({
@@ -45,7 +46,7 @@ test('only the first run after an undo skips the check', async t => {
   t.deepEqual(run.lines(), ['1', '2', '1', '2'])
 })
 
-test('a one-off command waits for the agent, and receives stop requests', async t => {
+testOnLinux('a one-off command waits for the agent, and receives stop requests', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { days: 1 })
   await run.server.close()

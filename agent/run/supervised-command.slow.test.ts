@@ -12,7 +12,7 @@ function isAlive(pid: number): boolean {
   return /^\s*[^Z\s]/.test(spawnSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' }).stdout)
 }
 
-test('the stop signal is used for a restart and instead of SIGTERM', async t => {
+testOnLinux('the stop signal is used for a restart and instead of SIGTERM', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { 'rate-limit': 1 })
   const done = run.start(`trap 'echo usr1 >> "$OUT"; exit 0' USR1; ${LOOP}`, { stopSignal: 'USR1' })
