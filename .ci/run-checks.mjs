@@ -36,8 +36,7 @@ function queue(atOnce, runs, minutes = LIMIT_MINUTES.ordinary) {
   return () =>
     runQueue(selected, atOnce, (name, hasPassed, output) => {
       writeFileSync(logOf(name), output)
-      const hasSkipped = name !== MACOS_RUN.name && /^\s*\d+ tests? (skipped|todo)\b/m.test(output)
-      const isIncomplete = process.env.CI === 'true' && hasSkipped
+      const isIncomplete = process.env.CI === 'true' && /^\s*\d+ tests? (skipped|todo)\b/m.test(output)
       record.add(name, hasPassed && !isIncomplete)
     })
 }
@@ -54,7 +53,7 @@ const slowParts = Array.from({ length: SLOW_PARTS }, (_none, index) => ({
   ],
 }))
 
-/** The tests of processes, on the branches for macOS. It is the only run that may skip tests, those that need Linux. */
+/** The tests of processes, on the branches for macOS. It omits those that need Linux, which the tiers run. */
 const MACOS_RUN = {
   name: 'simulated-macos',
   command: [

@@ -29,6 +29,9 @@ Object.defineProperty(process, 'platform', {
   },
 })
 
+// `testOnLinux` reads this.
+process.env.KONOR_TEST_SIMULATES_MACOS = 'true'
+
 // There is no /proc or /sys.
 const withoutProc = (path, ...rest) => [
   typeof path === 'string' ? path.replace(/^\/(?=(proc|sys)\b)/, '/absent-') : path,

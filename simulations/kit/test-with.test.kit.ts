@@ -26,8 +26,12 @@ export function testWithout(missing: string): (title: string, body: unknown) => 
   return title => test.skip(`${title} [skipped: ${missing}]`, () => {})
 }
 
-/** Declares a test of something that only Linux has. Other systems skip it, even under `CI=true`. */
+/**
+ * Declares a test of something that only Linux has. Other systems skip it, even under `CI=true`. A simulation of macOS
+ * omits it, because the same CI run has it on Linux.
+ */
 export function testOnLinux(title: string, body: (t: ExecutionContext) => void | Promise<void>): void {
   if (process.platform === 'linux') test(title, body)
-  else test.skip(`${title} [skipped: it needs Linux]`, () => {})
+  else if (!process.env['KONOR_TEST_SIMULATES_MACOS'])
+    test.skip(`${title} [skipped: it needs Linux]`, () => {})
 }
