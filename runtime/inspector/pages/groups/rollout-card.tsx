@@ -6,6 +6,9 @@ import { useResource } from '../../data/resource.ts'
 import { groupHref, plural } from '../../parts/format-text.ts'
 import { EnvironmentRow } from './environment-row.tsx'
 
+/** A stage that is done gets no more rows, so that the one that needs a decision stays in sight. */
+const BRIEF_ROWS_MAX = 2
+
 interface RolloutCardProps {
   /** Without it, the card has only `group`, as for a user who may not see the job. */
   readonly job: JobView | undefined
@@ -17,25 +20,29 @@ interface RolloutCardProps {
 }
 
 /** Shows a change's way through its environments, in rollout order. */
-export function RolloutCard({ job, group, stageRowsMax = 2, actionsOf }: RolloutCardProps) {
+export function RolloutCard({ job, group, stageRowsMax = BRIEF_ROWS_MAX, actionsOf }: RolloutCardProps) {
   const isOwn = (one: GroupOutcome): boolean => one.group === group?.name
   const rankOf = (one: GroupOutcome): number =>
     isOwn(one) ? -2 : one.evidence?.result === 'harmed' ? -1 : relevanceRank(one)
   const isListed = job !== undefined && (group === undefined || job.groups.some(isOwn))
   const stages = isListed ? stagesOf(job) : group?.rollout === undefined ? [] : [[outcomeOf(group)]]
   if (stages.length === 0) return null
+  const isDone = (one: GroupOutcome): boolean =>
+    one.outcome === 'committed' && one.evidence?.result !== 'harmed'
+  const rowsMaxOf = (all: readonly GroupOutcome[]): number =>
+    all.every(isDone) ? BRIEF_ROWS_MAX : stageRowsMax
   return (
     <ol class="rollout-card" aria-label="Rollout order">
       {stages.map((all, at) => (
         <li key={at}>
           {all
             .toSorted((a, b) => rankOf(a) - rankOf(b))
-            .slice(0, stageRowsMax)
+            .slice(0, rowsMaxOf(all))
             .map(one => (
               <Row key={one.group} of={one} known={isOwn(one) ? group : undefined} actionsOf={actionsOf} />
             ))}
-          {all.length > stageRowsMax && (
-            <p class="quiet">and {plural(all.length - stageRowsMax, 'more group')}</p>
+          {all.length > rowsMaxOf(all) && (
+            <p class="quiet">and {plural(all.length - rowsMaxOf(all), 'more group')}</p>
           )}
         </li>
       ))}

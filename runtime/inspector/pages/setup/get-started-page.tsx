@@ -1,7 +1,7 @@
 import { INSPECTOR_SECTIONS } from '../../../core/contract/inspector-sections.ts'
 import type { Page, PolicyView } from '../../../core/contract/views.ts'
 import { useList } from '../../app/list.ts'
-import { Heading } from '../../parts/panel.tsx'
+import { Heading, Panel } from '../../parts/panel.tsx'
 import { namesText } from '../../parts/format-text.ts'
 import { AddMachine } from './add-machine.tsx'
 import { NewGroup } from './new-group.tsx'
@@ -81,18 +81,19 @@ export function GetStartedPage() {
         <a href="/keys">Create an API key</a> for each user and pipeline, so that the audit log shows who made
         each change.
       </p>
-      <h2>Beyond configuration</h2>
-      <p class="quiet">The sidebar lists each of these pages once your cluster uses it.</p>
-      <ul>
-        {INSPECTOR_SECTIONS.map(
-          one =>
-            'onceUsed' in one && (
-              <li key={one.path}>
-                <a href={one.path}>{one.title}</a> {one.onceUsed.about}.
-              </li>
-            ),
-        )}
-      </ul>
+      <Panel title="Beyond configuration">
+        <p class="quiet">The sidebar lists each of these pages once your cluster uses it.</p>
+        <ul>
+          {INSPECTOR_SECTIONS.map(
+            one =>
+              'onceUsed' in one && (
+                <li key={one.path}>
+                  <a href={one.path}>{one.title}</a> {one.onceUsed.about}.
+                </li>
+              ),
+          )}
+        </ul>
+      </Panel>
     </>
   )
 }
