@@ -37,6 +37,15 @@ export const nestedOption = (otherwise = ''): Option =>
     `represent nested values as JSON under one key, or as dotted keys such as a.b.c${otherwise}`,
   ).choices(['dots', 'json'])
 
+export const expandOption = (): Option =>
+  new Option('--expand', 'expand ${NAME} in a .env file, using the variables that the file defines')
+
+export const commentsOption = (): Option =>
+  new Option(
+    '--comments <where>',
+    'in an .ini file, whether # or ; after a value starts a comment (inline) or is part of the value (lines)',
+  ).choices(INI_COMMENTS)
+
 export function declareConfigImport(config: CliCommand): void {
   config
     .command('import')
@@ -56,13 +65,8 @@ export function declareConfigImport(config: CliCommand): void {
     )
     .addOption(nestedOption(', in one ConfigSet and with whole lists').default('json'))
     .option('--string', 'treat every value as a string (.env, .properties, .ini, consul and configmap)')
-    .option('--expand', 'expand ${NAME} in a .env file, using the variables that the file defines')
-    .addOption(
-      new Option(
-        '--comments <where>',
-        'in an .ini file, whether # or ; after a value starts a comment (inline) or is part of the value (lines)',
-      ).choices(INI_COMMENTS),
-    )
+    .addOption(expandOption())
+    .addOption(commentsOption())
     .option('--seal', 'seal entries whose key or value looks like a secret')
     .option('--dry-run', 'print each key with its type and value without importing')
     .option('--wait', 'wait for the job to finish')

@@ -1,7 +1,6 @@
-import { Option } from 'commander'
 import type { CliCommand } from '../cli-command.ts'
-import { INI_COMMENTS } from '../formats/read-ini.ts'
 import type { InitOptions } from '../init/init-service.ts'
+import { commentsOption, expandOption } from './config-import.ts'
 
 export function declareInit(program: CliCommand): void {
   program
@@ -18,13 +17,8 @@ export function declareInit(program: CliCommand): void {
     .option('--environments <names>', 'environments, in the order that a change reaches them', 'staging,prod')
     .option('--dir <path>', 'directory for the manifests', 'config')
     .option('--whole', 'store each file except a .env file as one entry, with its comments and its layout')
-    .option('--expand', 'expand ${NAME} in a .env file, using the variables that the file defines')
-    .addOption(
-      new Option(
-        '--comments <where>',
-        'in an .ini file, whether # or ; after a value starts a comment (inline) or is part of the value (lines)',
-      ).choices(INI_COMMENTS),
-    )
+    .addOption(expandOption())
+    .addOption(commentsOption())
     .option('--dry-run', 'run every check and print the manifests, without writing or applying them')
     .example('konor init shop .env', 'Set up a service that reads variables')
     .example('konor init forge conf/app.ini --dry-run', 'Preview the manifests for a configuration file')

@@ -55,7 +55,7 @@ export async function awaitGroup(wait: GroupWait): Promise<LastJoin | undefined>
   return undefined
 }
 
-/** Returns an empty name while only central can tell the group, as for a token that has only labels. */
+/** Returns an empty name while only central knows the group, as for a token that has only labels. */
 function groupOf({ agent, group, last }: GroupWait): string {
   const groups = agent.groups.groups()
   const only = groups.length === 1 ? groups[0] : groups.find(one => one === last?.group)
