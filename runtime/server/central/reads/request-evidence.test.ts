@@ -41,7 +41,9 @@ test('a repeated request check adds a sample, but no event and no new deadline',
   const [first, firstSeq] = [rollout(), fleet.core.leader.position.seq]
   t.deepEqual([first?.requestFinding, (await timeline()).checks], [undefined, []])
   for (let check = 0; check < 4; check++) await fleet.wait(5_000)
-  t.deepEqual(rollout(), { ...first, requestFinding: finding, evidence: rollout()?.evidence })
+  t.deepEqual({ ...rollout(), evidence: first?.evidence }, { ...first, requestFinding: finding })
+  // These results have no `judgement`, as those of an older central.
+  t.like(rollout()?.evidence, { result: 'untested', basis: 'pending' })
   fleet.core.verdict = 'failed'
   await fleet.wait(5_000)
   const ended = await timeline()
