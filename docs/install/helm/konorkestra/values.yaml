@@ -87,6 +87,7 @@ sync:
   # Example: [{ group: shop-prod, namespace: shop, configMap: shop-config, secret: shop-secrets }]
   # The chart creates a Role in each of these namespaces. Without bindings, it runs nothing.
   # With canary: { deployment: web, for: 2m, scrape: 8080/metrics }, that Role may also create and delete pods.
+  # With follow: /shop/shop-config, each edit of the ConfigMap is applied to that ConfigSet.
   bindings: []
   # Installs a MutatingAdmissionPolicy, so that deploys and Jobs get the group's values. This needs cluster rights.
   # Without it, each deploy first starts pods with the values of the original.
@@ -95,6 +96,12 @@ sync:
   replaceStuckPods: false
   # Name of a Secret whose key token holds a join token.
   tokenSecret: ''
+  # For follow: name of a Secret whose key `key` holds an API key. Whoever may edit the ConfigMap gets its rights.
+  keySecret: ''
+  # For follow: central's API. Defaults to the Service of this release, RELEASE.NAMESPACE.svc.
+  url: ''
+  # For follow: name of a Secret whose key ca.crt verifies that API. Defaults to central.tlsSecret.
+  caSecret: ''
   # The name of this cluster's node in Konorkestra. Each cluster needs its own. Defaults to RELEASE-sync.
   name: ''
   image: { repository: konorkestra-agent, tag: '' }

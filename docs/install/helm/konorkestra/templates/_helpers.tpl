@@ -21,6 +21,11 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 {{- .configMap }}-konor-current
 {{- end -}}
 
+{{/* Not empty if a binding has `follow`. */}}
+{{- define "konor.follows" -}}
+{{- range (.Values.sync).bindings }}{{ if .follow }}true{{ end }}{{ end -}}
+{{- end -}}
+
 {{- define "konor.scheme" -}}
 {{- if .Values.central.tlsSecret }}https{{ else }}http{{ end -}}
 {{- end -}}

@@ -20,6 +20,12 @@ spec:
         - podSelector:
             matchLabels: {{- include "konor.selector" (list . "central") | nindent 14 }}
       ports: [{ port: 7600, protocol: TCP }, { port: 7601, protocol: TCP }]
+    {{- if include "konor.follows" . }}
+    - from:
+        - podSelector:
+            matchLabels: {{- include "konor.selector" (list . "sync") | nindent 14 }}
+      ports: [{ port: 7600, protocol: TCP }]
+    {{- end }}
     {{- /* A rule with an empty `from` would allow all sources. */}}
     {{- with $rules.apiFrom }}
     - from: {{ toJson . }}

@@ -5,6 +5,11 @@
 {{- $labels := include "konor.labels" (list . "sync") }}
 {{- $namespaces := dict }}
 {{- $anyCanary := false }}
+{{- $follows := include "konor.follows" . }}
+{{- $caSecret := and $follows ($sync.caSecret | default (and .Values.central.enabled .Values.central.tlsSecret)) }}
+{{- if and $follows (not .Values.central.enabled) (not $sync.url) }}
+{{- fail "a binding with follow needs sync.url when central.enabled is false: set it to the address of central's API" }}
+{{- end }}
 {{- range $sync.bindings }}
 {{- if .canary }}{{ $anyCanary = true }}{{ end }}
 {{- $_ := set $namespaces .namespace (append (get $namespaces .namespace | default list) .) }}
@@ -20,7 +25,9 @@ metadata:
 {{- $secrets := list }}
 {{- $parameters := list }}
 {{- $hasCanary := false }}
+{{- $hasFollower := false }}
 {{- range $bindings }}
+{{- if .follow }}{{ $hasFollower = true }}{{ end }}
 {{- if .canary }}{{ $hasCanary = true }}{{ end }}
 {{- $parameters = append $parameters (include "konor.parameter" .) }}
 {{- $configMaps = append $configMaps .configMap }}
@@ -37,6 +44,9 @@ rules:
   - { apiGroups: [apps], resources: [deployments, statefulsets, daemonsets], verbs: [list, patch] }
   - { apiGroups: [apps], resources: [replicasets, controllerrevisions], verbs: [list] }
   - { apiGroups: [""], resources: [pods, events], verbs: [list] }
+  {{- if $hasFollower }}
+  - { apiGroups: [""], resources: [events], verbs: [create] }
+  {{- end }}
   {{- if $hasCanary }}
   - { apiGroups: [""], resources: [pods], verbs: [create, delete] }
   {{- else if $sync.replaceStuckPods }}
@@ -115,7 +125,21 @@ spec:
             {{- if and $anyCanary (not $sync.replaceStuckPods) }}
             - --keep-stuck-pods
             {{- end }}
+          {{- if $follows }}
+          env:
+            - { name: KONOR_URL, value: {{ $sync.url | default (printf "%s://%s.%s.svc:7600" (include "konor.scheme" .) (include "konor.name" .) .Release.Namespace) | quote }} }
+            - { name: KONOR_API_KEY_FILE, value: /etc/konor/key/key }
+            {{- if $caSecret }}
+            - { name: NODE_EXTRA_CA_CERTS, value: /etc/konor/ca/ca.crt }
+            {{- end }}
+          {{- end }}
           volumeMounts:
+            {{- if $follows }}
+            - { name: key, mountPath: /etc/konor/key, readOnly: true }
+            {{- end }}
+            {{- if $caSecret }}
+            - { name: ca, mountPath: /etc/konor/ca, readOnly: true }
+            {{- end }}
             - { name: socket, mountPath: /run/konor }
             - { name: bindings, mountPath: /etc/konor/sync, readOnly: true }
             - { name: account, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
@@ -148,6 +172,17 @@ spec:
           secret:
             secretName: {{ required "sync.bindings needs sync.tokenSecret: create a Secret whose key `token` holds the output of `konor token create`" $sync.tokenSecret | quote }}
             defaultMode: 288 # 0440
+        {{- if $follows }}
+        - name: key
+          secret:
+            secretName: {{ required "a binding with follow needs sync.keySecret: create a Secret whose key `key` holds the output of `konor key create`" $sync.keySecret | quote }}
+            defaultMode: 288 # 0440
+        {{- end }}
+        {{- with $caSecret }}
+        # The Secret may also hold central's private key. With a public authority, it has no ca.crt.
+        - name: ca
+          secret: { secretName: {{ quote . }}, optional: true, items: [{ key: ca.crt, path: ca.crt }] }
+        {{- end }}
         # Only kube-sync gets the credentials for the Kubernetes API.
         - name: account
           projected:
