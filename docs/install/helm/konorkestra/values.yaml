@@ -115,6 +115,27 @@ sync:
   nodeSelector: {}
   tolerations: []
 
+# Jobs that apply manifests and create Secrets at each install and upgrade. See docs/guides/operate/kubernetes.md.
+# They also create the Secrets of kube-sync, unless you set sync.tokenSecret and sync.keySecret.
+# Its token has the label cluster=NAME, where NAME is sync.name. Its key is in the team RELEASE-sync.
+setup:
+  enabled: false
+  # Konorkestra resources, or YAML texts, as with --set-file 'setup.manifests[0]=shop.konor.yaml'.
+  manifests: []
+  # API keys, each in the key `key` of a Secret. The namespace must exist, and defaults to that of the release.
+  # Example: [{ secret: ci-key, namespace: ci, name: ci, teams: [shop-ci], readOnly: false, expires: 90d }]
+  keys: []
+  # Join tokens, each in the key `token` of a Secret. A token needs a group, labels, or both.
+  # Example: [{ secret: shop-token, namespace: shop, group: shop, ephemeral: true, uses: 1000, expires: 365d }]
+  tokens: []
+  # When a CronJob renews the keys and tokens. If empty, only an upgrade renews them.
+  schedule: '17 * * * *'
+  # Name of a Secret whose key `key` holds an operator's API key. If empty, the Jobs read the root key with pods/exec.
+  keySecret: ''
+  # The Jobs use central's image, priorityClassName, nodeSelector and tolerations.
+  resources: { requests: { cpu: 50m, memory: 128Mi } }
+  podAnnotations: {}
+
 # Ingress rules. The chart does not restrict egress.
 networkPolicy:
   enabled: true

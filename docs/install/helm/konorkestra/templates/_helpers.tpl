@@ -26,6 +26,13 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 {{- range (.Values.sync).bindings }}{{ if .follow }}true{{ end }}{{ end -}}
 {{- end -}}
 
+{{/* The name of a Secret of kube-sync, or empty. Argument: (list $ "key") or (list $ "token"). */}}
+{{- define "konor.syncSecret" -}}
+{{- $root := index . 0 -}}
+{{- $given := get $root.Values.sync (printf "%sSecret" (index . 1)) -}}
+{{- if $given }}{{ $given }}{{ else if ($root.Values.setup).enabled }}{{ include "konor.name" $root }}-sync-{{ index . 1 }}{{ end -}}
+{{- end -}}
+
 {{- define "konor.scheme" -}}
 {{- if .Values.central.tlsSecret }}https{{ else }}http{{ end -}}
 {{- end -}}

@@ -170,12 +170,12 @@ spec:
         - { name: bindings, configMap: { name: {{ $name }} } }
         - name: token
           secret:
-            secretName: {{ required "sync.bindings needs sync.tokenSecret: create a Secret whose key `token` holds the output of `konor token create`" $sync.tokenSecret | quote }}
+            secretName: {{ required "sync.bindings needs sync.tokenSecret: create a Secret whose key `token` holds the output of `konor token create`" (include "konor.syncSecret" (list . "token")) | quote }}
             defaultMode: 288 # 0440
         {{- if $follows }}
         - name: key
           secret:
-            secretName: {{ required "a binding with follow needs sync.keySecret: create a Secret whose key `key` holds the output of `konor key create`" $sync.keySecret | quote }}
+            secretName: {{ required "a binding with follow needs sync.keySecret: create a Secret whose key `key` holds the output of `konor key create`" (include "konor.syncSecret" (list . "key")) | quote }}
             defaultMode: 288 # 0440
         {{- end }}
         {{- with $caSecret }}
