@@ -151,3 +151,37 @@ test.serial(
     t.regex(await konor('journal', 'verify', '--data', copy), /^journal OUTDATED/)
   },
 )
+
+test('--keep adds a backup with all keys, and deletes only older backups of the same cluster', async t => {
+  const { home, data, shell } = await prepare(t)
+  const cluster = readFileSync(join(data, 'cluster.id'), 'utf8').trim()
+  const named = (owner: string, days: number) =>
+    `${owner}.${new Date(Date.now() - days * 86_400_000).toISOString().replaceAll(':', '-')}.backup`
+  const kept = [named(cluster, 1), named('lost', 9), 'notes.backup']
+  const old = [named(cluster, 3), `${named(cluster, 1)}.partial`]
+  const stored = () => readdirSync(join(home, 'all')).toSorted()
+  t.regex(shell('konor backup all --keep 2d').stderr, /--keep needs a directory/)
+  mkdirSync(join(home, 'all'))
+  for (const name of [...kept, ...old]) writeFileSync(join(home, 'all', name), '')
+  t.regex(shell('konor backup all --keep 14').stderr, /a duration such as 14d/)
+  t.not(shell('konor backup all --keep 2d --data missing').status, 0)
+  t.deepEqual(stored(), [...kept, ...old].toSorted(), 'a failed backup deletes nothing')
+
+  const file = shell('konor backup all --keep 2d').stdout.trim()
+  t.deepEqual(stored(), [...kept, file.replace('all/', '')].toSorted())
+  t.is(statSync(join(home, file)).mode & 0o777, 0o600)
+  t.regex(shell('konor restore all --data new').stderr, new RegExp(`${file}\\s+all/${kept[0]}\\s+all/lost`))
+  t.is(shell(`konor restore ${file} --data new`).status, 0)
+  for (const name of KEYS) t.deepEqual(readFileSync(join(home, 'new', name)), readFileSync(join(data, name)))
+})
+
+test("in a pod, a backup to central's own volume is not recorded", async t => {
+  const { data, shell } = await prepare(t)
+  const inPod = (line: string) => shell(`export KUBERNETES_SERVICE_HOST=127.0.0.1; ${line}`)
+  const isRecorded = () => existsSync(join(data, 'last-backup'))
+  for (const target of [`${data}/../own`, '$TMPDIR/own', `${data} --keep 1d`])
+    t.regex(inPod(`konor backup ${target}`).stderr, /does not count it as a backup/)
+  t.false(isRecorded())
+  t.is(inPod(`konor backup ${tempDir(t)} --keep 1d`).status, 0)
+  t.true(isRecorded())
+})

@@ -3545,9 +3545,9 @@ export interface AlertPage {
 
 export interface PostAlertsTestAnswer {
   readonly items: ReadonlyArray<{
-    /** the receiver's name, or the ID and host of a webhook */
+    /** the receiver's name, the ID and host of a webhook, or receivers for an invalid receivers file */
     readonly receiver: string
-    readonly type: "slack" | "teams" | "pagerduty" | "mail" | "webhook"
+    readonly type: "slack" | "teams" | "pagerduty" | "mail" | "webhook" | "file"
     readonly taken: boolean
     /** the receiver's response, or the reason for the failure */
     readonly answer: string

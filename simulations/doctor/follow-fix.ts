@@ -27,7 +27,7 @@ async function follow(stage: DoctorStage, group: string, fix: string): Promise<v
   const { cluster } = stage
   const [, examined] = /^konor doctor (\S+)$/.exec(fix) ?? []
   if (examined !== undefined) return void (await followFixes(stage, examined))
-  const [, joined] = /^konor token create (\S+)$/.exec(fix) ?? []
+  const [, joined] = /^konor token create (\S+) (?:--ephemeral$|#)/.exec(fix) ?? []
   // The new machine has only an agent. The doctor must then say what to start there.
   if (joined !== undefined)
     return cluster.join({ name: `${joined}-new${cluster.agents.size}`, groups: [joined], processes: [] })

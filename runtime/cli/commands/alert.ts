@@ -36,7 +36,7 @@ export function declareAlert(program: CliCommand): void {
           'KONOR_ANALYTICS_WEBHOOK',
           `the test notification failed for ${failed.join(', ')}`,
           {
-            help: 'Fix the --alert-receivers file, send SIGHUP to central, and run the test again. Central does not retry a test.',
+            help: 'Fix the --alert-receivers file, and run the test again. Central does not retry a test.',
           },
         )
     })

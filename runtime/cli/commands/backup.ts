@@ -1,8 +1,11 @@
-import { createReadStream, existsSync, rmSync, writeFileSync } from 'node:fs'
+import { createReadStream, existsSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { mkdtemp, open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve as resolvePath } from 'node:path'
 import process from 'node:process'
+import { parseDuration } from '../../../actors/domain/duration.ts'
+import { isInPod } from '../../lib/ports/node/in-pod.ts'
+import { listBackups, pruneBackups, storeBackup } from '../../server/central/operations/backup-directory.ts'
 import { RING_FILE } from '../../server/central/keys/ring-file.ts'
 import { writeSecret } from '../../server/central/keys/secret-file.ts'
 import {
@@ -31,7 +34,7 @@ import { type JournalChecks, journalChecks } from './journal-checks.ts'
 import { dataDirOf, printReport } from './journal.ts'
 import type { TakeOverFlags } from './up.ts'
 import type { CliCommand } from '../cli-command.ts'
-import { usageError } from '../arguments.ts'
+import { invalidValue, usageError } from '../arguments.ts'
 import type { CheckOptions } from '../../journal/blob-references.ts'
 import type { Journal } from '../../journal/journal.ts'
 
@@ -47,17 +50,27 @@ export function declareBackup(program: CliCommand): void {
     .command('backup')
     .summary("back up central's journal to a file")
     .description(
-      "Back up central's journal, including its archives and blobs, to FILE, and its keys to FILE.keys. The backup is verified before FILE is created. With -, the command writes one stream to standard output that contains the journal and all keys, including values.keys. Central can keep running.",
+      "Back up central's journal, including its archives and blobs, to FILE, and its keys to FILE.keys. The backup is verified before FILE is created. With -, the command writes one stream to standard output that contains the journal and all keys, including values.keys. With --keep, it writes that stream to a new file in a directory. Central can keep running.",
     )
-    .argument('<file>', 'new backup file, or - for standard output')
+    .argument('<file>', 'new backup file, - for standard output, or a directory with --keep')
+    .option(
+      '--keep <duration>',
+      "add a backup with all keys to the directory, and delete this cluster's backups there that are older",
+    )
     .option('--data <dir>', 'data directory')
     .example('konor backup monday.backup --data DIR', 'Back up before an upgrade')
     .example('konor backup - > monday.backup', 'Stream the journal and keys, for example from a container')
+    .example('konor backup /mnt/backups --keep 14d', 'Back up from a daily timer')
     .next('konor journal verify FILE.')
-    .run(async (session, file: string, options: DataOptions) => {
+    .run(async (session, file: string, options: DataOptions & { readonly keep?: string }) => {
       const dataDir = dataDirOf(options)
       const startedMs = nodeClock.wallMs()
-      await (file === '-' ? backUpToOutput(session, dataDir) : backUpToFile(session, dataDir, file))
+      if (options.keep !== undefined) await backUpToDirectory(session, dataDir, file, options.keep)
+      else await (file === '-' ? backUpToOutput(session, dataDir) : backUpToFile(session, dataDir, file))
+      if (file !== '-' && staysInPod(file, dataDir))
+        return session.io.note(
+          `warning: ${file} is lost together with central's pod or volume, so central does not count it as a backup. Set backup.schedule in the Helm chart, or run konor backup - > FILE`,
+        )
       try {
         recordBackup(dataDir, startedMs)
       } catch (cause) {
@@ -119,6 +132,44 @@ function declareRestore(program: CliCommand): void {
     })
 }
 
+/** The image has no program that could copy a file out of the pod. The data directory's parent is its volume. */
+function staysInPod(file: string, dataDir: string): boolean {
+  const places = [dataDir, dirname(resolvePath(dataDir)), tmpdir()].map(place => `${resolvePath(place)}/`)
+  return isInPod() && places.some(place => `${resolvePath(file)}/`.startsWith(place))
+}
+
+function isDirectory(path: string): boolean {
+  return existsSync(path) && statSync(path).isDirectory()
+}
+
+async function backUpToDirectory(
+  session: Session,
+  dataDir: string,
+  directory: string,
+  keep: string,
+): Promise<void> {
+  const keepMs = parseDuration(keep)
+  if (keepMs === undefined || keepMs === 0) throw invalidValue('--keep', 'a duration such as 14d', keep)
+  if (!isDirectory(directory))
+    throw usageError(`--keep needs a directory, and ${directory} is not one`, {
+      help: 'Create it, or check that its volume is mounted.',
+    })
+  const { clusterIdIn } = await import('../../server/central/history/known-cluster.ts')
+  const { withCodedErrors } = await import('../../journal/sqlite/journal-error.ts')
+  const [cluster, wallMs] = [clusterIdIn(dataDir) ?? 'unknown', nodeClock.wallMs()]
+  const file = await backUpToStream(session, dataDir, stream =>
+    withCodedErrors(`write a backup to ${directory}`, () =>
+      storeBackup(directory, { cluster, wallMs }, stream),
+    ),
+  )
+  const deleted = await withCodedErrors(`delete old backups in ${directory}`, () =>
+    pruneBackups(directory, cluster, wallMs - keepMs),
+  )
+  if (deleted > 0)
+    session.io.note(`deleted ${deleted} ${deleted === 1 ? 'backup' : 'backups'} older than ${keep}`)
+  await session.print({ data: { file, deleted }, names: [file], text: () => `${file}\n` })
+}
+
 async function backUpToFile(session: Session, dataDir: string, file: string): Promise<void> {
   if (!existsSync(dirname(file)))
     throw usageError(`cannot find the directory ${dirname(file)}`, {
@@ -147,11 +198,21 @@ async function backUpToFile(session: Session, dataDir: string, file: string): Pr
     )
 }
 
-async function backUpToOutput({ io }: Session, dataDir: string): Promise<void> {
+async function backUpToOutput(session: Session, dataDir: string): Promise<void> {
   if (process.stdout.isTTY)
     throw usageError('standard output is a terminal, and a backup is binary', {
       help: 'Redirect it: `konor backup - > FILE`. With kubectl exec or docker exec, leave out -t.',
     })
+  await backUpToStream(session, dataDir, async stream => {
+    for await (const chunk of stream) await writeOutput(chunk)
+  })
+}
+
+async function backUpToStream<Result>(
+  { io }: Session,
+  dataDir: string,
+  write: (stream: AsyncIterable<Uint8Array>) => Promise<Result>,
+): Promise<Result> {
   const checks = await journalChecks(io, 'tail')
   // The temporary file is unlinked before the first write, so an interrupted transfer leaves no copy.
   const { report, backup } = await withTemporaryFile(async file => ({
@@ -164,13 +225,14 @@ async function backUpToOutput({ io }: Session, dataDir: string): Promise<void> {
   try {
     // Read the keys after the journal, so that they include every key that sealed one of its values.
     const keys = keysIn(dataDir, STREAM_KEY_FILES)
-    for await (const chunk of encodeBackupStream(backup, keys)) await writeOutput(chunk)
+    const result = await write(encodeBackupStream(backup, keys))
     io.note(`backed up ${dataDir} to sequence ${report.toSeq}, timeline ${report.timeline}`)
     if (report.isUnfinishedCopy === true) io.note('warning: the journal is an unfinished copy')
     const [included, absent] = [Object.keys(keys), STREAM_KEY_FILES.filter(name => !(name in keys))]
     if (included.length > 0) io.note(`the backup contains ${included.join(', ')}: store it as a secret`)
     if (absent.length > 0) io.note(`not in ${dataDir}, so not in the backup: ${absent.join(', ')}`)
     if (!('cluster.key' in keys)) io.note(NO_CLUSTER_KEY)
+    return result
   } finally {
     await backup.close()
   }
@@ -236,6 +298,7 @@ async function withTemporaryFile<Result>(use: (file: string) => Promise<Result>)
 async function restoreInto(session: Session, source: string, dataDir: string): Promise<void> {
   if (source === '-' && process.stdin.isTTY)
     throw usageError('standard input is a terminal: run konor restore - < FILE')
+  if (source !== '-' && isDirectory(source)) throw chooseBackup(source)
   // If the file is unreadable, `restoreFile` reports why.
   if (source !== '-' && !(await isBackupStream(source).catch(() => false)))
     return restoreFile(session, source, readBackupKeys(source), dataDir)
@@ -244,6 +307,16 @@ async function restoreInto(session: Session, source: string, dataDir: string): P
     const { withCodedErrors } = await import('../../journal/sqlite/journal-error.ts')
     const keys = await withCodedErrors(`write ${file}`, () => decodeBackupStream(stream, file))
     await restoreFile(session, file, keys, dataDir)
+  })
+}
+
+/** The newest backup may be that of an empty central that replaced a lost one, so the user must choose. */
+function chooseBackup(directory: string): KonorError {
+  const files = listBackups(directory).map(({ file }) => file)
+  if (files.length === 0)
+    return usageError(`${directory} is a directory without backups: specify a backup file`)
+  return usageError(`${directory} is a directory: specify one of its backups`, {
+    help: `Each name has the ID of its cluster and its time:\n${files.join('\n')}`,
   })
 }
 

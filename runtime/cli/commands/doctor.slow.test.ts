@@ -202,3 +202,11 @@ test('konor run gets its own fix, and one-off programs excuse only a group witho
   t.is((await konor([...run, '--once', '--', 'true'])).code, 0)
   await waitFor('fail no-process')
 })
+
+test('the fix for a group without nodes creates an ephemeral token once the group has had one', async t => {
+  const { root, findings } = await setup(t, 'policy: guarded-strict')
+  const fix = async () => (await findings()).find(({ code }) => code === 'no-process')?.fix
+  t.is(await fix(), 'konor token create shop # add --ephemeral for pods and containers')
+  await root('POST', 'groups/shop/tokens', { ephemeral: true })
+  t.is(await fix(), 'konor token create shop --ephemeral')
+})

@@ -79,7 +79,7 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
       const reloads = new SignalledReloads()
       const session = await openSession(command)
       const settings = await sectionSettings(command, 'up')
-      const options = await centralOptions(settings, reloads)
+      const { receiversFile, ...options } = await centralOptions(settings, reloads)
       const { rootLogger, ...ports } = await programPorts('konor', settings)
       const shared = sharedJournal(settings)
       let depose: (cause: unknown) => void = () => undefined
@@ -113,7 +113,9 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
       startReloads({ section: 'up', file, settings, logger: rootLogger, reloads }, () =>
         sectionSettings(command, 'up'),
       )
+      const stopWatching = receiversFile?.watch(ports.clock, ports.logger)
       const close = async (): Promise<void> => {
+        stopWatching?.()
         await central.close()
         await Promise.all([traces?.close(), auditLog?.close()])
       }
@@ -231,8 +233,15 @@ function originOf(url: string): string {
 
 /** Loads the parsers on demand, because they import the alert receivers and the health checks. */
 async function centralOptions(settings: Settings, reloads: Reloads) {
-  const { accessSettings, analyticsSettings, checkSettings, corsOrigins, publicAddress, tlsSettings } =
-    await import('../settings/central-settings.ts')
+  const {
+    accessSettings,
+    analyticsSettings,
+    checkSettings,
+    corsOrigins,
+    openReceivers,
+    publicAddress,
+    tlsSettings,
+  } = await import('../settings/central-settings.ts')
   const advertise = settings.text('advertise')
   const rateLimitPerSecond = settings.count('rate-limit')
   const keepHistoryMs = settings.durationMs('keep-history')
@@ -242,7 +251,9 @@ async function centralOptions(settings: Settings, reloads: Reloads) {
   const tls = tlsSettings(settings, reloads)
   const swarm = swarmSettings(settings)
   const valueKeysFile = settings.text('value-keys')
+  const receiversFile = openReceivers(settings, reloads)
   return {
+    receiversFile,
     dataDir: writableDataDir(settings.text('data'), process.env),
     http: addressOf(settings, 'http'),
     link: addressOf(settings, 'link'),
@@ -251,7 +262,7 @@ async function centralOptions(settings: Settings, reloads: Reloads) {
     insecureHttp: settings.isOn('insecure-http'),
     access: accessSettings(settings),
     corsOrigins: corsOrigins(settings),
-    analytics: analyticsSettings(settings, reloads),
+    analytics: analyticsSettings(settings, reloads, receiversFile),
     reloads,
     ...(swarm === undefined ? {} : { swarm }),
     ...(valueKeysFile === undefined ? {} : { valueKeysFile }),

@@ -15,7 +15,7 @@ import type { OidcSettings } from '../../core/identity/identity-provider.ts'
 import { readText, readSingleValue } from '../text-file.ts'
 import { RETENTION_MS } from '../../monitoring/health/health-store.ts'
 import { type Webhook, webhookOf, WEBHOOKS_MAX, webhookSecrets } from '../../lib/webhook/webhook.ts'
-import { parseReceivers } from '../../monitoring/notifications/alerts/receivers.ts'
+import { ReceiversFile } from '../../monitoring/notifications/alerts/receivers-file.ts'
 import type { AnalyticsSettings } from '../../server/central/central-analytics.ts'
 import { PROBE_NAME_PATTERN } from '../../../policies/kit/check-options.ts'
 import type { CheckSettings } from '../../server/central/open-checks.ts'
@@ -151,14 +151,21 @@ function issuerOf(text: string): URL {
 }
 
 /** Returns the validated analytics and alert settings of `konor up`. An invalid webhook fails at startup. */
-export function analyticsSettings(settings: Settings, reloads: Reloads): AnalyticsSettings {
+export function analyticsSettings(
+  settings: Settings,
+  reloads: Reloads,
+  receivers?: ReceiversFile,
+): AnalyticsSettings {
   const retention = {
     '10s': settings.durationMs('analytics-keep-fine') ?? RETENTION_MS['10s'],
     '1m': settings.durationMs('analytics-keep-minutes') ?? RETENTION_MS['1m'],
     '1h': settings.durationMs('analytics-keep-hours') ?? RETENTION_MS['1h'],
   }
   const targets = webhooksIn(settings.list('alert-webhook'))
-  const notifications = { notices: noticeSettings(settings), ...receiverSettings(settings, reloads) }
+  const notifications = {
+    notices: noticeSettings(settings),
+    ...(receivers && receiverSettings(settings, receivers)),
+  }
   const file = settings.text('alert-webhook-secret-file')
   if (targets.length === 0 && file === undefined) return { retention, ...notifications }
   if (file === undefined)
@@ -171,17 +178,28 @@ export function analyticsSettings(settings: Settings, reloads: Reloads): Analyti
   return { retention, ...notifications, webhooks: { targets, secrets } }
 }
 
-function receiverSettings(settings: Settings, reloads: Reloads): Pick<AnalyticsSettings, 'notifications'> {
+export function openReceivers(settings: Settings, reloads: Reloads): ReceiversFile | undefined {
   const file = settings.text('alert-receivers')
-  if (file === undefined) return {}
-  const readCa = (name: string): string =>
-    readText(resolve(dirname(file), name), "the mail server's CA certificate")
-  const receivers = reloadedSecret(reloads, 'the alert receivers', () =>
-    parseReceivers(readText(file, 'the alert receivers'), file, readCa),
+  if (file === undefined) return undefined
+  const receivers = new ReceiversFile(file, referred =>
+    referred === undefined
+      ? readText(file, 'the alert receivers')
+      : readText(resolve(dirname(file), referred), "the mail server's CA certificate"),
   )
+  reloads.add('the alert receivers', () => {
+    receivers.reload()
+    return true
+  })
+  return receivers
+}
+
+function receiverSettings(
+  settings: Settings,
+  { receivers, refresh }: ReceiversFile,
+): Pick<AnalyticsSettings, 'notifications'> {
   const [label] = settings.text('label')?.split('=') ?? []
   const { url } = publicAddress(settings)
-  return { notifications: { receivers, ...(label && { label }), ...(url && { publicUrl: url }) } }
+  return { notifications: { receivers, refresh, ...(label && { label }), ...(url && { publicUrl: url }) } }
 }
 
 export function publicAddress(settings: Settings): { readonly url?: string; readonly path?: string } {

@@ -186,7 +186,7 @@ export const ALERT_SETTINGS: readonly SettingDeclaration[] = [
   {
     name: 'alert-receivers',
     value: 'file',
-    help: 'YAML file that lists alert receivers: Slack, Teams, PagerDuty or email. The file contains secrets. SIGHUP reloads it.',
+    help: 'YAML file that lists alert receivers: Slack, Teams, PagerDuty or email. The file contains secrets. Central reloads it when it changes.',
   },
   {
     name: 'alert-webhook',

@@ -123,8 +123,10 @@ export interface AlertView extends Infer<typeof alertSchema> {}
 /** The caller passes the receiver types, because a higher layer defines them. */
 export const alertTestSchema = (receiverTypes: readonly string[]) =>
   object({
-    receiver: text("the receiver's name, or the ID and host of a webhook"),
-    type: oneOf(...receiverTypes, 'webhook'),
+    receiver: text(
+      "the receiver's name, the ID and host of a webhook, or receivers for an invalid receivers file",
+    ),
+    type: oneOf(...receiverTypes, 'webhook', 'file'),
     taken: boolean,
     answer: text("the receiver's response, or the reason for the failure"),
   })

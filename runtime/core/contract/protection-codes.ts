@@ -75,6 +75,9 @@ export const CENTRAL_CODES = {
     warn: 'Central has no alert webhook, and no receiver for all or some groups.',
     note: 'An entry in the `groups` of a receiver matches no group.',
   },
+  'invalid-receivers': {
+    warn: 'The receivers file has become invalid. Central keeps its receivers, but cannot start again.',
+  },
   'no-backup': { warn: 'Central knows of no backup, or the last one is older than `--alert-backup-age`.' },
   'no-tls': { warn: 'The API has no certificate, and `--public-url` names no HTTPS proxy.' },
   certificate: { warn: 'A TLS certificate of the API or of NATS expires soon.' },

@@ -21,14 +21,17 @@ export function isLoopbackHost(host: string): boolean {
   return host === 'localhost' || host === '::1' || /^127\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(host)
 }
 
-/** Parses a receiver URL, or returns an error message. Requires TLS except on loopback, and forbids credentials. */
-export function webhookUrl(text: string): URL | string {
+/**
+ * Parses a receiver URL, or returns an error message. Requires TLS except on loopback and on hosts that `isPrivate`
+ * accepts, and forbids credentials.
+ */
+export function webhookUrl(text: string, isPrivate: (host: string) => boolean = () => false): URL | string {
   if (isPlaceholderAddress(text))
     return 'this is a placeholder for a URL that central stores: specify the real URL'
   if (!URL.canParse(text)) return 'expected https://HOST/PATH'
   const url = new URL(text)
   const host = url.hostname.replaceAll(/^\[|\]$/g, '')
-  if (url.protocol !== 'https:' && !(url.protocol === 'http:' && isLoopbackHost(host)))
+  if (url.protocol !== 'https:' && !(url.protocol === 'http:' && (isLoopbackHost(host) || isPrivate(host))))
     return `${url.protocol}//${url.host} must use https unless it is on this machine`
   if (url.username !== '' || url.password !== '')
     return 'the URL must not contain a user name or password: receivers verify the signature instead'

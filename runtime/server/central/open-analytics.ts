@@ -36,7 +36,7 @@ export interface CentralAnalyticsOptions {
   /** Settings for Namespace webhooks. */
   readonly notices?: Pick<RequestNotificationStepOptions, 'publicUrl' | 'hosts'>
   /** The alert receivers. */
-  readonly notifications?: Pick<NotificationStepOptions, 'receivers' | 'label' | 'publicUrl'>
+  readonly notifications?: Pick<NotificationStepOptions, 'receivers' | 'refresh' | 'label' | 'publicUrl'>
   readonly post?: PostDelivery
   readonly anomalies?: AnomalyConfig
   /** Returns a cleanup function that runs when this central stops monitoring the nodes. */

@@ -37,6 +37,11 @@ central:
   clusterKeySecret: ''
   # Name of a Secret with tls.crt, tls.key and ca.crt. If empty, the API uses plain HTTP.
   tlsSecret: ''
+  # Name of a Secret whose key receivers.yaml lists the alert receivers. Central loads a changed Secret without a restart.
+  receiversSecret: ''
+  # Settings of `konor up`, such as { strict-access: true, keep-history: 400d }. See docs/reference/config.md.
+  # A change restarts central. They are stored in a ConfigMap, so pass secrets in extraEnv.
+  settings: {}
   # The HOST:PORT in join tokens. Defaults to the Service. Set it if agents join from outside the cluster.
   advertise: ''
   # Central's data directory on its volume. Defaults to /data/central. A restore creates a new one, such as /data/restored.
@@ -57,6 +62,19 @@ central:
   priorityClassName: ''
   nodeSelector: {}
   tolerations: []
+
+# Backs up a single central with all its keys to a second volume. See docs/examples/production/kubernetes.
+backup:
+  # The schedule of a CronJob, such as '0 3 * * *'. If empty, the chart makes no backups.
+  schedule: ''
+  # Each successful backup deletes this cluster's backups that are older.
+  keep: 14d
+  # The claim RELEASE-backups, which `helm uninstall` keeps. Choose a class that does not fail together with central's.
+  storage: { size: 10Gi, className: '' }
+  # Name of a claim to use instead.
+  existingClaim: ''
+  # A backup loads central's state, so it can need as much memory as central.
+  resources: { requests: { cpu: 100m, memory: 256Mi } }
 
 # A DaemonSet that runs one agent on each Kubernetes node. Applications mount its socket.
 # It uses hostPath volumes, which require the Pod Security level "privileged".

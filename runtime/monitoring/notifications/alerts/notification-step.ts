@@ -18,6 +18,8 @@ export const REFUSAL_PAUSE_MS = 3_600_000
 export interface NotificationStepOptions extends Pick<PostingOptions, 'clock' | 'post' | 'onAttempt'> {
   /** Called on each attempt, because a reload may have fixed a URL. */
   readonly receivers: () => readonly Receiver[]
+  /** Loads a changed receivers file. Returns the cause if the file is invalid. */
+  readonly refresh?: () => string | undefined
   readonly cluster: () => string
   readonly label?: string
   readonly publicUrl?: string
@@ -71,8 +73,9 @@ export function createNotificationStep(options: NotificationStepOptions): Notifi
       logger.warn(about, `cannot notify receiver ${receiver.name}; retrying${when}`)
       throw undelivered(receiver, answer)
     },
-    test: summary =>
-      Promise.all(
+    async test(summary) {
+      const problem = options.refresh?.()
+      const results = await Promise.all(
         receivers().map(async receiver => {
           const notification = testNotification(receiver.name, summary, clock.wallMs())
           const view = { receiver: receiver.name, type: receiver.type }
@@ -85,7 +88,11 @@ export function createNotificationStep(options: NotificationStepOptions): Notifi
           const answer = `trigger: ${outcome}; resolve: ${end.outcome}${left}`
           return { ...view, taken: isTaken && end.isTaken, answer }
         }),
-      ),
+      )
+      if (problem === undefined) return results
+      const answer = `central keeps its previous receivers: ${problem}`
+      return [...results, { receiver: 'receivers', type: 'file', taken: false, answer }]
+    },
     close: () => closing.abort(),
   }
 }

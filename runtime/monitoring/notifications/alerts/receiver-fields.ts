@@ -1,5 +1,8 @@
 import { webhookUrl } from '../../../lib/webhook/webhook.ts'
 
+/** These names resolve only inside a Kubernetes cluster. */
+const KUBERNETES_SERVICE = /^([a-z\d-]+\.){2,3}svc(\.cluster\.local\.?)?$/
+
 /** Reads the fields of one receiver. No error quotes a value, because any value may be a secret. */
 export interface ReceiverFields {
   readonly values: Readonly<Record<string, unknown>>
@@ -25,8 +28,10 @@ export function choiceField<const Choice>(
 }
 
 export function urlField(fields: ReceiverFields, fallback?: string): URL {
-  const url = webhookUrl(textField(fields, 'url', fallback))
+  const url = webhookUrl(textField(fields, 'url', fallback), host => KUBERNETES_SERVICE.test(host))
   return typeof url === 'string'
-    ? fields.refuse('url: expected https://HOST/PATH without credentials, or http on this machine')
+    ? fields.refuse(
+        'url: expected https://HOST/PATH without credentials, or http on this machine or to SERVICE.NAMESPACE.svc',
+      )
     : url
 }

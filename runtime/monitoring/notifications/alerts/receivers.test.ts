@@ -45,3 +45,11 @@ test('a value that looks like a number stays a string', t => {
   t.notThrows(() => parse(mail('server: "x.invalid:587", user: u, password: 007')))
   t.notThrows(() => parse(`a: { type: pagerduty, routingKey: ${'7'.padStart(32, '0')} }`))
 })
+
+test('a receiver may use http for a Kubernetes Service, and for no public name', t => {
+  const at = (host: string) => () => parse(`chat: { type: slack, url: 'http://${host}:8080/hook' }`)
+  for (const host of ['relay.ops.svc', 'relay.ops.svc.cluster.local', 'relay-0.relay.ops.svc'])
+    t.notThrows(at(host))
+  for (const host of ['relay.ops', 'relay.ops.svc.example', 'relay.ops.mysvc'])
+    t.throws(at(host), { message: /SERVICE\.NAMESPACE\.svc/ })
+})

@@ -17,6 +17,12 @@ const PENDING = 'pending'
 /** Every release creates these after it has created its journal. Keys prove nothing, as an admin may supply them. */
 const RUNTIME_FILES = ['analytics.db', 'webhook.secret']
 
+/** Returns the ID of the cluster that a data directory serves, once a central has run on it. */
+export function clusterIdIn(dataDir: string): string | undefined {
+  const stored = new TextDecoder().decode(readIfExists(join(dataDir, FILE))).trim()
+  return stored === '' || stored === PENDING ? undefined : stored
+}
+
 /** The cluster that a data directory has served. It is stored outside the journal, so that it outlives a lost one. */
 export class KnownCluster {
   /** Whether a journal must exist already. If so, central must not create one. */

@@ -1,6 +1,7 @@
 import { isIP } from 'node:net'
 import { resolve } from 'node:path'
 import type { NatsAddress } from '../../../journal/jetstream/nats-address.ts'
+import { isInPod } from '../../../lib/ports/node/in-pod.ts'
 import { parseLinkAddress } from '../../../network/links/link.ts'
 import type { ApiOptions } from '../../api/api-context.ts'
 import type { Metrics } from '../../api/metrics/create-metrics.ts'
@@ -28,6 +29,7 @@ export function watchSetup(
   let scrapedMs = clock.monotonicMs()
   metrics.onScrape(() => void (scrapedMs = clock.monotonicMs()))
   return () => ({
+    receiversProblem: analytics.notifications?.refresh?.(),
     receivers: (analytics.notifications?.receivers() ?? []).map(({ name, groups }) => ({ name, groups })),
     hasWebhook: (analytics.webhooks?.targets.length ?? 0) > 0,
     hasTls: options.tls !== undefined || analytics.notices?.publicUrl?.startsWith('https:') === true,
@@ -39,6 +41,7 @@ export function watchSetup(
     unscrapedMs: clock.monotonicMs() - scrapedMs,
     ...(log && { nats: natsSetupOf(log) }),
     dataDir: resolve(options.dataDir),
+    isInPod: isInPod(),
     hasBackup: lastBackupMs(options.dataDir) !== undefined,
     problems: new Map(
       conditions.flatMap(one => one.evaluate()?.map(({ summary }) => [one.kind, summary] as const) ?? []),

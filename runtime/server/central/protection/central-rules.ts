@@ -1,5 +1,6 @@
 // Judges the items of the production checklist that central can know.
 
+import { join } from 'node:path'
 import type { CentralCode } from '../../../core/contract/protection-codes.ts'
 import { declaredDocuments, isStrict } from '../../../core/governance/access.ts'
 import { isRootKey } from '../../../core/governance/user.ts'
@@ -19,6 +20,8 @@ const CLUSTER_ALERTS: readonly string[] = ['lost-central', 'log-storage', 'log-r
 /** The settings of one central, and what it has observed since its start. */
 export interface CentralSetup {
   readonly receivers: readonly { readonly name: string; readonly groups: GroupFilter }[]
+  /** Why central cannot load the current receivers file. */
+  readonly receiversProblem?: string | undefined
   /** A webhook gets every alert. */
   readonly hasWebhook: boolean
   /** Central or a proxy in front of it serves HTTPS. */
@@ -34,6 +37,8 @@ export interface CentralSetup {
   readonly nats?: { readonly hasTls: boolean; readonly hasCredentials: boolean }
   readonly hasBackup: boolean
   readonly dataDir: string
+  /** In a pod, the fixes are values of the Helm chart. */
+  readonly isInPod: boolean
   /** The summary of each condition that would raise an alert now, by alert kind. */
   readonly problems: ReadonlyMap<string, string>
 }
@@ -49,12 +54,20 @@ type CentralRule = (facts: CentralFacts) => Verdict | false | undefined
 
 const warn = (text: string, fix: string): Verdict => ({ level: 'warn', text, fix })
 const note = (text: string, fix: string): Verdict => ({ level: 'note', text, fix })
-const setting = (line: string): string => `${line} # under up: in central's konor.yaml`
+const inFile = (line: string): string => `${line} # under up: in central's konor.yaml`
+const inChart = (line: string): string => `${line} # in the values of the Helm chart`
+/** `ownValue` is for a setting that the chart does not accept in `central.settings`. */
+const setting = ({ isInPod }: CentralSetup, line: string, ownValue = `settings: { ${line} }`): string =>
+  isInPod ? inChart(`central: { ${ownValue} }`) : inFile(line)
 
 export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
-  'no-receiver': ({ view, receivers, hasWebhook }) => {
+  'no-receiver': facts => {
+    const { view, receivers, hasWebhook } = facts
     if (receivers.length === 0 && !hasWebhook)
-      return warn('alerts have no receiver', setting('alert-receivers: /etc/konor/receivers.yaml'))
+      return warn(
+        'alerts have no receiver',
+        setting(facts, 'alert-receivers: /etc/konor/receivers.yaml', 'receiversSecret: SECRET'),
+      )
     const names = liveContexts(view.list('group')).map(({ name }) => name)
     const unmatched = names.filter(name => !receivers.some(({ groups }) => matchesGroup(groups, name)))
     if (unmatched.length > 0 && !hasWebhook)
@@ -68,16 +81,27 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
     return name !== undefined && note(text, 'konor get groups # compare with the receivers file')
   },
 
-  'no-backup': ({ nats, hasBackup, dataDir, problems }) => {
-    const text = hasBackup
-      ? problems.get('old-backup')
-      : "no backup is known. Schedule one on central's machine"
-    return nats === undefined && text !== undefined && warn(text, `konor backup FILE --data ${dataDir}`)
+  'invalid-receivers': ({ receiversProblem }) =>
+    fromProblem(
+      receiversProblem &&
+        `it keeps its previous receivers, and its next start will fail: ${receiversProblem}`,
+      'konor alert test # after you fix the receivers file',
+    ),
+
+  'no-backup': ({ nats, hasBackup, dataDir, problems, isInPod }) => {
+    const text = hasBackup ? problems.get('old-backup') : 'no backup is known. Schedule one'
+    const fix = isInPod
+      ? `${inChart("backup: { schedule: '0 3 * * *' }")}. To back up now: konor backup /backups --keep 14d`
+      : `konor backup DIR --keep 14d --data ${dataDir} # daily, with DIR on another disk`
+    return nats === undefined && text !== undefined && warn(text, fix)
   },
 
-  'no-tls': ({ hasTls }) =>
+  'no-tls': ({ hasTls, isInPod }) =>
     !hasTls &&
-    warn('the API has no TLS, so API keys travel unencrypted', 'konor up --tls-cert FILE --tls-key FILE'),
+    warn(
+      'the API has no TLS, so API keys travel unencrypted',
+      isInPod ? inChart('central: { tlsSecret: SECRET }') : 'konor up --tls-cert FILE --tls-key FILE',
+    ),
 
   certificate: ({ problems }) =>
     fromProblem(
@@ -85,11 +109,14 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
       'openssl x509 -noout -enddate -in FILE # check the renewed file',
     ),
 
-  'low-disk': ({ problems }) => fromProblem(problems.get('low-disk'), setting('keep-history: 90d')),
+  'low-disk': facts => fromProblem(facts.problems.get('low-disk'), setting(facts, 'keep-history: 90d')),
 
-  'open-access': ({ view }) =>
-    !isStrict(view) &&
-    warn('every API key may change the paths and groups outside Namespaces', setting('strict-access: true')),
+  'open-access': facts =>
+    !isStrict(facts.view) &&
+    warn(
+      'every API key may change the paths and groups outside Namespaces',
+      setting(facts, 'strict-access: true'),
+    ),
 
   'root-key': ({ view, wallMs }) => {
     const recent = view
@@ -123,19 +150,28 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
   frozen: ({ view }) =>
     freezeOf(view) !== null && warn('the cluster is frozen, so ordinary changes wait', 'konor thaw'),
 
-  'take-over': ({ isTakeover }) =>
+  'take-over': ({ isTakeover, isInPod }) =>
     isTakeover &&
     warn(
       'it was started with --take-over, so a restart on an old copy would take over again',
-      'konor up # without --take-over',
+      isInPod
+        ? `${inChart('central: { extraArgs: [] }')}. Keep the other flags`
+        : 'konor up # without --take-over',
     ),
 
-  'open-nats': ({ nats }) => {
+  'open-nats': facts => {
+    const { nats } = facts
     if (nats?.hasTls === false)
-      return warn('it does not require TLS from NATS', setting('nats-tls-ca: /etc/konor/nats-ca.pem'))
+      return warn(
+        'it does not require TLS from NATS',
+        setting(facts, 'nats-tls-ca: /etc/konor/nats-ca.pem', 'nats: { caSecret: SECRET }'),
+      )
     return (
       nats?.hasCredentials === false &&
-      warn('NATS accepts central without credentials', setting('nats-creds: /etc/konor/nats.creds'))
+      warn(
+        'NATS accepts central without credentials',
+        setting(facts, 'nats-creds: /etc/konor/nats.creds', 'nats: { credsSecret: SECRET }'),
+      )
     )
   },
 
@@ -146,11 +182,11 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
     return fromProblem(alert && contextOf(alert).summary, 'konor get alerts')
   },
 
-  'single-central': ({ nats }) =>
-    nats === undefined &&
+  'single-central': facts =>
+    facts.nats === undefined &&
     note(
       'no rollout, undo or kill switch is possible while this single central is down',
-      setting('journal: nats://HOST:4222'),
+      `${setting(facts, 'journal: nats://HOST:4222', "replicas: 3, clusterKeySecret: SECRET, nats: { url: 'nats://HOST:4222' }")}, after you migrate the journal`,
     ),
 
   'no-schema': ({ view }) =>
@@ -160,8 +196,9 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
       'schema: /PATH/schema # in the spec of a Namespace',
     ),
 
-  'no-audit-log': ({ hasAuditLog }) =>
-    !hasAuditLog && note('no audit log file is written', setting('audit-log: /var/lib/konor/audit.jsonl')),
+  'no-audit-log': facts =>
+    !facts.hasAuditLog &&
+    note('no audit log file is written', setting(facts, `audit-log: ${join(facts.dataDir, 'audit.jsonl')}`)),
 
   'no-scrape': ({ unscrapedMs }) =>
     unscrapedMs > SCRAPE_GAP_MS_MAX &&
@@ -170,16 +207,20 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
       'job_name: konorkestra # in the scrape_configs of Prometheus',
     ),
 
-  'no-dns-name': ({ hasDnsName }) =>
-    !hasDnsName &&
-    note('join tokens contain an IP address, so central cannot move', setting('advertise: HOST:7601')),
+  'no-dns-name': facts =>
+    !facts.hasDnsName &&
+    note(
+      'join tokens contain an IP address, so central cannot move',
+      setting(facts, 'advertise: HOST:7601', "advertise: 'HOST:7601'"),
+    ),
 
-  'no-retention': ({ hasRetention }) =>
-    !hasRetention &&
-    note('the whole history is kept, so the disk use only grows', setting('keep-history: 400d')),
+  'no-retention': facts =>
+    !facts.hasRetention &&
+    note('the whole history is kept, so the disk use only grows', setting(facts, 'keep-history: 400d')),
 
-  'no-label': ({ hasLabel }) =>
-    !hasLabel && note('the web UI does not name the environment', setting('label: production=crimson')),
+  'no-label': facts =>
+    !facts.hasLabel &&
+    note('the web UI does not name the environment', setting(facts, 'label: production=crimson')),
 }
 
 function fromProblem(summary: string | undefined, fix: string): Verdict | undefined {

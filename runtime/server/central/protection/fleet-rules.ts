@@ -12,6 +12,7 @@ import { formatNames } from '../../../lib/text/format-names.ts'
 import { gapsOf, hasEmptyStart, isStalled } from './forecast-rollout.ts'
 import type { GroupFacts, GroupRule, Verdict } from './group-facts.ts'
 import { acceptLine, hasProcesses } from './process-rules.ts'
+import { tokenFix } from './token-fix.ts'
 
 const NAMES_MAX = 3
 
@@ -21,13 +22,14 @@ export const FLEET_RULES = {
     return groups.flatMap(name => facts.upstreamVerdict(name, durationMs(soak) > 0) ?? [])
   },
 
-  'one-node': ({ group, online, services, isUpstream }) => {
+  'one-node': facts => {
+    const { online, services, isUpstream } = facts
     const hasCanaryPod = services.some(({ reports }) => reports.some(({ canary }) => canary !== undefined))
     if (online.length !== 1 || services.length === 0 || isUpstream || hasCanaryPod) return undefined
     return {
       level: 'warn',
       text: 'the group has one node, so a change reaches all users at once, and refusals only warn',
-      fix: `konor token create ${group.name}`,
+      fix: tokenFix(facts),
     }
   },
 
@@ -64,7 +66,7 @@ export function judgeUpstream(upstream: GroupFacts, hasSoak: boolean): Verdict |
   const { view, online } = upstream
   const [gaps, nodes] = [gapsOf(upstream), groupNamed(view, name)?.nodes ?? 0]
   const lacking = new Set(gaps.flatMap(gap => gap.nodes)).size
-  const fix = nodes === 0 ? `konor token create ${name}` : `konor doctor ${name}`
+  const fix = nodes === 0 ? tokenFix(upstream) : `konor doctor ${name}`
   const fail = (cause: string): Verdict => ({
     level: 'fail',
     text: `${name} ${cause}, so shared changes never pass it`,

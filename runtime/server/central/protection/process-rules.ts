@@ -10,6 +10,7 @@ import { gapsOf, isStalled } from './forecast-rollout.ts'
 import { type Fleet, type GroupFacts, type GroupRule, quotedName, type Verdict } from './group-facts.ts'
 import { requestJudgeOf } from './policy-rules.ts'
 import { listedServices, type Service, type ServiceReport } from './evidence.ts'
+import { tokenFix } from './token-fix.ts'
 
 const NAMES_MAX = 3
 
@@ -126,14 +127,14 @@ export const PROCESS_RULES = {
   },
 } satisfies Partial<Record<GroupCode, GroupRule>>
 
-function withoutNodes({ view, group: { name } }: GroupFacts): Verdict {
+function withoutNodes({ view, group }: GroupFacts): Verdict {
   const drained = view
-    .listBelow(`sub/${name}/`)
+    .listBelow(`sub/${group.name}/`)
     .find(one => isInState(one, 'draining') && !contextOf(one).offline)
   return {
     level: 'fail',
     text: `the group has ${drained ? 'only drained nodes online' : 'no online node'}, so nothing tests a change`,
-    fix: drained ? `konor node undrain ${contextOf(drained).node}` : `konor token create ${name}`,
+    fix: drained ? `konor node undrain ${contextOf(drained).node}` : tokenFix({ view, group }),
   }
 }
 

@@ -48,6 +48,15 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 {{- $dir -}}
 {{- end -}}
 
+{{/* The default is a subdirectory, because the kubelet sets the mode of the volume's root. */}}
+{{- define "konor.dataDir" -}}
+{{- .Values.central.dataDir | default (include "konor.dataFlag" .Values.central.extraArgs) | default "/data/central" -}}
+{{- end -}}
+
+{{- define "konor.backupClaim" -}}
+{{- .Values.backup.existingClaim | default (printf "%s-backups" (include "konor.name" .)) -}}
+{{- end -}}
+
 {{- define "konor.anyHost" -}}
 {{- if .Values.ipv6 }}[::]{{ else }}0.0.0.0{{ end -}}
 {{- end -}}

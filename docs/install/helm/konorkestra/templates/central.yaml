@@ -2,7 +2,7 @@
 {{- $central := .Values.central }}
 {{- $name := include "konor.name" . }}
 {{- $scheme := include "konor.scheme" . }}
-{{- $secrets := dict "cluster" $central.clusterKeySecret "nats" $central.nats.credsSecret "nats-ca" $central.nats.caSecret "nats-password" $central.nats.passwordSecret "nats-nkey" $central.nats.nkeySecret "nats-tls" $central.nats.tlsSecret "tls" $central.tlsSecret }}
+{{- $secrets := dict "cluster" $central.clusterKeySecret "nats" $central.nats.credsSecret "nats-ca" $central.nats.caSecret "nats-password" $central.nats.passwordSecret "nats-nkey" $central.nats.nkeySecret "nats-tls" $central.nats.tlsSecret "tls" $central.tlsSecret "receivers" $central.receiversSecret }}
 {{- if and (gt (int $central.replicas) 1) (not $central.nats.url) }}
 {{- fail "central.replicas above 1 needs central.nats.url: a high availability cluster stores its journal in NATS JetStream" }}
 {{- end }}
@@ -22,6 +22,19 @@
 {{- if not (regexMatch "^((nats|tls)://[^\\s,@]+(,(nats|tls)://[^\\s,@]+)*)?$" ($central.nats.url | default "")) }}
 {{- fail "central.nats.url must be nats://HOST:PORT[,…] without credentials: use central.nats.passwordSecret" }}
 {{- end }}
+{{- /* A flag of the chart would override these settings, or their files would be missing from the pod. */}}
+{{- $valueFor := dict "data" "dataDir" "advertise" "advertise" "tls-cert" "tlsSecret" "tls-key" "tlsSecret" "alert-receivers" "receiversSecret" "journal" "nats.url" "cluster-key" "clusterKeySecret" "nats-creds" "nats.credsSecret" "nats-tls-ca" "nats.caSecret" }}
+{{- range $setting, $_ := $central.settings }}
+{{- if hasKey $valueFor $setting }}
+{{- fail (printf "central.settings cannot set %s: use central.%s" $setting (get $valueFor $setting)) }}
+{{- else if has $setting (list "http" "link" "gossip" "insecure-http") }}
+{{- fail (printf "central.settings cannot set %s: the chart configures central's listeners" $setting) }}
+{{- end }}
+{{- end }}
+{{- $podAnnotations := $central.podAnnotations }}
+{{- with $central.settings }}
+{{- $podAnnotations = merge (dict "konorkestra/settings" (toJson . | sha256sum)) $podAnnotations }}
+{{- end }}
 {{- $extraEnv := dict }}
 {{- range $central.extraEnv }}
 {{- $_ := set $extraEnv .name true }}
@@ -30,8 +43,7 @@
 {{- if and $central.dataDir (or $givenDir (hasKey $extraEnv "KONOR_DATA")) }}
 {{- fail "central.dataDir conflicts with --data in central.extraArgs or KONOR_DATA in central.extraEnv: set only central.dataDir" }}
 {{- end }}
-{{- /* The default is a subdirectory, because the kubelet sets the mode of the volume's root. */}}
-{{- $dataDir := $central.dataDir | default $givenDir | default "/data/central" }}
+{{- $dataDir := include "konor.dataDir" . }}
 {{- $dirInUse := dig "metadata" "annotations" "konorkestra/data-dir" "" (lookup "apps/v1" "StatefulSet" .Release.Namespace $name) }}
 {{- if and $dirInUse (ne $dirInUse $dataDir) (not $central.dataDir) }}
 {{- fail (printf "this upgrade would change central's data directory from %s: set central.dataDir=%s" $dirInUse $dirInUse) }}
@@ -55,7 +67,7 @@ spec:
   template:
     metadata:
       labels: {{- include "konor.labels" (list . "central") | nindent 8 }}
-      annotations: {{ toJson $central.podAnnotations }}
+      annotations: {{ toJson $podAnnotations }}
     spec:
       {{- include "konor.pod" (list . $central) | nindent 6 }}
       terminationGracePeriodSeconds: 60
@@ -110,6 +122,12 @@ spec:
             {{- if $central.nats.caSecret }}
             - --nats-tls-ca=/etc/konor/nats-ca/ca.crt
             {{- end }}
+            {{- if $central.receiversSecret }}
+            - --alert-receivers=/etc/konor/receivers/receivers.yaml
+            {{- end }}
+            {{- if $central.settings }}
+            - --config=/etc/konor/settings/konor.yaml
+            {{- end }}
             {{- range $central.extraArgs }}
             - {{ quote . }}
             {{- end }}
@@ -155,6 +173,13 @@ spec:
             - { name: {{ $volume }}, mountPath: /etc/konor/{{ $volume }}, readOnly: true }
             {{- end }}
             {{- end }}
+            {{- if $central.settings }}
+            - { name: settings, mountPath: /etc/konor/settings, readOnly: true }
+            {{- end }}
+            {{- if (.Values.backup).schedule }}
+            # For `konor restore`. This mount also binds the claim in central's zone.
+            - { name: backups, mountPath: /backups }
+            {{- end }}
             {{- range $central.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
@@ -164,6 +189,12 @@ spec:
         {{- if $secret }}
         - { name: {{ $volume }}, secret: { secretName: {{ quote $secret }}, defaultMode: 288 } } # 0440
         {{- end }}
+        {{- end }}
+        {{- if $central.settings }}
+        - { name: settings, configMap: { name: {{ $name }}-settings } }
+        {{- end }}
+        {{- if (.Values.backup).schedule }}
+        - { name: backups, persistentVolumeClaim: { claimName: {{ include "konor.backupClaim" . | quote }} } }
         {{- end }}
         {{- range $central.extraVolumes }}
         - {{ toJson . }}
@@ -177,6 +208,17 @@ spec:
         {{- with $central.storage.className }}
         storageClassName: {{ quote . }}
         {{- end }}
+{{- with $central.settings }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-settings
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- include "konor.labels" (list $ "central") | nindent 4 }}
+data:
+  konor.yaml: {{ dict "up" . | toYaml | quote }}
+{{- end }}
 {{- if gt (int $central.replicas) 1 }}
 ---
 # A single central has no budget, because it would either allow every eviction or block every node drain.
