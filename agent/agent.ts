@@ -92,7 +92,8 @@ export interface RunningAgent {
   readonly node: string
   readonly socketPath: string
   /** The view that local processes get, for embedded use, and each group's status, for metrics. */
-  readonly groups: GroupService & Pick<GroupHost, 'groups' | 'report' | 'programs' | 'listedProcesses'>
+  readonly groups: GroupService &
+    Pick<GroupHost, 'groups' | 'report' | 'programs' | 'lacksFirstRevision' | 'listedProcesses'>
   readonly link: CentralLinkStatus
   /** Set with `isContainer`. */
   readonly container: Pick<Container, 'stopRequested' | 'failed'> | undefined

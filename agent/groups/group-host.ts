@@ -227,6 +227,12 @@ export class GroupHost implements GroupService {
     return state?.desire && !state.isFromPeer ? (state.desire.processes ?? []) : undefined
   }
 
+  /** Whether the group has a committed revision, and this node serves none yet. */
+  lacksFirstRevision(group: string): boolean {
+    const state = this.#runtimes.get(group)?.state
+    return Boolean(state?.desire?.committed) && this.state(group) === undefined
+  }
+
   /** Whether a process has lost its connection, and that is not counted as a crash yet. */
   hasLostConnection(group: string): boolean {
     return [...(this.#runtimes.get(group)?.state.crashes.values() ?? [])].some(

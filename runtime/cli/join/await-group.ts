@@ -8,6 +8,8 @@ import type { LastJoin } from './node-directory.ts'
 const FIRST_JOIN_MS = 60_000
 /** How long a node with stored values waits for central. Any other node then prints why it waits. */
 const GRACE_MS = 2_000
+/** How long a new node waits for the committed revision. The wrapper then waits, and prints why. */
+const FIRST_REVISION_MS = 10_000
 const POLL_MS = 10
 
 export interface GroupWait {
@@ -34,7 +36,10 @@ export async function awaitGroup(wait: GroupWait): Promise<LastJoin | undefined>
     if (rejection !== undefined) throw rejection
     const group = groupOf(wait)
     const processes = agent.groups.listedProcesses(group)
-    if (processes !== undefined) return { node: agent.node, group, processes }
+    if (processes !== undefined) {
+      await awaitFirstRevision(wait, group)
+      return stop.aborted ? undefined : { node: agent.node, group, processes }
+    }
     const waitedMs = clock.monotonicMs() - beganMs
     if (waitedMs >= Math.min(GRACE_MS, timeoutMs) && agent.groups.state(group) !== undefined) {
       print('central has not responded: starting with the stored values')
@@ -53,6 +58,13 @@ export async function awaitGroup(wait: GroupWait): Promise<LastJoin | undefined>
     await new Promise<void>(next => clock.startTimer(POLL_MS, next))
   }
   return undefined
+}
+
+/** A wrapper that connects earlier receives that revision as a change, so a failed start would reject it. */
+async function awaitFirstRevision({ agent, stop, clock }: GroupWait, group: string): Promise<void> {
+  const endMs = clock.monotonicMs() + FIRST_REVISION_MS
+  while (agent.groups.lacksFirstRevision(group) && !stop.aborted && clock.monotonicMs() < endMs)
+    await new Promise<void>(next => clock.startTimer(POLL_MS, next))
 }
 
 /** Returns an empty name while only central knows the group, as for a token that has only labels. */
