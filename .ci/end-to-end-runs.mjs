@@ -49,6 +49,7 @@ const TESTS = [
   ['browser', 'simulations/browser/pages'],
   ['single-file', 'runtime/cli/install/single-file'],
   ['chart', 'simulations/end-to-end/helm-chart'],
+  ['chart', 'simulations/end-to-end/chart-production'],
   ['provider', 'runtime/go/terraform', 'all four resources are created*'],
   [
     'konta',

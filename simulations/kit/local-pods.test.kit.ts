@@ -37,6 +37,7 @@ export interface PodSpec {
     readonly name: string
     readonly hostPath?: { readonly path: string }
     readonly secret?: { readonly secretName: string }
+    readonly configMap?: { readonly name: string }
   }[]
 }
 
@@ -68,6 +69,7 @@ const LONG = { timeoutMs: 120_000 }
 export class LocalPods {
   /** Secret → key → content. */
   readonly secrets = new Map<string, Readonly<Record<string, string>>>()
+  readonly configMaps = new Map<string, Readonly<Record<string, string>>>()
   readonly #t: TeardownContext
   readonly #folder: string
   readonly #ports: ReadonlyMap<string, number>
@@ -168,10 +170,11 @@ export class LocalPods {
   }
 
   #volume(pod: string, { volumes = [] }: PodSpec, name: string): string {
-    const { hostPath, secret } = volumes.find(one => one.name === name) ?? {}
+    const { hostPath, secret, configMap } = volumes.find(one => one.name === name) ?? {}
     const folder = join(this.#folder, hostPath?.path ?? join(pod, name))
     mkdirSync(folder, { recursive: true })
-    for (const [key, content] of Object.entries(this.secrets.get(secret?.secretName ?? '') ?? {}))
+    const files = this.secrets.get(secret?.secretName ?? '') ?? this.configMaps.get(configMap?.name ?? '')
+    for (const [key, content] of Object.entries(files ?? {}))
       writeFileSync(join(folder, key), content, { mode: 0o640 })
     return folder
   }

@@ -57,6 +57,25 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 {{- .Values.backup.existingClaim | default (printf "%s-backups" (include "konor.name" .)) -}}
 {{- end -}}
 
+{{/*
+Not empty if an upgrade must skip a namespace, because it is missing or terminating. Argument: (list $ NAMESPACE).
+Without a cluster, `lookup` does not find the release's own StatefulSets either, and the chart skips nothing.
+A live namespace has a default ServiceAccount, so an ordinary upgrade needs no right to read namespaces.
+*/}}
+{{- define "konor.isGone" -}}
+{{- $root := index . 0 -}}
+{{- $namespace := index . 1 -}}
+{{- $home := $root.Release.Namespace -}}
+{{- $name := include "konor.name" $root -}}
+{{- if and $root.Release.IsUpgrade (ne $namespace $home) -}}
+{{- if or (lookup "apps/v1" "StatefulSet" $home $name) (lookup "apps/v1" "StatefulSet" $home (printf "%s-sync" $name)) -}}
+{{- if not (lookup "v1" "ServiceAccount" $namespace "default") -}}
+{{- if ne (dig "status" "phase" "" (lookup "v1" "Namespace" "" $namespace)) "Active" }}true{{ end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "konor.anyHost" -}}
 {{- if .Values.ipv6 }}[::]{{ else }}0.0.0.0{{ end -}}
 {{- end -}}

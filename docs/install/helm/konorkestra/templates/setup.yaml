@@ -78,6 +78,7 @@ spec:
 {{- range $kind, $entries := $wanted }}
 {{- range $entries }}
 {{- $namespace := .namespace | default $home }}
+{{- if include "konor.isGone" (list $ $namespace) }}{{ continue }}{{ end }}
 {{- $_ := set $plan $kind (append (get $plan $kind) (merge (dict "namespace" $namespace) .)) }}
 {{- /* Unlike POST, a server-side apply lets RBAC limit `create` to a name. */}}
 {{- $_ := set $rules $namespace (append (get $rules $namespace | default list) (dict "resources" (list "secrets") "verbs" (list "get" "create" "patch") "resourceNames" (list .secret))) }}
@@ -85,7 +86,7 @@ spec:
 {{- end }}
 {{- range $sync.bindings }}
 {{- $_ := set $plan "bindings" (append $plan.bindings (pick . "group" "namespace" "configMap" "follow")) }}
-{{- if .follow }}
+{{- if and .follow (not (include "konor.isGone" (list $ .namespace))) }}
 {{- $_ := set $rules .namespace (append (get $rules .namespace | default list) (dict "resources" (list "configmaps") "verbs" (list "get") "resourceNames" (list .configMap))) }}
 {{- end }}
 {{- end }}

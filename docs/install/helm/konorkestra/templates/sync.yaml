@@ -12,7 +12,9 @@
 {{- end }}
 {{- range $sync.bindings }}
 {{- if .canary }}{{ $anyCanary = true }}{{ end }}
+{{- if not (include "konor.isGone" (list $ .namespace)) }}
 {{- $_ := set $namespaces .namespace (append (get $namespaces .namespace | default list) .) }}
+{{- end }}
 {{- end }}
 apiVersion: v1
 kind: ServiceAccount
@@ -74,6 +76,7 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }} }
 subjects: [{ kind: ServiceAccount, name: {{ $name }}, namespace: {{ quote $.Release.Namespace }} }]
 {{- end }}
 {{- range $sync.bindings }}
+{{- if hasKey $namespaces .namespace }}
 ---
 # The parameter of the admission policy. It has no permissions, and kube-sync writes its annotations.
 apiVersion: v1
@@ -83,6 +86,7 @@ metadata:
   namespace: {{ quote .namespace }}
   labels: {{- $labels | nindent 4 }}
 automountServiceAccountToken: false
+{{- end }}
 {{- end }}
 ---
 apiVersion: v1
