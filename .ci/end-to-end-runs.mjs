@@ -50,6 +50,7 @@ const TESTS = [
   ['single-file', 'runtime/cli/install/single-file'],
   ['chart', 'simulations/end-to-end/helm-chart'],
   ['chart', 'simulations/end-to-end/chart-production'],
+  ['chart', 'simulations/end-to-end/helm-setup'],
   ['provider', 'runtime/go/terraform', 'all four resources are created*'],
   [
     'konta',

@@ -30,24 +30,30 @@ export interface KubeResponse extends KubeObject {
 }
 
 /**
- * Calls the API. `PATCH` takes a JSON patch. Resolves with undefined if the object is missing, already exists or has
- * changed meanwhile. Throws `KONOR_KUBE_REFUSED` and `KONOR_KUBE_UNAVAILABLE`, with the HTTP `status` in the details.
+ * Calls the API. `PATCH` takes a JSON patch, or an object for a server-side apply. Resolves with undefined if the
+ * object is missing, already exists or has changed meanwhile.
+ * Throws `KONOR_KUBE_REFUSED` and `KONOR_KUBE_UNAVAILABLE`, with the HTTP `status` in the details.
  */
 export type KubeApi = (method: string, path: string, body?: object) => Promise<KubeResponse | undefined>
 
-type Transport = (options: RequestOptions) => ClientRequest
+export type Transport = (options: RequestOptions) => ClientRequest
+
+/** Sends requests as the pod's service account. Returns undefined outside a pod. */
+export function podTransport(): Transport | undefined {
+  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, KUBECONFIG } = process.env
+  if (KUBECONFIG || !host || !existsSync(`${SERVICE_ACCOUNT}/token`)) return undefined
+  // The kubelet rotates these files.
+  const read = (name: string): string => readFileSync(join(SERVICE_ACCOUNT, name), 'utf8')
+  return options => {
+    const headers = { ...(options.headers as object), authorization: `Bearer ${read('token').trim()}` }
+    return requestOverTls({ ...options, host, port, headers, ca: read('ca.crt') })
+  }
+}
 
 /** Uses the pod's service account. Elsewhere it uses `kubectl proxy`, which supports every kind of kubeconfig. */
 export async function openKubeApi(signal: AbortSignal, clock: Clock): Promise<KubeApi> {
-  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port, KUBECONFIG } = process.env
-  if (!KUBECONFIG && host && existsSync(`${SERVICE_ACCOUNT}/token`)) {
-    // The kubelet rotates these files.
-    const read = (name: string): string => readFileSync(join(SERVICE_ACCOUNT, name), 'utf8')
-    return apiOver(clock, options => {
-      const headers = { ...(options.headers as object), authorization: `Bearer ${read('token').trim()}` }
-      return requestOverTls({ ...options, host, port, headers, ca: read('ca.crt') })
-    })
-  }
+  const inPod = podTransport()
+  if (inPod !== undefined) return apiOver(clock, inPod)
   let socketPath = await startProxy(signal)
   let restarting: Promise<string> | undefined
   const api = apiOver(clock, options => request({ ...options, socketPath }))
@@ -95,7 +101,7 @@ export function apiOver(clock: Clock, transport: Transport): KubeApi {
       return undefined
     if (status < 300 && response !== undefined) return response
     // An admission webhook may quote the Secret that it denies.
-    const why = path.endsWith('/secrets') ? response?.reason : response?.message
+    const why = !isRead && /\/secrets(\/|$)/.test(path) ? response?.reason : response?.message
     const error = new KonorError(
       !isRead && REFUSALS.has(status) ? 'KONOR_KUBE_REFUSED' : 'KONOR_KUBE_UNAVAILABLE',
       `${what} failed: ${why ?? `HTTP status ${status}`}`,
@@ -123,9 +129,10 @@ async function exchange(
   body: object | undefined,
 ): Promise<{ status: number; text: string; retryAfter: string | undefined }> {
   const json = body === undefined ? '' : JSON.stringify(body)
+  const patchType = Array.isArray(body) ? 'application/json-patch+json' : 'application/apply-patch+yaml'
   const headers = {
     'user-agent': MANAGER,
-    'content-type': method === 'PATCH' ? 'application/json-patch+json' : 'application/json',
+    'content-type': method === 'PATCH' ? patchType : 'application/json',
     'content-length': Buffer.byteLength(json),
     // Only the names of the copies are needed, and each can have 1 MiB of data.
     accept: `application/json${path.includes('/configmaps?labelSelector=') ? ';as=PartialObjectMetadataList;g=meta.k8s.io;v=v1' : ''}`,

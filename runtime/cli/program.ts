@@ -26,6 +26,7 @@ import { declareInit } from './commands/init.ts'
 import { declareJob } from './commands/job.ts'
 import { declareJournal } from './commands/journal.ts'
 import { declareKey } from './commands/key.ts'
+import { declareKubeSetup } from './commands/kube-setup.ts'
 import { declareKubeSync } from './commands/kube-sync.ts'
 import { declareLogin, declareLogout } from './commands/login.ts'
 import { declareNode } from './commands/node.ts'
@@ -91,6 +92,7 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly DeclareCliCommand[]>> = {
     declareBackup,
     declareJournal,
     declareReplay,
+    declareKubeSetup,
   ],
   'Other commands:': [
     declareContext,

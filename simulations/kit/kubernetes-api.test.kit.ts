@@ -40,11 +40,12 @@ export async function startKubernetes(
   t: TeardownContext,
   definitions: readonly object[],
   controllers: readonly string[] = [],
+  flags: Flags = {},
 ): Promise<KubernetesApi> {
-  const start: Start = (name, flags) => new ChildProgram(t, findProgram(name) ?? name, flagsOf(flags))
+  const start: Start = (name, own) => new ChildProgram(t, findProgram(name) ?? name, flagsOf(own))
   const { server, url, token, kubeconfig } = await startApiServer(tempDir(t), start, {
     address: '127.0.0.1',
-    flags: { 'endpoint-reconciler-type': 'none', 'service-cluster-ip-range': '10.0.0.0/24' },
+    flags: { 'endpoint-reconciler-type': 'none', 'service-cluster-ip-range': '10.0.0.0/24', ...flags },
   })
   const call = callerOf(url, token)
   const isUp = () => call('GET', '/api/v1/namespaces/default').catch(() => undefined)

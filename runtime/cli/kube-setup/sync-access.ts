@@ -1,0 +1,54 @@
+import type { WhoView } from '../../core/contract/request-views.ts'
+import type { GroupView } from '../../core/contract/views.ts'
+import { groupRoute } from '../client/routes.ts'
+import { applyManifests, manifestOf } from './apply-manifests.ts'
+import { unlessRefused } from './refusals.ts'
+import type { SetupPorts } from './keep-secret.ts'
+import { invalidSetup, type SetupPlan } from './setup-plan.ts'
+
+/** Warns about each bound group that the token of `kube-sync` does not join. */
+export async function checkBindings(
+  { client, print }: SetupPorts,
+  { bindings, cluster }: SetupPlan,
+): Promise<void> {
+  if (cluster === undefined) return
+  for (const name of new Set(bindings.map(({ group }) => group))) {
+    const group = await unlessRefused('KONOR_ENGINE_NOT_FOUND', client.get<GroupView>(groupRoute(name)))
+    if (group?.selector?.labels['cluster'] !== cluster)
+      print(`warning: kube-sync cannot join ${name}: declare that Group with nodes: { cluster: ${cluster} }`)
+  }
+}
+
+/**
+ * Makes the key of `kube-sync` an editor of each followed path, with a nested Namespace that inherits everything else.
+ * It declares no top-level Namespace, because that would decide the access and the approvals of other users.
+ */
+export async function grantFollowedPaths(
+  ports: SetupPorts,
+  { bindings, team }: SetupPlan,
+  { roles, elsewhere }: WhoView,
+): Promise<void> {
+  const namespaces = await ports.client.list<{ readonly name: string }>('/api/v1/namespaces')
+  if (elsewhere !== 'none')
+    ports.print(
+      'warning: the key of kube-sync may change every path outside a Namespace. --strict-access prevents that.',
+    )
+  for (const { follow: path } of bindings) {
+    if (path === undefined) continue
+    const nearest = namespaces
+      .map(({ name }) => name)
+      .filter(name => name === '/' || `${path}/`.startsWith(`${name}/`))
+      .toSorted((one, other) => other.length - one.length)[0]
+    const role = nearest === undefined ? elsewhere : roles.find(one => one.path === nearest)?.role
+    if (role === 'editor' || role === 'publisher' || role === 'admin') continue
+    if (nearest === undefined || nearest === path)
+      throw invalidSetup(
+        `the key of kube-sync may not change ${path}`,
+        `In setup.manifests, declare a Namespace at ${path} with roles: { editor: [${team}] }.`,
+      )
+    ports.print(`declaring the Namespace ${path}, in which the team ${team} is an editor`)
+    await applyManifests(ports, [
+      manifestOf('sync.bindings', 'Namespace', path, { roles: { editor: [team] } }),
+    ])
+  }
+}
