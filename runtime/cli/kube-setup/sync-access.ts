@@ -28,17 +28,13 @@ export async function grantFollowedPaths(
   { bindings, team }: SetupPlan,
   { roles, elsewhere }: WhoView,
 ): Promise<void> {
-  const namespaces = await ports.client.list<{ readonly name: string }>('/api/v1/namespaces')
   if (elsewhere !== 'none')
     ports.print(
       'warning: the key of kube-sync may change every path outside a Namespace. --strict-access prevents that.',
     )
   for (const { follow: path } of bindings) {
     if (path === undefined) continue
-    const nearest = namespaces
-      .map(({ name }) => name)
-      .filter(name => name === '/' || `${path}/`.startsWith(`${name}/`))
-      .toSorted((one, other) => other.length - one.length)[0]
+    const nearest = await nearestNamespace(ports, path)
     const role = nearest === undefined ? elsewhere : roles.find(one => one.path === nearest)?.role
     if (role === 'editor' || role === 'publisher' || role === 'admin') continue
     if (nearest === undefined || nearest === path)
@@ -51,4 +47,16 @@ export async function grantFollowedPaths(
       manifestOf('sync.bindings', 'Namespace', path, { roles: { editor: [team] } }),
     ])
   }
+}
+
+async function nearestNamespace({ client }: SetupPorts, path: string): Promise<string | undefined> {
+  for (let at = path; at !== ''; at = at.slice(0, at.lastIndexOf('/')))
+    if (
+      await unlessRefused(
+        'KONOR_ENGINE_NOT_FOUND',
+        client.get(`/api/v1/namespaces/${encodeURIComponent(at)}`),
+      )
+    )
+      return at
+  return undefined
 }
