@@ -152,7 +152,7 @@ test.serial(
   },
 )
 
-test('--keep adds a backup with all keys, and deletes only older backups of the same cluster', async t => {
+test('konor backup --keep adds a backup with all keys, and deletes only older backups of the same cluster', async t => {
   const { home, data, shell } = await prepare(t)
   const cluster = readFileSync(join(data, 'cluster.id'), 'utf8').trim()
   const named = (owner: string, days: number) =>

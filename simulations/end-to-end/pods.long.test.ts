@@ -45,8 +45,8 @@ test.after.always(async () => {
   for (const one of teardowns) await one()
 })
 
-/** Installs the chart in a namespace of its own and declares the group `shop`, as the guide does. */
-async function installIn(t: { teardown(one: () => Promise<void>): void }, namespace: string) {
+/** Runs `kubectl`, `helm` and central's `konor` in one namespace. */
+function commandsIn(namespace: string) {
   const commands = `kubectl() { command kubectl --namespace ${namespace} "$@"; }
     helm() { command helm --namespace ${namespace} "$@"; }
     konor() { kubectl exec -i konor-0 -- konor "$@"; }\n`
@@ -54,6 +54,12 @@ async function installIn(t: { teardown(one: () => Promise<void>): void }, namesp
   const json = async <Answer>(line: string) => JSON.parse(await shell(`${line} -o json`)) as Answer
   const until = (line: string) =>
     pollUntil(`\`${line}\` succeeds`, () => shell(`${line} || { sleep 2; false; }`), { timeoutMs: 300_000 })
+  return { shell, json, until }
+}
+
+/** Installs the chart in a namespace of its own and declares the group `shop`, as the guide does. */
+async function installIn(t: { teardown(one: () => Promise<void>): void }, namespace: string) {
+  const { shell, json, until } = commandsIn(namespace)
   const putToken = async (flags = '') => {
     const created = await json<{ token: string; expiresAt: string }>(
       `konor token create shop --ephemeral ${flags}`,
@@ -440,3 +446,140 @@ withPods('under kube-sync, a value that fails the requests of kept connections r
   await until(`kubectl rollout status deployment/shop ${WAIT}`)
   t.not(await shell('kubectl exec deployment/shop -- node -p process.env.GREETING'), '500\n')
 })
+
+const PRODUCTION_README = join(ROOT, 'docs/examples/production/kubernetes/README.md')
+
+/** Declares the shop for a team that keeps its ConfigMap. */
+const FOLLOWING_VALUES = `
+sync:
+  admission: true
+  bindings:
+    - group: shop
+      namespace: web
+      configMap: shop
+      follow: /shop/config
+      canary: { deployment: shop, for: 30s, scrape: 8080/metrics }
+setup:
+  enabled: true
+  manifests:
+    - apiVersion: konorkestra/v1
+      kind: Namespace
+      metadata: { path: /shop }
+      spec: { approvals: 0, roles: { admin: [shop] } }
+    - apiVersion: konorkestra/v1
+      kind: Policy
+      metadata: { name: shop, namespace: /shop }
+      spec: { uses: guarded-strict, with: { bake: 30s } }
+    - apiVersion: konorkestra/v1
+      kind: Group
+      metadata: { name: shop, namespace: /shop }
+      spec: { sets: [/shop/config], policy: shop, nodes: { cluster: konor-sync }, processes: [kube-sync] }
+`
+
+/** Starts what a team has before it installs the chart: a shop with traffic, a chat service and a certificate. */
+async function startTeam(): Promise<void> {
+  const image = `konorkestra:${/^appVersion: '?"?([^'"\s]+)/m.exec(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))?.[1]}`
+  const container = {
+    name: 'shop',
+    image,
+    command: ['node', '-e', `console.log('started with', process.env.GREETING); ${COUNTING_SHOP}`],
+    envFrom: [{ configMapRef: { name: 'shop' } }],
+    readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 2 },
+  }
+  const spec = { terminationGracePeriodSeconds: 1, containers: [container] }
+  const template = { metadata: { labels: { app: 'shop' } }, spec }
+  const chat =
+    "require('http').createServer(({ url }, response) => response.end(console.log(url))).listen(8080)"
+  const inWeb = 'kubectl --namespace web'
+  await node.shell(
+    `kubectl create namespace web; until ${inWeb} get serviceaccount default; do sleep 1; done
+    ${inWeb} create configmap shop --from-literal=GREETING=hello --save-config
+    ${inWeb} create service clusterip shop --tcp=80:8080
+    ${inWeb} apply -f -; ${inWeb} rollout status deployment/shop ${WAIT}
+    ${inWeb} run chat --image=${image} --port=8080 --expose --command -- node -e "${chat}"
+    openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 90 -keyout tls.key -out tls.crt \\
+      -subj /CN=konor -addext subjectAltName=DNS:konor.production.svc,DNS:localhost
+    cp tls.crt ca.crt; ln -s ${ROOT}/docs docs`,
+    JSON.stringify(deploymentOf('shop', { replicas: 3, template })),
+  )
+  await node.shell(`${inWeb} run client --image=${image} --command -- node -e "$(cat)"`, clientOf(false))
+}
+
+withPods(
+  'production: three commands and one helm install pass the doctor, stop a bad edit, and survive a lost volume',
+  async t => {
+    t.timeout(TEST_TIMEOUT_MS)
+    const { shell, until } = commandsIn('production')
+    t.teardown(async () => {
+      if (!t.passed)
+        t.log(
+          await shell(`kubectl get pods; konor doctor -o wide || true; command kubectl -n web describe configmap shop
+          kubectl logs -l app.kubernetes.io/instance=konor --all-containers --prefix --tail=25 || true`),
+        )
+      await shell(
+        'kubectl delete statefulset,cronjob --all; command kubectl delete namespace web --wait=false',
+      )
+    })
+    const blocks = [...readFileSync(PRODUCTION_README, 'utf8').matchAll(/```sh\n([^`]*)```/g)].map(
+      ([, block = '']) => block.replaceAll('namespace konor', 'namespace production'),
+    )
+    const documented = (part: string): string => blocks.find(block => block.includes(part)) ?? 'false'
+    const receiverAt = (path: string) => `chat: { type: slack, url: 'http://chat.web.svc:8080/${path}' }`
+    const inWeb = 'command kubectl --namespace web'
+    await startTeam()
+    await node.shell('cat > receivers.yaml', receiverAt('first'))
+    await node.shell('cat > my-values.yaml', FOLLOWING_VALUES)
+
+    const install = documented('helm install')
+    t.deepEqual(install.match(/^\w+/gm), ['kubectl', 'kubectl', 'kubectl', 'helm'])
+    await node.shell(install)
+    await until(documented('doctor --strict').trim())
+    await shell(`konor alert test; ${inWeb} logs chat | grep /first`)
+    await shell(
+      'kubectl create secret generic konor-receivers --from-file=receivers.yaml=/dev/stdin --dry-run=client -o yaml | kubectl replace -f -',
+      receiverAt('rotated'),
+    )
+
+    const edit = (greeting: string) =>
+      shell(`${inWeb} create configmap shop --from-literal=GREETING=${greeting} --dry-run=client -o yaml |
+        ${inWeb} apply -f -`)
+    const pods = `${inWeb} get pods -l app=shop -o name`
+    const before = await shell(pods)
+    const seen = shell(`timeout 10m ${inWeb.replace('command ', '')} get pods -l app=shop --watch -o name &
+      until [ -e judged ]; do sleep 1; done; kill $!`)
+    await edit('500')
+    await until(`${inWeb} describe configmap shop | grep 'canary pod .* failed 100% of [0-9]* requests'`)
+    t.log(await shell(`${inWeb} describe configmap shop`))
+    await until(`[ $(${pods} | wc -l) = 3 ]`)
+    await shell('touch judged')
+    t.is(await shell(pods), before)
+    const added = [...new Set((await seen).trimEnd().split('\n'))].filter(pod => !before.includes(pod))
+    t.regex(added.join(), /^[^,]*canary[^,]*$/)
+    t.is(await shell(`${inWeb} logs -l app=shop`), 'started with hello\n'.repeat(3))
+    await edit('hello')
+
+    await until(`konor alert test && ${inWeb} logs chat | grep /rotated`)
+    t.is(await shell("kubectl get pod konor-0 -o jsonpath='{..restartCount}'"), '0')
+    t.regex(
+      await shell(`kubectl exec konor-0 -- node -p "fs.readFileSync('/data/audit.jsonl', 'utf8')"`),
+      /"audit"/,
+    )
+
+    await shell('konor config set /vault password=correct-horse --seal --wait')
+    await node.shell(documented('backup-now'))
+    await shell(`kubectl wait job/backup-now --for=condition=complete ${WAIT}`)
+    const backup = /^\/backups\/\S+$/m.exec(await shell('kubectl logs job/backup-now'))?.[0] ?? 'none'
+    await shell(
+      `kubectl delete job backup-now; kubectl delete pvc data-konor-0 --wait=false; kubectl delete pod konor-0`,
+    )
+    await until('konor get groups')
+    await t.throwsAsync(shell('konor config get /vault/password --reveal'), { message: /NOT_FOUND/ })
+    t.true((await node.shell(`! ${documented('restore /backups').trim()} 2>&1`)).includes(backup))
+    await node.shell(`backup=${backup}\n${documented('--take-over --frozen')}`)
+    t.is(await shell('konor config get /vault/password --reveal'), 'correct-horse\n')
+    await until('konor get nodes | grep "konor-sync.*alive"')
+    await shell(`konor thaw; helm upgrade konor ${CHART} --reuse-values --wait ${WAIT}`)
+    await edit('201')
+    await until(`[ "$(${inWeb} logs -l app=shop | grep -c 201)" -ge 3 ]`)
+  },
+)

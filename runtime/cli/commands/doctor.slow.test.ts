@@ -8,6 +8,7 @@ import { manifests, startTestCentral } from '../../../simulations/kit/central.te
 import { pollUntil } from '../../../simulations/kit/poll-until.test.kit.ts'
 import { runKonor, spawnKonor } from '../../../simulations/kit/spawn-konor.test.kit.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
+import { messageHeaders, SETUP_MESSAGE } from '../../core/contract/change-message.ts'
 import type { DoctorView } from '../../core/contract/protection-views.ts'
 import type { DiffView } from '../../core/contract/views.ts'
 import { noFaults } from '../../lib/ports/fault-points.ts'
@@ -209,4 +210,14 @@ test('the fix for a group without nodes creates an ephemeral token once the grou
   t.is(await fix(), 'konor token create shop # add --ephemeral for pods and containers')
   await root('POST', 'groups/shop/tokens', { ephemeral: true })
   t.is(await fix(), 'konor token create shop --ephemeral')
+})
+
+test("root-key counts a person's jobs, and not those of the chart's setup", async t => {
+  const { root } = await startTestCentral(t)
+  const isFoundAfter = async (limit: number, headers: Readonly<Record<string, string>>) => {
+    await root('POST', 'apply', manifests(`ConfigSet /shop { entries: { limit: ${limit} } }`), headers)
+    return ((await root('GET', 'doctor')).body as DoctorView).central.some(({ code }) => code === 'root-key')
+  }
+  t.false(await isFoundAfter(1, messageHeaders(SETUP_MESSAGE)))
+  t.true(await isFoundAfter(2, {}))
 })

@@ -1,5 +1,6 @@
 import { parseAllDocuments } from 'yaml'
 import { KonorError } from '../../../actors/domain/errors/konor-error.ts'
+import { messageHeaders, SETUP_MESSAGE } from '../../core/contract/change-message.ts'
 import type { RequestView } from '../../core/contract/request-views.ts'
 import { SOURCES_MEDIA_TYPE } from '../../core/contract/rest-terms.ts'
 import type { JobView } from '../../core/contract/views.ts'
@@ -21,7 +22,8 @@ export async function applyManifests(
   if (sources.length === 0) return 'declared'
   const body = { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources }) }
   const query = { request: true, ...manifestQuery({ file: [], keepEdits: true, skipRejected: true }) }
-  const result = await client.write<JobView | RequestView>('POST', '/api/v1/apply', { body, query })
+  const headers = messageHeaders(SETUP_MESSAGE)
+  const result = await client.write<JobView | RequestView>('POST', '/api/v1/apply', { body, query, headers })
   printWarnings({ note: print }, result)
   if ('approvals' in result) {
     const { id, state } = result

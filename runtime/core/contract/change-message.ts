@@ -10,6 +10,9 @@ export function firstLineOf(message: string): string {
   return message.split('\n', 1)[0] ?? ''
 }
 
+/** The message of the jobs that `konor kube-setup` starts. */
+export const SETUP_MESSAGE = 'declared in the values of the Helm chart'
+
 /** Returns the headers for a message. Checks it first, because a proxy's error for a long header names no cause. */
 export function messageHeaders(message: string): Readonly<Record<string, string>> {
   const [subject = '', ...lines] = message.toWellFormed().trim().split(/\r?\n/)

@@ -83,7 +83,9 @@ export const CENTRAL_CODES = {
   certificate: { warn: 'A TLS certificate of the API or of NATS expires soon.' },
   'low-disk': { warn: 'The data disk is nearly full.' },
   'open-access': { warn: 'Central runs without `--strict-access`.' },
-  'root-key': { warn: "The root key started most of the last week's newest 20 jobs." },
+  'root-key': {
+    warn: "The root key started most of the last week's newest 20 jobs. Those of the Helm chart's setup do not count.",
+  },
   'plain-secret': { warn: 'A value looks like a secret, and is not sealed.' },
   frozen: { warn: 'The cluster is frozen.' },
   'take-over': { warn: 'Central was started with `--take-over`.' },

@@ -1,6 +1,7 @@
 // Judges the items of the production checklist that central can know.
 
 import { join } from 'node:path'
+import { SETUP_MESSAGE } from '../../../core/contract/change-message.ts'
 import type { CentralCode } from '../../../core/contract/protection-codes.ts'
 import { declaredDocuments, isStrict } from '../../../core/governance/access.ts'
 import { isRootKey } from '../../../core/governance/user.ts'
@@ -123,6 +124,8 @@ export const CENTRAL_RULES: Readonly<Record<CentralCode, CentralRule>> = {
       .list('job')
       .map(record => contextOf(record))
       .filter(({ by, createdAtMs }) => by !== 'system' && wallMs - createdAtMs < WEEK_MS)
+      // The chart's setup runs before any other key exists, and no person could run it with their own.
+      .filter(({ message }) => message !== SETUP_MESSAGE)
       .sort((one, other) => other.createdSeq - one.createdSeq)
       .slice(0, RECENT_JOBS_MAX)
     const byRoot = recent.filter(
