@@ -57,6 +57,9 @@ export type RequestCounting = (typeof REQUEST_COUNTING)[number]
 export const CANARY_STATES = ['ready', 'judged'] as const
 export type CanaryState = (typeof CANARY_STATES)[number]
 
+/** The limit for `withoutAdmission`. */
+export const BINDING_NAME_LENGTH_MAX = 256
+
 /**
  * How the program of `konor run` loads a change:
  * - `restart`: it restarts.
@@ -143,6 +146,8 @@ export interface ProcessReport {
   readonly idle?: true
   /** A paused workload keeps the active mitigation from its pods. Releases up to 0.8.0 omit it. */
   readonly paused?: true
+  /** `NAMESPACE/NAME` of a followed ConfigMap that no admission policy serves. Releases up to 0.8.0 omit it. */
+  readonly withoutAdmission?: string
   /** The agent has flagged the process name: since this change, its requests are clearly worse than before. */
   readonly failingSince?: Revision
   /** When those requests began to fail, by the agent's clock. Older agents omit it. */

@@ -326,7 +326,7 @@ export class GroupHost implements GroupService {
 
   status(
     registration: Registration,
-    { state, said, unhealthy, drifted, blocked, canary, idle, paused }: ProgramStatus,
+    { state, said, unhealthy, drifted, blocked, canary, idle, paused, withoutAdmission }: ProgramStatus,
   ): void {
     const status = {
       state,
@@ -339,6 +339,7 @@ export class GroupHost implements GroupService {
       ...(blocked && { blocked }),
       ...(idle && { idle }),
       ...(paused && { paused }),
+      ...(withoutAdmission && { withoutAdmission }),
     }
     this.#runtimes.get(registration.group)?.dispatch({ type: 'STATUS', registration, status })
   }

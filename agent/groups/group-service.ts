@@ -83,6 +83,7 @@ export interface ProgramStatus {
   /** As in `ProcessReport`. */
   readonly idle?: true
   readonly paused?: true | undefined
+  readonly withoutAdmission?: string
   readonly canary?: CanaryState
   /** The paths of its managed files that another writer changed. Never empty. */
   readonly drifted?: readonly string[] | undefined

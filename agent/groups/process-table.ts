@@ -420,6 +420,7 @@ function reportOf(one: ConnectedInstance | MissingProcess): ProcessReport {
     ...(status?.canary && { canary: status.canary }),
     ...(status?.idle && { idle: status.idle }),
     ...(status?.paused && { paused: status.paused }),
+    ...(status?.withoutAdmission && { withoutAdmission: status.withoutAdmission }),
     ...(one.state !== 'gone' && one.restartRequired && { restartRequired: one.restartRequired }),
     ...traitsOf(one),
   }

@@ -17,6 +17,7 @@ export type Settings = Readonly<Record<string, string>>
 export function settingsOf(copy: Copy, isStored: boolean, workloads: readonly KubeObject[]): Settings {
   const { kind, content, passed, withheld = [] } = copy
   if (!isStored) return { [kind]: copy.original, ...keptSetting(copy, workloads) }
+  if (copy.isFollowed) return { [kind]: copy.name, ...keptSetting(copy, workloads) }
   const copied = new Set(Object.keys({ ...content.data, ...content.binaryData }))
   const keys = [...copied, ...withheld].sort().join()
   const except = workloads

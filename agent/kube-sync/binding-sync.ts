@@ -73,6 +73,8 @@ export function blockerFrom(thrown: unknown): Blocker {
 /** Moves the workloads of one binding toward a revision. Every write can be repeated. */
 export class BindingSync {
   readonly binding: Binding
+  /** Whether the last pass that could check found no admission policy. */
+  lacksPolicy = false
   readonly #namespace: NamespaceApi
   readonly #copies: StoredCopies
   readonly #admission: Admission
@@ -118,6 +120,7 @@ export class BindingSync {
 
   async #read({ snapshot, committedRevision, formerKeys }: Delivery): Promise<Reading> {
     await this.#admission.read(snapshot.activation)
+    this.lacksPolicy = this.#admission.state === 'absent'
     const all = await this.#namespace.list(['Deployment', 'StatefulSet', 'DaemonSet'])
     const stored = await this.#copies.list()
     const consumers = [...all, ...this.#admission.jobs]
@@ -144,7 +147,7 @@ export class BindingSync {
     const [active, held, empty] = [having('running'), having('held'), having('empty')]
     const outdated = active.filter(one => !isCurrent(one))
     const state = { workloads, stored, pods, isCurrent, isMitigation, activation: snapshot.activation }
-    const verdicts = await this.#verdicts.judge(state)
+    const verdicts = await this.#verdicts.judge({ ...state, isFollowed: this.binding.follow !== undefined })
     this.#crashes.push(...verdicts.flatMap(({ crash }) => crash ?? []))
     let blockers = verdicts.flatMap(({ blocker }) => blocker ?? [])
 

@@ -66,11 +66,17 @@ export async function bindNamespace(
 
   /** The container status of the pods with each `MODE`. The default is a ready container. */
   const statuses = new Map<string | undefined, object>()
+  const missingKeyOf = async ({ spec }: KubeObject) => {
+    const { name, key } = Object(spec).containers[0].env?.[0]?.valueFrom?.configMapKeyRef ?? {}
+    if (name === undefined || key in ((await call('GET', `configmaps/${name}`))?.data ?? {})) return {}
+    const waiting = { reason: 'CreateContainerConfigError', message: `couldn't find key ${key}` }
+    return { ready: false, state: { waiting } }
+  }
   let isOver = false
   const reportPods = async (): Promise<boolean> => {
     for (const pod of await list('pods')) {
       const running = { name: 'app', ready: true, restartCount: 0, state: { running: {} } }
-      const container = { ...running, ...statuses.get(await modeOf(pod)) }
+      const container = { ...running, ...statuses.get(await modeOf(pod)), ...(await missingKeyOf(pod)) }
       const conditions = [
         {
           type: 'Ready',
@@ -105,7 +111,8 @@ export async function bindNamespace(
     JSON.stringify([{ group: 'shop', namespace, configMap: 'config', secret: 'secrets', ...binding }]),
   )
   const env = { KUBECONFIG: kube.kubeconfig, KONOR_SOCKET: cluster.socketOf('n1') }
-  const start = () => spawnKonor(t, ['kube-sync', '--bindings', file], { env })
+  const start = (more: Readonly<Record<string, string>> = {}) =>
+    spawnKonor(t, ['kube-sync', '--bindings', file], { env: { ...env, ...more } })
   const untilPods = (modes: string) =>
     pollUntil(
       `the pods run ${modes}`,

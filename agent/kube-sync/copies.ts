@@ -23,6 +23,8 @@ export interface Binding {
   /** Converts keys to variable names, as `konor run` does. */
   readonly env?: boolean
   readonly canary?: CanarySettings
+  /** The path of the ConfigSet that receives each edit of the original ConfigMap. */
+  readonly follow?: string
 }
 
 export interface CanarySettings {
@@ -58,6 +60,8 @@ export interface Copy {
   readonly withheld?: readonly string[]
   /** The keys that the group never had, and the `resourceVersion` of the original that supplied their values. */
   readonly passed?: { readonly keys: readonly string[]; readonly version: string | undefined }
+  /** No pod may read the original, because its edits must pass the canary. */
+  readonly isFollowed?: true
   /** See `baselineName`. */
   readonly baseline?: KubeObject | undefined
   readonly digests?: { readonly own: KeyDigests; readonly original: KeyDigests | undefined }
@@ -132,6 +136,13 @@ export function configMapCopy(
     equalsOriginal,
     digests,
   }
+}
+
+/** An edit can move a key between `data` and `binaryData`, so each revision's own value decides for such a key. */
+export function followedCopy(binding: Binding, plain: Data, binaryKeys: readonly string[]): Copy {
+  const isBase64 = (text = ''): boolean => Buffer.from(text, 'base64').toString('base64') === text
+  const binary = binaryKeys.filter(key => Object.hasOwn(plain, key) && isBase64(plain[key]))
+  return { ...configMapCopy(binding, plain, undefined, binary), isFollowed: true }
 }
 
 /** The copy keeps the original's other keys, because other tools supply those. */

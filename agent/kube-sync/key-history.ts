@@ -26,7 +26,7 @@ export interface KnownKey {
 export interface History {
   /** The keys of all committed revisions. */
   readonly keys: readonly (readonly [string, KnownKey])[]
-  /** The original ConfigMap without those keys, so that it may be deleted. */
+  /** The original ConfigMap without those keys, so that it may be deleted. With `follow`, it gains no edit. */
   readonly rest: Pick<Source, 'data' | 'binaryData'>
   readonly binaryKeys: readonly string[]
   /** Central's removals up to this revision are already recorded, or date from version 0.4.0. */

@@ -127,7 +127,10 @@ export class KeyPlan {
       const overridden = changed.filter(
         key => original.has(key) && after.get(key)?.replaced !== this.#hashOf(kind, key),
       )
-      const removed = this.withheld(kind, after).filter(key => original.has(key) && after.get(key)?.isRemoved)
+      const isFollowed = kind === 'ConfigMap' && this.#binding.follow !== undefined
+      const removed = this.withheld(kind, after).filter(
+        key => !isFollowed && original.has(key) && after.get(key)?.isRemoved,
+      )
       return [
         unused.length > 0 && `no pod receives ${listText(unused)} from ${source}`,
         overridden.length > 0 && `the group overrides the new value of ${listText(overridden)} in ${source}`,

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isKonorError } from '../../actors/domain/errors/konor-error.ts'
+import { BINDING_NAME_LENGTH_MAX } from '../../actors/domain/report.ts'
 import { NO_ACK } from '../sdk/client-core.ts'
 import { connectClient, type SocketClient } from '../sdk/connect.ts'
 import type { Verdict as Response } from '../sdk/konor-client.ts'
@@ -8,6 +9,7 @@ import type { Snapshot } from '../sdk/snapshot.ts'
 import { BindingSync, type Delivery, type SyncResult } from './binding-sync.ts'
 import type { Binding } from './copies.ts'
 import type { CopyLineage } from './copy-lineage.ts'
+import { type FollowedSet, Follower } from './follower.ts'
 import { type CanarySummary, GroupCanaries, type Trial } from './group-canaries.ts'
 import { blockerAmong, isIdle, notesAmong, oldFaultAmong, whyPaused } from './group-verdict.ts'
 import type { KubeApi } from './kube-api.ts'
@@ -39,6 +41,7 @@ export interface KubeSyncOptions extends SyncPorts {
   readonly bindings: readonly Binding[]
   readonly socket?: string | undefined
   readonly signal: AbortSignal
+  readonly openSet: (group: string, path: string) => FollowedSet
 }
 
 /** Keeps the bound workloads on their groups' values until `signal` aborts. Throws if the agent refuses it. */
@@ -55,6 +58,12 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
   const groups = [...new Set(bindings.map(({ group }) => group))].map(
     group => new GroupSync(group, { ...options, print: line => options.print(`${group}: ${line}`) }, api),
   )
+  const ended = new AbortController()
+  const followers = bindings.flatMap(binding => {
+    const { group, follow } = binding
+    if (follow === undefined) return []
+    return [new Follower(binding, follow, options.openSet(group, follow), options).run(ended.signal)]
+  })
   try {
     while (!signal.aborted) {
       reads.clear()
@@ -69,7 +78,8 @@ export async function runKubeSync(options: KubeSyncOptions): Promise<void> {
       }
     }
   } finally {
-    await Promise.all(groups.map(group => group.stop()))
+    ended.abort()
+    await Promise.all([...groups.map(group => group.stop()), ...followers])
   }
 }
 
@@ -348,6 +358,7 @@ class GroupSync {
     const said = isProgress ? `waiting for ${blocker.why}` : (blocker?.why ?? [...new Set(notes)].join('; '))
     const { state: canary } = this.#canarySummary()
     const isStale = this.#isStaleFor(blocker)
+    const bypassed = this.#syncs.find(one => one.binding.follow !== undefined && one.lacksPolicy)?.binding
     // At its timeout, a policy takes a running process without an acknowledgement for hung, and rolls back.
     this.#setStatus({
       state: isStale || (blocked && this.isApplying) ? 'stale' : 'running',
@@ -355,6 +366,9 @@ class GroupSync {
       ...(blocked && { blocked }),
       ...(canary && { canary }),
       ...(this.#isIdle && { idle: true }),
+      ...(bypassed && {
+        withoutAdmission: `${bypassed.namespace}/${bypassed.configMap}`.slice(0, BINDING_NAME_LENGTH_MAX),
+      }),
     })
     // Until a mitigation is acknowledged, the process keeps the health that it had at the arrival.
     const keepsHealth = isProgress || (this.isApplying && blocker?.isOldFault === true)

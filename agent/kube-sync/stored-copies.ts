@@ -7,6 +7,7 @@ import {
   configMapCopy,
   type Copy,
   dataOf,
+  followedCopy,
   originalName,
   refusal,
   secretCopy,
@@ -16,7 +17,7 @@ import {
 import { CopyHolders } from './copy-holders.ts'
 import { withRequiredLabels } from './copy-labels.ts'
 import { digestsAnnotation } from './kept-sources.ts'
-import { KeyHistory, recordsAmong } from './key-history.ts'
+import { type History, KeyHistory, recordsAmong } from './key-history.ts'
 import { KeyPlan } from './key-plan.ts'
 import { MANAGER } from './kube-api.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
@@ -69,16 +70,12 @@ export class StoredCopies {
     committedRevision?: number,
     formerKeys: readonly FormerKey[] = [],
   ): Promise<{ copies: readonly Copy[]; warnings: readonly string[] }> {
-    const { namespace, configMap, env } = this.#binding
+    const { configMap, env, follow } = this.#binding
     const { plain, sealed } = dataOf(this.#binding, snapshot)
     const [original, originalSecret] = await this.#originals(stored)
     const history = await this.#history.read(stored)
     const baseline = stored.find(({ metadata }) => metadata.name === baselineName('ConfigMap', configMap))
-    const binaryKeys = original
-      ? Object.keys(original.binaryData ?? {})
-      : (history?.binaryKeys ?? baseline?.metadata.annotations?.[BINARY_KEYS]?.split(','))
-    if (binaryKeys === undefined) throw refusal(`the ConfigMap ${namespace}/${configMap} does not exist`)
-    const { data = {}, binaryData = {} } = original ?? history?.rest ?? {}
+    const { data, binaryData, binaryKeys } = this.#passable(original, history, baseline)
 
     const consumers = workloads.filter(one => !one.metadata.deletionTimestamp)
     const hasSealed = Object.keys(sealed).length > 0
@@ -107,7 +104,10 @@ export class StoredCopies {
     const [loss] = plan.losses(before, after, editable)
     const known = snapshot.revision === committedRevision && loss === undefined ? after : before
     const checkedRevision = Math.max(checked, ...(known === after ? formerKeys.map(one => one.revision) : []))
-    const owned = [...known.keys()]
+    // With `follow`, an undo of the first job needs the earlier values, and the original no longer has them.
+    const owned = [...known].flatMap(([key, { isRemoved, wasSealed }]) =>
+      follow === undefined || (isRemoved ?? wasSealed) ? key : [],
+    )
     const rest = { data: withoutKeys(data, owned), binaryData: withoutKeys(binaryData, owned) }
     // The history precedes the baseline, because a baseline alone marks an installation of 0.4.0.
     await this.#history.write(
@@ -120,16 +120,19 @@ export class StoredCopies {
     this.#accepted = { revision: snapshot.revision, plan, previous }
 
     const passed = withoutKeys({ ...data, ...binaryData }, [...after.keys()])
-    const map = await this.#withBaseline(
-      {
-        ...configMapCopy(this.#binding, { ...passed, ...plain }, original, binaryKeys),
-        withheld: plan.withheld('ConfigMap', after),
-        passed: { keys: Object.keys(passed), version: original?.metadata.resourceVersion },
-      },
-      stored,
-      // A chart's own keys are no reason to leave the original.
-      configMapCopy(this.#binding, plain, original, binaryKeys).name,
-    )
+    const map =
+      follow !== undefined
+        ? followedCopy(this.#binding, { ...passed, ...plain }, binaryKeys)
+        : await this.#withBaseline(
+            {
+              ...configMapCopy(this.#binding, { ...passed, ...plain }, original, binaryKeys),
+              withheld: plan.withheld('ConfigMap', after),
+              passed: { keys: Object.keys(passed), version: original?.metadata.resourceVersion },
+            },
+            stored,
+            // A chart's own keys are no reason to leave the original.
+            configMapCopy(this.#binding, plain, original, binaryKeys).name,
+          )
     const warnings = [...plan.warnings(after, consumers, previous)]
     const reserved = env === true ? reservedKeys(snapshot.values) : []
     if (reserved.length > 0)
@@ -137,6 +140,22 @@ export class StoredCopies {
     if (originalSecret === undefined) return { copies: [map], warnings }
     const copy = secretCopy(this.#binding, sealed, originalSecret, plan.withheld('Secret', after))
     return { copies: [map, hasSealed ? await this.#withBaseline(copy, stored) : copy], warnings }
+  }
+
+  /** Returns the data that may pass through. With `follow`, that is the original's data at the start of following. */
+  #passable(
+    original: Source | undefined,
+    history: History | undefined,
+    baseline: KubeObject | undefined,
+  ): Required<History['rest']> & Pick<History, 'binaryKeys'> {
+    const { namespace, configMap, follow } = this.#binding
+    const frozen = follow === undefined ? undefined : history
+    const binaryKeys = original
+      ? [...new Set([...(frozen?.binaryKeys ?? []), ...Object.keys(original.binaryData ?? {})])]
+      : (history?.binaryKeys ?? baseline?.metadata.annotations?.[BINARY_KEYS]?.split(','))
+    if (binaryKeys === undefined) throw refusal(`the ConfigMap ${namespace}/${configMap} does not exist`)
+    const { data = {}, binaryData = {} } = frozen?.rest ?? original ?? history?.rest ?? {}
+    return { data, binaryData, binaryKeys }
   }
 
   #assertUsed(original: Source | undefined, workloads: readonly KubeObject[]): void {

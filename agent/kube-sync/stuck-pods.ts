@@ -7,7 +7,7 @@ import type { Sighting } from './workload-watch.ts'
 /** Returns the one pod to delete now. Any other unready pod may be a database in recovery, and stays. */
 export function stuckPodOf(
   { workload, pods, isCurrent }: Pick<Sighting, 'workload' | 'pods' | 'isCurrent'>,
-  isRolledBack: (pod: KubeObject) => boolean,
+  cannotRecover: (pod: KubeObject) => boolean,
 ): KubeObject | undefined {
   const { kind, metadata, spec = {}, status = {} } = workload
   const { type, rollingUpdate } = Object(spec['updateStrategy'])
@@ -23,5 +23,5 @@ export function stuckPodOf(
     .filter(
       (pod, index) => indexOf(pod) === index && index >= (rollingUpdate?.partition ?? 0) && !isReady(pod),
     )
-    .find(pod => containersOf(pod).some(isCrashLooping) || isRolledBack(pod))
+    .find(pod => containersOf(pod).some(isCrashLooping) || cannotRecover(pod))
 }

@@ -4,7 +4,7 @@ import type { Originals } from './blame.ts'
 import { originalName } from './copies.ts'
 import { type Counted, lostEvictions, missedCrashes } from './missed-crashes.ts'
 import type { NamespaceApi, SyncPorts } from './namespace-api.ts'
-import { isLive } from './pod-failures.ts'
+import { containersOf, failureOf, isLive } from './pod-failures.ts'
 import { referencesIn } from './references.ts'
 import { stuckPodOf } from './stuck-pods.ts'
 import { type KubeEvent, type Sighting, type WorkloadVerdict, WorkloadWatch } from './workload-watch.ts'
@@ -17,6 +17,8 @@ export interface PassState extends Pick<Sighting, 'pods' | 'isCurrent' | 'activa
   readonly workloads: readonly KubeObject[]
   /** The copies in the cluster. */
   readonly stored: readonly KubeObject[]
+  /** With `follow`, a deploy can start a pod before the commit of a key that it needs. */
+  readonly isFollowed?: boolean
 }
 
 /** Judges the workloads of one binding, and deletes the pods that keep a StatefulSet from recovering. */
@@ -33,7 +35,7 @@ export class WorkloadVerdicts {
     this.#ports = ports
   }
 
-  async judge({ workloads, stored, ...pass }: PassState): Promise<readonly WorkloadVerdict[]> {
+  async judge({ workloads, stored, isFollowed, ...pass }: PassState): Promise<readonly WorkloadVerdict[]> {
     const known = this.#watches
     const watched = workloads.map(workload => ({
       ...pass,
@@ -49,7 +51,13 @@ export class WorkloadVerdicts {
     const nowMs = this.#ports.clock.monotonicMs()
     const verdicts: WorkloadVerdict[] = []
     for (const { watch, ...one } of watched) {
-      const stuck = stuckPodOf(one, pod => this.#isRolledBack(pod) || hasNewerCopy(pod, one.workload, stored))
+      const stuck = stuckPodOf(
+        one,
+        pod =>
+          (isFollowed === true && containersOf(pod).some(failureOf)) ||
+          this.#isRolledBack(pod) ||
+          hasNewerCopy(pod, one.workload, stored),
+      )
       if (stuck !== undefined && this.#ports.keepStuckPods !== true && nowMs >= this.#mayDeleteAtMs)
         await this.#delete(stuck)
       verdicts.push(await this.#withCreationFailure(one, watch.judge({ ...one, evictions, nowMs })))

@@ -254,6 +254,19 @@ test('one stuck pod of a StatefulSet is deleted at a time, and any other unready
 
 const portsOf = (api: KubeApi) => ({ api, clock: new VirtualClock(), print: () => undefined })
 
+test('with follow, a pod of a StatefulSet that lacks a key is replaced', async t => {
+  const waiting = { reason: 'CreateContainerConfigError', message: "couldn't find key A" }
+  const pods = [pod(0, OLD_SPEC, { ready: false, state: { waiting } })]
+  const state = { workloads: [workload(NEW_SPEC, 0)], stored: [], pods, isCurrent, activation: 1 }
+  for (const isFollowed of [false, true]) {
+    const methods: string[] = []
+    const api: KubeApi = async method => void methods.push(method)
+    const verdicts = new WorkloadVerdicts(new Map(), new NamespaceApi('shop', api), portsOf(api))
+    await verdicts.judge({ ...state, isFollowed })
+    t.is(methods.includes('DELETE'), isFollowed)
+  }
+})
+
 /** Returns a function that judges a StatefulSet with the template `spec`. */
 function judging(api: KubeApi) {
   const lineage = new CopyLineage()

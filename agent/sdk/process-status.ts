@@ -12,6 +12,8 @@ export interface ProgramStatus {
   readonly idle?: true
   /** A paused workload keeps the active mitigation from its pods. */
   readonly paused?: true
+  /** `NAMESPACE/NAME` of a followed ConfigMap that no admission policy serves. */
+  readonly withoutAdmission?: string
   readonly canary?: CanaryState
 }
 
@@ -24,9 +26,10 @@ export function statusFields(
     canary,
     idle,
     paused,
+    withoutAdmission,
   }: { readonly state: string; readonly said?: string | undefined } & Pick<
     ProgramStatus,
-    'blocked' | 'canary' | 'idle' | 'paused'
+    'blocked' | 'canary' | 'idle' | 'paused' | 'withoutAdmission'
   >,
   unhealthy: string | undefined,
   drifted: readonly string[],
@@ -37,6 +40,7 @@ export function statusFields(
     ...(blocked && { blocked }),
     ...(idle && { idle }),
     ...(paused && { paused }),
+    ...(withoutAdmission && { withoutAdmission }),
     ...(canary && { canary }),
     ...(unhealthy !== undefined && { unhealthy: unhealthy.slice(0, REASON_LENGTH_MAX).toWellFormed() }),
     ...(drifted.length > 0 && { drifted: [...drifted] }),

@@ -4,6 +4,7 @@ import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 import {
   LOAD_MODES,
   type LoadMode,
+  BINDING_NAME_LENGTH_MAX,
   CANARY_STATES,
   type CanaryState,
   DRIFTED_FILES_MAX,
@@ -104,6 +105,7 @@ export type SocketRequest =
       readonly blocked?: true
       readonly idle?: true
       readonly paused?: true
+      readonly withoutAdmission?: string
       readonly canary?: CanaryState
       readonly drifted?: readonly string[]
     }
@@ -164,6 +166,9 @@ function requestOf(fields: Fields, id: RequestId): SocketRequest {
         ...(optional(fields, 'blocked', readFlag) ? { blocked: true } : {}),
         ...(optional(fields, 'idle', readFlag) ? { idle: true } : {}),
         ...(optional(fields, 'paused', readFlag) ? { paused: true } : {}),
+        ...optional(fields, 'withoutAdmission', (all, name) => ({
+          withoutAdmission: readBindingName(all, name),
+        })),
         ...optional(fields, 'canary', (all, name) => ({ canary: readOneOf(all, name, CANARY_STATES) })),
         ...optional(fields, 'drifted', readDrifted),
       }
@@ -351,6 +356,13 @@ function readDrifted(fields: Fields, name: string): { drifted?: string[] } {
     .slice(0, DRIFTED_FILES_MAX)
     .map(path => path.slice(-DRIFTED_PATH_LENGTH_MAX).toWellFormed())
   return drifted.length === 0 ? {} : { drifted }
+}
+
+/** Kubernetes names are ASCII, so the text also fits a link's limit. */
+function readBindingName(fields: Fields, name: string): string {
+  return readReason(fields, name)
+    .replaceAll(/[^!-~]/g, '?')
+    .slice(0, BINDING_NAME_LENGTH_MAX)
 }
 
 function readReason(fields: Fields, name: string): string {

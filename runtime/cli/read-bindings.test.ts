@@ -24,6 +24,11 @@ test('a bindings file keeps names as text, and an error has its line', t => {
     ['- { group: shop, namespace: a/b }', /:2: namespace: expected/],
     ['- { group: shop, namespace: a }', /:2: expected the field "configMap"/],
     ['- { configMap: a-konor-0123456789 }', /:2: configMap: expected the name of the original/],
+    ['- { follow: shop }', /:2: follow: expected the path of a ConfigSet/],
+    [
+      ['b', 'c'].map(name => `- { group: shop, namespace: a, configMap: ${name}, follow: /shop }\n`).join(''),
+      /:3: two bindings follow into \/shop/,
+    ],
     ['- { env: yes }', /:2: env: expected true or false/],
     ['- { canary: web }', /:2: canary: expected a map/],
     [withCanary('for: 2m'), /:2: expected the field "deployment"/],

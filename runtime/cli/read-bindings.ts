@@ -1,6 +1,6 @@
 import { durationMs, parseDuration } from '../../actors/domain/duration.ts'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
-import { isName } from '../../actors/domain/names.ts'
+import { isName, isPath } from '../../actors/domain/names.ts'
 import {
   type Binding,
   type CanarySettings,
@@ -30,6 +30,7 @@ const FIELDS = new Map<string, Field>([
   ['configMap', ['the name of the original ConfigMap', isOriginalName]],
   ['secret', ['the name of the original Secret', isOriginalName]],
   ['env', ['true or false', text => text === 'true' || text === 'false']],
+  ['follow', ['the path of a ConfigSet, such as /shop/config', isPath]],
   ['canary', ['a map, such as { deployment: web, for: 2m }', (_, node) => isMap(node)]],
 ])
 
@@ -66,6 +67,10 @@ export function readBindings(file: string): readonly Binding[] {
       if (bound.has(object)) throw fault(item, `the ${object} is bound twice`)
       bound.add(object)
     }
+    const { follow } = fields
+    if (follow !== undefined && bound.has(follow))
+      throw fault(item, `two bindings follow into ${follow}: give each ConfigMap its own ConfigSet`)
+    if (follow !== undefined) bound.add(follow)
     const canary = isMap(item) && item.has('canary') && readCanary(item.get('canary'), fault)
     if (canary) {
       const object = `group ${fields['group']} has two canaries of ${fields['namespace']}/${canary.deployment}`

@@ -6,7 +6,7 @@ import { isLoopback } from '../core/contract/rest-terms.ts'
 import { nodeClock } from '../lib/ports/node/node-clock.ts'
 import { nodeRandom } from '../lib/ports/node/node-random.ts'
 import { type CliIo, createIo } from './cli-io.ts'
-import { type Body, type Client, createClient } from './client/client.ts'
+import { type Body, type Client, type ClientOptions, createClient } from './client/client.ts'
 import { centralOf, SavedLogin } from './login/saved-login.ts'
 import { STALL_MS_MAX } from './follow-timeout.ts'
 import { type OutputFormat, print, type Printable } from './output/print.ts'
@@ -38,6 +38,8 @@ export interface Session {
    * planning.
    */
   client(manifests?: Body | 'patient'): Client
+  /** Returns a client for a daemon, whose writes each have their own message and start. */
+  clientFor(write: Pick<ClientOptions, 'message' | 'startedMs'>): Client
   /** Returns a client that sends only the given credential, never the configured key. */
   clientAt(url: string, credential?: Credential): Client
   /** Prints a response in the selected format. */
@@ -50,7 +52,12 @@ export async function openSession(command: Command): Promise<Session> {
   const format = (settings.text('output') ?? 'table') as OutputFormat
   const timeoutMs = settings.durationMs('timeout')
   let hasWarnedOfStale = false
-  const connect = (url: string, credential: Credential, waitMs = REQUEST_TIMEOUT_MS): Client =>
+  const connect = (
+    url: string,
+    credential: Credential,
+    waitMs = REQUEST_TIMEOUT_MS,
+    write: Partial<ClientOptions> = {},
+  ): Client =>
     createClient({
       url,
       apiKey: typeof credential === 'string' ? credential : undefined,
@@ -72,6 +79,7 @@ export async function openSession(command: Command): Promise<Session> {
         io.note(
           'central is in read-only recovery mode: node and rollout status comes from its stored data and may be out of date',
         ),
+      ...write,
     })
   return {
     io,
@@ -87,6 +95,13 @@ export async function openSession(command: Command): Promise<Session> {
         chosenCredential(settings, chosen),
         needsEngineTimeout ? ENGINE_TIMEOUT_MS : undefined,
       )
+    },
+    clientFor(write) {
+      const chosen = endpoint(settings)
+      return connect(chosen.url, chosenCredential(settings, chosen), undefined, {
+        ...write,
+        isForText: false,
+      })
     },
     clientAt: connect,
     print: printable => print(io, format, printable),

@@ -1,5 +1,8 @@
 // GitOps delivery and kube-sync against one real Argo CD.
+import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
+import process from 'node:process'
+import { promisify } from 'node:util'
 import test, { type ExecutionContext } from 'ava'
 import { parse } from 'yaml'
 import {
@@ -26,6 +29,7 @@ import { NAME, startDelivery } from './deliver.test.kit.ts'
 import { DB } from './platform.test.kit.ts'
 
 const GUIDE = new URL('../../../docs/guides/operate/kubernetes-workloads.md', import.meta.url)
+const REFERENCE = new URL('../../../docs/reference/kube-sync.md', import.meta.url)
 const { argo, withArgo, aloneWithArgo } = argoTests(test, CONTROLLERS)
 
 aloneWithArgo(
@@ -180,13 +184,15 @@ withArgo('a deployment with a misspelled project can be deleted', async t => {
   await remove()
 })
 
-/** Deploys `web` through an Application with self-heal and the guide's snippet that starts with `section`. */
+/** Returns the YAML block of the manual that starts with `section`. */
+function snippet(section: string): string {
+  const blocks = [GUIDE, REFERENCE].flatMap(page => readFileSync(page, 'utf8').split(/```(?:yaml\n)?/))
+  return blocks.find(text => text.startsWith(section))?.replaceAll('shop-', '') ?? ''
+}
+
+/** Deploys `web` through an Application with self-heal and the snippet that starts with `section`. */
 async function boundApplication(t: ExecutionContext, namespace: string, section: string) {
-  const yaml =
-    readFileSync(GUIDE, 'utf8')
-      .split(/```(?:yaml\n)?/)
-      .find(text => text.startsWith(section)) ?? ''
-  const { metadata, spec: setting = {} } = parse(yaml.replaceAll('shop-', ''))
+  const { metadata, spec: setting = {} } = parse(snippet(section))
   const { call, set, start } = await bindNamespace(t, argo, namespace)
   const repository = teamRepository(t)
   const application = `${APPLICATIONS}/${namespace}`
@@ -315,3 +321,61 @@ withArgo(
     t.deepEqual([await copies(), (await references()).includes('added')], [before, true])
   },
 )
+
+withArgo('the hook of the guide fails the sync of an edit that rolls back', async t => {
+  const namespace = 'followed'
+  const policy = { uses: 'guarded', with: { waves: ['100%'], bake: '1s' } }
+  const binding = { follow: '/shop', canary: { deployment: 'web', for: '1s' } }
+  const { cluster, statuses, start } = await bindNamespace(t, argo, namespace, policy, binding)
+  statuses.set('bad', { ready: false, restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } })
+  await installPolicy(argo, namespace)
+  const { metadata, spec } = parse(snippet('metadata:'))
+  const hook = parse(snippet('apiVersion: batch/v1'))
+  const repository = teamRepository(t)
+  const commit = (MODE: string): void => {
+    const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'config' }, data: { MODE } }
+    const files = Object.entries({ map, hook, web: deployment('web') })
+    repository.edit(
+      Object.fromEntries(files.map(([name, one]) => [`shop/${name}.json`, JSON.stringify(one)])),
+    )
+  }
+  const application = `${APPLICATIONS}/${namespace}`
+  const job = `/apis/batch/v1/namespaces/${namespace}/jobs/${hook.metadata.name}`
+  /** Runs the hook's script as the kubelet would. Returns its output and the phase of the sync. */
+  const sync = async (): Promise<string> => {
+    await argo.call('PATCH', application, { operation: { sync: { revision: repository.head() } } })
+    const isNew = async () => {
+      const found = await argo.call<{ status: object }>('GET', job)
+      return found !== undefined && !('conditions' in found.status)
+    }
+    await pollUntil('the hook starts', isNew, LONG)
+    const script = `kubectl() { command kubectl --namespace ${namespace} "$@"; }\n${hook.spec.template.spec.containers[0].command[2]}`
+    const env = { ...process.env, KUBECONFIG: argo.kubeconfig }
+    const output = await promisify(execFile)('sh', ['-c', script], { env, timeout: LONG.timeoutMs }).then(
+      () => undefined,
+      ({ stdout }: { stdout: string }) => stdout,
+    )
+    await finishJob(argo, job, output === undefined ? 'Complete' : 'Failed')
+    const phase = async (): Promise<string> =>
+      Object((await argo.call<Application>('GET', application))?.status).operationState?.phase
+    await pollUntil('the sync ends', async () => (await phase()) !== 'Running', LONG)
+    return `${await phase()} ${output ?? ''}`
+  }
+  commit('first')
+  await argo.call('POST', APPLICATIONS, {
+    apiVersion: 'argoproj.io/v1alpha1',
+    kind: 'Application',
+    metadata: { name: namespace, ...metadata },
+    spec: {
+      ...spec,
+      project: 'default',
+      source: { repoURL: `file://${repository.url}`, path: 'shop', targetRevision: 'main' },
+      destination: { server: OWN_CLUSTER, namespace },
+    },
+  })
+  const kubeSync = start({ KONOR_URL: cluster.control.url, KONOR_API_KEY: cluster.control.apiKey() })
+  t.is(await sync(), 'Succeeded ')
+  await kubeSync.waitForOutput(/applied revision/, LONG)
+  commit('bad')
+  t.regex(await sync(), /^Failed failed job\S+ was rolled back.*CrashLoopBackOff/)
+})

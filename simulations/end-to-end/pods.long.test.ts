@@ -199,23 +199,28 @@ withPods(
     const ready =
       shell(`timeout 15m kubectl --namespace shop get deployment shop --watch -o jsonpath='{.status.readyReplicas},' &
     until [ -e done ]; do sleep 1; done; kill $!`)
-    const first = await pods()
+    const edit = (value: string) =>
+      shell(`${inShop} patch configmap shop-config --patch '{"data":{"GREETING":"${value}"}}'`)
+    const untilEvents = (pattern: string, count = 1) =>
+      until(`[ "$(${inShop} describe configmap shop-config | grep -c '${pattern}')" -ge ${count} ]`)
 
-    await shell(`cd ${ROOT}\n${setup.replace('REGISTRY/', '')}`)
+    await shell(`cd ${ROOT}\n${setup.replaceAll('REGISTRY/', '')}`)
     await until('kubectl logs konor-sync-0 -c sync | grep "applied revision"')
-    t.is(await pods(), first, 'the first start restarts nothing')
+    await untilEvents(' Committed ')
 
-    await shell('konor config set /shop/shop-config GREETING=hi --wait --timeout 5m')
+    await edit('hi')
+    await untilEvents(' Committed ', 2)
     await untilRuns('hi')
     const good = await pods()
-    await t.throwsAsync(shell(badChange ?? ''), { message: /canary pod .* unready .*readiness probe/ })
+    await shell(badChange ?? '')
+    await untilEvents('RolledBack.*canary pod .* unready .*readiness probe')
     await untilRuns('hi')
     t.is(await pods(), good, 'the rollback keeps the pods that work')
-    await t.throwsAsync(shell('konor config set /shop/shop-config GREETING=crash --wait --timeout 5m'), {
-      message: /canary pod .* container shop of pod \S+ exited 3/,
-    })
+    await edit('crash')
+    await untilEvents('RolledBack.*canary pod .* container shop of pod .* exited 3')
 
-    await shell('konor config set /shop/shop-config GREETING=hi --wait --timeout 5m')
+    await edit('hi')
+    await untilEvents(' Committed ', 3)
     await shell('konor config set /shop/shop-config PASSWORD=correct-horse --seal --wait --timeout 5m')
     await untilRuns('hi')
     t.is(await shell(`${inShop} exec deployment/shop -- sh -c 'echo $PASSWORD'`), 'correct-horse\n')

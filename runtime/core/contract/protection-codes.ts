@@ -49,6 +49,9 @@ export const GROUP_CODES = {
     fail: 'A group in `after` lacks the nodes or processes that must run a change, so shared changes never pass it.',
     warn: 'A group in `after` has no process and lets changes pass, so its soak is only a timer.',
   },
+  'no-admission': {
+    warn: 'A binding of `kube-sync` has `follow` and no admission policy, so a deploy bypasses the canary.',
+  },
   'refusals-ignored': { warn: '`onRefusals` is not `rollback`.' },
   'routes-ignored': { warn: '`onBrokenRoute` is not `rollback`.' },
   'no-routes': { warn: 'A service counts requests but no routes, as an SDK before 0.7.0 does.' },

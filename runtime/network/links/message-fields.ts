@@ -28,6 +28,7 @@ import {
   DRIFTED_PATH_LENGTH_MAX,
   RESTART_KEY_LENGTH_MAX,
   RESTART_KEYS_MAX,
+  BINDING_NAME_LENGTH_MAX,
   CANARY_STATES,
   LOAD_MODES,
   PROCESS_ENDS,
@@ -378,6 +379,9 @@ function decodeProgram(fields: MessageFields): ProcessReport {
       'stopping',
     ),
     ...(fields.has('container') && { container: fields.text('container', LINK_TEXT_LENGTH_MAX) }),
+    ...(fields.has('withoutAdmission') && {
+      withoutAdmission: fields.text('withoutAdmission', BINDING_NAME_LENGTH_MAX),
+    }),
     ...(fields.has('loads') && { loads: fields.oneOf('loads', LOAD_MODES) }),
     ...(fields.has('traffic') && { traffic: fields.map('traffic', decodeTraffic) }),
     ...(fields.has('idleSinceMs') && { idleSinceMs: fields.integer('idleSinceMs') }),

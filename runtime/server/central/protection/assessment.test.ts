@@ -64,6 +64,7 @@ test("a service's reports decide the level of its findings", async t => {
     [{ wrapper: true }, 4, ''],
     [{ countsStopped: true }, 4, 'warn uncounted'],
     [{ countsStopped: true }, 3, ''],
+    [{ withoutAdmission: 'shop/config' }, 1, 'warn no-admission'],
     [{ withoutRoutes: true }, 1, 'warn no-routes'],
     [{ withoutDurations: true }, 1, 'note no-durations'],
     [{ ends: 'abrupt' }, 2, 'warn unclean-exit'],

@@ -68,6 +68,18 @@ export const PROCESS_RULES = {
     })
   },
 
+  'no-admission': ({ services }) => {
+    const names = services.flatMap(({ reports }) =>
+      reports.flatMap(({ node, withoutAdmission: name }) => (name ? `${visibleText(name)} on ${node}` : [])),
+    )
+    if (names.length === 0) return undefined
+    return {
+      level: 'warn',
+      text: `no admission policy serves the followed ConfigMap ${formatNames(names, NAMES_MAX)}, so a deploy gives its edits to pods without a canary`,
+      fix: 'helm upgrade RELEASE CHART --reset-then-reuse-values --set sync.admission=true',
+    }
+  },
+
   'no-routes': facts =>
     watchedServices(facts).flatMap(({ process, reports }) => {
       const without = reports.filter(one => one.withoutRoutes)

@@ -106,6 +106,7 @@ export function processViews(subscription: SubscriptionContext): readonly Proces
       canary: _canary,
       idle: _idle,
       paused: _paused,
+      withoutAdmission: _withoutAdmission,
       failingSince: _failingSince,
       failingAtMs: _failingAtMs,
       failingPercent: _failingPercent,

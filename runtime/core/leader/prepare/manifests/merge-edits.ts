@@ -289,6 +289,7 @@ export function refuseUnrecorded(preparation: Preparation, manifests: readonly P
     'KONOR_ENGINE_NOT_POSSIBLE',
     `cannot keep edits: no earlier manifest is recorded, and the declared values differ in ${keysText(differing)}`,
     {
+      details: { unrecorded: true },
       help: 'Nothing was changed. Run `konor diff` without --keep-edits, and copy the values that must stay into the manifests. Then apply them once without --keep-edits.',
     },
   )
