@@ -20,7 +20,7 @@ export async function readRootKey(transport: Transport, { namespace, pods }: Cen
     try {
       const key = standardOutputOf(await execute(transport, path)).trim()
       if (key !== '') return key
-      throw new Error('its data directory has no admin.key')
+      throw new Error('central has not started, or has no admin.key')
     } catch (cause) {
       const message = `cannot read the root key in the pod ${namespace}/${pod}: ${(cause as Error).message}`
       failure = new KonorError('KONOR_KUBE_UNAVAILABLE', message, {
