@@ -257,7 +257,13 @@ const portsOf = (api: KubeApi) => ({ api, clock: new VirtualClock(), print: () =
 test('with follow, a pod of a StatefulSet that lacks a key is replaced', async t => {
   const waiting = { reason: 'CreateContainerConfigError', message: "couldn't find key A" }
   const pods = [pod(0, OLD_SPEC, { ready: false, state: { waiting } })]
-  const state = { workloads: [workload(NEW_SPEC, 0)], stored: [], pods, isCurrent, activation: 1 }
+  const state = {
+    workloads: [workload(NEW_SPEC, 0, { updateStrategy: {} })],
+    stored: [],
+    pods,
+    isCurrent,
+    activation: 1,
+  }
   for (const isFollowed of [false, true]) {
     const methods: string[] = []
     const api: KubeApi = async method => void methods.push(method)
