@@ -68,7 +68,8 @@ export async function bindNamespace(
   const statuses = new Map<string | undefined, object>()
   const missingKeyOf = async ({ spec }: KubeObject) => {
     const { name, key } = Object(spec).containers[0].env?.[0]?.valueFrom?.configMapKeyRef ?? {}
-    if (name === undefined || key in ((await call('GET', `configmaps/${name}`))?.data ?? {})) return {}
+    const source = name === undefined ? undefined : await call('GET', `configmaps/${name}`)
+    if (source === undefined || key in (source.data ?? {})) return {}
     const waiting = { reason: 'CreateContainerConfigError', message: `couldn't find key ${key}` }
     return { ready: false, state: { waiting } }
   }

@@ -16,6 +16,7 @@ import { APPLICATIONS, argoTests, LONG } from '../../agent/engines/deliver/argo.
 import { errorOf } from '../../agent/engines/deliver/deliver.test.kit.ts'
 import { teamRepository } from '../../agent/engines/deliver/repository.test.kit.ts'
 import { finishJob } from '../../agent/engines/kubernetes/engines.test.kit.ts'
+import type { KubeObject } from '../../agent/engines/kubernetes/objects.ts'
 import {
   bindNamespace,
   CONTROLLERS,
@@ -340,15 +341,15 @@ withArgo('the hook of the guide fails the sync of an edit that rolls back', asyn
     )
   }
   const application = `${APPLICATIONS}/${namespace}`
-  const job = `/apis/batch/v1/namespaces/${namespace}/jobs/${hook.metadata.name}`
+  const jobs = `/apis/batch/v1/namespaces/${namespace}/jobs`
   /** Runs the hook's script as the kubelet would. Returns its output and the phase of the sync. */
   const sync = async (): Promise<string> => {
     await argo.call('PATCH', application, { operation: { sync: { revision: repository.head() } } })
-    const isNew = async () => {
-      const found = await argo.call<{ status: object }>('GET', job)
-      return found !== undefined && !('conditions' in found.status)
+    const openJob = async (): Promise<string | undefined> => {
+      const { items = [] } = (await argo.call<{ items: KubeObject[] }>('GET', jobs)) ?? {}
+      return items.find(({ status }) => status?.conditions === undefined)?.metadata.name
     }
-    await pollUntil('the hook starts', isNew, LONG)
+    const job = `${jobs}/${await pollUntil('the hook starts', openJob, LONG)}`
     const script = `kubectl() { command kubectl --namespace ${namespace} "$@"; }\n${hook.spec.template.spec.containers[0].command[2]}`
     const env = { ...process.env, KUBECONFIG: argo.kubeconfig }
     const output = await promisify(execFile)('sh', ['-c', script], { env, timeout: LONG.timeoutMs }).then(
