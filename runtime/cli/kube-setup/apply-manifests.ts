@@ -34,9 +34,7 @@ export async function applyManifests(
   }
   const { id, state, reason } = result
   if (state === 'failed') throw new KonorError('KONOR_API_JOB_FAILED', `job ${id} failed: ${reason}`)
-  print(
-    `submitted the manifests. Wait for their rollout with: konor wait job/${id} --for=committed`,
-  )
+  print(`submitted the manifests. Wait for their rollout with: konor wait job/${id} --for=committed`)
   return state === 'queued' ? 'pending' : 'declared'
 }
 
