@@ -220,10 +220,14 @@ withCluster(
       bindings: [{ group: 'web', namespace: app, configMap: 'web', follow: '/shop/web' }],
     }
     const manifests = [
-      resource('Namespace', { path: '/shop' }, { roles: { publisher: ['leads'] }, approvals: 1 }),
+      resource(
+        'Namespace',
+        { path: '/shop' },
+        { roles: { publisher: ['leads'], viewer: ['konor-sync'] }, approvals: 1 },
+      ),
       resource(
         'Group',
-        { name: 'web' },
+        { name: 'web', namespace: '/shop' },
         { sets: ['/shop/web'], policy: 'eventual', nodes: { cluster: 'prod' } },
       ),
     ]
@@ -232,7 +236,16 @@ withCluster(
     t.notRegex(await run(), /warning: .*kube-sync/)
     t.deepEqual(await release.entries('/shop/web'), { PORT: '80' })
     const who = (await (await release.whoIs(await stored('konor-sync-key', 'strict'))).json()) as WhoView
-    t.deepEqual([who.roles, who.elsewhere], [[{ path: '/shop/web', role: 'editor' }], 'none'])
+    t.deepEqual(
+      [who.roles, who.elsewhere],
+      [
+        [
+          { path: '/shop', role: 'viewer' },
+          { path: '/shop/web', role: 'editor' },
+        ],
+        'none',
+      ],
+    )
     t.like(await release.listed<TokenView>('tokens'), [{ uses: 1, binds: { labels: { cluster: 'prod' } } }])
 
     const tokens = [{ secret: 'shop-token', namespace: app, group: 'shop' }]
@@ -248,6 +261,21 @@ withCluster(
     t.is(decodeToken(await stored('shop-token')).group, 'shop')
   },
 )
+
+withCluster('setup fails if the key of kube-sync may not view a followed group', async t => {
+  const release = await openRelease(t, 'hidden', ['--strict-access'])
+  const bindings = [{ group: 'web', namespace: release.app, configMap: 'web', follow: '/shop/web' }]
+  const manifests = [
+    resource('Namespace', { path: '/shop' }, { roles: { admin: ['leads'] } }),
+    resource(
+      'Group',
+      { name: 'web', namespace: '/shop' },
+      { sets: ['/shop/web'], policy: 'eventual', nodes: { cluster: 'konor-sync' } },
+    ),
+  ]
+  await release.install({ manifests }, { sync: { bindings } })
+  t.regex(await release.run([], 2), /may not view the group web.*\/shop roles: \{ viewer: \[konor-sync\]/s)
+})
 
 withCluster('a failed setup prints each cause, and still stores the other Secrets', async t => {
   const release = await openRelease(t, 'fails')

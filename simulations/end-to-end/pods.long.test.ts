@@ -470,7 +470,7 @@ setup:
     - apiVersion: konorkestra/v1
       kind: Namespace
       metadata: { path: /shop }
-      spec: { approvals: 0, roles: { admin: [shop] } }
+      spec: { approvals: 0, roles: { admin: [shop], viewer: [konor-sync] } }
     - apiVersion: konorkestra/v1
       kind: Policy
       metadata: { name: shop, namespace: /shop }
@@ -487,7 +487,11 @@ async function startTeam(): Promise<void> {
   const container = {
     name: 'shop',
     image,
-    command: ['node', '-e', `console.log('started with', process.env.GREETING); ${COUNTING_SHOP}`],
+    command: [
+      'node',
+      '-e',
+      `console.log('started with', process.env.GREETING); ${COUNTING_SHOP.replace('{code=', '{route="/",code=')}`,
+    ],
     envFrom: [{ configMapRef: { name: 'shop' } }],
     readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 2 },
   }
@@ -541,8 +545,8 @@ withPods(
     await until(documented('doctor --strict').trim())
     await shell(`konor alert test; ${inWeb} logs chat | grep /first`)
     await shell(
-      'kubectl create secret generic konor-receivers --from-file=receivers.yaml=/dev/stdin --dry-run=client -o yaml | kubectl replace -f -',
-      receiverAt('rotated'),
+      'kubectl patch secret konor-receivers --patch "$(cat)"',
+      JSON.stringify({ stringData: { 'receivers.yaml': receiverAt('rotated') } }),
     )
 
     const edit = (greeting: string) =>

@@ -12,7 +12,7 @@ import { ExitWith, reportError } from '../run-program.ts'
 import { endpoint, type Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
 import { applyManifests, missingFollowedSets } from './apply-manifests.ts'
-import { checkBindings, grantFollowedPaths } from './sync-access.ts'
+import { checkBindings, checkFollowedGroups, grantFollowedPaths } from './sync-access.ts'
 import { apiKeyFor, joinTokenFor } from './credentials.ts'
 import { unlessRefused } from './refusals.ts'
 import { keepSecret, type SetupPorts } from './keep-secret.ts'
@@ -94,9 +94,10 @@ async function runSteps(
       keepSecret(ports, apiKeyFor(wanted, client, clientWith)),
     )
     if (key && outcome && plan.team !== undefined && wanted.name === plan.team)
-      await attempt('give kube-sync its role', async () =>
-        grantFollowedPaths(ports, plan, await clientWith(key).get<WhoView>('/api/v1/whoami')),
-      )
+      await attempt('give kube-sync its role', async () => {
+        await grantFollowedPaths(ports, plan, await clientWith(key).get<WhoView>('/api/v1/whoami'))
+        if (outcome === 'declared') await checkFollowedGroups(ports, plan, clientWith(key))
+      })
   }
   for (const wanted of plan.tokens)
     await attempt(`store a token in ${wanted.namespace}/${wanted.secret}`, async () => {

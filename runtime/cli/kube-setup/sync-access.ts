@@ -1,5 +1,6 @@
 import type { WhoView } from '../../core/contract/request-views.ts'
 import type { GroupView } from '../../core/contract/views.ts'
+import type { Client } from '../client/client.ts'
 import { groupRoute } from '../client/routes.ts'
 import { applyManifests, manifestOf } from './apply-manifests.ts'
 import { unlessRefused } from './refusals.ts'
@@ -46,6 +47,27 @@ export async function grantFollowedPaths(
     await applyManifests(ports, [
       manifestOf('sync.bindings', 'Namespace', path, { roles: { editor: [team] } }),
     ])
+  }
+}
+
+/** `kube-sync` reads a followed group to check its layers, and to report why a change rolled back. */
+export async function checkFollowedGroups(
+  { client }: SetupPorts,
+  { bindings, team }: SetupPlan,
+  asSync: Client,
+): Promise<void> {
+  for (const { group: name } of bindings.filter(({ follow }) => follow !== undefined)) {
+    const readWith = (reader: Client) =>
+      unlessRefused('KONOR_ENGINE_NOT_FOUND', reader.get<GroupView>(groupRoute(name)))
+    const group = await readWith(client)
+    if (group === undefined || (await readWith(asSync)) !== undefined) continue
+    const place = group.namespace
+      ? `add to the Namespace ${group.namespace}`
+      : 'give the Group a metadata.namespace, and add to that Namespace'
+    throw invalidSetup(
+      `the key of kube-sync may not view the group ${name}`,
+      `In setup.manifests, ${place} roles: { viewer: [${team}] }.`,
+    )
   }
 }
 

@@ -87,7 +87,9 @@ export const PROCESS_RULES = {
       const name = visibleText(process)
       const remedy = without.some(one => one.wrapper)
         ? 'Use --access-log, or metrics with a route label'
-        : 'Upgrade its SDK. If it calls countRequest, add a second call with a route'
+        : without.some(one => one.slow)
+          ? 'Let the pods publish metrics with a route label'
+          : 'Upgrade its SDK. If it calls countRequest, add a second call with a route'
       return {
         level: 'warn',
         text: `${name} counts no routes, so a change that breaks one route commits. ${remedy}`,
