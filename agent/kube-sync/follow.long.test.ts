@@ -234,10 +234,15 @@ withKubernetes(
   },
 )
 
-withKubernetes('an edit waits for its approval, with the role of an editor', async t => {
+withKubernetes('an edit waits for its approval, with a role for only one layer', async t => {
   const { start, edit, konor, apply, events, untilEvent, untilResult, untilCopied, copy } = await followed(
     t,
     'review',
+  )
+  await apply(
+    manifest('ConfigSet', { path: '/hidden' }, { entries: {} }),
+    manifest('Namespace', { path: '/hidden' }, { roles: { editor: ['others'] } }),
+    manifest('Group', { name: 'shop' }, { sets: ['/hidden', '/shop'], policy: 'p-shop' }),
   )
   await apply(manifest('Namespace', { path: '/shop' }, { approvals: 1, roles: { editor: ['sync'] } }))
   start()

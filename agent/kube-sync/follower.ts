@@ -1,5 +1,6 @@
 // Submits each edit of an original ConfigMap to central, and reports the results as Events on it.
 
+import { isDeepStrictEqual } from 'node:util'
 import { digestOf } from '../../actors/domain/canonical/digest.ts'
 import { listText } from '../engines/kubernetes/objects.ts'
 import type { Binding, Source } from './copies.ts'
@@ -31,10 +32,11 @@ export interface Progress extends Notice {
 
 export type Answer =
   | { readonly is: 'accepted'; readonly name: string; readonly warnings: readonly string[] }
-  /** The ConfigSet has no record, and differs from the entries. */
-  | { readonly is: 'unrecorded' }
-  /** `overtaken`: the entries would end a mitigation that followed the edit. */
-  | { readonly is: 'overtaken' | 'refused' | 'unreachable'; readonly why: string }
+  /**
+   * `unrecorded`: the ConfigSet has no record, and differs from the data. `overtaken`: the data would end a mitigation
+   * that followed the edit.
+   */
+  | { readonly is: 'unrecorded' | 'overtaken' | 'refused' | 'unreachable'; readonly why: string }
 
 /** The ConfigSet that a binding follows into. Only the reads throw. */
 export interface FollowedSet {
@@ -129,7 +131,8 @@ export class Follower {
       message: `ConfigMap ${namespace}/${configMap}, version ${original.metadata.resourceVersion}`,
       startedMs: edit.editedMs,
     })
-    if (answer.is === 'unrecorded') return this.#keepDifferences(state, original)
+    const next = answer.is === 'unrecorded' ? await this.#keepDifferences(state, original) : state
+    if (!isDeepStrictEqual(next, state)) return next
     if (answer.is === 'accepted') {
       const { name, warnings } = answer
       const message = `${name} applies the data to ${this.#path}`

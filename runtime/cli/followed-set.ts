@@ -65,9 +65,9 @@ function answerTo(thrown: unknown): Answer {
   if (!(thrown instanceof RemoteError))
     return { is: isRetryable(thrown) ? 'unreachable' : 'refused', why: message }
   const { details = {}, retryable } = thrown.problem
-  if ('unrecorded' in details) return { is: 'unrecorded' }
   const causes = thrown.errors.map(one => one.message).filter(one => !message.includes(one))
   const why = [message, ...causes, thrown.help ?? []].flat().join('. ')
+  if ('unrecorded' in details) return { is: 'unrecorded', why }
   return { is: 'mitigation' in details ? 'overtaken' : retryable ? 'unreachable' : 'refused', why }
 }
 
