@@ -63,6 +63,7 @@ function standardOutputOf(frames: Buffer): string {
   for (let at = 0; at < frames.length;) {
     const short = frames.readUInt8(at + 1)
     const [start, length] = short < 126 ? [at + 2, short] : [at + 4, frames.readUInt16BE(at + 2)]
+    if (start + length > frames.length) throw new Error('the connection ended early')
     if ((frames.readUInt8(at) & 0x0f) === BINARY_FRAME && frames[start] === STANDARD_OUTPUT)
       output += frames.toString('utf8', start + 1, start + length)
     at = start + length
