@@ -43,6 +43,8 @@ export interface AgentOptions {
   readonly dataDir: string
   /** Join tokens as text. Each is needed only once, but may be passed again after it was redeemed. */
   readonly tokens: readonly string[]
+  /** Reads `tokens` again before an ephemeral node rejoins, because they may have been renewed. May throw. */
+  readonly rereadTokens?: () => readonly string[]
   /**
    * The requested node name. Defaults to the host name. A node keeps its name until it is removed and joins again. If
    * a different name is requested, the agent logs the mismatch, reports it to central and keeps serving.
@@ -152,6 +154,15 @@ export async function startAgent(options: AgentOptions): Promise<RunningAgent> {
   }
 }
 
+function rereadEphemeralTokens({ rereadTokens, logger }: AgentOptions): readonly Token[] {
+  try {
+    return (rereadTokens?.() ?? []).map(text => decodeToken(text)).filter(({ ephemeral }) => ephemeral)
+  } catch (thrown) {
+    logger.warn({ reason: (thrown as Error).message }, 'cannot read the tokens again; using the earlier ones')
+    return []
+  }
+}
+
 type HostedOptions = AgentOptions & { readonly host: AgentHost; readonly rejoinWith: readonly Token[] }
 
 class Agent implements RunningAgent {
@@ -226,6 +237,7 @@ class Agent implements RunningAgent {
       ...(options.apps === undefined ? {} : { apps: options.apps }),
       ...(options.runner === undefined ? {} : { runner: options.runner }),
       rejoinWith: options.rejoinWith,
+      rereadTokens: () => rereadEphemeralTokens(options),
       chosenName: options.name,
       markReport: report => this.container?.mark(report) ?? report,
       onFatal: error => this.#end(error),

@@ -8,8 +8,8 @@ const NAME_WAIT_MS_MAX = 10 * 60_000
 
 /** Tracks, across links, whether central knows this node and whether an ephemeral node can still join. */
 export class Admission {
-  /** The ephemeral tokens passed at this start. The node redeems them again after central has removed it. */
-  readonly tokens: readonly Token[]
+  /** The ephemeral tokens of this start, or their renewals. The node redeems them after central has removed it. */
+  tokens: readonly Token[]
   readonly #clock: Clock
   #nameTakenSinceMs: number | undefined
   #isUnknown = false
@@ -26,6 +26,15 @@ export class Admission {
 
   rejectedAsUnknown(): void {
     this.#isUnknown = true
+  }
+
+  /** Replaces each token with the one in its position, unless that is for another cluster or group. */
+  renew(latest: readonly Token[]): void {
+    this.tokens = this.tokens.map((token, index) => {
+      const next = latest[index]
+      const isRenewal = next?.cluster === token.cluster && next.group === token.group
+      return isRenewal && Buffer.compare(next.key, token.key) === 0 ? next : token
+    })
   }
 
   welcomed(): void {

@@ -38,6 +38,8 @@ export interface LinkedRunner {
 export interface CentralLinkOptions {
   /** The ephemeral tokens passed at this start. The node rejoins with them if central has removed it. */
   readonly rejoinWith?: readonly Token[]
+  /** Reads those tokens again. Never throws. */
+  readonly rereadTokens?: () => readonly Token[]
   readonly store: AgentStore
   readonly groups: GroupHost
   readonly membership: LinkedMembership

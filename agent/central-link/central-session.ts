@@ -337,10 +337,11 @@ export class CentralSession implements LinkHandler {
 
   /** An ephemeral node rejoins. If it cannot, the agent exits, so that its next start reads a new token. */
   async #onRejectedAsUnknown(): Promise<void> {
-    const { store, membership, logger, admission, onFatal } = this.#options
+    const { store, membership, logger, admission, rereadTokens, onFatal } = this.#options
     membership.expelled()
     admission.rejectedAsUnknown()
     if (admission.tokens.length === 0) return
+    admission.renew(rereadTokens?.() ?? [])
     const refused = admission.refusedToken(store.state)
     if (refused !== undefined) {
       const { id, refusal = 'create a new one' } = refused

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
 import { pollUntil } from '../../simulations/kit/poll-until.test.kit.ts'
@@ -29,6 +31,26 @@ test('an ephemeral agent exits when its current token is rejected, even if it us
   t.not((await current.exited).code, 0)
   t.regex(current.stderr, new RegExp(`KONOR_AGENT_BAD_TOKEN.*rejected token ${second.id}.*revoked`))
   await (await agent('n1', (await createToken('--ephemeral')).token)).waitForOutput(WELCOMED)
+})
+
+test('a removed ephemeral agent joins again with the renewed token in its file', async t => {
+  const { agent, home, konor, createToken } = await prepare(t)
+  const [first, second] = [await createToken('--ephemeral'), await createToken('--ephemeral')]
+  const file = join(home, 'token')
+  writeFileSync(file, first.token)
+  const running = await agent('n1', undefined, ['--token-file', file])
+  const untilWelcomed = (count: number) =>
+    running.waitUntil(`welcome ${count}`, () => running.stderr.split(WELCOMED).length > count)
+  await untilWelcomed(1)
+  writeFileSync(file, second.token)
+  await konor(['token', 'revoke', first.id])
+  await konor(['node', 'remove', 'n1'])
+  await untilWelcomed(2)
+
+  writeFileSync(file, 'no token')
+  await konor(['node', 'remove', 'n1'])
+  await untilWelcomed(3)
+  t.true(running.running)
 })
 
 test('if the node name is taken, an ephemeral agent waits and an ordinary agent exits', async t => {
