@@ -182,7 +182,9 @@ withCluster('setup renews credentials before they expire, and revokes replaced o
     tokens: [{ secret: 'shop-token', namespace: app, group: 'shop', expires }],
   })
   const both = async () => [await stored('ci'), await stored('shop-token')] as const
-  await release.install(setupFor('12s'))
+  // As after --reuse-values from an older chart, which has none of the defaults.
+  await release.install({ ...setupFor('12s'), schedule: null })
+  t.truthy(await api.call('GET', '/apis/batch/v1/namespaces/renew/cronjobs/konor-renew'))
   await run()
   const first = await both()
   const dueMs = Date.now() + 8_000

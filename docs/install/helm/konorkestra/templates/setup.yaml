@@ -49,7 +49,7 @@ spec:
     {{- end }}
 {{- end -}}
 
-{{- /* With --reuse-values, a release of an older chart has no `setup`. ADR 68 explains the three Jobs. */}}
+{{- /* With --reuse-values, a release of an older chart has no `setup`, and none of its defaults. ADR 68 explains the three Jobs. */}}
 {{- if (.Values.setup).enabled }}
 {{- if not .Values.central.enabled }}
 {{- fail "setup.enabled needs central.enabled: in another cluster, create the Secrets yourself" }}
@@ -193,7 +193,8 @@ spec:
   podFailurePolicy:
     rules: [{ action: FailJob, onExitCodes: { operator: NotIn, values: [137, 143] } }]
   template: {{- $pod | nindent 4 }}
-{{- if and $setup.schedule (or $plan.keys $plan.tokens) }}
+{{- $schedule := dig "schedule" "17 * * * *" $setup }}
+{{- if and $schedule (or $plan.keys $plan.tokens) }}
 ---
 apiVersion: batch/v1
 kind: CronJob
@@ -202,7 +203,7 @@ metadata:
   namespace: {{ quote $home }}
   labels: {{- $labels | nindent 4 }}
 spec:
-  schedule: {{ quote $setup.schedule }}
+  schedule: {{ quote $schedule }}
   # A pod that cannot start must not block later renewals.
   concurrencyPolicy: Replace
   successfulJobsHistoryLimit: 1
