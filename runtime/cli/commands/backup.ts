@@ -132,10 +132,12 @@ function declareRestore(program: CliCommand): void {
     })
 }
 
-/** The image has no program that could copy a file out of the pod. The data directory's parent is its volume. */
+/** The image has no program that could copy a file out of the pod. Another device is another volume. */
 function staysInPod(file: string, dataDir: string): boolean {
-  const places = [dataDir, dirname(resolvePath(dataDir)), tmpdir()].map(place => `${resolvePath(place)}/`)
-  return isInPod() && places.some(place => `${resolvePath(file)}/`.startsWith(place))
+  const { dev } = statSync(isDirectory(file) ? file : dirname(file))
+  const holdsFile = (place: string): boolean =>
+    `${resolvePath(file)}/`.startsWith(`${resolvePath(place)}/`) && statSync(place).dev === dev
+  return isInPod() && [dataDir, dirname(resolvePath(dataDir)), tmpdir()].some(holdsFile)
 }
 
 function isDirectory(path: string): boolean {
