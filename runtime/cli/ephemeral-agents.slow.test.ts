@@ -1,4 +1,5 @@
-import { writeFileSync } from 'node:fs'
+import { execFileSync } from 'node:child_process'
+import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { freePort } from '../../simulations/kit/free-port.test.kit.ts'
@@ -50,6 +51,12 @@ test('a removed ephemeral agent joins again with the renewed token in its file',
   writeFileSync(file, 'no token')
   await konor(['node', 'remove', 'n1'])
   await untilWelcomed(3)
+
+  // A pipe without a writer blocks its reader.
+  rmSync(file)
+  execFileSync('mkfifo', [file])
+  await konor(['node', 'remove', 'n1'])
+  await untilWelcomed(4)
   t.true(running.running)
 })
 

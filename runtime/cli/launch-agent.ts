@@ -7,7 +7,7 @@ import { readCloudMetadata } from '../lib/ports/node/cloud-metadata.ts'
 import { platformFacts } from '../lib/ports/node/platform-facts.ts'
 import { swarmSettings } from './daemon.ts'
 import { programVersion } from './program-version.ts'
-import { parseLabel, socketAccess, tokensInFiles, withTokensOf } from './settings/agent-settings.ts'
+import { parseLabel, rereadTokenFiles, socketAccess, withTokensOf } from './settings/agent-settings.ts'
 import type { Settings } from './settings/resolve-settings.ts'
 
 /** The options that the command decides. */
@@ -43,7 +43,7 @@ export async function launchAgent(
       ...node,
       ...options,
       tokens: [...settings.list('token'), ...tokens],
-      rereadTokens: () => [...settings.list('token'), ...tokensInFiles(settings.list('token-file'))],
+      rereadTokens: () => [...settings.list('token'), ...rereadTokenFiles(settings.list('token-file'))],
       host,
       transport,
       platform,

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { execFileSync } from 'node:child_process'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { decodeToken, containsToken } from '../../../actors/domain/token.ts'
@@ -37,6 +37,11 @@ export function tokensInFiles(files: readonly string[]): string[] {
       '--token-file expects a file name but got a token: write the token to a file, or use --token',
     )
   return files.filter(file => existsSync(file)).map(tokenIn)
+}
+
+/** Returns no token if a file is missing or a pipe, because a second read of a pipe can block forever. */
+export function rereadTokenFiles(files: readonly string[]): string[] {
+  return files.every(file => statSync(file, { throwIfNoEntry: false })?.isFile()) ? files.map(tokenIn) : []
 }
 
 /** Lines that start with `#` are comments. Decodes the token early, so that an error names its file. */
