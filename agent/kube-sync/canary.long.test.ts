@@ -122,6 +122,21 @@ withKubernetes('a full quota holds a change, a crash rejects it, and a good valu
   await untilPods('good')
 })
 
+withKubernetes('a rejected canary is no outage while its rollback waits for a stuck Deployment', async t => {
+  const { call, statuses, konor, start, untilPods } = await withCanary(t, 'stuck', '10m')
+  await start()
+  await konor('config set /shop MODE=bad')
+  await untilPods('bad,first')
+  await call('POST', 'resourcequotas', { ...FULL_QUOTA, spec: { hard: { pods: 0 } } })
+  await call('PATCH', 'deployments/web', { spec: { replicas: 2 } })
+  statuses.set('bad', { restartCount: 1, lastState: { terminated: { exitCode: 3, reason: 'Error' } } })
+  let node = ''
+  await until('the rollback waits', async () =>
+    (node = await konor('describe node n1')).includes('waiting for Deployment'),
+  )
+  t.notRegex(node, /unhealthy/)
+})
+
 withKubernetes('a timeout keeps the cause for which the canary waited', async t => {
   t.timeout(600_000)
   const policy = { ...GUARDED, with: { ...GUARDED.with, progressTimeout: '20s' } }

@@ -216,7 +216,9 @@ class GroupSync {
       this.#canaries.refresh(),
     ])
     if (goal !== this.#goal || blocker === undefined) return
-    this.#report(blocker, [])
+    // A rejected candidate has reached no workload, and its rollback would inherit a report of bad health.
+    if (blocker.isFinal && trial.revision !== this.#committedRevision) this.#report(undefined, [blocker.why])
+    else this.#report(blocker, [])
     const committed = this.#committedGoal()
     if (blocker.isFinal) this.#respond({ reject: blocker.why })
     // A deploy can reset the references meanwhile.
