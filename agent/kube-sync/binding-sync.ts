@@ -82,13 +82,14 @@ export class BindingSync {
   readonly #verdicts: WorkloadVerdicts
   /** A pass that fails after its verdict must not lose them. */
   readonly #crashes: string[] = []
-  readonly #lineage = new CopyLineage()
+  readonly #lineage: CopyLineage
   readonly #checkpoint: RolloutCheckpoint
   #hasResumed = false
 
   /** @param originals Shared by the group's bindings in this namespace. Each adds its own. */
   constructor(binding: Binding, ports: SyncPorts, originals = new Map<string, CopyLineage>()) {
     this.binding = binding
+    this.#lineage = new CopyLineage(binding.follow !== undefined)
     this.#namespace = new NamespaceApi(binding.namespace, ports.api)
     this.#copies = new StoredCopies(binding, this.#namespace, ports)
     this.#checkpoint = new RolloutCheckpoint(binding.configMap, this.#namespace, this.#copies, ports)

@@ -33,9 +33,9 @@ export class Blame {
   }
 
   observe(workload: KubeObject, pods: readonly KubeObject[], wasReady: (pod: KubeObject) => boolean): void {
-    const spec = podSpecOf(workload)
+    const spec = this.#podSpecOf(workload)
     const isAvailable = notReadyReason(workload, []) === undefined && workload.spec?.['paused'] !== true
-    if (pods.some(pod => isReady(pod) && (isAvailable || contains(specOf(pod), spec))))
+    if (pods.some(pod => isReady(pod) && (isAvailable || contains(this.#specOf(pod), spec))))
       this.#worked = { shape: this.#shapeOf(spec), values: this.#valuesOf(spec) }
     this.#isFailing = pods
       .filter(pod => !isReady(pod) && !this.#hasUntriedValues(pod))
@@ -61,9 +61,9 @@ export class Blame {
     if (this.#before === undefined) return pod && this.#differsFromReadyPods(pod, pods) ? CHANGED : undefined
     const { shape, wasFailing } = this.#before
     if (shape === undefined || wasFailing) return 'the workload did not work before the change'
-    const now = this.#shapeOf(podSpecOf(workload))
+    const now = this.#shapeOf(this.#podSpecOf(workload))
     if (pod === undefined) return isDeepStrictEqual(now, shape) ? undefined : CHANGED
-    const own = this.#shapeOf(specOf(pod))
+    const own = this.#shapeOf(this.#specOf(pod))
     if (!isDeepStrictEqual(now, shape))
       return contains(own, shape) && !contains(own, now) ? undefined : CHANGED
     // The pod may be left over from another change that was just rolled back.
@@ -85,6 +85,19 @@ export class Blame {
     return ready.length > 0 && ready.every(one => inputsOf(one) !== own)
   }
 
+  #podSpecOf({ spec }: KubeObject): unknown {
+    return this.#specOf(Object(spec?.['template']))
+  }
+
+  /** Each edit of a followed ConfigMap changes the chart's checksum, so only that of a Secret shows another cause. */
+  #specOf({ metadata, spec }: Partial<KubeObject>): unknown {
+    const isFollowed = sourcesOf(spec).some(name => this.#originals.get(originalName(name))?.isFollowed)
+    const checksums = Object.entries(metadata?.annotations ?? {}).filter(
+      ([name]) => CHECKSUM.test(name) && (!isFollowed || /secret/i.test(name)),
+    )
+    return { ...spec, checksums: Object.fromEntries(checksums) }
+  }
+
   #shapeOf(spec: unknown): Shape {
     return JSON.parse(JSON.stringify(spec ?? {}), (_, value: unknown) =>
       typeof value === 'string' ? this.#editionOf(value) : value,
@@ -101,15 +114,6 @@ export class Blame {
       .filter(name => this.#originals.has(originalName(name)))
       .join()
   }
-}
-
-function podSpecOf({ spec }: KubeObject): unknown {
-  return specOf(Object(spec?.['template']))
-}
-
-function specOf({ metadata, spec }: Partial<KubeObject>): unknown {
-  const checksums = Object.entries(metadata?.annotations ?? {}).filter(([name]) => CHECKSUM.test(name))
-  return { ...spec, checksums: Object.fromEntries(checksums) }
 }
 
 /** A pod has every field of its template, and also those that controllers and admission add. */

@@ -16,6 +16,12 @@ export interface Step {
 /** Remembers the recent copies of one binding. */
 export class CopyLineage {
   steps: readonly Step[] = []
+  /** An edit of a followed ConfigMap is a change of the group's values, and not of the chart's. */
+  readonly isFollowed: boolean
+
+  constructor(isFollowed = false) {
+    this.isFollowed = isFollowed
+  }
 
   observe(digest: string, current: readonly Pick<Copy, 'kind' | 'name' | 'equalsOriginal'>[]): void {
     const last = this.steps.at(-1)

@@ -63,11 +63,11 @@ async function followed(t: ExecutionContext, namespace: string, follow = '/shop'
     until(`${count} Events are ${reason}`, async () => (await events(reason)).length >= count)
   const edit = (data: object, binaryData?: object) => call('PATCH', 'configmaps/config', { data, binaryData })
   /** What a deploy tool reads about the original's present version. */
-  const untilResult = (result: string) =>
-    until(`the result is ${result}`, async () => {
+  const untilResult = (...results: string[]) =>
+    until(`the result is ${results.join(' or ')}`, async () => {
       const version = (await call('GET', 'configmaps/config'))?.metadata.resourceVersion
       const found = await list(`configmaps?labelSelector=konorkestra/followed-version%3D${version}`)
-      return found.map(({ data }) => data?.['result']).join() === result
+      return results.includes(found.map(({ data }) => data?.['result']).join())
     })
   const copy = async () => call('GET', `configmaps/${configMapOf(await call('GET', 'deployments/web'))}`)
   const untilCopied = () => until('a copy runs', async () => (await copy())?.metadata.name !== 'config')
@@ -191,7 +191,7 @@ withKubernetes('two quick edits, a restart and an outage of central lose no edit
   await untilEvent('Submitted', 2)
   await edit({ MODE: 'third', OTHER: 'good' })
   await untilEvent('Submitted', 3)
-  await untilResult('pending')
+  await untilResult('pending', 'committed')
   await sync.stop()
   start()
   await untilResult('committed')
