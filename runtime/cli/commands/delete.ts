@@ -51,8 +51,9 @@ export function declareDelete(program: CliCommand, parts: ProgramParts): void {
         query: { force: FORCED.has(resource.singular) ? options.force : undefined, forget: options.forget },
       })
       if (job !== undefined) {
-        if (options.forget === true) printWarnings(session.io, job)
-        else if (job.deployments !== undefined && job.finishedAt === undefined && options.wait !== true)
+        printWarnings(session.io, job)
+        const isPending = job.deployments !== undefined && job.finishedAt === undefined
+        if (isPending && options.forget !== true && options.wait !== true)
           session.io.note(
             `nothing is destroyed until a publisher approves the plan; review it with: konor rollout status ${name}`,
           )

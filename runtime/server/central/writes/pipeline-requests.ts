@@ -36,6 +36,7 @@ import { compileDraft, draftRequest, optionsOf, orRefusal, UNRESTRICTED } from '
 import { changingFiles } from './request-sources.ts'
 import { propose, type Proposed } from './request-writes.ts'
 import { prepareReviewed } from './stale-requests.ts'
+import { implausibleJobWarnings } from './implausible-changes.ts'
 import { plainSecrets, withWarnings } from './warnings.ts'
 import { startOf, type WritesContext } from './writes-context.ts'
 
@@ -90,6 +91,7 @@ export async function applyOrRequest(
   return {
     request: withWarnings(request, [
       ...(prepared ? continuingJobWarnings(leader.view, declarationOf(prepared.input).job) : []),
+      ...(prepared ? await implausibleJobWarnings(leader.view, caller.principal, prepared)(leader) : []),
       ...(await editWarnings(leader, caller.principal, prepared?.from?.merges)),
       ...(prepared?.from?.warnings ?? []),
       ...(await plainSecrets(prepared?.from?.declared.filter(one => one.kind === 'ConfigSet') ?? [])),

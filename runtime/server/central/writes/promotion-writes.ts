@@ -8,6 +8,7 @@ import type {
 import { collectEvidence } from './promotion-evidence.ts'
 import { withWarnings } from './warnings.ts'
 import { PROMOTE_ACTION } from '../../../core/leader/commands/declare-body.ts'
+import { implausibleJobWarnings } from './implausible-changes.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import type { Preparation, JobRequest } from '../../../core/leader/preparation.ts'
 import {
@@ -46,13 +47,15 @@ export function promotionWrites(
   return {
     compare: async sides => compareSides(leader.seals, sides),
     async previewPromotion(promotion, caller) {
-      const { plan, from, needsRequest } = await dryRunPromotion(context, promotion, caller)
+      const prepared = await dryRunPromotion(context, promotion, caller)
+      const { plan, from, needsRequest } = prepared
+      const implausible = await implausibleJobWarnings(leader.view, caller.principal, prepared)(leader)
       const { evidence, warnings: ofEvidence } = await collectEvidence(context, caller.principal, plan)
       const { changes, unchanged, digest } = plan
       const { path, set, remove } = plan.change
       const written = { path, entries: set, keys: new Set([...Object.keys(set), ...remove]) }
       const returning = await returningValueWarnings(leader.view, caller.principal, [written])(leader)
-      const warnings = [...returning, ...plan.warnings, ...ofEvidence]
+      const warnings = [...implausible, ...returning, ...plan.warnings, ...ofEvidence]
       const preview: PromotionView = {
         to: promotion.to,
         changes,

@@ -5,6 +5,7 @@ import type { Caller } from '../../../core/contract/caller.ts'
 import { NO_PLAN } from '../../../core/contract/request-text.ts'
 import type { DiffView } from '../../../core/contract/views.ts'
 import type { RequestContent } from '../../../core/contract/writes.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
 import type { Preparation } from '../../../core/leader/preparation.ts'
 import { weakerPolicyWarnings } from '../../../core/leader/prepare/checks/weaker-policies.ts'
 import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
@@ -16,6 +17,7 @@ import type { ManifestDocument } from '../../../core/manifest/manifest-document.
 import { baseWarnings } from './base-warnings.ts'
 import { driftWarnings } from './drift-warnings.ts'
 import { editWarnings } from './edit-warnings.ts'
+import { implausibleJobWarnings, implausibleWarnings } from './implausible-changes.ts'
 import { layerWarnings } from './layer-warnings.ts'
 import type { ReadSources } from './parse-ahead.ts'
 import { type Diffed, diffOf, withBlobs } from './preview.ts'
@@ -29,7 +31,7 @@ import {
   UNRESTRICTED,
 } from './request-content.ts'
 import { withProtection } from '../protection/preview-protection.ts'
-import { returningValueWarnings } from './returning-values.ts'
+import { type DeferredWarnings, returningValueWarnings } from './returning-values.ts'
 import { withPlainSecrets, withWarnings } from './warnings.ts'
 import type { WritesContext } from './writes-context.ts'
 import { groupAddress } from '../../../../actors/domain/addresses.ts'
@@ -53,10 +55,11 @@ export async function contentDiff(
   const { content, review, isOpen } = request
   const compute = (preparation: Preparation) => {
     const documents = documentsOf(preparation, read, content, review)
-    const planned = plannedFor(preparation, read, request, UNRESTRICTED)
+    const prepared = preparedFor(preparation, read, request, UNRESTRICTED)
+    const planned = prepared?.from
     const from = planned ?? invalidDraft(preparation, documents, request)
     const own =
-      planned && isOpen ? plannedFor(preparation, read, request, { principal, scopes: [] }) : undefined
+      planned && isOpen ? preparedFor(preparation, read, request, { principal, scopes: [] })?.from : undefined
     const { warnings: general = [], ...diff } = diffOf(preparation, documents, from)
     // A group can be missing from the first plan, because an earlier job still has the keys there.
     const later = isOpen ? (planned?.compiled.plan.unchanged ?? []) : []
@@ -73,13 +76,15 @@ export async function contentDiff(
       ...(isOpen && planned === undefined ? [NO_PLAN] : []),
     ]
     const groups = [...diff.groups, ...later.map(group => ({ group, changes: [] }))]
-    return { from, diff: { ...diff, groups }, warnings }
+    const implausible = implausibleOf(preparation, principal, content, prepared ?? from)
+    return { from, diff: { ...diff, groups }, warnings, implausible }
   }
-  const { from, diff, warnings } = await withBlobs(leader, compute, principal)
+  const { from, diff, warnings, implausible } = await withBlobs(leader, compute, principal)
   const sets = from.declared
     .filter(one => one.kind === 'ConfigSet')
     .map(one => ({ ...one, merge: from.merges?.get(one.path) }))
   const all = new Set([
+    ...(await implausible(leader)),
     ...(await editWarnings(leader, principal, from.merges)),
     ...(await returningValueWarnings(leader.view, principal, sets)(leader)),
     ...warnings,
@@ -87,6 +92,35 @@ export async function contentDiff(
   const shown = withWarnings<DiffView>(diff, [...all])
   const reading = { view: leader.view, principal, wallMs: clock.wallMs() }
   return withPlainSecrets(isOpen ? withProtection(shown, from, reading) : shown)
+}
+
+/** Returns the warnings of `contentDiff` about implausible values, for the author of a draft. */
+export async function implausibleDraftWarnings(
+  leader: SealingLeader,
+  read: ReadSources,
+  content: RequestContent,
+  principal: string,
+): Promise<readonly string[]> {
+  const request = { content, isOpen: true }
+  const compute = (preparation: Preparation): DeferredWarnings => {
+    const made =
+      preparedFor(preparation, read, request, UNRESTRICTED) ??
+      invalidDraft(preparation, documentsOf(preparation, read, content), request)
+    return implausibleOf(preparation, principal, content, made)
+  }
+  const found = await withBlobs(leader, one => orRefusal(() => compute(one)), principal)
+  return found instanceof KonorError ? [] : found(leader)
+}
+
+function implausibleOf(
+  { view }: Preparation,
+  principal: string,
+  { changes }: RequestContent,
+  made: PreparedApply | Diffed,
+): DeferredWarnings {
+  if ('input' in made) return implausibleJobWarnings(view, principal, made)
+  const edits = changes.flatMap(change => pathRequestOf(change).edit ?? [])
+  return implausibleWarnings(view, principal, { ...made, edits })
 }
 
 function laterGroupWarnings({ view }: Preparation, principal: string, groups: readonly string[]): string[] {
@@ -115,14 +149,14 @@ function settledKeyWarnings(
   })
 }
 
-function plannedFor(
+function preparedFor(
   preparation: Preparation,
   read: ReadSources,
   { content, review }: DiffedRequest,
   caller: Caller,
-): PreparedApply['from'] {
+): PreparedApply | undefined {
   const prepared = orRefusal(() => prepareContent(preparation, read, content, draftRequest(caller, review)))
-  return prepared instanceof KonorError ? undefined : prepared.from
+  return prepared instanceof KonorError || prepared.from === undefined ? undefined : prepared
 }
 
 /** Users also review invalid drafts. Manifests that cannot be merged appear as they were written. */

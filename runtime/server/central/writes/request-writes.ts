@@ -47,7 +47,7 @@ import { isSubmitted, submittedReview } from '../../../core/leader/prepare/revie
 import { refuseChangedReview } from '../../../core/leader/prepare/review/review-digest.ts'
 import type { Digest } from '../../../../actors/domain/canonical/digest.ts'
 import { parseDraft } from './request-sources.ts'
-import { contentDiff } from './request-diff.ts'
+import { contentDiff, implausibleDraftWarnings } from './request-diff.ts'
 import { markStale, prepareReviewed } from './stale-requests.ts'
 
 type RequestWrites = Pick<
@@ -218,7 +218,8 @@ async function withDraftWarnings(
   { principal }: Caller,
   draft: RequestView,
 ): Promise<RequestView> {
-  const warned = await withSecretWarnings(draft)
+  const implausible = await implausibleDraftWarnings(leader, read, content, principal)
+  const warned = withWarnings(await withSecretWarnings(draft), implausible)
   if (content.sources.length === 0 || draft.problems.length > 0) return warned
   const request = { ...draftRequest({ principal, scopes: [] }), options: optionsOf(content) }
   const merged = await withBlobs(

@@ -6,6 +6,7 @@ import { versionsAt } from '../../../core/leader/job-scope.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { driftWarnings } from './drift-warnings.ts'
 import { editWarnings } from './edit-warnings.ts'
+import { implausibleJobWarnings } from './implausible-changes.ts'
 import { restartWarnings, rollbackRestartWarnings } from './restart-warnings.ts'
 import { type DeferredWarnings, returningValueWarnings, type WrittenSet } from './returning-values.ts'
 import { entriesDigest } from './reversals.ts'
@@ -16,12 +17,9 @@ import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { withBlobs } from './preview.ts'
 import { deploymentEditWarnings } from './deployment-edits.ts'
 
-/** Returns the warnings about undos, edits and drifted files for a job. `view` is the state before the job. */
-export function undoWarnings(
-  view: StateView,
-  principal: string,
-  { input, from }: PreparedApply,
-): DeferredWarnings {
+/** Returns the warnings about implausible values, undos, edits and drifted files for a job. `view` is the state before the job. */
+export function undoWarnings(view: StateView, principal: string, prepared: PreparedApply): DeferredWarnings {
+  const { input, from } = prepared
   if (input.route !== 'declare') return () => Promise.resolve([])
   const { job, action } = declarationOf(input)
   const restarts =
@@ -36,7 +34,9 @@ export function undoWarnings(
       ? []
       : writtenSets(view, job, from),
   )
+  const implausible = implausibleJobWarnings(view, principal, prepared)
   return async leader => [
+    ...(await implausible(leader)),
     ...restarts,
     ...drift,
     ...inputs,
