@@ -72,6 +72,30 @@ const warnsAndMasks: Scenario = async (t, { ben, person, page }) => {
   t.is((await ben('GET', 'config/broken/app.yaml')).body.value, 'a:\n\tb: 1\ntoken: abc')
 }
 
+const reviewsACutFile: Scenario = async (t, { ben, person, page }) => {
+  const value = `[\n${'"host",\n'.repeat(4_117)}"host"\n]\n`
+  const warnings = [
+    '/edge: blocklist.json shrinks from 4,120 lines to 1',
+    '/edge: blocklist.json no longer parses as JSON, because of an error in line 1',
+  ]
+  await ben('PUT', 'config/edge/blocklist.json', { value })
+  const changes = [{ path: '/edge', set: { 'blocklist.json': '"host",' } }]
+  const { body } = await ben('POST', 'requests', { changes, submit: true })
+  await person.goTo(`/requests/${body.id}`)
+  for (const warning of warnings) await person.waitForText(warning)
+
+  await person.goTo('/config/edge')
+  await person.openEditor('blocklist.json')
+  await press(page, 'Control+a')
+  await page.keyboard.type('host')
+  for (const warning of warnings) await person.waitForText(warning)
+  t.regex(await person.clickAndConfirm('Apply'), /shrinks from 4,120 lines to 1/)
+}
+
 testInBrowser('the file editor loses no edit, and changes only what the user typed', (t, chromium) =>
   runScenarios(t, chromium, [editsAndMergesAFile, warnsAndMasks]),
+)
+
+testInBrowser('the reviews of a request and of an edit warn about a file that was cut off', (t, chromium) =>
+  runScenarios(t, chromium, [reviewsACutFile]),
 )

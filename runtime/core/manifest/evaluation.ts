@@ -1,5 +1,5 @@
-// Work whose cost the author of a document controls: CEL expressions and JSON Schemas. Central runs it in a sandbox
-// process (runtime/server/central/sandbox). The CLI and the simulator run it inline.
+// Work whose cost the author of a document controls: CEL expressions, JSON Schemas and parsers. Central runs it in a
+// sandbox process (runtime/server/central/sandbox). The CLI and the simulator run it inline.
 
 import type { RuleSpec } from './document-kind.ts'
 import { pointerOf, type Step } from './json-pointer.ts'
@@ -10,6 +10,7 @@ import type { Problem } from './problems.ts'
 import { checkRule } from './rule-examples.ts'
 import type { RuleResult } from './rule-expression.ts'
 import type { EntryAnnotations } from './schema-annotations.ts'
+import { type ChangedText, type NewSyntaxError, newSyntaxError } from './syntax-errors.ts'
 import {
   checkValueSchema,
   schemaViolationsOf,
@@ -32,6 +33,7 @@ interface Signatures {
     output: readonly EntryAnnotations[] | LimitExceeded
   }
   order: { input: OrderRulesInput; output: readonly RuleResult[] | LimitExceeded }
+  syntax: { input: ChangedText; output: NewSyntaxError }
 }
 
 export type TaskKind = keyof Signatures
@@ -96,6 +98,7 @@ const DEFINITIONS: { readonly [Kind in TaskKind]: Definition<Kind> } = {
     assumed: ({ expressions }) => expressions.map(() => true),
     stopped: (_, exceeded) => ({ exceeded }),
   },
+  syntax: { run: newSyntaxError, assumed: () => ({}), stopped: (_, exceeded) => ({ exceeded }) },
 }
 
 export const evaluateInline: Evaluate = ({ kind, input }) => DEFINITIONS[kind].run(input)

@@ -120,8 +120,8 @@ test('a text that never parsed does not warn', async t => {
   t.deepEqual(found(await writes.changeEntries(change, ADMIN)), [])
 })
 
-test('many warnings are counted, and a text that costs too much is named as not checked', async t => {
-  const large = `# ${'x'.repeat(300_000)}\n`
+test('many warnings are counted, and a text that is too long is named as not checked', async t => {
+  const large = `# ${'x'.repeat(1_100_000)}\n`
   const { writes } = await startWith(t, { ...keys(12, `[${'1,\n'.repeat(30)}1]`, '.json'), 'a.yaml': '' })
   const warnings = found(
     await writes.changeEntries(edit({ ...keys(12, '[', '.json'), 'a.yaml': large }), ADMIN),
@@ -130,7 +130,7 @@ test('many warnings are counted, and a text that costs too much is named as not 
   t.is(warnings[10], 'this change has 12 jumps in size. Only 10 are shown')
   t.deepEqual(warnings.slice(21), [
     'this change has 12 texts that no longer parse. Only 10 are shown',
-    'the syntax of a.yaml in /dev was not checked: too large or too deeply nested',
+    "the syntax of a.yaml in /dev was not checked within central's limits",
   ])
   t.deepEqual(found(await writes.changeEntries(edit({ other: 1 }), ADMIN)), [])
 })

@@ -12,20 +12,20 @@ import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
 import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import { changedKeys } from '../../../core/manifest/edit-entries.ts'
+import { type EvaluateAsync, INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
 import type { Entries, ManifestDocument } from '../../../core/manifest/manifest-document.ts'
+import { type ChangedText, type NewSyntaxError, syntaxOf } from '../../../core/manifest/syntax-errors.ts'
 import { NO_ENTRIES } from '../../../core/planner/observed.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
 import type { DeferredWarnings } from './returning-values.ts'
 import { type ChangedSet, type SizeJump, sizeJumps } from './size-jumps.ts'
-import { type Syntax, syntaxOf } from './syntax-errors.ts'
 
 /** Maximum warnings about sizes, and about syntax. The rest are counted. */
 const WARNINGS_MAX = 10
-/** The cost of a parse is its length times `Syntax.cost`. One parse blocks the leader, so it has its own limit. */
-const TEXT_COST_MAX = 4 * 1024 * 1024
-const CHANGE_COST_MAX = 8 * TEXT_COST_MAX
-/** The work after which other writes get a turn. */
-const SLICE_COST = 64 * 1024
+/** A longer text would only use up the sandbox's time. */
+const TEXT_LENGTH_MAX = 1024 * 1024
+/** The bytes of entries that are compared before other writes get a turn. */
+const SLICE_BYTES = 1024 * 1024
 
 /** These actions restore or reseal values that a user has written before. */
 const EXEMPT_ACTIONS: ReadonlySet<string | undefined> = new Set([ROLLBACK_ACTION, UNDO_ACTION, SEAL_ACTION])
@@ -58,7 +58,7 @@ export function implausibleJobWarnings(
   return implausibleWarnings(view, principal, { declared: from?.declared ?? [], removed, edits: job.edits })
 }
 
-/** Compares with each ConfigSet's newest version in `view`. The values are read later, so they do not delay the fold. */
+/** Compares with each ConfigSet's newest version in `view`. The values are read later, outside the fold. */
 export function implausibleWarnings(
   view: StateView,
   principal: string,
@@ -77,43 +77,50 @@ export function implausibleWarnings(
       : []
   })
   return async leader => {
-    const findings = new Findings()
+    const findings = new Findings((leader.evaluator ?? INLINE_EVALUATOR).forRequest(principal))
+    let sliceBytes = 0
     for (const { path, head, after, edited: own } of replacements) {
-      const bytes = await leader.getBlob(head).catch((thrown: unknown) => {
-        // The write may already be durable, so it must not fail here.
-        if (!isKonorError(thrown)) throw thrown
-      })
+      const bytes = await leader.getBlob(head).catch(ignoreFault)
       if (bytes === undefined)
         return [...findings.warnings(), `could not compare ${path} with its last version`]
       const before = mapInBlob(bytes)
       const keys = [...changedKeys(before, after)].filter(key => own?.has(key) ?? true)
       await findings.add({ path, before, after, keys })
+      sliceBytes += bytes.length
+      if (sliceBytes < SLICE_BYTES) continue
+      sliceBytes = 0
+      await yieldToEventLoop()
     }
     return findings.warnings()
   }
+}
+
+/** The write may already be durable, so a fault of the journal or the sandbox must not fail it. */
+function ignoreFault(thrown: unknown): undefined {
+  if (!isKonorError(thrown)) throw thrown
 }
 
 class Findings {
   readonly #jumps: SizeJump[] = []
   readonly #broken: string[] = []
   readonly #unchecked: string[] = []
-  #parseCost = 0
-  #sliceCost = 0
+  /** Undefined after the sandbox has failed. */
+  #evaluate: EvaluateAsync | undefined
+
+  constructor(evaluate: EvaluateAsync) {
+    this.#evaluate = evaluate
+  }
 
   async add(set: ChangedSet): Promise<void> {
-    const { path, before, after, keys } = set
     this.#jumps.push(...sizeJumps(set))
-    await this.#pace(canonicalForm(before).bytes.length / 16)
-    for (const key of keys) {
-      const [syntax, old, text] = [syntaxOf(key), valueIn(before, key), valueIn(after, key)]
-      if (syntax === undefined || typeof old !== 'string' || typeof text !== 'string') continue
-      const line = await this.#errorLine(syntax, text)
-      if (line === undefined) continue
-      const oldLine = line === 'unchecked' ? line : await this.#errorLine(syntax, old)
-      if (oldLine === 'unchecked') this.#unchecked.push(`${key} in ${path}`)
-      else if (oldLine === undefined)
+    for (const key of set.keys) {
+      const [syntax, before, after] = [syntaxOf(key), valueIn(set.before, key), valueIn(set.after, key)]
+      if (syntax === undefined || typeof before !== 'string' || typeof after !== 'string') continue
+      const found = await this.#parse({ key, before, after })
+      if (found === undefined || 'exceeded' in found) this.#unchecked.push(`${key} in ${set.path}`)
+      else if (found.line !== undefined)
         this.#broken.push(
-          `${path}: ${key} no longer parses as ${syntax.name}, because of an error in line ${line}`,
+          `${set.path}: ${key} no longer parses as ${syntax.name}, because of an error in line ${found.line}`,
         )
     }
   }
@@ -121,7 +128,7 @@ class Findings {
   /** A loss of data matters most, so it comes first. */
   warnings(): readonly string[] {
     const jumps = this.#jumps.toSorted((a, b) => a.factor - b.factor).map(({ text }) => text)
-    const unchecked = `the syntax of ${keysText(this.#unchecked)} was not checked: too large or too deeply nested`
+    const unchecked = `the syntax of ${keysText(this.#unchecked)} was not checked within central's limits`
     return [
       ...limited(jumps, 'jumps in size'),
       ...limited(this.#broken, 'texts that no longer parse'),
@@ -129,23 +136,11 @@ class Findings {
     ]
   }
 
-  async #errorLine(syntax: Syntax, text: string): Promise<number | 'unchecked' | undefined> {
-    const cost = text.length * syntax.cost
-    if (cost > TEXT_COST_MAX || this.#parseCost + cost > CHANGE_COST_MAX) return 'unchecked'
-    this.#parseCost += cost
-    await this.#pace(cost)
-    try {
-      return syntax.errorLine(text)
-    } catch {
-      return 'unchecked'
-    }
-  }
-
-  async #pace(cost: number): Promise<void> {
-    this.#sliceCost += cost
-    if (this.#sliceCost < SLICE_COST) return
-    this.#sliceCost = 0
-    await yieldToEventLoop()
+  async #parse(input: ChangedText): Promise<NewSyntaxError | undefined> {
+    if (input.after.length > TEXT_LENGTH_MAX) return undefined
+    const found = await this.#evaluate?.({ kind: 'syntax', input }).catch(ignoreFault)
+    if (found === undefined) this.#evaluate = undefined
+    return found
   }
 }
 

@@ -6,21 +6,38 @@ import { Composer, type Document, isAlias, isMap, isScalar, Parser, visit as vis
 
 export interface Syntax {
   readonly name: string
-  /** The time to parse one character, relative to JSON. */
-  readonly cost: number
   /** Returns the line of the first error, or undefined if the text parses. Throws if it is nested too deeply. */
   readonly errorLine: (text: string) => number | undefined
 }
 
 const SYNTAXES: readonly (readonly [RegExp, Syntax])[] = [
-  [/\.json$/i, { name: 'JSON', cost: 1, errorLine: text => jsonErrorLine(withoutBom(text)) }],
-  [/\.toml$/i, { name: 'TOML', cost: 4, errorLine: text => tomlErrorLine(withoutBom(text)) }],
-  [/\.ya?ml$/i, { name: 'YAML', cost: 16, errorLine: text => yamlErrorLine(withoutBom(text)) }],
+  [/\.json$/i, { name: 'JSON', errorLine: text => jsonErrorLine(withoutBom(text)) }],
+  [/\.toml$/i, { name: 'TOML', errorLine: text => tomlErrorLine(withoutBom(text)) }],
+  [/\.ya?ml$/i, { name: 'YAML', errorLine: text => yamlErrorLine(withoutBom(text)) }],
 ]
 
 /** Returns the syntax that a key's file extension implies. */
 export function syntaxOf(key: string): Syntax | undefined {
   return SYNTAXES.find(([extension]) => extension.test(key))?.[1]
+}
+
+export interface ChangedText {
+  readonly key: string
+  readonly before: string
+  readonly after: string
+}
+
+/** `line` is set if the text parsed before and no longer does. */
+export type NewSyntaxError = { readonly line?: number } | { readonly exceeded: string }
+
+export function newSyntaxError({ key, before, after }: ChangedText): NewSyntaxError {
+  const syntax = syntaxOf(key)
+  try {
+    const line = syntax?.errorLine(after)
+    return line === undefined || syntax?.errorLine(before) !== undefined ? {} : { line }
+  } catch {
+    return { exceeded: 'the text is nested too deeply' }
+  }
 }
 
 function withoutBom(text: string): string {
