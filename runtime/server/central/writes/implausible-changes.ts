@@ -52,7 +52,7 @@ export function implausibleJobWarnings(
   principal: string,
   { input, from }: PreparedApply,
 ): DeferredWarnings {
-  const { job, action, sets = [] } = declarationOf(input)
+  const { job, action, sets } = declarationOf(input)
   if (job.immediate === 'undo' || EXEMPT_ACTIONS.has(action)) return () => Promise.resolve([])
   const removed = sets.filter(({ declare }) => declare === null).map(({ path }) => path)
   return implausibleWarnings(view, principal, { declared: from?.declared ?? [], removed, edits: job.edits })

@@ -17,7 +17,7 @@ import type { SealingLeader } from '../../../core/leader/leader.ts'
 import { withBlobs } from './preview.ts'
 import { deploymentEditWarnings } from './deployment-edits.ts'
 
-/** Returns the warnings about implausible values, undos, edits and drifted files for a job. `view` is the state before the job. */
+/** Returns the warnings that compare a job with `view`, the state before it. */
 export function undoWarnings(view: StateView, principal: string, prepared: PreparedApply): DeferredWarnings {
   const { input, from } = prepared
   if (input.route !== 'declare') return () => Promise.resolve([])
