@@ -226,9 +226,12 @@ withKubernetes(
     await edit({ MODE: 'second' })
     await untilResult('committed')
     t.deepEqual((await copy())?.data, { MODE: 'second', POOL: 'tuned', PASSED: 'kept' })
-    await edit({ POOL: '2' })
+    await edit({ POOL: '2', HOSTS: 'host\n'.repeat(40) })
     await untilResult('committed')
     t.is((await copy())?.data?.['POOL'], '2')
+    await edit({ HOSTS: '' })
+    await untilResult('committed')
+    t.regex((await events('Notice')).join(), /HOSTS shrinks from 40 lines to 0/)
     t.regex(await konor('config get /imported PASSWORD -o json'), /\$sealed/)
     t.notRegex(JSON.stringify([await call('GET', 'configmaps'), await call('GET', 'events')]), /horse/)
   },

@@ -1,6 +1,6 @@
 import test, { type ExecutionContext } from 'ava'
 import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.ts'
-import { manifests } from '../../../../simulations/kit/central.test.kit.ts'
+import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { ADMIN } from '../../../core/leader/core.test.kit.ts'
 import { Pipeline } from '../../../core/leader/pipeline.test.kit.ts'
 
@@ -87,6 +87,20 @@ test('a ConfigSet warns when it halves, doubles or is deleted', async t => {
   t.deepEqual(found(await writes.remove('configset', '/dev', undefined, ADMIN, { force: true })), [
     '/dev shrinks from 20 keys to 0',
   ])
+})
+
+test('a pruned ConfigSet warns in the preview and in the write', async t => {
+  const { root } = await startTestCentral(t)
+  const kept = ['ConfigSet /shop/a { entries: {} }', 'ConfigSet /shop/b { entries: {} }']
+  await root(
+    'POST',
+    'apply',
+    manifests(...kept, `ConfigSet /shop/c { entries: { hosts: [${list(30).join()}] } }`),
+  )
+  for (const route of ['diff', 'apply']) {
+    const { body } = await root('POST', `${route}?prune=/shop`, manifests(...kept))
+    t.deepEqual(found(body), ['/shop/c: hosts shrinks from 30 elements to 0'], route)
+  }
 })
 
 test('an undo, a revert and the edit after a rollback do not warn', async t => {

@@ -477,3 +477,11 @@ test('a change request cannot store the mark that ignores requests', async t => 
   )
   t.regex(body.detail, /cannot store --ignore-requests/)
 })
+
+test.serial('a pipeline and its reviewer see a jump in size', async t => {
+  const { merge, lead, publish } = await startShop(t)
+  await publish((await merge({ hosts: 'host\n'.repeat(30) })).id)
+  const { id, warnings } = await merge({ hosts: '' })
+  for (const found of [warnings, (await lead('GET', `requests/${id}/diff`)).body.warnings])
+    t.regex(String(found), /hosts shrinks from 30 lines to 0/)
+})
