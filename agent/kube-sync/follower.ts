@@ -45,6 +45,7 @@ export interface FollowedSet {
     data: Entries,
     kept: readonly string[],
     write: { message: string; startedMs: number },
+    original: Pick<Binding, 'namespace' | 'configMap'>,
   ): Promise<Answer>
   /** Sealed values stay sealed. */
   head(): Promise<Entries>
@@ -127,10 +128,15 @@ export class Follower {
     const { namespace, configMap } = this.#binding
     const differences = state.differences.filter(([key, digest]) => digest === digestAt(data, key))
     const kept = differences.map(([key]) => key)
-    const answer = await this.#set.apply(data, kept, {
-      message: `ConfigMap ${namespace}/${configMap}, version ${original.metadata.resourceVersion}`,
-      startedMs: edit.editedMs,
-    })
+    const answer = await this.#set.apply(
+      data,
+      kept,
+      {
+        message: `ConfigMap ${namespace}/${configMap}, version ${original.metadata.resourceVersion}`,
+        startedMs: edit.editedMs,
+      },
+      this.#binding,
+    )
     const next = answer.is === 'unrecorded' ? await this.#keepDifferences(state, original) : state
     if (!isDeepStrictEqual(next, state)) return next
     if (answer.is === 'accepted') {

@@ -11,6 +11,8 @@ import type { GroupView, JobView, PathView } from '../core/contract/views.ts'
 import type { Client } from './client/client.ts'
 import { groupRoute, jobRoute } from './client/routes.ts'
 import type { Session } from './session.ts'
+import { shellWord } from '../lib/text/shell-word.ts'
+import { allowJumpFlags, refusedJumps } from './allow-jump.ts'
 
 const PIPELINE = { keepEdits: true, skipRejected: true, request: true }
 
@@ -23,7 +25,7 @@ export function followedSet(session: Pick<Session, 'clientFor'>, group: string, 
   }
   return {
     head,
-    async apply(data, kept, write) {
+    async apply(data, kept, write, original) {
       try {
         const client = session.clientFor(write)
         const { sets } = await client.get<GroupView>(groupRoute(group))
@@ -48,7 +50,25 @@ export function followedSet(session: Pick<Session, 'clientFor'>, group: string, 
         const name = `${'approvals' in made ? 'request' : 'job'}/${made.id}`
         return { is: 'accepted', name, warnings: made.warnings ?? [] }
       } catch (thrown) {
-        return answerTo(thrown)
+        const jumps = refusedJumps(thrown)
+        if (jumps.length === 0) return answerTo(thrown)
+        return Promise.all([head(), session.clientFor({}).get<PathView>(route, { limit: 1 })]).then(
+          ([entries, { rules }]): Answer => {
+            const change = {
+              path,
+              before: entries,
+              after: data,
+              kept,
+              needsRequest: (rules?.approvals ?? 0) > 0,
+            }
+            const command = jumpCommand(original, change, jumps)
+            return {
+              is: 'refused',
+              why: `${(thrown as Error).message}. To make this jump by hand, run \`${command}\``,
+            }
+          },
+          answerTo,
+        )
       }
     },
     async progress(name) {
@@ -58,6 +78,40 @@ export function followedSet(session: Pick<Session, 'clientFor'>, group: string, 
       return found ? found.progress : failure('Unknown', `central no longer has ${name}`)
     },
   }
+}
+
+interface RefusedChange {
+  readonly path: string
+  readonly before: Readonly<Record<string, unknown>>
+  readonly after: Readonly<Record<string, unknown>>
+  readonly kept: readonly string[]
+  readonly needsRequest: boolean
+}
+
+/** Returns the command that copies the refused keys from the ConfigMap. The follower's next attempt adopts them. */
+function jumpCommand(
+  { namespace, configMap }: Parameters<FollowedSet['apply']>[3],
+  { path, before, after, kept, needsRequest }: RefusedChange,
+  jumps: readonly string[],
+): string {
+  const isCounted = (key: string): boolean =>
+    jumps.includes(path) && !kept.includes(key) && Object.hasOwn(before, key) !== Object.hasOwn(after, key)
+  const keys = Object.keys({ ...before, ...after }).filter(key => jumps.includes(key) || isCounted(key))
+  const write = (verb: string, words: readonly string[], names: readonly string[]): string =>
+    [
+      needsRequest ? `konor request create ${path} --submit` : `konor config ${verb} ${path}`,
+      ...words,
+      ...allowJumpFlags(jumps.filter(name => name === path || names.includes(name))),
+    ].join(' ')
+  const copies = keys
+    .filter(key => Object.hasOwn(after, key))
+    .map(key => {
+      const template = shellWord(`go-template={{index .data "${key}"}}`)
+      return `kubectl -n ${namespace} get configmap ${configMap} -o ${template} | ${write('set', [`${shellWord(key)}=@/dev/stdin`], [key])}`
+    })
+  const removed = keys.filter(key => !Object.hasOwn(after, key))
+  const removals = removed.map(key => `${needsRequest ? '--remove ' : ''}${shellWord(key)}`)
+  return [...copies, ...(removed.length > 0 ? [write('rm', removals, removed)] : [])].join(' && ')
 }
 
 function answerTo(thrown: unknown): Answer {

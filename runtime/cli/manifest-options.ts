@@ -1,20 +1,24 @@
 import type { Command } from 'commander'
 import type { Query } from '../client/requester.ts'
-import type { MergeOptions } from '../core/contract/writes.ts'
+import type { JumpOptions, MergeOptions } from '../core/contract/writes.ts'
 import { usageError } from './arguments.ts'
+import { RemoteError } from '../client/remote-error.ts'
+import { shellWord } from '../lib/text/shell-word.ts'
+import { allowJumpFlags, allowJumpOption, refusedJumps } from './allow-jump.ts'
 
-export interface ManifestFlags extends MergeOptions {
+export interface ManifestFlags extends MergeOptions, JumpOptions {
   readonly file?: readonly string[]
   readonly prune?: string
   readonly forcePrune?: boolean
 }
 
-/** Adds `--keep-edits` and the flags that go with it. */
+/** Adds `--keep-edits` with its flags, and `--allow-jump`. */
 export function addMergeOptions(command: Command): Command {
   return command
     .option('--keep-edits', 'keep each edited key that its manifest has not changed since the last apply')
     .option('--skip-rejected', 'with --keep-edits, do not offer a rejected value again')
     .option('--redeliver <job>', 'with --keep-edits, also deliver the undone or stopped values of this job')
+    .addOption(allowJumpOption())
 }
 
 /** Adds the merge options, `--prune` and `--force-prune` to a command that takes manifests. */
@@ -34,6 +38,7 @@ export function manifestQuery({
   keepEdits,
   skipRejected,
   redeliver,
+  allowJump,
 }: ManifestFlags): Query {
   if (keepEdits !== true && (skipRejected ?? redeliver) !== undefined)
     throw usageError(`${skipRejected ? '--skip-rejected' : '--redeliver'} requires --keep-edits`)
@@ -41,5 +46,50 @@ export function manifestQuery({
   if (prune === undefined && forcePrune === true) throw usageError('--force-prune requires --prune PREFIX')
   if (prune !== undefined && (file === undefined || !prune.startsWith('/')))
     throw usageError('--prune requires -f and a path prefix, such as --prune /teams/shop')
-  return { prune, forcePrune, keepEdits, skipRejected, redeliver: redeliver?.replace(/^job\//, '') }
+  return {
+    prune,
+    forcePrune,
+    keepEdits,
+    skipRejected,
+    allowJump,
+    redeliver: redeliver?.replace(/^job\//, ''),
+  }
+}
+
+/** One run of a pipeline cannot get another flag, so a refused jump has the whole command as its next step. */
+export async function withJumpCommand<Result>(
+  flags: ManifestFlags & { readonly request?: boolean },
+  write: Promise<Result>,
+): Promise<Result> {
+  try {
+    return await write
+  } catch (thrown) {
+    const keys = refusedJumps(thrown)
+    if (keys.length === 0) throw thrown
+    const {
+      file = [],
+      request,
+      keepEdits,
+      skipRejected,
+      redeliver,
+      prune,
+      forcePrune,
+      allowJump = [],
+    } = flags
+    const command = [
+      'konor apply',
+      ...file.map(one => `-f ${shellWord(one)}`),
+      request && '--request',
+      keepEdits && '--keep-edits',
+      skipRejected && '--skip-rejected',
+      redeliver && `--redeliver ${shellWord(redeliver)}`,
+      prune && `--prune ${shellWord(prune)}`,
+      forcePrune && '--force-prune',
+      ...allowJumpFlags([...allowJump, ...keys]),
+    ]
+      .filter(Boolean)
+      .join(' ')
+    const help = `Nothing was changed. To make this jump by hand, run \`${command}\` with the same files. A pipeline passes once that change is published.`
+    throw new RemoteError({ ...(thrown as RemoteError).problem, help })
+  }
 }

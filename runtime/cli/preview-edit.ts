@@ -46,7 +46,10 @@ export async function previewEdit(
     // If central denies the request too, the first error is the relevant one.
     await print(
       await client
-        .write<Preview>('POST', '/api/v1/requests/preview', { body })
+        .write<Preview>('POST', '/api/v1/requests/preview', {
+          body,
+          query: { allowJump: write.query?.['allowJump'] },
+        })
         .catch(() => Promise.reject(error)),
     )
     io.note(`this edit needs a change request: ${error.message}`)

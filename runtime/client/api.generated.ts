@@ -1570,6 +1570,7 @@ export interface Request {
   readonly skipRejected?: boolean
   /** the job whose undone or stopped values the manifests deliver again */
   readonly redeliver?: string
+  readonly allowJump?: ReadonlyArray<string>
   /** for a promotion, where its values ran. Editing the request removes it */
   readonly evidence?: {
     readonly from: {
@@ -3846,6 +3847,8 @@ export interface PostApplyParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   /** skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group */
   readonly urgent?: boolean | undefined
   /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
@@ -3885,6 +3888,8 @@ export interface PostPlanParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -3903,6 +3908,8 @@ export interface PostDiffParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: Manifest | ReadonlyArray<Manifest> | string | ManifestSources
 }
 
@@ -4084,6 +4091,8 @@ export interface PatchConfigPathListParameters {
   readonly urgent?: boolean | undefined
   /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
   readonly ignoreRequests?: boolean | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   /** change nothing, and return the effective change in each group */
   readonly dryRun?: boolean | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
@@ -4133,6 +4142,8 @@ export interface PutConfigPathKeyParameters {
   readonly urgent?: boolean | undefined
   /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
   readonly ignoreRequests?: boolean | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
@@ -4152,6 +4163,8 @@ export interface DeleteConfigPathKeyParameters {
   readonly urgent?: boolean | undefined
   /** the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group */
   readonly ignoreRequests?: boolean | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   /** the ConfigSet path. Slashes do not need to be encoded */
   readonly path: string
   readonly key: string
@@ -4162,6 +4175,8 @@ export interface PostImportParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: PostImportBody
 }
 
@@ -4240,6 +4255,8 @@ export interface PostPromotionsPreviewParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: PostPromotionsPreviewBody
 }
 
@@ -4248,6 +4265,8 @@ export interface PostPromotionsParameters {
   readonly index?: string | undefined
   /** perform a linearizable read */
   readonly fresh?: boolean | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: PostPromotionsBody
 }
 
@@ -4765,6 +4784,8 @@ export interface PostRequestsParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: PostRequestsBody
 }
 
@@ -4803,6 +4824,8 @@ export interface PutRequestsIdParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   readonly id: string
   readonly body: PutRequestsIdBody
 }
@@ -4883,6 +4906,8 @@ export interface PostRequestsPreviewParameters {
   readonly skipRejected?: boolean | undefined
   /** with `keepEdits`, also deliver the undone or stopped values of this job */
   readonly redeliver?: string | undefined
+  /** accept a change in this key's size that exceeds `x-confman-max-change` (repeatable) */
+  readonly allowJump?: ReadonlyArray<string> | undefined
   readonly body: PostRequestsPreviewBody
 }
 

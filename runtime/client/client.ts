@@ -75,7 +75,14 @@ export interface Client extends Operations {
     options?: WriteOptions &
       Pick<
         ApplyParameters,
-        'plan' | 'onFailure' | 'supersede' | 'urgent' | 'ignoreRequests' | 'keepEdits' | 'skipRejected'
+        | 'plan'
+        | 'onFailure'
+        | 'supersede'
+        | 'urgent'
+        | 'ignoreRequests'
+        | 'keepEdits'
+        | 'skipRejected'
+        | 'allowJump'
       >,
   ): Promise<Job>
   /**

@@ -55,10 +55,20 @@ export function createClientOn(clock: Clock, random: Random, options: ClientOpti
     ...api,
     apply: (
       body,
-      { plan, onFailure, supersede, urgent, ignoreRequests, keepEdits, skipRejected, ...write } = {},
+      {
+        plan,
+        onFailure,
+        supersede,
+        urgent,
+        ignoreRequests,
+        keepEdits,
+        skipRejected,
+        allowJump,
+        ...write
+      } = {},
     ) =>
       api.postApply(
-        { body, plan, onFailure, supersede, urgent, ignoreRequests, keepEdits, skipRejected },
+        { body, plan, onFailure, supersede, urgent, ignoreRequests, keepEdits, skipRejected, allowJump },
         write,
       ),
     waitForJob: (job, wait) => waitForJob(api, clock, typeof job === 'string' ? job : job.id, wait),

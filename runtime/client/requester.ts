@@ -18,7 +18,7 @@ import { messageHeaders } from '../core/contract/change-message.ts'
 import { ELAPSED_HEADER } from '../core/contract/rest-terms.ts'
 import type { HttpResponse, Transport } from './transport.ts'
 
-export type Query = Readonly<Record<string, string | number | boolean | undefined>>
+export type Query = Readonly<Record<string, string | number | boolean | readonly string[] | undefined>>
 
 export interface RequesterOptions {
   /** One central, or a comma-separated list. A central that does not respond is skipped. */
@@ -377,7 +377,7 @@ function addressOf(base: string, path: string, query: Query = {}): string {
     )
   const parameters = new URLSearchParams()
   for (const [name, value] of Object.entries(query))
-    if (value !== undefined) parameters.set(name, String(value))
+    for (const one of [value ?? []].flat()) parameters.append(name, String(one))
   return parameters.size === 0 ? `${base}${path}` : `${base}${path}?${parameters}`
 }
 

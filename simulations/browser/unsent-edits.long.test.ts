@@ -248,6 +248,41 @@ const respectsApprovals: Scenario = async (t, { ben, person, page }) => {
   t.deepEqual((await ben('GET', 'config/shop/pay')).body.value, ON)
 }
 
+const allowsAJump: Scenario = async (t, { ben, person, page }) => {
+  const documents = manifests(
+    'Schema /schemas/edge { schema: { additionalProperties: { x-confman-max-change: 25% } } }',
+    'Namespace /edge { schema: /schemas/edge, approvals: 0, roles: { publisher: [everyone] } }',
+    'ConfigSet /edge/test { entries: { ips: [1] } }',
+    'ConfigSet /edge/prod { entries: { ips: [1, 2], old: [1], older: [1] } }',
+    'Group edge-test { sets: [/edge/test], policy: eventual }',
+    'Group edge-prod { sets: [/edge/prod], policy: eventual }',
+  )
+  const { body } = await ben('POST', 'apply', documents, { prefer: 'wait=30' })
+  t.is(body.state, 'succeeded', body.detail)
+  const choice = page.getByRole('checkbox', { name: 'Allow the jump' })
+  await person.goTo('/environments?groups=edge-test,edge-prod')
+  await page.getByRole('checkbox', { name: 'ips' }).check()
+  await button(page, 'Promote').click()
+  await choice.check()
+  await button(page, 'Promote 1 key to /edge/prod').click()
+  await page.waitForURL(/\/jobs\//)
+
+  await person.goTo('/config/edge/prod')
+  await button(page, 'Remove old').click()
+  await choice.waitFor()
+  await isAccessible(t, person, 'jump')
+  await choice.check()
+  await person.clickAndConfirm('Apply')
+  await page.waitForURL(/\/jobs\//)
+
+  await person.goTo('/config/edge/prod')
+  await button(page, 'Remove older').click()
+  await choice.check()
+  await person.clickAndConfirm('Request')
+  await person.waitForText('This request allows a jump in the size of older.')
+  t.like((await ben('GET', 'config/edge/prod/')).body, { items: [{ value: [1] }, { key: 'older' }] })
+}
+
 testInBrowser('an edit stays in sight until it is sent, and sends only what the user saw', (t, chromium) =>
   runScenarios(t, chromium, [
     keepsEditsInSight,
@@ -257,6 +292,7 @@ testInBrowser('an edit stays in sight until it is sent, and sends only what the 
     guidesANewConfigSet,
     describesTheRollout,
     respectsApprovals,
+    allowsAJump,
   ]),
 )
 

@@ -43,6 +43,13 @@ export const engineErrors = errorTable({
     title: 'The undo conflicts with a job',
     help: 'The undo would remove only part of a job, or overwrite the keys of another job. Undo that whole job with `konor job undo ID`, or set the values that you want with `konor config set --urgent`. The error details name the job.',
   },
+  KONOR_ENGINE_SIZE_JUMP: {
+    status: 422,
+    exit: 2,
+    retryable: false,
+    title: 'The size of a value changes by more than its schema allows',
+    help: 'Nothing was changed. Check the program that generated the value. If the jump is intended, repeat the write with `--allow-jump KEY`, or with `?allowJump=KEY` in the API.',
+  },
   KONOR_ENGINE_PLAN_MOVED: {
     status: 409,
     exit: 4,

@@ -13,7 +13,12 @@ import { renderDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
 import { findHeld, refuseHeld, printHeld, warnOfMissingValues } from '../output/held-text.ts'
 import { printWarnings } from '../cli-io.ts'
-import { type ManifestFlags, manifestQuery, addManifestOptions } from '../manifest-options.ts'
+import {
+  type ManifestFlags,
+  manifestQuery,
+  addManifestOptions,
+  withJumpCommand,
+} from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 import {
   ignoreRequestsOption,
@@ -77,12 +82,15 @@ export function declareApply(program: CliCommand): void {
         ...manifestQuery(options),
       }
       if (options.dryRun === true) {
-        await dryRun(session, body, { ...query, dryRun: true })
+        await withJumpCommand(options, dryRun(session, body, { ...query, dryRun: true }))
         return session.io.note(
           'dry run: nothing was changed. Apply this exact plan with: konor apply -f … --plan DIGEST',
         )
       }
-      const job = await client.write<JobView | RequestView>('POST', '/api/v1/apply', { body, query })
+      const job = await withJumpCommand(
+        options,
+        client.write<JobView | RequestView>('POST', '/api/v1/apply', { body, query }),
+      )
       printWarnings(session.io, job)
       if ('approvals' in job) return finishRequest(session, job, options)
       // With `--skip-rejected`, central's warnings already name the held values.

@@ -1,4 +1,4 @@
-import { type Client, retryingClient } from '../client/client.ts'
+import { type Client, jsonBody, retryingClient } from '../client/client.ts'
 import { printWarnings } from '../cli-io.ts'
 import { ExitWith } from '../run-program.ts'
 import type { Session } from '../session.ts'
@@ -22,10 +22,12 @@ import { renderEvidence } from '../output/evidence-text.ts'
 import { createTimeoutCheck } from '../follow-timeout.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
+import { allowJumpOption } from '../allow-jump.ts'
+import type { JumpOptions } from '../../core/contract/writes.ts'
 
 const POLL_MS = 1_000
 
-interface PromoteOptions {
+interface PromoteOptions extends JumpOptions {
   readonly all?: true
   readonly job?: string
   readonly base?: string
@@ -117,6 +119,7 @@ function declarePromote(config: CliCommand): void {
       '--base <version>',
       'base the change on this version when groups run different versions of the target',
     )
+    .addOption(allowJumpOption())
     .option('--dry-run', 'print the changes and where their values ran, without promoting')
     .option('--wait', 'wait for the job to finish, and first for a change request to be published')
     .example('konor config promote /shop/staging /shop/prod rate-limit --wait', 'Promote one key')
@@ -156,11 +159,18 @@ function promotionBody(
 async function runPromotion(session: Session, body: object, options: PromoteOptions): Promise<void> {
   const { io } = session
   const client = session.client()
-  const preview = await client.post<PromotionView>('/api/v1/promotions/preview', body)
+  const query = { allowJump: options.allowJump }
+  const preview = await client.write<PromotionView>('POST', '/api/v1/promotions/preview', {
+    body: jsonBody(body),
+    query,
+  })
   const { to, changes, unchanged, digest } = preview
   if (options.dryRun === true) return printPreview(session, preview)
   // The digest ensures that the notes below describe what central promoted.
-  const made = await client.post<JobView | RequestView>('/api/v1/promotions', { ...body, digest })
+  const made = await client.write<JobView | RequestView>('POST', '/api/v1/promotions', {
+    body: jsonBody({ ...body, digest }),
+    query,
+  })
   for (const line of linesOf(formatChanges(changes))) io.note(line)
   if (unchanged > 0) io.note(unchanged === 1 ? '1 key unchanged' : `${unchanged} keys unchanged`)
   printWarnings(io, made)

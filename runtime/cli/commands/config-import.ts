@@ -19,8 +19,10 @@ import { finishWrite } from '../follow-job.ts'
 import { isPath } from '../../../actors/domain/names.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
+import { allowJumpOption } from '../allow-jump.ts'
+import type { JumpOptions } from '../../core/contract/writes.ts'
 
-interface ImportOptions {
+interface ImportOptions extends JumpOptions {
   readonly as?: string
   readonly nested: 'dots' | 'json'
   readonly string?: boolean
@@ -68,6 +70,7 @@ export function declareConfigImport(config: CliCommand): void {
     .addOption(expandOption())
     .addOption(commentsOption())
     .option('--seal', 'seal entries whose key or value looks like a secret')
+    .addOption(allowJumpOption())
     .option('--dry-run', 'print each key with its type and value without importing')
     .option('--wait', 'wait for the job to finish')
     .example('konor config import /teams/shop .env --dry-run', 'Preview the keys and their types')
@@ -115,12 +118,13 @@ async function importFile(
   const client = session.client()
   const sealOf = (one: ImportChange) =>
     options.seal === true && one.secrets.length > 0 ? one.secrets : undefined
+  const query = { allowJump: options.allowJump }
   const [only] = changes
   if (isTree || only === undefined) {
     const body = jsonBody({
       changes: changes.map(one => ({ path: one.path, set: one.set, seal: sealOf(one) })),
     })
-    const job = await client.write<JobView>('POST', '/api/v1/import', { body })
+    const job = await client.write<JobView>('POST', '/api/v1/import', { body, query })
     note(`importing into ${namesText(changes.map(one => one.path))}`)
     printWarnings(session.io, job)
     await finishWrite(session, client, job, options)
@@ -135,6 +139,7 @@ async function importFile(
   })
   const job = await client.write<JobView>('PATCH', configRoute(path), {
     body: jsonBody({ set, remove: [], seal: sealOf(only) }),
+    query,
   })
   await report(job)
   printWarnings(session.io, job)

@@ -34,13 +34,15 @@ import type { Column } from '../../core/kinds/column.ts'
 import { previewUndo } from '../preview-undo.ts'
 import { versionText } from '../../lib/text/version-text.ts'
 import { breakGlass, breakGlassOption } from '../break-glass.ts'
+import { allowJumpOption } from '../allow-jump.ts'
+import type { JumpOptions } from '../../core/contract/writes.ts'
 
 interface ReadOptions {
   readonly at?: string
   readonly reveal?: boolean
 }
 
-interface WriteOptions extends QueueFlags {
+interface WriteOptions extends QueueFlags, JumpOptions {
   readonly breakGlass?: boolean
   readonly wait?: boolean
   readonly dryRun?: boolean
@@ -144,6 +146,7 @@ function declareWrites(config: CliCommand): void {
     .addOption(urgentOption())
     .addOption(ignoreRequestsOption())
     .addOption(breakGlassOption())
+    .addOption(allowJumpOption())
     .option('--dry-run', 'print the effective change in each group, and change nothing')
     .option('--wait', 'wait for the job to finish')
     .example('konor config set /teams/payments rate-limit=1000 region=eu', 'Set a number and a string')
@@ -181,6 +184,7 @@ function declareWrites(config: CliCommand): void {
     .addOption(urgentOption())
     .addOption(ignoreRequestsOption())
     .addOption(breakGlassOption())
+    .addOption(allowJumpOption())
     .option('--dry-run', 'print the effective change in each group, and change nothing')
     .option('--wait', 'wait for the job to finish')
     .example('konor config rm /teams/payments old-limit', 'Remove a key and roll out the removal')
@@ -280,7 +284,7 @@ async function change(session: Session, edit: Edit, options: WriteOptions): Prom
     throw usageError('--break-glass requires --urgent, and --message with the reason')
   const urgent = urgentQuery(session, options)
   const client = session.client()
-  const { ifVersion, from, supersede, ignoreRequests } = options
+  const { ifVersion, from, supersede, ignoreRequests, allowJump } = options
   for (const [flag, version] of Object.entries({ '--if-version': ifVersion, '--from': from }))
     if (version !== undefined) versionIn(flag, version)
   if (options.string !== true)
@@ -293,7 +297,7 @@ async function change(session: Session, edit: Edit, options: WriteOptions): Prom
     }
   const write = {
     body: jsonBody({ set, remove, seal, unseal }),
-    query: { from, supersede, ignoreRequests, ...urgent },
+    query: { from, supersede, ignoreRequests, allowJump, ...urgent },
     ...(ifVersion === undefined ? {} : { headers: { 'if-match': `"${ifVersion}"` } }),
   }
   if (options.dryRun === true) return previewEdit(session, edit, write)

@@ -10,7 +10,12 @@ import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderDiff, renderFleetDiff } from '../output/render-diff.ts'
 import type { Session } from '../session.ts'
 import { printWarnings } from '../cli-io.ts'
-import { type ManifestFlags, manifestQuery, addManifestOptions } from '../manifest-options.ts'
+import {
+  type ManifestFlags,
+  manifestQuery,
+  addManifestOptions,
+  withJumpCommand,
+} from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 import { fetchDiff } from '../client/fetch-diff.ts'
@@ -41,7 +46,10 @@ export function declareDiff(program: CliCommand): void {
       }
       if (options.file === undefined) return diffFleet(session)
       const body = await manifestBody(options, session.io)
-      const { diff, obstacle } = await fetchDiff(session.client(body), body, query)
+      const { diff, obstacle } = await withJumpCommand(
+        { ...options, request: true },
+        fetchDiff(session.client(body), body, query),
+      )
       if (diff === undefined) throw obstacle
       const names = [
         ...diff.sets.map(({ path }) => `configset${path}`),

@@ -3,7 +3,12 @@ import { fetchDiff } from '../client/fetch-diff.ts'
 import { fileOption, manifestBody } from '../manifest-files.ts'
 import { renderPlan, printPlanEffects } from '../output/plan-text.ts'
 import { printWarnings } from '../cli-io.ts'
-import { type ManifestFlags, manifestQuery, addManifestOptions } from '../manifest-options.ts'
+import {
+  type ManifestFlags,
+  manifestQuery,
+  addManifestOptions,
+  withJumpCommand,
+} from '../manifest-options.ts'
 import type { CliCommand } from '../cli-command.ts'
 
 export function declarePlan(program: CliCommand): void {
@@ -22,7 +27,10 @@ export function declarePlan(program: CliCommand): void {
       const body = await manifestBody(options, session.io)
       const query = manifestQuery(options)
       const client = session.client(body)
-      const plan = await client.write<PlanView>('POST', '/api/v1/plan', { body, query })
+      const plan = await withJumpCommand(
+        { ...options, request: true },
+        client.write<PlanView>('POST', '/api/v1/plan', { body, query }),
+      )
       const isQuiet = session.settings.isOn('quiet')
       const needsDiff = !isQuiet || session.format === 'table'
       const { diff, obstacle } = needsDiff ? await fetchDiff(client, body, query) : {}

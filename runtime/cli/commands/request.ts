@@ -179,6 +179,7 @@ function renderRequest(
   const lines = [
     ...approvals.map(({ by, at }) => `approved by ${by} at ${at}`),
     ...(reason === undefined ? [] : [`reason: ${reason}`]),
+    ...(found.allowJump ?? []).map(key => `allows a jump in the size of ${key}`),
     ...problems.map(({ pointer = '', message }) => `problem: ${pointer} ${message}`),
     ...(job === undefined ? [] : [`published by job/${job}`]),
   ]

@@ -33,13 +33,13 @@ export interface DeclarationWrites {
   preview(
     sources: readonly ManifestSource[],
     caller: Caller,
-    options?: Pick<ApplyOptions, 'prune' | 'request'> & MergeOptions,
+    options?: Pick<ApplyOptions, 'prune' | 'request' | 'allowJump'> & MergeOptions,
   ): Promise<ManifestPreview>
   changeEntries(change: EntryChange, caller: Caller): Promise<JobView>
   /** Returns what `changeEntries` would change now, or throws the same errors. Writes nothing. */
   previewEntries(change: EntryChange, caller: Caller): Promise<DiffView>
   /** Sets keys of several distinct paths in one job. */
-  importEntries(changes: readonly ImportedEntries[], caller: Caller): Promise<JobView>
+  importEntries(changes: readonly ImportedEntries[], caller: Caller, options?: JumpOptions): Promise<JobView>
   /**
    * Deletes a resource by its kind (`group`) and its name or path. Without `force`, throws `KONOR_ENGINE_IN_USE` for a
    * ConfigSet that a group lists, a group that has nodes, or the only Namespace that protects a path.
@@ -75,7 +75,7 @@ export interface ComparedSide {
 }
 
 /** Selects every key of `from` unless it has `keys` or `job`. */
-export interface Promotion {
+export interface Promotion extends JumpOptions {
   readonly from: string
   readonly to: string
   readonly keys?: readonly string[]
@@ -285,7 +285,7 @@ export interface OrderOptions extends OperationFlags {
   readonly urgent?: true
 }
 
-export interface ApplyOptions extends MergeOptions {
+export interface ApplyOptions extends MergeOptions, JumpOptions {
   /** For manifests that hold one Deployment. */
   readonly order?: OrderOptions
   /** Throws `KONOR_ENGINE_PLAN_MOVED` unless the compiled plan has this digest. */
@@ -303,6 +303,11 @@ export interface ApplyOptions extends MergeOptions {
   readonly prune?: PruneOptions
   /** Makes a dry run preview `applyOrRequest`. */
   readonly request?: boolean
+}
+
+export interface JumpOptions {
+  /** The keys that may exceed their `x-confman-max-change`. A path stands for the number of its ConfigSet's keys. */
+  readonly allowJump?: readonly string[] | undefined
 }
 
 /** How manifests merge with what happened since they were last submitted. The other options need `keepEdits`. */
@@ -324,7 +329,7 @@ export interface PruneOptions {
 
 export type ImportedEntries = Pick<EntryChange, 'path' | 'set' | 'seal'>
 
-export interface EntryChange {
+export interface EntryChange extends JumpOptions {
   readonly path: string
   readonly set: Readonly<Record<string, CborValue>>
   readonly remove: readonly string[]
@@ -348,7 +353,7 @@ export interface EntryChange {
 }
 
 /** The content of a change request: entry changes and manifests. */
-export interface RequestContent extends MergeOptions {
+export interface RequestContent extends MergeOptions, JumpOptions {
   readonly changes: readonly Pick<EntryChange, 'path' | 'set' | 'remove' | 'from' | 'seal' | 'unseal'>[]
   readonly sources: readonly ManifestSource[]
   /** Set by a promotion, for its only change. No route accepts it, so an edit removes it. */

@@ -6,6 +6,7 @@ export const PREFIX = 'x-confman-'
 export const ALLOWED = `${PREFIX}allowed-values`
 export const DEPRECATED = `${PREFIX}deprecated`
 export const ENCRYPTED = `${PREFIX}encrypted`
+export const MAX_CHANGE = `${PREFIX}max-change`
 export const ROTATION_DAYS = `${PREFIX}rotation-days`
 
 /** Keywords whose members are user-defined names. `DATA` lists those that hold plain data. */
@@ -66,7 +67,10 @@ export function hasAnnotations(schema: Schema): boolean {
  */
 export function annotationsOf(schema: Schema, entry: string): EntryAnnotations {
   if (!hasAnnotations(schema)) return NO_ANNOTATIONS
-  const schemas = schemasOf(schema, schema, entry, new Set())
+  const schemas = inPlaceSchemas(schema, [schema]).flatMap(node => [
+    ...membersOf(node, entry),
+    node['unevaluatedProperties'],
+  ])
   const days = schemas.flatMap(one => keywordValues(schema, one, ROTATION_DAYS))
   return {
     isEncrypted: schemas.some(one => keywordValues(schema, one, ENCRYPTED).includes(true)),
@@ -74,16 +78,18 @@ export function annotationsOf(schema: Schema, entry: string): EntryAnnotations {
   }
 }
 
-/** Returns the schemas for one member of the object that `node` describes. */
-function schemasOf(root: Schema, node: unknown, entry: string, seen: Set<unknown>): unknown[] {
-  if (!isMap(node) || seen.has(node)) return []
-  seen.add(node)
-  const more = [...IN_PLACE.flatMap(name => subschemasOf(node[name], name)), ...referredBy(root, node)]
-  return [
-    ...membersOf(node, entry),
-    node['unevaluatedProperties'],
-    ...more.flatMap(one => schemasOf(root, one, entry, seen)),
-  ]
+/** Returns these schemas with their branches, conditions and references, which all describe the same value. */
+export function inPlaceSchemas(
+  root: Schema,
+  nodes: readonly unknown[],
+  seen: Set<unknown> = new Set(),
+): Readonly<Record<string, unknown>>[] {
+  return nodes.flatMap(node => {
+    if (!isMap(node) || seen.has(node)) return []
+    seen.add(node)
+    const more = [...IN_PLACE.flatMap(name => subschemasOf(node[name], name)), ...referredBy(root, node)]
+    return [node, ...inPlaceSchemas(root, more, seen)]
+  })
 }
 
 /** Returns the schemas that a node's own keywords give to one member. */
@@ -104,7 +110,12 @@ function subschemasOf(member: unknown, name: string): readonly unknown[] {
 }
 
 /** Collects the values of a keyword in a schema and all of its subschemas. */
-function keywordValues(root: Schema, node: unknown, name: string, seen: Set<unknown> = new Set()): unknown[] {
+export function keywordValues(
+  root: Schema,
+  node: unknown,
+  name: string,
+  seen: Set<unknown> = new Set(),
+): unknown[] {
   if (typeof node !== 'object' || node === null || seen.has(node)) return []
   seen.add(node)
   const inside = Object.entries(node).flatMap(([key, value]) => {

@@ -12,6 +12,7 @@ import {
   annotationsOf,
   DATA,
   ENCRYPTED,
+  MAX_CHANGE,
   NAMES,
   PREFIX,
   referredBy,
@@ -22,6 +23,7 @@ import { validatorOf } from './value-validator.ts'
 import { editDistance, didYouMean } from './nearest-name.ts'
 import { eachSchema, isOneResource, isSchema } from './schema-parts.ts'
 import { FORMAT_NAMES } from './value-formats.ts'
+import { misplacedChangeLimits, percentIn } from './change-limits.ts'
 
 /** Time limit for validating the entries of one ConfigSet. */
 export const CHECK_MS_MAX = 500
@@ -35,6 +37,7 @@ const EXTENSION_KEYWORDS: Readonly<Record<string, (value: unknown) => string | u
   [ALLOWED]: () => undefined,
   [DEPRECATED]: expectBoolean,
   [ENCRYPTED]: expectBoolean,
+  [MAX_CHANGE]: value => (percentIn(value) === undefined ? 'expected a percentage, such as 25%' : undefined),
   [ROTATION_DAYS]: value =>
     Number.isInteger(value) && Number(value) >= 1 && Number(value) <= ROTATION_DAYS_MAX
       ? undefined
@@ -145,7 +148,7 @@ function runValidator(validate: ValidateFunction, entries: Entries): boolean | s
 
 /** Finds schema keywords that would not be enforced, and suggests a replacement for each. */
 function unenforcedKeywordProblems(schema: Schema, at: readonly Step[]): readonly Problem[] {
-  const found = [...extensionProblemsIn(schema, at)]
+  const found = [...extensionProblemsIn(schema, at), ...misplacedChangeLimits(schema, at)]
   const isOne = isOneResource(schema)
   eachSchema(schema, at, (part, here) => {
     for (const [name, value] of Object.entries(part)) {

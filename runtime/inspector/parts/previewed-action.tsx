@@ -13,7 +13,7 @@ import { ProblemNotice } from './panel.tsx'
 export interface JobWrite extends Write {
   readonly method: 'POST' | 'PATCH'
   readonly path: string
-  readonly query?: Readonly<Record<string, string>>
+  readonly query?: Readonly<Record<string, string | readonly string[]>>
 }
 
 interface PreviewedActionProps extends Omit<ActionProps, 'act' | 'isShown'> {
@@ -53,8 +53,10 @@ export function PreviewedAction({
   )
 }
 
-export function sendWrite<Body>({ method, path, query, ...write }: JobWrite): Promise<Body> {
-  const search = new URLSearchParams(query).toString()
+export function sendWrite<Body>({ method, path, query = {}, ...write }: JobWrite): Promise<Body> {
+  const search = new URLSearchParams(
+    Object.entries(query).flatMap(([name, values]) => [values].flat().map(one => [name, one])),
+  ).toString()
   return send<Body>(method, search === '' ? path : `${path}?${search}`, write)
 }
 

@@ -140,3 +140,15 @@ test('a mistake in a file removes no namespace that protects data, and module fi
     ['bad all.yaml', 'bad db.yaml', 'kept namespace/shop/secret', 'kept team/old'],
   )
 })
+
+test("a source's Schema limits a change in size, and the source itself writes no values", async t => {
+  const schema = { properties: { ips: { 'x-confman-max-change': '25%' } } }
+  const { change, ask } = await following(t, {
+    'schema.yaml': manifest('Schema', '/schemas/edge', { schema }),
+    'edge.yaml': manifest('Namespace', '/edge', { schema: '/schemas/edge', approvals: 0 }),
+  })
+  await ask('PUT', 'config/edge/app/ips', '{"value": [1, 2]}')
+  t.like(await ask('PUT', 'config/edge/app/ips', '{"value": []}'), { code: 'KONOR_ENGINE_SIZE_JUMP' })
+  const emptied = manifest('ConfigSet', '/edge/app', { entries: { ips: [] } })
+  t.deepEqual(await change({ 'app.yaml': emptied }), ['bad app.yaml:1'])
+})

@@ -192,7 +192,7 @@ function refuseProto(key: string, value: unknown): unknown {
  */
 export function validateRequests(app: FastifyInstance, components: Readonly<Record<string, Schema>>): void {
   // Validating the schemas themselves would dominate startup time. A test does it instead.
-  const ofUrl = createValidator(components, { coerceTypes: true, validateSchema: false })
+  const ofUrl = createValidator(components, { coerceTypes: 'array', validateSchema: false })
   const ofBody = createValidator(components, { coerceTypes: false, validateSchema: false })
   app.setValidatorCompiler(({ schema, httpPart }) =>
     compileLazily(httpPart === 'body' ? ofBody : ofUrl, schema as object),
@@ -222,7 +222,7 @@ function compileLazily(ajv: Ajv2020, schema: object): ValidateFunction {
 /** Creates a JSON Schema 2020-12 validator with the components registered. */
 export function createValidator(
   components: Readonly<Record<string, Schema>>,
-  options: { readonly coerceTypes: boolean; readonly validateSchema?: boolean },
+  options: { readonly coerceTypes: boolean | 'array'; readonly validateSchema?: boolean },
 ): Ajv2020 {
   const ajv = new Ajv2020({
     ...options,

@@ -42,6 +42,7 @@ import { refuseChangedSpec } from './versions/declared-spec.ts'
 import { prunedManifests, prunedSets } from './manifests/pruned-sets.ts'
 import { declareInput } from '../input-of.ts'
 import { misspelledKeyWarnings } from './checks/misspelled-keys.ts'
+import { refuseJumps } from './checks/max-change.ts'
 import { validateValues, type Violations } from './checks/validate-values.ts'
 import { type LaterWarnings, onPresentState } from './checks/later-warnings.ts'
 import { runAtOnce, type Sliced, sliceSize } from '../../kernel/slices.ts'
@@ -58,7 +59,7 @@ import { type NewVersions, newVersions, pathsToRedeclare, refuseChangedVersion }
 import { canonicalForm } from '../../manifest/canonical-entries.ts'
 import { layerEditsField, layerEditWarnings } from './manifests/layer-edits.ts'
 import { ignoredRequestsWarnings } from './plan/ignored-requests.ts'
-import { type PathEntries, recordChanges } from './manifests/manifest-records.ts'
+import { type PathEntries, recordChanges, recordedEntries } from './manifests/manifest-records.ts'
 import {
   manifestsAmong,
   mergeManifests,
@@ -368,6 +369,12 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): Vio
     { declared, compiled, pathRequests, immediate: job.immediate },
     paths,
   )
+  const jumpWarnings = refuseJumps(
+    preparation,
+    { ...apply, lastManifest: path => recordedEntries(preparation, path) },
+    versions.changedPaths,
+    job.immediate,
+  )
   // No policy judges an undo, and an urgent change has no waves.
   const inWaves = job.immediate === undefined ? compiled.groupPlans : []
   refuseUnkeptEdits(preparation, apply.merges, job.scope, request.options.supersede === true)
@@ -376,6 +383,7 @@ function checkPlan(preparation: Preparation, apply: Apply, plan: ApplyPlan): Vio
     refuseDependentUrgency(preparation, refusals, body.replans?.find(one => one.scope)?.job)
   const warnings = [
     ...violations.warnings,
+    ...jumpWarnings,
     ...layerEditWarnings(preparation, apply),
     ...apply.pruneWarnings,
     ...gateWarnings(preparation, principal, refusals, steps.order),

@@ -2265,6 +2265,7 @@ func (e PolicyVerdictVerdict) Valid() bool {
 
 // Defines values for PostAlertsTestAnswerItemsType.
 const (
+	PostAlertsTestAnswerItemsTypeFile      PostAlertsTestAnswerItemsType = "file"
 	PostAlertsTestAnswerItemsTypeMail      PostAlertsTestAnswerItemsType = "mail"
 	PostAlertsTestAnswerItemsTypePagerduty PostAlertsTestAnswerItemsType = "pagerduty"
 	PostAlertsTestAnswerItemsTypeSlack     PostAlertsTestAnswerItemsType = "slack"
@@ -2275,6 +2276,8 @@ const (
 // Valid indicates whether the value is a known member of the PostAlertsTestAnswerItemsType enum.
 func (e PostAlertsTestAnswerItemsType) Valid() bool {
 	switch e {
+	case PostAlertsTestAnswerItemsTypeFile:
+		return true
 	case PostAlertsTestAnswerItemsTypeMail:
 		return true
 	case PostAlertsTestAnswerItemsTypePagerduty:
@@ -6492,7 +6495,7 @@ type PostAlertsTestAnswer struct {
 		// Answer the receiver's response, or the reason for the failure
 		Answer string `json:"answer"`
 
-		// Receiver the receiver's name, or the ID and host of a webhook
+		// Receiver the receiver's name, the ID and host of a webhook, or receivers for an invalid receivers file
 		Receiver string                        `json:"receiver"`
 		Taken    bool                          `json:"taken"`
 		Type     PostAlertsTestAnswerItemsType `json:"type"`
@@ -7486,6 +7489,7 @@ type RehearsalPage struct {
 // Request defines model for Request.
 type Request struct {
 	Affects   []string `json:"affects,omitempty"`
+	AllowJump []string `json:"allowJump,omitempty"`
 	Approvals []struct {
 		// At ISO 8601, UTC
 		At time.Time `json:"at"`
@@ -8504,6 +8508,9 @@ type PostApplyParams struct {
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
 	// Urgent skip group order, soak times, windows and waves. Requires `Konor-Message`, and the rights to promote and to skip the wait in each group
 	Urgent *bool `form:"urgent,omitempty" json:"urgent,omitempty"`
 
@@ -9051,6 +9058,9 @@ type PatchConfigPathListParams struct {
 	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
 	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
 
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
@@ -9089,6 +9099,9 @@ type DeleteConfigPathKeyParams struct {
 
 	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
 	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
+
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -9149,6 +9162,9 @@ type PutConfigPathKeyParams struct {
 
 	// IgnoreRequests the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group
 	IgnoreRequests *bool `form:"ignoreRequests,omitempty" json:"ignoreRequests,omitempty"`
+
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
@@ -9455,6 +9471,9 @@ type PostDiffParams struct {
 
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
+
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -10059,6 +10078,9 @@ type PostImportParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
@@ -10629,6 +10651,9 @@ type PostPlanParams struct {
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
@@ -10734,6 +10759,9 @@ type PostPromotionsParams struct {
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
 
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
 	// Prefer `wait=SECONDS` delays the response until the job finishes or the time expires.
 	Prefer *string `json:"Prefer,omitempty"`
 
@@ -10754,6 +10782,9 @@ type PostPromotionsPreviewParams struct {
 
 	// Fresh perform a linearizable read
 	Fresh *bool `form:"fresh,omitempty" json:"fresh,omitempty"`
+
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -10914,6 +10945,9 @@ type PostRequestsParams struct {
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
 
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
+
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
 
@@ -10940,6 +10974,9 @@ type PostRequestsPreviewParams struct {
 
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
+
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -10979,6 +11016,9 @@ type PutRequestsIDParams struct {
 
 	// Redeliver with `keepEdits`, also deliver the undone or stopped values of this job
 	Redeliver *string `form:"redeliver,omitempty" json:"redeliver,omitempty"`
+
+	// AllowJump accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)
+	AllowJump []string `form:"allowJump,omitempty" json:"allowJump,omitempty"`
 
 	// IdempotencyKey Central applies repeated writes with the same key only once, for 24 hours.
 	IdempotencyKey *string `json:"Idempotency-Key,omitempty"`
@@ -19894,6 +19934,18 @@ func NewPostApplyRequestWithBody(server string, params *PostApplyParams, content
 
 		}
 
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Urgent != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "urgent", *params.Urgent, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -23234,6 +23286,18 @@ func NewPatchConfigPathListRequestWithBody(server string, path string, params *P
 
 		}
 
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -23425,6 +23489,18 @@ func NewDeleteConfigPathKeyRequest(server string, path string, key string, param
 		if params.IgnoreRequests != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ignoreRequests", *params.IgnoreRequests, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -23765,6 +23841,18 @@ func NewPutConfigPathKeyRequestWithBody(server string, path string, key string, 
 		if params.IgnoreRequests != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "ignoreRequests", *params.IgnoreRequests, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -25516,6 +25604,18 @@ func NewPostDiffRequestWithBody(server string, params *PostDiffParams, contentTy
 		if params.Redeliver != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redeliver", *params.Redeliver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -29296,6 +29396,18 @@ func NewPostImportRequestWithBody(server string, params *PostImportParams, conte
 
 		}
 
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -32736,6 +32848,18 @@ func NewPostPlanRequestWithBody(server string, params *PostPlanParams, contentTy
 
 		}
 
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -33321,6 +33445,18 @@ func NewPostPromotionsRequestWithBody(server string, params *PostPromotionsParam
 
 		}
 
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -33439,6 +33575,18 @@ func NewPostPromotionsPreviewRequestWithBody(server string, params *PostPromotio
 		if params.Fresh != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "fresh", *params.Fresh, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -34503,6 +34651,18 @@ func NewPostRequestsRequestWithBody(server string, params *PostRequestsParams, c
 
 		}
 
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if encoded := queryValues.Encode(); encoded != "" {
 			rawQueryFragments = append(rawQueryFragments, encoded)
 		}
@@ -34646,6 +34806,18 @@ func NewPostRequestsPreviewRequestWithBody(server string, params *PostRequestsPr
 		if params.Redeliver != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redeliver", *params.Redeliver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {
@@ -34890,6 +35062,18 @@ func NewPutRequestsIDRequestWithBody(server string, id string, params *PutReques
 		if params.Redeliver != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "redeliver", *params.Redeliver, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
+		if params.AllowJump != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "allowJump", params.AllowJump, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "array", Format: ""}); err != nil {
 				return nil, err
 			} else {
 				for _, qp := range strings.Split(queryFrag, "&") {

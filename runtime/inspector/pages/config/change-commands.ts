@@ -22,13 +22,17 @@ export function changeCommands(
   from?: number,
   why = '',
   isUrgent = false,
+  allowJump: readonly string[] = [],
 ): ChangeCommands {
   const pairs = pairsOf(set)
   if (pairs === undefined || [...Object.keys(set), ...remove].some(key => !isPlainKey(key))) return {}
   const removing = remove.map(quoted)
-  const start = from === undefined ? [] : [`--from ${from}`]
+  const common = [
+    ...(from === undefined ? [] : [`--from ${from}`]),
+    ...allowJump.map(name => `--allow-jump ${quoted(name)}`),
+  ]
   const reasonFlag = (flag: string): readonly string[] => (why === '' ? [] : [`${flag} ${quoted(why)}`])
-  const flags = [...start, ...(isUrgent ? ['--urgent'] : []), ...reasonFlag('--message')]
+  const flags = [...common, ...(isUrgent ? ['--urgent'] : []), ...reasonFlag('--message')]
   const words = {
     set: ['konor config set', path, ...pairs, ...flags],
     rm: ['konor config rm', path, ...removing, ...flags],
@@ -40,7 +44,7 @@ export function changeCommands(
     path,
     ...pairs,
     ...removing.map(key => `--remove ${key}`),
-    ...start,
+    ...common,
     ...reasonFlag('--title'),
     '--submit',
   ]

@@ -25,6 +25,7 @@ import type { BaseVersion } from './base-version.tsx'
 import { MESSAGE_LENGTH_MAX } from '../../../core/contract/change-message.ts'
 import { GroupEffects } from '../../parts/group-effects.tsx'
 import { WithWarnings } from '../../parts/findings.tsx'
+import { JumpChoice, jumpSearch, jumpsNamedIn } from '../../parts/jump-choice.tsx'
 
 interface ReviewProps {
   readonly start: BaseVersion
@@ -66,8 +67,12 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
   }
   // A secret would appear in the shell history and the process list.
   const hasSecret = open.length > 0 || changes.some(({ key, after }) => after !== undefined && isSecret(key))
-  const command = hasSecret ? {} : changeCommands(set.path, body, from, message.trim(), isUrgent)
-  const effect = useEditEffect(start, reach.groups, wrong === undefined ? body : undefined)
+  const { effect, allowJump, choice } = useJumpChoice(
+    start,
+    reach.groups,
+    wrong === undefined ? body : undefined,
+  )
+  const command = hasSecret ? {} : changeCommands(set.path, body, from, message.trim(), isUrgent, allowJump)
   useReportedProblem(set.path, disabledReason, effect)
   return (
     <section class="review">
@@ -84,7 +89,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
       <MessageField {...{ message, setMessage }} isRequired={isUrgent} />
       <div class="actions">
         <ApplyAction
-          {...{ start, isUrgent, isSecret, done }}
+          {...{ start, isUrgent, isSecret, done, allowJump }}
           change={body}
           count={changes.length}
           message={message.trim()}
@@ -95,7 +100,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
           command={command.apply}
         />
         <RequestAction
-          start={start}
+          {...{ start, allowJump }}
           change={body}
           count={changes.length}
           title={message.trim()}
@@ -109,6 +114,7 @@ export function Review({ start, edits, editing, isSecret, approvals }: ReviewPro
         </button>
       </div>
       {/* The effect loads late, and must not move the buttons. */}
+      {choice}
       {wrong === undefined && <EditEffect found={effect} isSecret={isSecret} />}
     </section>
   )
@@ -158,9 +164,14 @@ function ApplyAction({
   count,
   message,
   isUrgent,
+  allowJump,
   ...action
 }: ApplyActionProps) {
-  const query = { ...(from !== undefined && { from: String(from) }), ...(isUrgent && { urgent: 'true' }) }
+  const query = {
+    ...(from !== undefined && { from: String(from) }),
+    ...(isUrgent && { urgent: 'true' }),
+    allowJump,
+  }
   const ifMatch = String(set.version)
   return (
     <PreviewedAction
@@ -257,6 +268,7 @@ function MessageField({
 interface RequestActionProps {
   readonly start: BaseVersion
   readonly change: Change
+  readonly allowJump: readonly string[]
   readonly count: number
   readonly title: string
   readonly disabledReason: string | undefined
@@ -267,6 +279,7 @@ interface RequestActionProps {
 function RequestAction({
   start: { set, from },
   change,
+  allowJump,
   count,
   title,
   disabledReason,
@@ -290,7 +303,7 @@ function RequestAction({
       }
       command={command}
       act={async () => {
-        const { id } = await send<{ readonly id: string }>('POST', '/requests', {
+        const { id } = await send<{ readonly id: string }>('POST', `/requests${jumpSearch(allowJump)}`, {
           body: { changes: [requested], submit: true, ...(title !== '' && { title }) },
         })
         done()
@@ -303,14 +316,35 @@ function RequestAction({
 /** Undefined while it is being computed. */
 type EditEffectResult = DiffView | Problem | undefined
 
+/** Previews an edit, and offers to allow a jump that central refuses. Any further edit withdraws that choice. */
+function useJumpChoice(start: BaseVersion, groups: readonly GroupView[], change: Change | undefined) {
+  const id = JSON.stringify(change)
+  const [chosen, setChosen] = useState<{ readonly id: string; readonly names: readonly string[] }>()
+  const allowJump = chosen !== undefined && chosen.id === id ? chosen.names : []
+  const effect = useEditEffect(start, groups, change, allowJump)
+  const refused = jumpsNamedIn(effect instanceof Problem ? [] : (effect?.warnings ?? []), [
+    start.set.path,
+    ...Object.keys(change?.set ?? {}),
+    ...(change?.remove ?? []),
+  ])
+  const choice = refused.length + allowJump.length > 0 && (
+    <JumpChoice
+      isAllowed={allowJump.length > 0}
+      setAllowed={isAllowed => setChosen(isAllowed ? { id, names: refused } : undefined)}
+    />
+  )
+  return { effect, allowJump, choice }
+}
+
 /** Returns what an edit changes in each group. It previews a request, which needs no approval or publisher role. */
 function useEditEffect(
   { set, from }: BaseVersion,
   groups: readonly GroupView[],
   change: Change | undefined,
+  allowJump: readonly string[],
 ): EditEffectResult {
   const body = { changes: [{ path: set.path, ...change, from }] }
-  const id = JSON.stringify([body, set.version])
+  const id = JSON.stringify([body, set.version, allowJump])
   // The effect is relative to each group's revision, which can change long after the ConfigSet's version.
   const revisions = JSON.stringify(
     groups.map(one => [one.specDigest, one.committed, one.candidate, one.held]),
@@ -321,10 +355,14 @@ function useEditEffect(
     const superseded = new AbortController()
     const { signal } = superseded
     const preview = async (): Promise<void> => {
-      const found = await send<{ readonly diff: DiffView }>('POST', '/requests/preview', {
-        body,
-        signal,
-      }).then(({ diff }) => diff, problemOf)
+      const found = await send<{ readonly diff: DiffView }>(
+        'POST',
+        `/requests/preview${jumpSearch(allowJump)}`,
+        {
+          body,
+          signal,
+        },
+      ).then(({ diff }) => diff, problemOf)
       if (!signal.aborted) setResult({ id, found })
     }
     const timer = window.setTimeout(() => void preview(), DEBOUNCE_MS)

@@ -13,6 +13,7 @@ import { namesText, plural } from '../../parts/format-text.ts'
 import { Panel, ProblemNotice } from '../../parts/panel.tsx'
 import { layersOf, useAffectedGroups } from '../groups/affected-groups.ts'
 import { Select } from '../../parts/inputs.tsx'
+import { JumpChoice, jumpSearch, jumpsNamedIn } from '../../parts/jump-choice.tsx'
 
 /** The dialog shows the equivalent command only up to this many keys. */
 const COMMAND_KEYS_MAX = 10
@@ -109,6 +110,7 @@ function Promote({
   const isShown = useMemo(() => createStore(false), [])
   // Central refuses the promotion if it no longer matches the preview that the user confirmed.
   const digest = useRef<string | undefined>(undefined)
+  const allowed = useRef<readonly string[]>([])
   const isPlain = keys.length <= COMMAND_KEYS_MAX && keys.every(key => /^\w[\w./-]*$/.test(key))
   return (
     <Action
@@ -120,7 +122,8 @@ function Promote({
       effect={
         <Preview
           pair={pair}
-          onLoad={preview => {
+          onLoad={(preview, allowJump = []) => {
+            allowed.current = allowJump
             digest.current = preview?.digest
             isShown.set(preview !== undefined)
           }}
@@ -128,7 +131,10 @@ function Promote({
       }
       act={async () => {
         const body = { ...pair, digest: digest.current }
-        const made = await send<JobView | RequestView>('POST', '/promotions', { body, message })
+        const made = await send<JobView | RequestView>('POST', `/promotions${jumpSearch(allowed.current)}`, {
+          body,
+          message,
+        })
         navigate(`/${'approvals' in made ? 'requests' : 'jobs'}/${made.id}`)
       }}
     />
@@ -138,19 +144,24 @@ function Promote({
 interface PreviewProps {
   readonly pair: Pair
   /** Called with undefined when the dialog closes. */
-  readonly onLoad: (preview: PromotionView | undefined) => void
+  readonly onLoad: (preview: PromotionView | undefined, allowJump?: readonly string[]) => void
 }
 
 function Preview({ pair, onLoad }: PreviewProps) {
   const [preview, setPreview] = useState<PromotionView>()
   const [problem, setProblem] = useState<Problem>()
+  const [allowJump, setAllowJump] = useState<readonly string[]>([])
   const reach = useAffectedGroups(group => layersOf(group).includes(pair.to ?? ''))
   useEffect(() => {
     const closed = new AbortController()
-    send<PromotionView>('POST', '/promotions/preview', { body: pair, signal: closed.signal }).then(
+    send<PromotionView>('POST', `/promotions/preview${jumpSearch(allowJump)}`, {
+      body: pair,
+      signal: closed.signal,
+    }).then(
       found => {
         setPreview(found)
-        onLoad(found)
+        setProblem(undefined)
+        onLoad(found, allowJump)
       },
       (thrown: unknown) => setProblem(problemOf(thrown)),
     )
@@ -158,12 +169,26 @@ function Preview({ pair, onLoad }: PreviewProps) {
       closed.abort()
       onLoad(undefined)
     }
-  }, [pair])
-  if (problem !== undefined) return <ProblemNotice problem={problem} />
+  }, [pair, allowJump])
+  const refused = jumpsNamedIn(problem ? [problem.message] : [], [pair.to ?? '', ...pair.keys])
+  const choice = refused.length + allowJump.length > 0 && (
+    <JumpChoice
+      isAllowed={allowJump.length > 0}
+      setAllowed={isAllowed => setAllowJump(isAllowed ? refused : [])}
+    />
+  )
+  if (problem !== undefined)
+    return (
+      <>
+        {choice}
+        <ProblemNotice problem={problem} />
+      </>
+    )
   if (preview === undefined) return <p class="quiet">Loading…</p>
   const { to, changes, evidence, needsRequest } = preview
   return (
     <>
+      {choice}
       {needsRequest && <p>{to} requires approval, so this creates a change request.</p>}
       <p>{reach.text}</p>
       <WithWarnings of={preview}>

@@ -123,6 +123,9 @@ export function RequestPage({ id }: { readonly id: string }) {
             </p>
           )}
           {found.reason !== undefined && <p class="note warn">{found.reason}</p>}
+          {found.allowJump !== undefined && (
+            <p class="note warn">This request allows a jump in the size of {found.allowJump.join(', ')}.</p>
+          )}
           {found.problems.map(({ pointer = '', message }) => (
             <p class="note bad" key={`${pointer}${message}`}>
               {pointer} {message}

@@ -17,6 +17,7 @@ import {
   jobOrPreviewResponses,
   jobResponses,
   supersedeQuery,
+  allowJumpQuery,
   ignoreRequestsQuery,
   urgentQuery,
   pageQuery,
@@ -44,7 +45,13 @@ interface OfKey {
 const tag = 'config'
 const pathParams = { path: text('the ConfigSet path. Slashes do not need to be encoded') }
 const keyParams = { ...pathParams, key: text() }
-const editQuery = { ...supersedeQuery, from: startVersion, ...urgentQuery, ...ignoreRequestsQuery }
+const editQuery = {
+  ...supersedeQuery,
+  from: startVersion,
+  ...urgentQuery,
+  ...ignoreRequestsQuery,
+  ...allowJumpQuery,
+}
 const revealQuery = {
   reveal: {
     ...boolean,

@@ -6,7 +6,7 @@ import { pathSchema } from '../../../core/manifest/schemas.ts'
 import type { ApiContext } from '../api-context.ts'
 import { callerOf } from '../authenticate.ts'
 import { respondWithJob } from '../respond-with-job.ts'
-import { addRoute, jobResponses } from '../schemas/route-schema.ts'
+import { addRoute, allowJumpQuery, jobResponses, query } from '../schemas/route-schema.ts'
 
 /** Sets keys in several ConfigSets in one job. */
 export function importRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -15,6 +15,7 @@ export function importRoutes(app: FastifyInstance, context: ApiContext): void {
     access: 'command',
     tag: 'config',
     summary: 'Set keys in several ConfigSets in one job. Their other keys remain unchanged',
+    query: query(allowJumpQuery),
     body: closed({ changes: { ...array(change), minItems: 1, maxItems: DOCUMENTS_MAX } }),
     answers: jobResponses,
     config: { holdsValues: true },
@@ -24,7 +25,7 @@ export function importRoutes(app: FastifyInstance, context: ApiContext): void {
       const twice = changes.find(({ path }, at) => changes.findIndex(one => one.path === path) !== at)
       if (twice !== undefined)
         throw new KonorError('KONOR_API_INVALID_REQUEST', `changes: ${twice.path} is listed twice`)
-      const job = await context.control.importEntries(changes, callerOf(request))
+      const job = await context.control.importEntries(changes, callerOf(request), request.query)
       return respondWithJob(context, request, reply, job)
     },
   })

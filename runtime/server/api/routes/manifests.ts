@@ -16,6 +16,7 @@ import { readerOf } from '../consistency.ts'
 import { requireFullAccess, shownDiff, shownPlan } from '../guard-reads.ts'
 import { acceptManifestBodies, type ManifestBody } from '../parse-request.ts'
 import {
+  allowJumpQuery,
   jobResponses,
   keepEditsQuery,
   query,
@@ -24,7 +25,7 @@ import {
   urgentQuery,
   addRoute,
 } from '../schemas/route-schema.ts'
-import type { MergeOptions, ApplyOptions } from '../../../core/contract/writes.ts'
+import type { ApplyOptions, JumpOptions, MergeOptions } from '../../../core/contract/writes.ts'
 import { dryRunSchema } from '../../../core/contract/diff-views.ts'
 import { ifSpec } from '../../../core/contract/document-views.ts'
 import { fleetDiffSchema } from '../../../core/contract/fleet-views.ts'
@@ -35,7 +36,7 @@ import { isKonorError, KonorError } from '../../../../actors/domain/errors/konor
 import { withoutHiddenGroups } from '../../../core/governance/hidden-groups.ts'
 import { sendProblem } from '../error-handler.ts'
 
-interface ManifestQuery extends MergeOptions {
+interface ManifestQuery extends MergeOptions, JumpOptions {
   readonly prune?: string
   readonly forcePrune?: boolean
 }
@@ -64,6 +65,7 @@ const manifestQuery = {
   prune: text('also delete the ConfigSets at or below this path that the manifests do not declare'),
   forcePrune: { ...boolean, description: 'prune even if more than half of these ConfigSets are deleted' },
   ...keepEditsQuery,
+  ...allowJumpQuery,
 }
 
 function manifestOptions({
@@ -72,8 +74,14 @@ function manifestOptions({
   keepEdits = false,
   skipRejected,
   redeliver,
-}: ManifestQuery): Pick<ApplyOptions, 'prune'> & MergeOptions {
-  const merge = { keepEdits, ...(skipRejected && { skipRejected }), ...(redeliver && { redeliver }) }
+  allowJump,
+}: ManifestQuery): Pick<ApplyOptions, 'prune' | 'allowJump'> & MergeOptions {
+  const merge = {
+    keepEdits,
+    ...(skipRejected && { skipRejected }),
+    ...(redeliver && { redeliver }),
+    ...(allowJump && { allowJump }),
+  }
   if (prefix === undefined) return merge
   if (prefix === '/' || isPath(prefix.replace(/\/$/, '')))
     return { ...merge, prune: { prefix, isForced: forcePrune } }

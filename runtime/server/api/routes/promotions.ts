@@ -11,7 +11,7 @@ import {
 } from '../../../core/manifest/json-schema.ts'
 import { SIDES_MAX } from '../../../core/contract/rest-terms.ts'
 import { pathSchema } from '../../../core/manifest/schemas.ts'
-import { jobResponses, query, addRoute } from '../schemas/route-schema.ts'
+import { allowJumpQuery, jobResponses, query, addRoute } from '../schemas/route-schema.ts'
 import type { Promotion, ComparedSide } from '../../../core/contract/writes.ts'
 import { BUNDLE_KEYS_MAX } from '../../../core/manifest/manifest-bounds.ts'
 import { startVersion } from '../../../core/contract/request-views.ts'
@@ -80,10 +80,12 @@ export function promotionRoutes(app: FastifyInstance, context: ApiContext): void
     access: 'command',
     tag,
     summary: 'Show what a promotion would change, and where its values ran',
+    query: query(allowJumpQuery),
     body,
     answers: { 200: promotionSchema },
     config: { isPreview: true },
-    handler: async request => control.previewPromotion(promotionOf(request.body), callerOf(request)),
+    handler: async request =>
+      control.previewPromotion({ ...promotionOf(request.body), ...request.query }, callerOf(request)),
   })
 
   addRoute(app, 'POST', '/api/v1/promotions', {
@@ -91,11 +93,12 @@ export function promotionRoutes(app: FastifyInstance, context: ApiContext): void
     tag,
     summary:
       'Copy committed values to another ConfigSet. Creates a job, or submits a change request (201) if approvals are required',
+    query: query(allowJumpQuery),
     body,
     answers: { ...jobResponses, 201: ref('Request') },
     async handler(request, reply) {
       const caller = callerOf(request)
-      const made = await control.promote(promotionOf(request.body), caller)
+      const made = await control.promote({ ...promotionOf(request.body), ...request.query }, caller)
       if ('job' in made) return respondWithJob(context, request, reply, made.job)
       return respondWithRequest(reply, made.request, await submitDraft(control, made.request.id, caller))
     },

@@ -36,7 +36,14 @@ import { pageRequest, withOpaqueCursor } from '../cursor.ts'
 import { shownRequest, shownRequestDiff } from '../guard-reads.ts'
 import { atQuery, readerOf, readsAt } from '../consistency.ts'
 import { pageOf } from '../schemas/components.ts'
-import { keepEditsQuery, pageQuery, query, urgentQuery, addRoute } from '../schemas/route-schema.ts'
+import {
+  allowJumpQuery,
+  keepEditsQuery,
+  pageQuery,
+  query,
+  urgentQuery,
+  addRoute,
+} from '../schemas/route-schema.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
 import { invalidRequest } from '../error-handler.ts'
 import { previewResponse } from '../respond-with-job.ts'
@@ -69,6 +76,7 @@ const fields = {
   submit: boolean,
 }
 const body = closed({}, fields)
+const contentQuery = query({ ...keepEditsQuery, ...allowJumpQuery })
 
 /** Routes for change requests: drafts, reviews, approvals and publishing. */
 export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -78,7 +86,7 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     access: 'command',
     tag,
     summary: 'Create a change request. With `submit`, also submit it for review',
-    query: query(keepEditsQuery),
+    query: contentQuery,
     body: closed({}, { ...fields, ifSpec, emergency }),
     answers: { 201: ref('Request') },
     bodyLimit,
@@ -109,7 +117,7 @@ export function requestRoutes(app: FastifyInstance, context: ApiContext): void {
     tag,
     summary: 'Replace the content of a change request. This clears its approvals',
     params,
-    query: query(keepEditsQuery),
+    query: contentQuery,
     body,
     answers: { 200: ref('Request') },
     bodyLimit,
@@ -152,7 +160,7 @@ function previewRoute(app: FastifyInstance, context: ApiContext): void {
     access: 'filtered-command',
     tag,
     summary: 'Show what a change request with this content would change, without creating it',
-    query: query(keepEditsQuery),
+    query: contentQuery,
     body: closed({}, { changes: fields.changes, documents: fields.documents }),
     answers: { 200: ref('Preview') },
     config: { isPreview: true },

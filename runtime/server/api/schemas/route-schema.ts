@@ -8,7 +8,15 @@ import type {
 import { JSON_TYPE } from '../representations.ts'
 import type { Access } from '../route-access.ts'
 import { PROBLEM_MEDIA_TYPE } from '../../../core/contract/problem.ts'
-import { boolean, closed, type Infer, ref, type Schema, text } from '../../../core/manifest/json-schema.ts'
+import {
+  array,
+  boolean,
+  closed,
+  type Infer,
+  ref,
+  type Schema,
+  text,
+} from '../../../core/manifest/json-schema.ts'
 import { PAGE_ITEMS_DEFAULT, PAGE_ITEMS_MAX } from '../../../core/contract/rest-terms.ts'
 import type { PageQuery } from '../cursor.ts'
 
@@ -178,6 +186,13 @@ export const ignoreRequestsQuery = {
     ...boolean,
     description:
       'the failed requests are intended: keep the waves, and neither judge nor flag requests. Requires the right to promote in each group',
+  },
+}
+
+export const allowJumpQuery = {
+  allowJump: {
+    ...array(text()),
+    description: "accept a change in this key's size that exceeds `x-confman-max-change` (repeatable)",
   },
 }
 

@@ -53,9 +53,8 @@ async function requestView(
 ): Promise<RequestView> {
   const context = contextOf(record)
   const { id, title, authors, content, base, plan, needed, approvals, problems, reason, job } = context
-  const { changes, sources, evidence, pipeline, keepEdits, skipRejected, redeliver } = (await blobs.get(
-    content,
-  )) as unknown as RequestContent
+  const { changes, sources, evidence, pipeline, keepEdits, skipRejected, redeliver, allowJump } =
+    (await blobs.get(content)) as unknown as RequestContent
   return {
     id,
     title,
@@ -66,6 +65,7 @@ async function requestView(
     ...(keepEdits === true && { keepEdits }),
     ...(skipRejected === true && { skipRejected }),
     ...(redeliver !== undefined && { redeliver }),
+    ...(allowJump && { allowJump }),
     ...(evidence && { evidence }),
     ...(pipeline && { message: pipeline.message }),
     ...(context.successor !== undefined && { successor: context.successor }),

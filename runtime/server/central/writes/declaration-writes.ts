@@ -1,6 +1,11 @@
 import { addressNamed } from '../../../../actors/domain/address.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
-import type { ControlWrites, EntryChange, ImportedEntries } from '../../../core/contract/writes.ts'
+import type {
+  ControlWrites,
+  EntryChange,
+  ImportedEntries,
+  JumpOptions,
+} from '../../../core/contract/writes.ts'
 import { declaredGroups } from '../../../core/leader/prepare/versions/documents-to-changes.ts'
 import { idempotencyOf, inputOf } from '../../../core/leader/input-of.ts'
 import { plainJob } from '../../../core/leader/prepare/plan/job-input.ts'
@@ -114,7 +119,7 @@ export function declarationWrites(context: WritesContext): DeclarationWrites {
         ...(await remainingPlainSecrets(leader, [{ path: change.path, entries: change.set }])),
       ])
     },
-    importEntries: (changes, caller) => importEntries(context, changes, caller),
+    importEntries: (changes, caller, options) => importEntries(context, changes, caller, options),
     async remove(kind, name, ifMatchVersion, caller, { force = false, urgent = false } = {}) {
       const submission = jobRequest(context, caller, `${kind}.delete`, { urgent })
       return submitJob(
@@ -174,9 +179,9 @@ function stoppedWarnings(prepared: Prepared | undefined): readonly string[] {
 
 function entriesJob(context: WritesContext, change: EntryChange, caller: Caller) {
   refuseInvalidEntries(change.set)
-  const { supersede = false, urgent = false, ignoreRequests = false, isRollback } = change
+  const { supersede = false, urgent = false, ignoreRequests = false, isRollback, allowJump } = change
   const action = isRollback === true ? ROLLBACK_ACTION : 'config.change'
-  const submission = jobRequest(context, caller, action, { supersede, urgent, ignoreRequests })
+  const submission = jobRequest(context, caller, action, { supersede, urgent, ignoreRequests, allowJump })
   const prepare = (preparation: Preparation): Sliced<PreparedApply> =>
     isRollback === true
       ? asSliced(prepareConfigUndo(preparation, submission, change))
@@ -188,11 +193,12 @@ async function importEntries(
   context: WritesContext,
   imported: readonly ImportedEntries[],
   caller: Caller,
+  options: JumpOptions = {},
 ): Promise<JobView> {
   const changes = imported.map(change => ({ ...change, remove: [] }))
   for (const { set } of changes) refuseInvalidEntries(set)
   const named = changes.map(({ path, set }) => documentAt(path, {}, set))
-  const submission = jobRequest(context, caller, 'config.change')
+  const submission = jobRequest(context, caller, 'config.change', options)
   let prepared: PreparedApply | undefined
   const job = await submitJob(context, submission, function* (preparation) {
     // Authorize first, because an error about the running versions would reveal a hidden path.

@@ -17,6 +17,7 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import type { ManifestSource } from '../../../core/manifest/manifest-document.ts'
 import { isRequestable } from './request-content.ts'
 import { rawDocuments } from './request-sources.ts'
+import { shellWord } from '../../../lib/text/shell-word.ts'
 
 /** Returns an error if an apply that needs approval also deletes something, or changes a kind that no request holds. */
 export function requestObstacle(
@@ -70,11 +71,6 @@ function changeAdvice(
     return `${what}. Move each such document to a separate file. As ${role}, first run \`konor apply -f FILE\`, and try again`
   const flags = files.slice(0, USERS_NAMED_MAX).map(({ file }) => `-f ${shellWord(file)}`)
   return `${what}. As ${role}, first run \`konor apply ${flags.join(' ')}\`, and try again`
-}
-
-/** A file name comes from a pull request, and an admin pastes the command. */
-function shellWord(text: string): string {
-  return /^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
 }
 
 function deletionAdvice(view: StateView, paths: readonly string[]): string {

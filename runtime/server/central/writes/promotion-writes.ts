@@ -81,7 +81,10 @@ export function promotionWrites(
         plan === undefined ? {} : await collectEvidence(context, caller.principal, plan)
       if (plan !== undefined && evidence !== undefined && needsRequest === true) {
         const title = titleOf(plan, caller)
-        const request = await createRequest({ title, changes: [plan.change], sources: [], evidence }, caller)
+        const request = await createRequest(
+          { title, changes: [plan.change], sources: [], evidence, allowJump: promotion.allowJump },
+          caller,
+        )
         return { request: withWarnings(request, [...plan.warnings, ...ofEvidence]) }
       }
       const submission = jobRequest(context, caller, PROMOTE_ACTION)
@@ -110,7 +113,7 @@ function preparePromotion(
         details: { expected: promotion.digest, found: plan.digest },
       },
     )
-  const request = { ...submission, promotedFrom: plan.origin }
+  const request = { ...submission, options: { allowJump: promotion.allowJump }, promotedFrom: plan.origin }
   // Even an empty edit would replace a head that was rolled back.
   const prepared =
     plan.changes.length === 0

@@ -8,7 +8,7 @@ import { KonorError } from '../../../../actors/domain/errors/konor-error.ts'
 import { isStarved } from '../../../core/manifest/time-limit.ts'
 import { refuseUndeclaredChecks } from '../../../monitoring/checks/named-checks.ts'
 import type { Caller } from '../../../core/contract/caller.ts'
-import type { MergeOptions, RequestContent } from '../../../core/contract/writes.ts'
+import type { JumpOptions, MergeOptions, RequestContent } from '../../../core/contract/writes.ts'
 import { refuseTooLarge } from '../../../core/leader/fold-ahead.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
 import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
@@ -250,11 +250,17 @@ export function orRefusal<Result>(compute: () => Result): Result | KonorError {
   }
 }
 
-export function optionsOf({ keepEdits, skipRejected, redeliver }: MergeOptions): MergeOptions {
+export function optionsOf({
+  keepEdits,
+  skipRejected,
+  redeliver,
+  allowJump,
+}: MergeOptions & JumpOptions): MergeOptions & JumpOptions {
   return {
     ...(keepEdits && { keepEdits }),
     ...(skipRejected && { skipRejected }),
     ...(redeliver && { redeliver }),
+    ...(allowJump && { allowJump }),
   }
 }
 
