@@ -1,8 +1,7 @@
-import type { CborValue } from '../actors/domain/canonical/cbor-value.ts'
 import { isRepeating, type WaveSize } from '../actors/domain/cohort.ts'
 import { MAX_RESTARTS_DEFAULT, maxRestarts } from './kit/bake-options.ts'
 import { calendarProblems, freezes, windows } from './kit/calendar-options.ts'
-import { CHECK_DEFAULTS, checkOptions } from './kit/check-options.ts'
+import { CHECK_DEFAULTS, checkOptions, comparedQueryProblems } from './kit/check-options.ts'
 import {
   budget,
   duration,
@@ -60,17 +59,6 @@ const skipIfEmpty = [
 ] as const
 
 const watchesRequests = optionIs('watchRequests', true)
-
-/** Rejects comparisons with control nodes, because the last wave leaves none. */
-function controlComparisonProblems(checks: CborValue): readonly OptionProblem[] {
-  const message =
-    'waves have no control nodes to compare with: use `max` or `min`, or a `canary` policy with this policy as its `then`'
-  return (checks as readonly CborValue[]).flatMap((check, index) =>
-    typeof check === 'object' && check !== null && 'worseThanControl' in check
-      ? [{ at: ['checks', index, 'worseThanControl'], message }]
-      : [],
-  )
-}
 
 /**
  * Rolls out in waves. Each wave must apply the candidate and stay up for the bake before the next one starts. An
@@ -142,7 +130,7 @@ export const gradual: PolicyDefinition = {
   },
   check: options => [
     ...shrinkingWaves((options['waves'] ?? []) as unknown as readonly WaveSize[]),
-    ...controlComparisonProblems(options['checks'] ?? []),
+    ...comparedQueryProblems(options['checks'] ?? []),
     ...calendarProblems(options),
   ],
   defaults: {

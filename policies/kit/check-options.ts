@@ -1,4 +1,5 @@
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
+import type { OptionProblem } from '../vocabulary/policy-definition.ts'
 import { timeout } from './option-schemas.ts'
 
 /** Maximum number of checks per policy, including referenced Check resources. */
@@ -63,6 +64,16 @@ export const checkOptions = {
   },
 } as const
 export const CHECK_DEFAULTS = { checks: [], checkEvery: '1m', onInconclusive: 'pause' } as const
+
+/** The schema accepts `worseThanControl` for a query, but no check can evaluate it. */
+export function comparedQueryProblems(checks: CborValue): readonly OptionProblem[] {
+  const message = 'a Prometheus query has no control nodes to compare with: use `max` or `min`'
+  return (checks as readonly CborValue[]).flatMap((check, index) =>
+    typeof check === 'object' && check !== null && 'prometheus' in check && 'worseThanControl' in check
+      ? [{ at: ['checks', index, 'worseThanControl'], message }]
+      : [],
+  )
+}
 
 /** Returns the names of the Check resources that the options reference, including those of an inline `then` policy. */
 export function checksNamedBy({ checks, then }: Readonly<Record<string, CborValue>>): readonly string[] {

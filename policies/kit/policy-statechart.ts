@@ -6,6 +6,7 @@ import {
   type StateConfig,
   type StepControl,
 } from '../../actors/domain/statechart.ts'
+import { withComparisonNotes } from '../vocabulary/comparison-record.ts'
 import type { PolicyContext, PolicyEvent } from '../vocabulary/context.ts'
 import { durationMs, isDuration } from '../../actors/domain/duration.ts'
 import { SINCE } from '../../actors/domain/fold-version.ts'
@@ -130,9 +131,10 @@ function observe(context: PolicyContext, event: PolicyEvent & Stamped): Partial<
       }
     }
     case 'CHECKED': {
-      const { verdict, findings, requests: result, at } = event
+      const { verdict, findings, requests: result, comparisons: notes, at } = event
       const requests = result && withRequestResult(context.requests, result, context.wave ?? 1, at.wallMs)
-      return { verdict, findings, ...(requests && { requests }) }
+      const comparisons = notes && withComparisonNotes(context.comparisons, notes, context.wave ?? 1)
+      return { verdict, findings, ...(requests && { requests }), ...(comparisons && { comparisons }) }
     }
     case 'CALENDAR':
       return { calendar: { open: event.open, waitMs: event.waitMs, reason: event.reason } }

@@ -5,6 +5,7 @@ import type { Counts } from '../../actors/domain/counts.ts'
 import type { ActorEvent } from '../../actors/domain/instruction.ts'
 import type { Losses } from '../../actors/domain/places.ts'
 import type { Revision } from '../../actors/domain/revision.ts'
+import type { ComparisonNote, ComparisonRecord } from './comparison-record.ts'
 import type { RequestRecord, RequestResult, WatchResult } from './request-record.ts'
 
 /** The inputs of a policy's decisions: its options, the latest counts and the results of its requests. */
@@ -42,6 +43,7 @@ export interface PolicyContext {
   /** When `check-requests` next runs the option `checks` too. */
   readonly checksDueMs?: number | undefined
   readonly requests?: RequestRecord
+  readonly comparisons?: ComparisonRecord
   /** What the current wave's selection found. Only a policy with `skipEmptyWaves` receives it. */
   readonly reach?: WaveReach | undefined
   /** As in `RolloutContext`. */
@@ -118,6 +120,7 @@ export type PolicyEvent =
       readonly verdict: ChecksVerdict
       readonly findings: readonly string[]
       readonly requests?: RequestResult
+      readonly comparisons?: readonly ComparisonNote[]
     }
   | ({ readonly type: 'CALENDAR' } & CalendarStatus)
   | { readonly type: 'PAUSE' }

@@ -38,6 +38,7 @@ import { rehearsalBench } from './benches/rehearsal.ts'
 import { requestCountingBench } from './benches/request-counting.ts'
 import { requestVerdictsBench } from './benches/request-verdicts.ts'
 import { stoppedWorkBench } from './benches/stopped-work.ts'
+import { worseThanControlBench } from './benches/worse-than-control.ts'
 import { sameJobBench } from './benches/same-job.ts'
 import { simulatorBench } from './benches/simulator.ts'
 import { cliBench, startBench } from './benches/start.ts'
@@ -92,6 +93,7 @@ export const allBenches: readonly Bench[] = [
   accessLogBench,
   requestVerdictsBench,
   stoppedWorkBench,
+  worseThanControlBench,
   outagesBench,
   progressBench,
   ...largeProgressBenches,

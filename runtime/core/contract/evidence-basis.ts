@@ -2,7 +2,7 @@
 export const EVIDENCE_BASES = {
   'failed-requests': ['harmed', 'Requests failed with the change'],
   'worse-requests': ['harmed', 'Requests look worse with the change'],
-  warning: ['harmed', 'Refusals, slow answers or stopped work raised a warning'],
+  warning: ['harmed', 'Refusals, slow answers, stopped work or a metric raised a warning'],
   rejections: ['harmed', 'Processes rejected the change'],
   'failed-check': ['harmed', 'A health check failed'],
   'failure-after-commit': ['harmed', 'Failures followed the commit'],

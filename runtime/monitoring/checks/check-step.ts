@@ -34,6 +34,7 @@ import { gatherEvidence } from './prometheus/gather-evidence.ts'
 import type { QueryPrometheus } from './prometheus/prometheus.ts'
 import { judgeRollout } from './requests/judge-rollout.ts'
 import type { RequestPoll } from './requests/request-poll.ts'
+import { readHeartbeatSeries, readMetricSeries, type Wave, waveScopeOf } from './wave-series.ts'
 
 export interface CheckStepOptions {
   readonly view: StateView
@@ -102,26 +103,28 @@ export function createCheckStep(options: CheckStepOptions): StepExecutor {
   }
 }
 
-function checkedEvent({ verdict, findings, requests }: StepResult) {
+function checkedEvent({ verdict, findings, requests, comparisons }: StepResult) {
   return {
     type: 'CHECKED',
     verdict,
     findings,
     ...(requests && { requests: requests as unknown as CborValue }),
+    ...(comparisons && { comparisons: comparisons as unknown as CborValue }),
   }
 }
 
 async function checkRequests(options: CheckStepOptions, effect: CheckEffect): Promise<StepResult> {
   const { verdict, findings, status, ...result } = await judgeRollout(options, effect)
   const own = { verdict, findings }
-  const other = verdict === 'failed' ? own : await runChecks(options, effect)
+  const other: CheckResult = verdict === 'failed' ? own : await runChecks(options, effect)
   const requests = {
     ...result,
     ...(status && other.verdict !== 'failed' && { status }),
     finding: findings[0] ?? '',
     ...judgedFields(verdict, { status, latest: result.latest }),
   }
-  return { ...(other.verdict === 'failed' ? other : own), requests }
+  const { comparisons } = other
+  return { ...(other.verdict === 'failed' ? other : own), requests, ...(comparisons && { comparisons }) }
 }
 
 async function runChecks(
@@ -142,7 +145,39 @@ async function runChecks(
   const known = read.filter(check => check !== undefined)
   const trial = canaryComparisonOf(view, group, revision)
   const fromMs = Math.max(trial.fromMs, clock.wallMs() - lastMs)
-  return evaluateChecks(known, await evidenceFor(options, known, { ...trial, fromMs }, trial.fromMs))
+  const evidence = await evidenceFor(options, known, { ...trial, fromMs }, trial.fromMs)
+  const isWave =
+    lastMs !== Infinity && contextAt(view, rolloutAddress(group, revision))?.cohort?.control === undefined
+  const wave = { group, revision, bakeMs: lastMs, nowMs: clock.wallMs() }
+  return evaluateChecks(known, isWave ? await withWaveSeries(options, known, wave, evidence) : evidence)
+}
+
+async function withWaveSeries(
+  options: CheckStepOptions,
+  checks: readonly Check[],
+  wave: Wave,
+  evidence: CheckEvidence,
+): Promise<CheckEvidence> {
+  const compared = checks.filter(({ worseThanControl }) => worseThanControl !== undefined)
+  if (compared.length === 0) return evidence
+  const { view, measured } = options
+  const scope = waveScopeOf(view, wave)
+  const [metrics, heartbeats] = [{ ...evidence.metrics }, { ...evidence.heartbeats }]
+  const none = { candidate: [], control: [] }
+  for (const { source } of compared) {
+    if ('metric' in source)
+      metrics[source.metric] = {
+        ...none,
+        ...metrics[source.metric],
+        series: readMetricSeries(measured, scope, source.metric),
+      }
+    if ('heartbeat' in source && isHeartbeatName(source.heartbeat)) {
+      const series = await readHeartbeatSeries(options, scope, source.heartbeat)
+      heartbeats[source.heartbeat] = { ...none, ...heartbeats[source.heartbeat], series }
+    }
+  }
+  const { kind, mitigation } = contextAt(view, rolloutAddress(wave.group, wave.revision)) ?? {}
+  return { ...evidence, metrics, heartbeats, isMitigation: kind === 'rollback' || mitigation !== undefined }
 }
 
 function canaryComparisonOf(view: StateView, group: string, revision: Revision): CanaryComparison {

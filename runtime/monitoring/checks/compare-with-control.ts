@@ -37,11 +37,13 @@ export interface Comparison {
 export function compareWithControl(
   sides: { readonly candidate: readonly Bucket[]; readonly control: readonly Bucket[] },
   allowedShare: number,
+  worseConfidence: 95 | 99 = 99,
 ): Comparison {
   const pairs = pairsOf(sides.candidate, sides.control)
   const count = pairs.length
   const means = { pairs: count, candidate: average(pairs, 'candidate'), control: average(pairs, 'control') }
-  const [forWorse, forNoWorse] = [T_99[count - PAIRS_MIN], T_95[count - PAIRS_MIN]]
+  const forWorse = (worseConfidence === 99 ? T_99 : T_95)[count - PAIRS_MIN]
+  const forNoWorse = T_95[count - PAIRS_MIN]
   if (forWorse === undefined || forNoWorse === undefined) return { outcome: 'too-few', ...means }
   const excesses = pairs.map(
     ({ candidate, control }) => candidate - control - Math.abs(control) * allowedShare,

@@ -1,6 +1,9 @@
+import { type ComparisonNote, isComparisonWarning } from '../../../policies/vocabulary/comparison-record.ts'
 import { clipText } from '../../network/links/clip-text.ts'
 import { type Check, isProbe, probeName } from './check.ts'
+import { compareWave, type WaveSeries } from './compare-wave.ts'
 import { compareWithControl, PAIRS_MIN } from './compare-with-control.ts'
+import { GAP_REASONS } from './comparison-text.ts'
 import { HEARTBEAT_NAMES, isHeartbeatName } from './heartbeat-names.ts'
 import type { ProbeResult } from './probes/probe.ts'
 import type { PrometheusEvidence } from './prometheus/gather-evidence.ts'
@@ -18,6 +21,8 @@ const NAME_SHOWN_MAX = 80
 export interface ComparedSides {
   readonly candidate: readonly Bucket[]
   readonly control: readonly Bucket[]
+  /** In a wave, `worseThanControl` compares these instead. */
+  readonly series?: WaveSeries | undefined
 }
 
 /** All inputs to the checks, keyed by the names that the checks use. A missing key was not measured. */
@@ -27,17 +32,22 @@ export interface CheckEvidence {
   readonly prometheus: Readonly<Record<string, PrometheusEvidence>>
   /** Keyed by `probeName`. */
   readonly probes?: Readonly<Record<string, ProbeResult>>
+  /** A wave's comparison never stops a rollback or an urgent change. */
+  readonly isMitigation?: boolean
 }
 
 export interface CheckResult {
   readonly verdict: CheckVerdict
   /** One sentence per check, worst first. */
   readonly findings: readonly string[]
+  /** Set if a wave was compared. It lists the comparisons that only warned, or tested nothing. */
+  readonly comparisons?: readonly ComparisonNote[]
 }
 
 export interface Finding {
   readonly verdict: CheckVerdict
   readonly text: string
+  readonly comparisons?: readonly ComparisonNote[]
 }
 
 /** Evaluates checks against the evidence and returns the worst verdict. An empty list passes. */
@@ -52,6 +62,7 @@ export function worstOf(found: readonly Finding[]): CheckResult {
   return {
     verdict: sorted[0]?.verdict ?? 'passed',
     findings: sorted.slice(0, FINDINGS_MAX).map(({ text }) => text),
+    ...(found.some(one => one.comparisons) && { comparisons: found.flatMap(one => one.comparisons ?? []) }),
   }
 }
 
@@ -62,14 +73,20 @@ function findingsOf(check: Check, evidence: CheckEvidence): Finding[] {
   const [name, measured] =
     'metric' in source ? [source.metric, evidence.metrics] : [source.heartbeat, evidence.heartbeats]
   const sides = Object.hasOwn(measured, name) ? measured[name] : undefined
-  const { candidate = [], control = [] } = sides ?? {}
+  const { candidate = [], control = [], series } = sides ?? {}
   if ('heartbeat' in source && !isHeartbeatName(name))
     return [
       { verdict: 'unknown', text: `agents do not measure ${name}: use one of ${HEARTBEAT_NAMES.join(', ')}` },
     ]
   const mean = meanOf(candidate)
-  if (mean === undefined) return [{ verdict: 'unknown', text: `no node with the candidate reported ${name}` }]
+  const unreported: Finding = { verdict: 'unknown', text: `no node with the candidate reported ${name}` }
   const { worseThanControl: allowed } = check
+  if (series !== undefined && allowed !== undefined) {
+    const hasLimit = (check.max ?? check.min) !== undefined
+    const bounds = mean === undefined ? [unreported] : evaluateBounds(name, check, [mean])
+    return [...(hasLimit ? bounds : []), evaluateWave(name, series, allowed, evidence.isMitigation === true)]
+  }
+  if (mean === undefined) return [unreported]
   const compared =
     allowed === undefined ? [] : [evaluateAgainstControl(name, { candidate, control }, allowed)]
   return [...evaluateBounds(name, check, [mean]), ...compared]
@@ -150,6 +167,36 @@ function evaluateAgainstControl(name: string, sides: ComparedSides, allowedShare
         text: `${name} has too little data to compare (${pairs} of ${PAIRS_MIN} time buckets)`,
       }
   }
+}
+
+/** Only harm stops a wave. Missing evidence lets it continue, with a note for the job's result. */
+function evaluateWave(
+  name: string,
+  series: WaveSeries,
+  allowedShare: number,
+  isMitigation: boolean,
+): Finding {
+  const { outcome, earlier, others } = compareWave(series, allowedShare)
+  const references = (
+    [
+      [earlier, 'expected from its earlier values'],
+      [others, 'on the unchanged nodes'],
+    ] as const
+  ).flatMap(([one, source]) =>
+    one?.outcome === outcome ? `${formatNumber(one.control, one.candidate)} ${source}` : [],
+  )
+  const subject = `${name} ${formatNumber((others ?? earlier)?.candidate ?? 0)}`
+  const margin = `more than ${formatNumber(allowedShare * 100)} % worse than ${references.join(' and ')}`
+  if (outcome === 'no-worse')
+    return { verdict: 'passed', text: `${subject} is not ${margin}`, comparisons: [] }
+  if (outcome === 'worse' && !isMitigation)
+    return { verdict: 'failed', text: `${subject} is ${margin}`, comparisons: [] }
+  const note: ComparisonNote = {
+    name: clipText(name, NAME_SHOWN_MAX),
+    gap: outcome === 'worse' ? 'worse-but-mitigation' : outcome,
+  }
+  const text = `${isComparisonWarning(note) ? 'warning' : 'untested'}: ${note.name} ${GAP_REASONS[note.gap]}`
+  return { verdict: 'passed', text, comparisons: [note] }
 }
 
 /** Formats a number with three significant digits, or more if needed to distinguish it from `other`. */

@@ -90,6 +90,24 @@ export class MeasurementStore {
     return found.sort((a, b) => a.atMs - b.atMs)
   }
 
+  /** Returns each node's buckets under any of the revisions, oldest first. */
+  readByNode(
+    { group, metric, fromMs, nodes: wanted }: Omit<MeasurementQuery, 'revision'>,
+    revisions: readonly Revision[],
+  ): ReadonlyMap<string, readonly Bucket[]> {
+    const keys = revisions.map(revision => keyOf(group, revision, metric))
+    const found = new Map<string, Bucket[]>()
+    const recent = [...this.#buckets].filter(([atMs]) => atMs >= fromMs).sort(([a], [b]) => a - b)
+    for (const [atMs, bucket] of recent)
+      for (const [node, sum] of keys.flatMap(key => [...(bucket.get(key) ?? [])])) {
+        if (wanted !== null && !wanted.has(node)) continue
+        const own = found.get(node) ?? []
+        own.push({ atMs, ...sum })
+        found.set(node, own)
+      }
+    return found
+  }
+
   #evict(nowMs: number): void {
     for (const [atMs, bucket] of this.#buckets) {
       if (atMs >= nowMs - MEASUREMENT_RETENTION_MS && this.#size <= this.#sumsMax) return

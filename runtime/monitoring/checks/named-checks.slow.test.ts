@@ -29,5 +29,5 @@ test('an invalid check is rejected with a single error', async t => {
     await errorsFor('{ url: "http://localhost/health" }'),
     /^expected a name defined by `konor up --check-url[^|]*$/,
   )
-  t.regex(await errorsFor('{ metric: latencyMs, worseThanControl: 10% }'), /^waves have no control[^|]*$/)
+  t.regex(await errorsFor('{ prometheus: up, worseThanControl: 10% }'), /^a Prometheus query has no[^|]*$/)
 })

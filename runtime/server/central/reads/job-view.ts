@@ -41,6 +41,7 @@ import { type Cause, causeField } from '../../../core/contract/cause.ts'
 import { parseCause, parseRejections } from '../../../core/leader/parse-cause.ts'
 import { alertedFailure, alreadyFailingText } from '../../../core/leader/suspected-change.ts'
 import { excuseNotes } from './excuse-notes.ts'
+import { comparisonNotes } from './comparison-notes.ts'
 import { requestNotes } from './request-evidence.ts'
 import { untestedServiceNotes } from './untested-services.ts'
 import { revisionCause } from './rollout-view.ts'
@@ -483,6 +484,7 @@ function jobNote(view: StateView, job: JobContext): string | undefined {
     alreadyFailingNote(view, job),
     ...untestedServiceNotes(view, job),
     ...requestNotes(view, job),
+    ...comparisonNotes(view, job),
     ...excuseNotes(view, job),
     candidateNote(view, job),
   ]

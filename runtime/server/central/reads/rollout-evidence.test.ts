@@ -155,6 +155,20 @@ for (const [verdict, result, basis] of [
     t.like(ofJob(), { result, basis })
   })
 
+for (const [gap, result, note] of [
+  ['worse-than-earlier', 'harmed', /warning: errors was worse than before the change, .* in fleet \(wave/],
+  ['too-few', 'untested', /untested: errors had too little data .* in fleet \(wave/],
+] as const)
+  test(`a comparison that ends as ${gap} commits as ${result}, and the job names it`, async t => {
+    const checks = [{ metric: 'errors', worseThanControl: '25%' }]
+    const { fleet, reads, ofJob } = await start(t, 'passed', {}, 'gradual', 1, { checks })
+    const { job } = fleet.rollout
+    fleet.core.checkFields = { comparisons: [{ name: 'errors', gap }] }
+    t.is(await fleet.finish(), 'committed')
+    t.like(ofJob(), { result })
+    t.regex(reads.job(job).note ?? '', note)
+  })
+
 test('a service that may not have loaded the change is untested, although requests pass', async t => {
   const { fleet, ofJob } = await start(t, 'passed', counted(50, 0), 'guarded', 1)
   t.is(await fleet.finish(), 'committed')

@@ -8,6 +8,7 @@ import {
 } from '../../../../actors/domain/request-counts.ts'
 import { isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
 import type { RolloutContext } from '../../../../actors/rollout/context.ts'
+import { isComparisonWarning } from '../../../../policies/vocabulary/comparison-record.ts'
 import type { PolicyContext } from '../../../../policies/vocabulary/context.ts'
 import {
   REQUEST_WARNINGS,
@@ -66,7 +67,8 @@ function harmOf(view: StateView, rollout: RolloutContext, run: PolicyContext): E
   const isRejected = parseRejections(rollout.refusals ?? []).some(({ code }) => code !== 'unacknowledged')
   if (isRejected && (rollout.counts.rejected > 0 || cause !== undefined)) return 'rejections'
   if (rollout.committed && hasFailedSince(view, rollout)) return 'failure-after-commit'
-  return REQUEST_WARNINGS.some(name => requests?.[name] !== undefined) ? 'warning' : undefined
+  const hasWarning = REQUEST_WARNINGS.some(name => requests?.[name] !== undefined)
+  return hasWarning || run.comparisons?.some(isComparisonWarning) ? 'warning' : undefined
 }
 
 function hasFailedSince(view: StateView, { group: name, revision, job }: RolloutContext): boolean {
@@ -90,7 +92,8 @@ function proofOf(view: StateView, rollout: RolloutContext, run: PolicyContext): 
     requests?.judgement === undefined ? one.wave < wave || committed : one.hasPassed,
   )
   if (requests !== undefined && passed.some(one => isJudged(requests, one.wave))) return 'passed-requests'
-  if (hasChecks(options) && verdict === 'passed') return 'passed-checks'
+  const isCompared = !run.comparisons?.some(one => one.wave === wave)
+  if (hasChecks(options) && verdict === 'passed' && isCompared) return 'passed-checks'
   if (options['watchRequests'] !== true) return hasChecks(options) && !committed ? 'pending' : 'unwatched'
   if (passed.length > 0) return 'few-requests'
   return committed ? 'skipped' : 'pending'
