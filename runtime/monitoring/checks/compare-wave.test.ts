@@ -4,11 +4,13 @@ import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import type { Effect, StateView } from '../../core/kernel/kernel-state.ts'
 import type { Preparation } from '../../core/leader/preparation.ts'
 import { VirtualClock } from '../../lib/ports/virtual-clock.ts'
+import { createMemoryHealthStore } from '../health/memory-health-store.ts'
 import { type CheckStepOptions, createCheckStep } from './check-step.ts'
 import { BUCKET_MS, MeasurementStore } from './measurement-store.ts'
 
 const [FIRST, REJECTED, RESTORED, CANDIDATE] = [1, 2, 3, 4]
 const CHECK = { metric: 'errors', worseThanControl: '25%' }
+const LAG = { heartbeat: 'loopLagMs', worseThanControl: '25%' }
 
 type Values = Readonly<Record<string, number | ((bucket: number) => number)>>
 
@@ -26,24 +28,29 @@ interface Story {
 async function judge({ before = {}, rejected = {}, after, bakeMs = 300_000, check = CHECK, rollout }: Story) {
   const clock = new VirtualClock()
   const measured = new MeasurementStore(clock)
+  const health = createMemoryHealthStore()
+  const startedAtMs = clock.wallMs()
   const activeOn = (node: string): number => (['wave', 'passed'].includes(node) ? CANDIDATE : RESTORED)
-  const report = (values: Values, forMs: number, revisionOf: (node: string) => number): void => {
+  const report = async (values: Values, forMs: number, revisionOf: (node: string) => number) => {
     for (let bucket = 0; bucket < forMs / BUCKET_MS; bucket++) {
       clock.advanceBy(BUCKET_MS)
       for (const [node, value] of Object.entries(values)) {
         const mean = typeof value === 'number' ? value : value(bucket)
+        const measures = { statistics: 1, lagSum: mean * 10, lagMax: mean * 10 }
+        await health.write(clock.wallMs() - BUCKET_MS, [{ node, measures }])
         measured.take(node, BUCKET_MS, [
           { group: 'web', revision: revisionOf(node), metric: 'errors', count: 1, mean },
         ])
       }
     }
   }
-  report(before, 300_000, () => FIRST)
-  report(rejected, 300_000, () => REJECTED)
+  await report(before, 300_000, () => FIRST)
+  await report(rejected, 300_000, () => REJECTED)
   const offeredAtMs = clock.wallMs()
-  report(after, bakeMs, activeOn)
+  await report(after, bakeMs, activeOn)
   const revisions = [CANDIDATE, RESTORED, REJECTED, FIRST].map(revision => ({
     revision,
+    atMs: startedAtMs + Math.min(revision - FIRST, 2) * 300_000,
     digest: revision % 2 === 1 ? 'good' : `new ${revision}`,
   }))
   const cohort = { members: ['passed', 'wave'], controls: [] }
@@ -63,7 +70,7 @@ async function judge({ before = {}, rejected = {}, after, bakeMs = 300_000, chec
       contexts.has(address) ? { snapshot: { context: contexts.get(address), value: 'declared' } } : undefined,
     listBelow: () => subscriptions,
   } as unknown as StateView
-  const step = createCheckStep({ view, clock, measured } as unknown as CheckStepOptions)
+  const step = createCheckStep({ view, clock, measured, health } as unknown as CheckStepOptions)
   const data = { group: 'web', revision: CANDIDATE, checks: [check], lastMs: bakeMs }
   const { event } = (await step.perform({ data } as unknown as Effect))(undefined as unknown as Preparation)
   return event as unknown as { verdict: string; findings: string[]; comparisons: { gap: string }[] }
@@ -81,6 +88,12 @@ const STORIES: readonly (readonly [string, Story, string, string?])[] = [
   ['a doubling after a rejected revision', { ...doubled, rejected: { wave: 90 } }, 'failed'],
   ['a doubling beside a healthy earlier wave', { before, after: { ...doubled.after, passed: 1 } }, 'failed'],
   ['a doubling beside a slow host', { before, after: { ...doubled.after, b: 10, slow: 50 } }, 'failed'],
+  [
+    'a doubled heartbeat after a rejected revision',
+    { ...doubled, rejected: { wave: 90 }, check: LAG },
+    'failed',
+  ],
+  ['the heartbeat of a slow host', { ...doubled, before: doubled.after, check: LAG }, 'passed'],
   ['0 everywhere', { before: each(0), after: each(0) }, 'passed'],
   ['a slow host', { ...doubled, before: doubled.after }, 'passed'],
   ['a shared outage', { before, after: each(50) }, 'passed'],

@@ -5,8 +5,8 @@ import type { ComparisonGap } from '../../../policies/vocabulary/comparison-reco
 import { type Comparison, compareWithControl, PAIRS_MIN } from './compare-with-control.ts'
 import { type Bucket, bucketAt, meanOf } from './measurement-store.ts'
 
-/** A node's first measurements with the candidate are ignored for this long, if the bake has room for it. */
-const WARM_UP_MS = 120_000
+/** A node's first measurements with the candidate are ignored for this share of the bake. */
+const WARM_UP_SHARE = 0.4
 /** The part of a bake that the warm-up never takes. */
 const COMPARED_MS_MIN = 90_000
 /** The wave's earlier values are its newest buckets without the candidate, up to 15 minutes of them. */
@@ -66,7 +66,7 @@ function outcomeOf(
 }
 
 function warmBuckets(changed: readonly Bucket[], { nowMs, bakeMs }: WaveSeries): readonly Bucket[] {
-  const warmUpMs = Math.min(WARM_UP_MS, Math.max(0, bakeMs - COMPARED_MS_MIN))
+  const warmUpMs = Math.min(bakeMs * WARM_UP_SHARE, Math.max(0, bakeMs - COMPARED_MS_MIN))
   const warmAtMs = (changed[0]?.atMs ?? 0) + warmUpMs
   const fromMs = Math.max(warmAtMs, bucketAt(nowMs - Math.max(bakeMs, COMPARED_MS_MIN)))
   return changed.filter(({ atMs }) => atMs >= fromMs)

@@ -15,6 +15,7 @@ export const worseThanControlBench: Bench = {
       stops('harmless, 6 events a minute', { perMinute: 6 }),
       stops('harmless, a margin of 10%', { margin: 0.1 }),
       stops('harmless, a warm-up of 5 minutes', { warmUpMs: 300_000 }),
+      stops('harmless, that warm-up in a bake of 10 minutes', { warmUpMs: 300_000, bakeMs: 600_000 }),
       { ...stops('doubles', { factor: 2 }), goals: [{ of: 'value', atLeast: 90 }] },
       stops('doubles, 20 events a minute', { factor: 2, perMinute: 20 }),
       stops('doubles, 6 events a minute', { factor: 2, perMinute: 6 }),

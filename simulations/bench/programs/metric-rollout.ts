@@ -8,7 +8,6 @@ import { readMetricSeries } from '../../../runtime/monitoring/checks/wave-series
 
 const MINUTE_MS = 60_000
 const DAY_MS = 1_440 * MINUTE_MS
-const BAKE_MS = 5 * MINUTE_MS
 const HISTORY_MS = 15 * MINUTE_MS
 const [COMMITTED, CANDIDATE] = [1, 2]
 /** The cumulative waves of `guarded-strict`, for 4, 12 and 40 nodes. */
@@ -26,9 +25,16 @@ export interface MetricModel {
   /** A changed node starts at three times its level, and returns to it linearly in this time. */
   readonly warmUpMs: number
   readonly margin: number
+  readonly bakeMs: number
 }
 
-export const METRIC_MODEL: MetricModel = { perMinute: 60, factor: 1, warmUpMs: 90_000, margin: 0.25 }
+export const METRIC_MODEL: MetricModel = {
+  perMinute: 60,
+  factor: 1,
+  warmUpMs: 90_000,
+  margin: 0.25,
+  bakeMs: 5 * MINUTE_MS,
+}
 
 export interface MetricOutcome {
   /** The wave that failed, from 1. */
@@ -78,10 +84,10 @@ export function runMetricRollout(seed: number, model: MetricModel): MetricOutcom
       revision: CANDIDATE,
       baseline: [COMMITTED],
       fromMs: 0,
-      bakeMs: BAKE_MS,
+      bakeMs: model.bakeMs,
       ...sides,
     }
-    for (let bakedMs = MINUTE_MS; bakedMs <= BAKE_MS; bakedMs += MINUTE_MS) {
+    for (let bakedMs = MINUTE_MS; bakedMs <= model.bakeMs; bakedMs += MINUTE_MS) {
       run(MINUTE_MS)
       const series = readMetricSeries(measured, { ...scope, nowMs: clock.wallMs() }, 'm')
       const { verdict, findings } = evaluateChecks(
@@ -93,7 +99,7 @@ export function runMetricRollout(seed: number, model: MetricModel): MetricOutcom
         },
       )
       if (verdict !== 'passed') return { stoppedAt: index + 1, hasWarned }
-      hasWarned ||= bakedMs === BAKE_MS && findings.some(one => one.startsWith('warning'))
+      hasWarned ||= bakedMs === model.bakeMs && findings.some(one => one.startsWith('warning'))
     }
   }
   return { hasWarned }
