@@ -56,6 +56,14 @@ test('first values, mitigations and returns to a committed value are exempt', as
   t.like(await set({ ips: list(100) }), OK)
 })
 
+test('a return counts for the last ten committed versions', async t => {
+  const { set } = await start(t, { ips: list(500) })
+  for (let length = 100; length < 110; length++) await set({ ips: list(length) }, 'allowJump=ips')
+  t.is((await set({ ips: list(500) })).code, JUMP)
+  await set({ ips: [1] }, 'allowJump=ips')
+  t.like(await set({ ips: list(101) }), OK)
+})
+
 test('an empty value cannot grow, and an earlier empty value excuses nothing', async t => {
   const { set } = await start(t, { ips: [] })
   t.regex((await set({ ips: [1] })).detail, /grows from 0 elements to 1/)
@@ -66,12 +74,25 @@ test('an empty value cannot grow, and an earlier empty value excuses nothing', a
 test('an allowed jump that was rolled back can be retried, and blocks no other edit', async t => {
   const { apply, set, root } = await start(t, { ips: list(100) })
   const files = [setOf({ ips: list(10) })]
-  t.like(await apply(files, 'keepEdits=true&allowJump=ips'), OK)
+  const job = await apply(files, 'keepEdits=true&allowJump=ips')
+  t.like(job, OK)
   await root('POST', 'groups/prod/rollback', {}, WAIT)
   t.like((await root('POST', 'groups/prod/rollout/retry', {}, WAIT)).body, OK)
   await root('POST', 'groups/prod/rollback', {}, WAIT)
   t.like(await set({ other: 1 }), OK)
   t.like(await apply(files, 'keepEdits=true&skipRejected=true'), OK)
+  t.like(await apply(files, `keepEdits=true&redeliver=${job.id}`), OK)
+  t.deepEqual((await root('GET', 'config/edge/app/ips')).body.value, list(10))
+})
+
+test('a merge delivers an allowed jump again that no group has committed', async t => {
+  const { apply, root } = await start(t, {})
+  const files = (length: number): string[] => [setOf({ ips: list(length) }, '/edge/spare')]
+  await apply(files(100), 'keepEdits=true')
+  const { id } = await apply(files(10), 'keepEdits=true&allowJump=ips')
+  t.like((await root('POST', `jobs/${id}/undo`, {}, WAIT)).body, OK)
+  t.like(await apply(files(10), `keepEdits=true&redeliver=${id}`), OK)
+  t.deepEqual((await root('GET', 'config/edge/spare/ips')).body.value, list(10))
 })
 
 test('a queued job and an approved request never fail on the limit', async t => {

@@ -2,6 +2,7 @@
 
 import { type CborValue, isCborMap } from '../../../../../actors/domain/canonical/cbor-value.ts'
 import { KonorError } from '../../../../../actors/domain/errors/konor-error.ts'
+import type { Pin } from '../../../../../actors/domain/revision.ts'
 import type { JobInput } from '../../../../../actors/job/context.ts'
 import { shellWord } from '../../../../lib/text/shell-word.ts'
 import { schemaFor } from '../../../governance/schemas.ts'
@@ -25,6 +26,8 @@ import { sizeChangeText, sizeOf, type ValueSize } from './value-size.ts'
 const WRITES: ReadonlySet<string> = new Set([...MANIFEST_ACTIONS, 'config.change', PROMOTE_ACTION])
 /** The most jumps that one error describes. It names the flags of all. */
 const DESCRIBED_MAX = 5
+/** Each committed version is a blob to load, and a generator commits many. */
+const COMMITTED_MAX = 10
 
 interface Write {
   readonly request: JobRequest
@@ -166,15 +169,18 @@ function valueAt(value: CborValue | undefined, steps: readonly string[]): CborVa
 
 /** Most lists were empty once. An empty value therefore counts only while a group still runs it. */
 function wasCommitted(preparation: Preparation, path: string, limited: Limited, isEmpty: boolean): boolean {
-  const pins = groupsLayering(preparation.view, path)
-    .flatMap(({ committed, revisions }) => [
-      committed,
-      ...(isEmpty ? [] : revisions.filter(({ outcome }) => outcome === 'committed')),
-    ])
-    .flatMap(revision => revision?.pins[path] ?? [])
-  return [...new Map(pins.map(pin => [pin.digest, pin])).values()].some(pin =>
-    hasValue(pinnedEntries(preparation, pin), limited),
-  )
+  const groups = groupsLayering(preparation.view, path)
+  const earlier = (isEmpty ? [] : groups)
+    .flatMap(({ revisions }) => revisions.filter(({ outcome }) => outcome === 'committed'))
+    .flatMap(revision => revision.pins[path] ?? [])
+    .sort((a, b) => b.version - a.version)
+  const running = groups.flatMap(({ committed }) => committed?.pins[path] ?? [])
+  const pins = [...running, ...distinctPins(earlier).slice(0, COMMITTED_MAX)]
+  return distinctPins(pins).some(pin => hasValue(pinnedEntries(preparation, pin), limited))
+}
+
+function distinctPins(pins: readonly Pin[]): readonly Pin[] {
+  return [...new Map(pins.map(pin => [pin.digest, pin])).values()]
 }
 
 /** A merge that repeats a value of the last manifest retries that value, which has passed this check. */
