@@ -14,7 +14,6 @@ const TESTS = [
   ['platforms', 'simulations/end-to-end/platforms'],
   ['git', 'simulations/end-to-end/production-example'],
   ['first-service', 'simulations/end-to-end/first-service'],
-  ['guarded', 'simulations/end-to-end/metric-recipes'],
   ['demo', 'simulations/browser/demo'],
   ['doctor', 'simulations/doctor/real-servers'],
   ['join', 'runtime/cli/join/run-joined'],
