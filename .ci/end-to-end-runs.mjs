@@ -47,6 +47,7 @@ const TESTS = [
   ['partitions', 'simulations/end-to-end/partitions', 'leader-unreachable*'],
   ['upgrades', 'simulations/end-to-end/upgrades'],
   ['restore', 'runtime/cli/second-central', 'a frozen takeover*'],
+  ['guarded', 'simulations/end-to-end/metric-recipes'],
   ['guarded', 'simulations/end-to-end/failed-requests'],
   ['guarded', 'runtime/server/api/nearby-jobs'],
   ['terraform', 'agent/engines/terraform/terraform'],
