@@ -3,6 +3,11 @@ import type { CborValue } from '../../../../actors/domain/canonical/cbor-value.t
 import { manifests, startTestCentral } from '../../../../simulations/kit/central.test.kit.ts'
 import { ADMIN } from '../../../core/leader/core.test.kit.ts'
 import { Pipeline } from '../../../core/leader/pipeline.test.kit.ts'
+import type { ApplyOptions } from '../../../core/contract/writes.ts'
+import type { SealingLeader } from '../../../core/leader/leader.ts'
+import { documentAt } from '../../../core/leader/prepare/versions/edited-set.ts'
+import { type Evaluator, INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
+import { implausibleWarnings } from './implausible-changes.ts'
 
 type Values = Record<string, CborValue>
 
@@ -118,6 +123,61 @@ test('an undo, a revert and the edit after a rollback do not warn', async t => {
     const pipeline = await startWith(t, { list: lines(20) })
     t.deepEqual(found(await undo(pipeline, await pipeline.set('/dev', { list: lines(90) }))), [], `${index}`)
   }
+})
+
+test('after a rollback, a change is compared with the values that the groups run', async t => {
+  const pipeline = await startWith(t, { list: lines(100), 'app.json': '{}' })
+  const { writes } = pipeline
+  await pipeline.set('/dev', { list: '', 'app.json': '{' })
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  t.deepEqual(found(await writes.previewEntries(edit({ list: lines(3), 'app.json': '[' }), ADMIN)), [
+    '/dev: list shrinks from 100 lines to 3',
+    '/dev: app.json no longer parses as JSON, because of an error in line 1',
+  ])
+  t.deepEqual(found(await writes.previewEntries(edit({ list: '' }), ADMIN)), [
+    '/dev: list shrinks from 100 lines to 0',
+  ])
+  await pipeline.set('/dev', { list: lines(900) })
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  t.deepEqual(found(await writes.changeEntries(edit({ list: lines(101) }), ADMIN)), [])
+})
+
+test("a pipeline's rejected value warns only if the apply offers it again", async t => {
+  const pipeline = await Pipeline.start(t)
+  const files = (entries: Values) => [
+    { file: 'dev.yaml', text: manifests(`ConfigSet /dev ${JSON.stringify({ entries })}`) },
+  ]
+  await pipeline.writes.apply(files({ list: list(100) }), {}, ADMIN)
+  await pipeline.accept('dev')
+  await pipeline.writes.apply(files({ list: [] }), {}, ADMIN)
+  await pipeline.reject('dev')
+  await pipeline.accept('dev')
+  const preview = async (entries: Values, options: ApplyOptions) =>
+    found((await pipeline.writes.dryRun(files(entries), options, ADMIN)).diff)
+  const skipping = { keepEdits: true, skipRejected: true }
+  t.deepEqual(await preview({ list: [] }, skipping), [])
+  t.deepEqual(await preview({ list: [], other: 1 }, skipping), [])
+  t.deepEqual(await preview({ list: [1] }, skipping), ['/dev: list shrinks from 100 elements to 1'])
+  t.deepEqual(await preview({ list: [] }, {}), ['/dev: list shrinks from 100 elements to 0'])
+})
+
+test("a parse does not take the caller's turn in the sandbox", async t => {
+  const { core } = await startWith(t, { 'app.json': '{}' })
+  const owners: string[] = []
+  const evaluator: Evaluator = {
+    forRequest(owner) {
+      owners.push(owner)
+      return INLINE_EVALUATOR.forRequest(owner)
+    },
+  }
+  const { view, seals } = core.leader
+  const leader = { view, seals, evaluator, getBlob: core.leader.getBlob.bind(core.leader) }
+  const declared = [documentAt('/dev', {}, { 'app.json': '{' })]
+  t.is((await implausibleWarnings(view, ADMIN.principal, { declared })(leader as SealingLeader)).length, 1)
+  t.is(owners.length, 1)
+  t.not(owners[0], ADMIN.principal)
 })
 
 test('a sealed value is not compared', async t => {

@@ -8,14 +8,16 @@ import type { StateView } from '../../../core/kernel/kernel-state.ts'
 import { ROLLBACK_ACTION, SEAL_ACTION, UNDO_ACTION } from '../../../core/leader/commands/declare-body.ts'
 import { keysText, valueIn } from '../../../core/leader/committed-values.ts'
 import { declarationOf } from '../../../core/leader/input-of.ts'
+import { type Merges, withheldKeys } from '../../../core/leader/prepare/manifests/merge-edits.ts'
 import { headOf } from '../../../core/leader/prepare/plan/compile-job.ts'
 import type { PreparedApply } from '../../../core/leader/prepare/prepare-apply.ts'
+import { groupsBehindHead, runningGroups } from '../../../core/leader/prepare/versions/baseline.ts'
 import { canonicalForm, mapInBlob } from '../../../core/manifest/canonical-entries.ts'
 import { changedKeys } from '../../../core/manifest/edit-entries.ts'
 import { type EvaluateAsync, INLINE_EVALUATOR } from '../../../core/manifest/evaluation.ts'
 import type { Entries, ManifestDocument } from '../../../core/manifest/manifest-document.ts'
 import { type ChangedText, type NewSyntaxError, syntaxOf } from '../../../core/manifest/syntax-errors.ts'
-import { NO_ENTRIES } from '../../../core/planner/observed.ts'
+import { NO_ENTRIES, NO_ENTRIES_DIGEST } from '../../../core/planner/observed.ts'
 import { yieldToEventLoop } from './refuse-refuted.ts'
 import type { DeferredWarnings } from './returning-values.ts'
 import { type ChangedSet, type SizeJump, sizeJumps } from './size-jumps.ts'
@@ -26,6 +28,8 @@ const WARNINGS_MAX = 10
 const TEXT_LENGTH_MAX = 1024 * 1024
 /** The bytes of entries that are compared before other writes get a turn. */
 const SLICE_BYTES = 1024 * 1024
+/** An owner has one task in the sandbox at a time. In the caller's turn, a slow parse would delay its mitigation. */
+const SANDBOX_OWNER = 'syntax'
 
 /** These actions restore or reseal values that a user has written before. */
 const EXEMPT_ACTIONS: ReadonlySet<string | undefined> = new Set([ROLLBACK_ACTION, UNDO_ACTION, SEAL_ACTION])
@@ -37,13 +41,15 @@ interface Declaration {
   readonly removed?: readonly string[]
   /** An edit also drops the rolled-back values of other keys, which is no change by its author. */
   readonly edits?: JobInput['edits']
+  readonly merges?: Merges | undefined
 }
 
 interface Replacement {
   readonly path: string
-  readonly head: Digest
+  readonly replaced: Digest
   readonly after: Entries
-  readonly edited: ReadonlySet<string> | undefined
+  /** Whether the job delivers this key's new value. */
+  readonly isOwn: (key: string) => boolean
 }
 
 /** Returns the warnings about a prepared job. `view` is the state before the job. */
@@ -55,14 +61,15 @@ export function implausibleJobWarnings(
   const { job, action, sets } = declarationOf(input)
   if (job.immediate === 'undo' || EXEMPT_ACTIONS.has(action)) return () => Promise.resolve([])
   const removed = sets.filter(({ declare }) => declare === null).map(({ path }) => path)
-  return implausibleWarnings(view, principal, { declared: from?.declared ?? [], removed, edits: job.edits })
+  const { declared = [], merges } = from ?? {}
+  return implausibleWarnings(view, principal, { declared, removed, edits: job.edits, merges })
 }
 
-/** Compares with each ConfigSet's newest version in `view`. The values are read later, outside the fold. */
+/** Compares with the entries that the write replaces in `view`. The values are read later, outside the fold. */
 export function implausibleWarnings(
   view: StateView,
   principal: string,
-  { declared, removed = [], edits = [] }: Declaration,
+  { declared, removed = [], edits = [], merges }: Declaration,
 ): DeferredWarnings {
   const reader = readerOf(view, principal)
   const edited = new Map(edits.map(({ path, set, remove }) => [path, new Set([...set, ...remove])]))
@@ -70,21 +77,22 @@ export function implausibleWarnings(
     ...declared.filter(one => one.kind === 'ConfigSet'),
     ...removed.map(path => ({ path, entries: NO_ENTRIES })),
   ].flatMap(({ path, entries }): Replacement[] => {
-    const head = headOf(view, path)
-    if (head === undefined || 'tombstone' in head || head.digest === canonicalForm(entries).digest) return []
-    return reader.may('viewer', path)
-      ? [{ path, head: head.digest, after: entries, edited: edited.get(path) }]
-      : []
+    const replaced = replacedDigest(view, path)
+    if (replaced === NO_ENTRIES_DIGEST || replaced === canonicalForm(entries).digest) return []
+    const merge = merges?.get(path)
+    const withheld = new Set(merge && withheldKeys(merge))
+    const isOwn = (key: string): boolean => edited.get(path)?.has(key) ?? !withheld.has(key)
+    return reader.may('viewer', path) ? [{ path, replaced, after: entries, isOwn }] : []
   })
   return async leader => {
-    const findings = new Findings((leader.evaluator ?? INLINE_EVALUATOR).forRequest(principal))
+    const findings = new Findings((leader.evaluator ?? INLINE_EVALUATOR).forRequest(SANDBOX_OWNER))
     let sliceBytes = 0
-    for (const { path, head, after, edited: own } of replacements) {
-      const bytes = await leader.getBlob(head).catch(ignoreFault)
+    for (const { path, replaced, after, isOwn } of replacements) {
+      const bytes = await leader.getBlob(replaced).catch(ignoreFault)
       if (bytes === undefined)
         return [...findings.warnings(), `could not compare ${path} with its last version`]
       const before = mapInBlob(bytes)
-      const keys = [...changedKeys(before, after)].filter(key => own?.has(key) ?? true)
+      const keys = [...changedKeys(before, after)].filter(isOwn)
       await findings.add({ path, before, after, keys })
       sliceBytes += bytes.length
       if (sliceBytes < SLICE_BYTES) continue
@@ -93,6 +101,15 @@ export function implausibleWarnings(
     }
     return findings.warnings()
   }
+}
+
+/** Returns the newest version's digest. If every group has rolled that version back, returns the newest that runs. */
+function replacedDigest(view: StateView, path: string): Digest {
+  const head = headOf(view, path)
+  if (head === undefined || 'tombstone' in head) return NO_ENTRIES_DIGEST
+  const behind = groupsBehindHead(view, path).length
+  const running = behind === 0 ? [] : runningGroups(view, path)
+  return (running.length === behind ? running[0]?.pin.digest : undefined) ?? head.digest
 }
 
 /** The write may already be durable, so a fault of the journal or the sandbox must not fail it. */
