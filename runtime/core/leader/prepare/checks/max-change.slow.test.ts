@@ -64,6 +64,26 @@ test('a return counts for the last ten committed versions', async t => {
   t.like(await set({ ips: list(101) }), OK)
 })
 
+test('a value that an undo removed excuses nothing', async t => {
+  const { set, root } = await start(t, { ips: list(100) })
+  const { id } = await set({ ips: list(10) }, 'allowJump=ips')
+  t.like(await set({ other: 1 }), OK)
+  t.like((await root('POST', `jobs/${id}/undo`, {}, WAIT)).body, OK)
+  t.is((await set({ ips: list(10) })).code, JUMP)
+  t.like(await set({ ips: list(500) }, 'allowJump=ips'), OK)
+  t.like((await root('POST', 'admin/rollback', { namespace: '/edge/app' }, WAIT)).body, OK)
+  t.is((await set({ ips: list(500) })).code, JUMP)
+})
+
+test('a long text on one line counts its characters', async t => {
+  const { set } = await start(t, { ips: JSON.stringify(list(100)) })
+  t.regex((await set({ ips: '[]\n' })).detail, /shrinks from 291 characters to 3,/)
+  t.is((await set({ ips: JSON.stringify(list(200)) })).code, JUMP)
+  t.like(await set({ ips: JSON.stringify(list(110)) }), OK)
+  t.like(await set({ ips: 'eu' }, 'allowJump=ips'), OK)
+  t.like(await set({ ips: 'us-east' }), OK)
+})
+
 test('an empty value cannot grow, and an earlier empty value excuses nothing', async t => {
   const { set } = await start(t, { ips: [] })
   t.regex((await set({ ips: [1] })).detail, /grows from 0 elements to 1/)

@@ -18,6 +18,7 @@ import { MANIFEST_ACTIONS, PROMOTE_ACTION } from '../../commands/declare-body.ts
 import { keysText, pinnedEntries, valueIn } from '../../committed-values.ts'
 import type { JobRequest, Preparation } from '../../preparation.ts'
 import { groupsLayering } from '../../state-queries.ts'
+import { isUndo } from '../../suspected-change.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import type { PathRequest } from '../versions/edited-set.ts'
 import { sizeChangeText, sizeOf, type ValueSize } from './value-size.ts'
@@ -28,6 +29,8 @@ const WRITES: ReadonlySet<string> = new Set([...MANIFEST_ACTIONS, 'config.change
 const DESCRIBED_MAX = 5
 /** Each committed version is a blob to load, and a generator commits many. */
 const COMMITTED_MAX = 10
+/** A shorter line is a name or an address, whose length means nothing. */
+const LONG_LINE_MIN = 200
 
 interface Write {
   readonly request: JobRequest
@@ -121,7 +124,7 @@ function jumpsIn(
     )
   return limited.flatMap(one => {
     const { steps, percent } = one
-    const [before, after] = [measure(one.before, steps), measure(one.after, steps)]
+    const [before, after] = longLineSizes(one) ?? [measure(one.before, steps), measure(one.after, steps)]
     if (before === undefined || after === undefined) return []
     // A percentage has two decimals at most, so these integers compare exactly.
     if (Math.abs(after.count - before.count) * 10_000 <= before.count * Math.round(percent * 100)) return []
@@ -157,6 +160,17 @@ function isOpaque(value: CborValue | undefined, steps: readonly string[]): boole
   return steps.length > 0 && isCborMap(value) && !isMergeable(value)
 }
 
+/** Minified JSON has one line, whatever it contains. */
+function longLineSizes({ before, after }: Limited): readonly [ValueSize, ValueSize] | undefined {
+  if (typeof before !== 'string' || typeof after !== 'string' || before.length < LONG_LINE_MIN)
+    return undefined
+  if (sizeOf(before)?.count !== 1 || sizeOf(after)?.count !== 1) return undefined
+  return [
+    { count: before.length, unit: 'character' },
+    { count: after.length, unit: 'character' },
+  ]
+}
+
 /** A number or a boolean counts as empty, so that it cannot replace a list unnoticed. */
 function measure(value: CborValue | undefined, steps: readonly string[]): ValueSize | undefined {
   if (steps.length === 0) return { count: Object.keys(value as Entries).length, unit: 'key' }
@@ -167,16 +181,33 @@ function valueAt(value: CborValue | undefined, steps: readonly string[]): CborVa
   return steps.reduce((at, step) => (isCborMap(at) ? valueIn(at, step) : undefined), value)
 }
 
-/** Most lists were empty once. An empty value therefore counts only while a group still runs it. */
+/**
+ * Most lists were empty once. An empty value therefore counts only while a group still runs it.
+ * A value that an undo removed does not count, because a broken generator writes it again.
+ */
 function wasCommitted(preparation: Preparation, path: string, limited: Limited, isEmpty: boolean): boolean {
   const groups = groupsLayering(preparation.view, path)
-  const earlier = (isEmpty ? [] : groups)
-    .flatMap(({ revisions }) => revisions.filter(({ outcome }) => outcome === 'committed'))
+  const histories = (isEmpty ? [] : groups).map(({ revisions }) =>
+    revisions.filter(({ outcome }) => outcome === 'committed'),
+  )
+  const earlier = histories
+    .flat()
     .flatMap(revision => revision.pins[path] ?? [])
     .sort((a, b) => b.version - a.version)
   const running = groups.flatMap(({ committed }) => committed?.pins[path] ?? [])
-  const pins = [...running, ...distinctPins(earlier).slice(0, COMMITTED_MAX)]
-  return distinctPins(pins).some(pin => hasValue(pinnedEntries(preparation, pin), limited))
+  const matching = distinctPins([...running, ...distinctPins(earlier).slice(0, COMMITTED_MAX)]).filter(pin =>
+    hasValue(pinnedEntries(preparation, pin), limited),
+  )
+  const matches = (pin: Pin | undefined): boolean => matching.some(({ digest }) => digest === pin?.digest)
+  return (
+    running.some(matches) ||
+    histories.some(history => {
+      // A history lists the newest revision first.
+      const newest = history.findIndex(({ pins }) => matches(pins[path]))
+      const next = history[newest - 1]
+      return newest !== -1 && (next === undefined || !isUndo(preparation.view, next))
+    })
+  )
 }
 
 function distinctPins(pins: readonly Pin[]): readonly Pin[] {

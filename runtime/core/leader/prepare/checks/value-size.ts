@@ -6,7 +6,7 @@ import { isMergeable } from '../../../planner/resolve-bundle.ts'
 export interface ValueSize {
   readonly count: number
   /** Absent for a missing or null value, which is empty in any unit. */
-  readonly unit?: 'line' | 'element' | 'key'
+  readonly unit?: 'line' | 'character' | 'element' | 'key'
 }
 
 /**
