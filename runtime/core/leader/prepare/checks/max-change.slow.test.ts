@@ -75,6 +75,14 @@ test('a value that an undo removed excuses nothing', async t => {
   t.is((await set({ ips: list(500) })).code, JUMP)
 })
 
+test('a value that was rolled back is not the reference', async t => {
+  const { apply, set, root } = await start(t, { ips: list(100) })
+  t.like(await set({ ips: list(500) }, 'allowJump=ips'), OK)
+  await root('POST', 'groups/prod/rollback', {}, WAIT)
+  t.regex((await apply([setOf({ ips: list(501) })])).detail, /grows from 100 elements to 501/)
+  t.like(await apply([setOf({ ips: list(101) })]), OK)
+})
+
 test('a long text on one line counts its characters', async t => {
   const { set } = await start(t, { ips: JSON.stringify(list(100)) })
   t.regex((await set({ ips: '[]\n' })).detail, /shrinks from 291 characters to 3,/)

@@ -19,6 +19,7 @@ import { keysText, pinnedEntries, valueIn } from '../../committed-values.ts'
 import type { JobRequest, Preparation } from '../../preparation.ts'
 import { groupsLayering } from '../../state-queries.ts'
 import { isUndo } from '../../suspected-change.ts'
+import { agreedBaseline, baselineOf } from '../versions/baseline.ts'
 import { declaredSet } from '../versions/documents-to-changes.ts'
 import type { PathRequest } from '../versions/edited-set.ts'
 import { sizeChangeText, sizeOf, type ValueSize } from './value-size.ts'
@@ -114,8 +115,10 @@ function jumpsIn(
   // An edit starts from the running values, so its other keys can differ from a head that was rolled back.
   const edit = write.pathRequests.find(one => one.path === path)?.edit
   const keys = edit ? [...edit.set, ...edit.remove] : [...changedKeys(head.entries, entries)]
+  // The head can still have a value that was rolled back.
+  const baseline = agreedBaseline(() => baselineOf(preparation, path, {})) ?? head.entries
   const limited = withinTime(CHECK_MS_MAX, () =>
-    limitedValues(schema, [schema], { steps: [], before: head.entries, after: entries }, keys),
+    limitedValues(schema, [schema], { steps: [], before: baseline, after: entries }, keys),
   )
   if (limited === undefined)
     throw new KonorError(
