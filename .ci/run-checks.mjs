@@ -77,6 +77,14 @@ const STAGES = [
       { name: 'lint/format', command: ['npm', 'run', '--silent', 'format:check'] },
       { name: 'lint/typescript', command: ['npm', 'run', '--silent', 'lint'] },
       { name: 'newest-node', command: ['node', '.ci/newest-node.mjs'] },
+      {
+        name: 'site',
+        command: [
+          'bash',
+          '-c',
+          'source .ci/tools.sh && cd .ci/site && retry npm ci --no-audit --no-fund && npm test',
+        ],
+      },
     ]),
   ],
   [queue(1, [{ name: 'quick', command: ['.ci/as-ordinary-user', 'npm', 'test'] }])],

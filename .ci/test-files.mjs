@@ -23,7 +23,7 @@ const NOT_ON_JETSTREAM = new Set([
 
 /** Returns the sorted paths of all test files, relative to `build`. */
 export function testFiles(build) {
-  return readdirSync(build, { recursive: true })
+  return readdirSync(build, { recursive: true, encoding: 'utf8' })
     .map(name => name.replaceAll('\\', '/'))
     .filter(name => name.endsWith('.test.js'))
     .sort()

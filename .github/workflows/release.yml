@@ -125,3 +125,35 @@ jobs:
           OCI_PASSWORD: ${{ matrix.registry == 'oci' && secrets.OCI_PASSWORD || '' }}
           OCI_USERNAME: ${{ vars.OCI_USERNAME }}
           OCI_REPOSITORY: ${{ vars.OCI_REPOSITORY }}
+
+  build-site:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: npm ci --no-audit --no-fund && npm run build
+        working-directory: .ci/site
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          path: .ci/site/dist
+          retention-days: 7
+
+  # This job can write, so it installs no dependency.
+  publish-site:
+    needs: [release, build-site]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      id-token: write
+      pages: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    steps:
+      - id: deploy
+        uses: actions/deploy-pages@v4

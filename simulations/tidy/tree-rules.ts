@@ -77,11 +77,11 @@ export function checkReadmes(files: readonly ProjectFile[], parent: string): str
 const PACKAGE_MANIFEST =
   /(?<=^|\/)(package\.json|pyproject\.toml|go\.mod|Chart\.yaml)$|(?<=^agent\/java\/)pom\.xml$/
 
-/** Returns the packages that lack a copy of the project's license. */
+/** Returns the published packages that lack a copy of the project's license. */
 export function checkLicenses(files: readonly ProjectFile[]): string[] {
   const texts = new Map(files.map(({ path, text }) => [path, text]))
   return files
-    .filter(({ path }) => PACKAGE_MANIFEST.test(path) && !path.startsWith('docs/examples/'))
+    .filter(({ path }) => PACKAGE_MANIFEST.test(path) && !/^(docs\/examples|\.ci)\//.test(path))
     .map(({ path }) => path.replace(PACKAGE_MANIFEST, 'LICENSE'))
     .filter(path => texts.get(path) !== texts.get('LICENSE'))
     .map(path => `${path} is missing or differs: copy LICENSE from the top level`)
