@@ -158,6 +158,11 @@ for (const [title, lines, expected] of [
     [555, 556, 557].flatMap(status => ['200 9 200', `${status} 200 ${status}`]).map(common),
     '200 555 200 556 200 557',
   ],
+  [
+    'the status that follows the request counts beside a constant size',
+    ['200 0.003 404', '502 0.001 404'].map(common),
+    '200 502',
+  ],
   ['a repeated status is one reading', [statusFirst(502, 502)], '502'],
   [
     'each writer has its own shape',
