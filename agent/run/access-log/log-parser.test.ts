@@ -160,8 +160,8 @@ for (const [title, lines, expected] of [
   ],
   [
     'the status that follows the request counts beside a constant size',
-    ['200 0.003 404', '502 0.001 404'].map(common),
-    '200 502',
+    ['200 0.003 404', '502 0.001 404', '200 "200" 404', '503 upstream_status=503 404'].map(common),
+    '200 502 200 503',
   ],
   ['a repeated status is one reading', [statusFirst(502, 502)], '502'],
   [

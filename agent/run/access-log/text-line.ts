@@ -44,8 +44,8 @@ const AFTER_GITEA = /^ for \S{1,64}, (?:(0|[1-5]\d\d) [\w '-]{0,40}|panic )in \d
 const PROTOCOL = /^ (?:HTTP\/[\d.]{1,3}"?|[\d.]{1,3}")|^"/
 /** Free text may follow a plain request, so only the numbers next to it are fields. */
 const NUMBERS = /^(?: (?:\d{1,20}|-)(?!\S)){0,8}/
-/** If a quoted or named status follows a number, that number may be a size. */
-const MARKED_STATUS = /^ (?:"|\w{0,32}status=)[1-5]\d\d\b/
+/** If another status follows a number in quotes or with its name, that number may be a size. */
+const MARKED_STATUS = /^(\d{3}) (?:"|\w{0,32}status=)(?!\1)[1-5]\d\d\b/
 /** The end of a quoted request, with its status. Hypercorn omits `HTTP/`, and http.server quotes invalid requests. */
 export const QUOTED_END =
   / HTTP\/[0-3](?:\.\d)?" (?:from |[1-5]\d\d\b)| [0-3](?:\.\d)?" [1-5]\d\d \S+ "[^"]*" "|" (?:40[04]|50[15]) -$/
@@ -114,7 +114,7 @@ function readQuoted(request: Request): LogEntry | undefined {
   const head = earlier === null ? before.slice(0, -1) : `${before.slice(0, earlier.index)} ${earlier[1]}`
   // A dash after the request is an empty field, so the status may be anywhere.
   const isCommon =
-    earlier === null && later !== null && !later[0].includes('" - ') && !MARKED_STATUS.test(rest)
+    earlier === null && later !== null && !later[0].includes('" - ') && !MARKED_STATUS.test(tail)
   const line = fieldsLine(request, fieldsOf(head), fieldsOf(tail), {
     isQuoted: true,
     isCommon,
