@@ -25,6 +25,8 @@ export interface RunCommandOptions {
   readonly onChange?: string
   /** Also write the entries to files: `PATH` in the format of its extension, or `KEY=PATH` for one entry verbatim. */
   readonly file?: string | readonly string[]
+  /** Files with only some entries: `A,B=PATH`, in the format of the extension. */
+  readonly fileKeys?: readonly string[]
   /** Liquid templates to render, each as `SOURCE=DEST`. */
   readonly template?: readonly string[]
   /** Folders to manage, each as `PREFIX=PATH`. */
@@ -140,6 +142,7 @@ export function fileSpecsOf(options: Partial<RunCommandOptions>): FileSpec[] {
   const access = parseFileAccess(fileMode, fileOwner)
   const specs = [
     ...[file].flat().map(parseFileSpec),
+    ...(options.fileKeys ?? []).map(parseFileKeys),
     ...template.map(parseTemplateSpec),
     ...folder.map(text => parseFolderSpec(text, group)),
   ]
@@ -224,7 +227,6 @@ function signalNamed(text: string): NodeJS.Signals | undefined {
 export type FileSpec = (EntriesFileSpec | TemplateSpec | FolderSpec) & { readonly access?: FileAccess }
 
 const BASE64_PREFIX = 'base64:'
-const KEYS_PREFIX = 'keys:'
 
 /** All entries or those of `keys` in a format, or one entry, verbatim or decoded from base64. */
 type EntriesFileSpec =
@@ -242,15 +244,13 @@ const FORMATS: Readonly<Record<string, EntriesFormat>> = {
 }
 
 /**
- * Parses the argument of `--file`: `PATH`, whose extension selects the format, `keys:A,B=PATH` for some entries in
- * that format, or `[base64:]KEY=PATH` for one entry. Throws `KONOR_RUN_USAGE`.
+ * Parses the argument of `--file`: `PATH`, whose extension selects the format, or `[base64:]KEY=PATH` for one entry.
+ * Throws `KONOR_RUN_USAGE`.
  */
 export function parseFileSpec(text: string): EntriesFileSpec {
   const at = text.indexOf('=')
   const key = text.slice(0, Math.max(0, at))
   const path = text.slice(at + 1)
-  if (key.startsWith(KEYS_PREFIX) && path !== '')
-    return { path, format: formatOfFile(path), keys: key.slice(KEYS_PREFIX.length).split(',') }
   if (key !== '' && !isOnePath(key, path)) {
     if (path !== '' && key.startsWith(BASE64_PREFIX))
       return { key: key.slice(BASE64_PREFIX.length), path, isBase64: true }
@@ -258,6 +258,17 @@ export function parseFileSpec(text: string): EntriesFileSpec {
     throw new KonorError('KONOR_RUN_USAGE', `--file ${text}: specify a path after the =`)
   }
   return { path: text, format: formatOfFile(text) }
+}
+
+/** Parses the argument of `--file-keys`. Throws `KONOR_RUN_USAGE`. */
+export function parseFileKeys(text: string): EntriesFileSpec {
+  const [, keys, path = ''] = /^([^=]+)=(.+)$/.exec(text) ?? []
+  const format = formatOf(path)
+  if (keys !== undefined && format !== undefined) return { path, format, keys: keys.split(',') }
+  throw new KonorError(
+    'KONOR_RUN_USAGE',
+    `--file-keys ${text}: specify A,B=PATH, with a name that ends with ${Object.keys(FORMATS).join(', ')}`,
+  )
 }
 
 /** Whether `=` is part of a path, as in `data/env=prod/app.json`. In `rules/up.yml=up.yml`, it follows a key. */

@@ -44,6 +44,16 @@ test('once exits when the files are written, or fails with the reason', async t 
   await t.throwsAsync(sync(run, []), { code: 'KONOR_RUN_USAGE' })
 })
 
+test('--file-keys selects entries, and --file reads a key with a colon as one key', async t => {
+  const run = await setupRun(t)
+  const [some, one] = [join(run.folder, 'some.json'), join(run.folder, 'one.json')]
+  run.groups.activate('g', { a: 1, b: 2, 'keys:a': 'raw' })
+  await sync(run, [`keys:a=${one}`], { once: true, fileKeys: [`a,removed=${some}`] })
+  t.deepEqual([JSON.parse(readFileSync(some, 'utf8')), readFileSync(one, 'utf8')], [{ a: 1 }, 'raw'])
+  for (const wrong of [some, '=a.json', 'a=a.conf'])
+    await t.throwsAsync(sync(run, [], { fileKeys: [wrong] }), { message: /^--file-keys .*specify A,B=PATH/ })
+})
+
 test('it exits if the first files cannot be written', async t => {
   const run = await setupRun(t)
   run.groups.activate('g', { a: 1 })

@@ -34,7 +34,7 @@ const RETRY_MS = 5_000
 
 type Shared = 'group' | 'socket' | 'check' | 'reload' | 'verify' | 'settleMs' | 'cleanEnvironment' | 'print'
 type RequestOptions = 'scrape' | 'scrapeMetric' | 'accessLog' | 'accessLogFormat'
-type FileOptions = 'template' | 'folder' | 'otherFiles' | 'fileMode' | 'fileOwner' | 'onDrift'
+type FileOptions = 'fileKeys' | 'template' | 'folder' | 'otherFiles' | 'fileMode' | 'fileOwner' | 'onDrift'
 
 export interface SyncFilesOptions extends Pick<
   RunCommandOptions,

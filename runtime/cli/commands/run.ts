@@ -22,6 +22,7 @@ interface RunOptions {
   readonly join?: true
   readonly onChange: string
   readonly file?: readonly string[]
+  readonly fileKeys?: readonly string[]
   readonly resolve?: readonly string[]
   readonly allowSecret?: readonly string[]
   readonly vaultTokenFile?: string
@@ -160,9 +161,10 @@ function declareFileOptions(subcommand: CliCommand): CliCommand {
   return subcommand
     .option(
       '--file <path>',
-      'also write the entries to this .json, .yaml, .env, .toml, .properties or .ini file; keys:A,B=PATH writes only those entries, KEY=PATH one raw value, and base64:KEY=PATH its decoded bytes (repeatable)',
+      'also write the entries to this .json, .yaml, .env, .toml, .properties or .ini file; KEY=PATH writes one raw value, and base64:KEY=PATH its decoded bytes (repeatable)',
       repeated,
     )
+    .option('--file-keys <a,b=path>', 'like --file PATH, but write only these entries (repeatable)', repeated)
     .option(
       '--folder <prefix=path>',
       'write each entry below PREFIX/ as a file in this folder, and remove the file with its entry (repeatable)',
@@ -280,7 +282,7 @@ function refuseUnusable(line: readonly string[], options: RunOptions, command: C
   }
   for (const hook of ['reload', 'verify', 'health'] as const)
     if (options[hook]?.trim() === '') refuse([hook], 'is empty: specify a shell command')
-  if ((options.file ?? options.template ?? options.folder) === undefined)
+  if ((options.file ?? options.fileKeys ?? options.template ?? options.folder) === undefined)
     refuse(['fileMode', 'fileOwner', 'onDrift'], 'needs --file or --template, or --folder')
   if (options.scrape === undefined) refuse(['scrapeMetric'], 'needs --scrape')
   else refuse(['accessLog'], 'cannot be combined with --scrape, which counts the same requests')

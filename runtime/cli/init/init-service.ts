@@ -133,7 +133,7 @@ async function createTokens(client: Client, { environments }: Service): Promise<
 }
 
 function runCommand({ name }: Service, files: readonly ServiceFile[], token: string): string {
-  const flags = fileArguments(files).map(one => `--file ${shellWord(one)} `)
+  const flags = fileArguments(files).map(({ flag, value }) => `${flag} ${shellWord(value)} `)
   return `KONOR_TOKEN=${token} konor run --join --access-log - ${flags.join('')}-- ./${name}`
 }
 

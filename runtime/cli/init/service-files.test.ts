@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import test, { type ExecutionContext } from 'ava'
 import { processVariables } from '../../../agent/run/process-variables.ts'
-import { parseFileSpec, renderFileSpec } from '../../../agent/run/run-command-options.ts'
+import { renderFileSpec } from '../../../agent/run/run-command-options.ts'
 import { tempDir } from '../../../simulations/kit/temp-dir.test.kit.ts'
 import { entriesOf, fileArguments, readServiceFiles } from './service-files.ts'
 
@@ -13,7 +13,7 @@ async function roundTrip(t: ExecutionContext, given: Readonly<Record<string, str
   const notes: string[] = []
   const paths = Object.keys(given).map(name => join(dir, name))
   const files = await readServiceFiles(paths, {}, note => notes.push(note))
-  const [entries, specs] = [entriesOf(files), fileArguments(files).map(parseFileSpec)]
+  const [entries, specs] = [entriesOf(files), fileArguments(files).map(({ spec }) => spec)]
   return {
     keys: Object.keys(entries),
     secrets: files.flatMap(({ secrets }) => secrets),

@@ -6,7 +6,7 @@ import { unreadableFile } from '../../../actors/domain/errors/unreadable-file.ts
 import { type Entries, entriesAsVariables, variableName } from '../../../agent/run/entries-as-environment.ts'
 import { processVariables } from '../../../agent/run/process-variables.ts'
 import { type EntriesFormat, renderEntries } from '../../../agent/run/render-entries.ts'
-import { formatOf, parseFileSpec } from '../../../agent/run/run-command-options.ts'
+import { formatOf, parseFileKeys, parseFileSpec } from '../../../agent/run/run-command-options.ts'
 import { checkEntries } from '../../core/manifest/check-entries.ts'
 import { isLikelySecret } from '../../core/manifest/detect-secrets.ts'
 import { BUNDLE_BYTES_MAX } from '../../core/manifest/manifest-bounds.ts'
@@ -62,7 +62,7 @@ export async function readServiceFiles(
     }
     files.push(file)
   }
-  const specs = fileArguments(files).map(parseFileSpec)
+  const specs = fileArguments(files).map(({ spec }) => spec)
   processVariables(entriesOf(files), specs, text => note(`warning: ${text}`))
   return files
 }
@@ -71,15 +71,25 @@ export function entriesOf(files: readonly ServiceFile[]): Entries {
   return Object.fromEntries(files.flatMap(({ entries }) => Object.entries(entries)))
 }
 
-/** Returns the arguments of `konor run --file`. An only file gets every entry, including those of later changes. */
-export function fileArguments(files: readonly ServiceFile[]): readonly string[] {
-  return files.flatMap(({ path, form, entries }) => {
+interface FileArgument {
+  readonly flag: '--file' | '--file-keys'
+  readonly value: string
+  /** What `konor run` makes of it. */
+  readonly spec: ReturnType<typeof parseFileSpec>
+}
+
+/** Returns the arguments for `konor run`. An only file gets every entry, including those of later changes. */
+export function fileArguments(files: readonly ServiceFile[]): readonly FileArgument[] {
+  return files.flatMap(({ path, form, entries }): FileArgument | [] => {
     if (form === 'variables') return []
     const keys = Object.keys(entries).join(',')
 
     const target = /^-|=/.test(path) ? explicit(path) : path
-    if (form === 'keys') return files.length === 1 ? target : `keys:${keys}=${target}`
-    return `${form === 'base64' ? 'base64:' : ''}${keys}=${target}`
+    const keyed = `${form === 'base64' ? 'base64:' : ''}${keys}=${target}`
+    if (form === 'keys' && files.length > 1)
+      return { flag: '--file-keys', value: keyed, spec: parseFileKeys(keyed) }
+    const value = form === 'keys' ? target : keyed
+    return { flag: '--file', value, spec: parseFileSpec(value) }
   })
 }
 
@@ -149,7 +159,7 @@ async function obstacleOf(
   const shared = keys.find(key => owners.has(key))
   if (shared !== undefined) return `${owners.get(shared)} also sets ${shared}`
   const unlisted = isAlone ? undefined : keys.find(key => /[,=]/.test(key))
-  if (unlisted !== undefined) return `--file cannot list the key ${unlisted}`
+  if (unlisted !== undefined) return `--file-keys cannot list the key ${unlisted}`
   // In a format with types, each warning is about a value that became a string.
   const [retyped] = format === 'ini' || format === 'properties' ? [] : warnings
   if (retyped !== undefined) return `a value would change its type (${retyped})`
