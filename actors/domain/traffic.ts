@@ -5,6 +5,9 @@ import { REQUEST_PROCESSES_MAX } from './request-counts.ts'
 /** A rollout judges a process name once a wave has served this many requests within the judge's three minutes. */
 export const JUDGED_REQUESTS_MIN = 10
 
+/** A bake waits up to three more minutes for this many answers, so it stops a change that fails all of them. */
+export const ANSWERS_MIN = 3
+
 /** For how long a busy period shows that a service has traffic. */
 export const TRAFFIC_MEMORY_MS = 86_400_000
 

@@ -47,6 +47,7 @@ Requests are counted only under \`watchRequests\`.
 
 A rollout judges a service's requests once one wave has had ten of them within three minutes. The doctor applies that threshold to the busiest three minutes of the last day.
 If no single node reaches it, the doctor adds up the hourly rates of a wave's nodes. Failed requests do not count, because no change can look worse than they do.
+With one request each minute, a rollout still stops a change that fails nearly all of them, so the doctor only warns.
 A group remembers such a period on one node for a day, also after a deploy or a restart of the agent. In a quiet hour, a change can still pass on uptime alone, and its job's note then reports that.
 
 ## Groups

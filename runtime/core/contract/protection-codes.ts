@@ -42,7 +42,7 @@ export const GROUP_CODES = {
   },
   uncounted: {
     fail: 'In the last day, a service never had the ten requests within three minutes that a rollout needs from one wave.',
-    warn: 'The same in a group that a protected group waits for. Or a service cannot count on some nodes, over a tenth of its logged requests are unreadable, its counts ended with a change or a restart, or its agents do not report them.',
+    warn: 'The same in a group that a protected group waits for, or with a request each minute on one node. Or a service cannot count on some nodes, over a tenth of its logged requests are unreadable, its counts ended with a change or a restart, or its agents do not report them.',
     note: 'A service has been idle for an hour or since a deploy, or has no requests on some nodes.',
   },
   'empty-upstream': {

@@ -40,5 +40,5 @@ export function evidenceText({ loads, requestsPerMinute, routes }: ServiceEviden
       ? 'less than 1 request a minute'
       : `${counted(requestsPerMinute, 'request')} a minute`
   const traffic = routes === 0 ? rate : `${rate} on ${counted(routes, 'route')}`
-  return `${LOAD_TEXTS[loads]}; ${requestsPerMinute + routes === 0 ? 'no steady requests are counted' : traffic}`
+  return `${LOAD_TEXTS[loads]}; ${requestsPerMinute + routes === 0 ? 'its agents report no steady requests' : traffic}`
 }

@@ -1,7 +1,7 @@
 // Applies the rules to one process name in one pool of nodes. The first rule that matches decides.
 
 import { failureRateOf, successesOf, sumOfRequests } from '../../../../actors/domain/request-counts.ts'
-import { isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
+import { ANSWERS_MIN, isEnoughToJudge } from '../../../../actors/domain/traffic.ts'
 import type { ProcessMemory } from '../../../../policies/vocabulary/request-record.ts'
 import type { Finding } from '../evaluate-checks.ts'
 import { provenWindows, suspectWindow } from './failure-rates.ts'
@@ -19,7 +19,6 @@ import {
 } from './process-evidence.ts'
 import { type Refusals, refusalsOf } from './refusals.ts'
 
-const ANSWERS_MIN = 3
 const HEALTHY_RATE_MAX = 0.5
 
 export interface Rules {

@@ -1,6 +1,6 @@
 // Judges whether a rollout would see a service fail: it must load the change, and serve enough requests.
 
-import { JUDGED_REQUESTS_MIN } from '../../../../actors/domain/traffic.ts'
+import { ANSWERS_MIN, JUDGED_REQUESTS_MIN } from '../../../../actors/domain/traffic.ts'
 import type { GroupCode } from '../../../core/contract/protection-codes.ts'
 import type { Loads } from '../../../core/contract/service-evidence.ts'
 import { groupNamed } from '../../../core/leader/state-queries.ts'
@@ -13,6 +13,7 @@ import {
   peakOf,
   type Service,
   type ServiceReport,
+  steadyRateOf,
 } from './evidence.ts'
 import { bakedPools } from './forecast-rollout.ts'
 import { type GroupFacts, type GroupRule, nodesText, quotedName, type Verdict } from './group-facts.ts'
@@ -94,13 +95,17 @@ function judgeCounting(facts: GroupFacts, service: Service): Verdict | undefined
       unsupported.length > 0 && without.length === reports.length
         ? 'cannot count requests'
         : lackText(service, without.length === reports.length)
+    if (reports.some(one => !one.lostSource && steadyRateOf(one, facts.wallMs) >= ANSWERS_MIN))
+      return warning(
+        `${name} ${what}, so a rollout stops only a change that fails nearly all of them. ${remedy}`,
+      )
     return facts.isBeforeProtectedGroup()
       ? warning(
           `${name} ${what}, so only a later environment stops a change that fails every request. ${remedy}`,
         )
       : {
           level: 'fail',
-          text: `${name} ${what}, so a change that fails every request commits. ${remedy}`,
+          text: `${name} ${what}, so a change that fails every request can commit. ${remedy}`,
           fix,
         }
   }

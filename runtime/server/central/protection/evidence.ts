@@ -102,6 +102,12 @@ export function peakOf(report: ServiceReport, wallMs: number): number {
   return hasCounted && wallMs - idleSinceMs <= TRAFFIC_MEMORY_MS ? Infinity : 0
 }
 
+/** Returns the mean number of requests within three minutes, in the busiest hour of the last day. */
+export function steadyRateOf(report: ServiceReport, wallMs: number): number {
+  const { perHour, busiestHour } = report.traffic ?? NO_TRAFFIC
+  return Math.min(peakOf(report, wallMs), Math.max(perHour, busiestHour) / WINDOWS_PER_HOUR)
+}
+
 /**
  * Whether a rollout could have judged the service's requests at some time in the last day.
  * @param waves Returns the nodes whose requests each bake pools.
@@ -118,12 +124,7 @@ export function hadEnoughTraffic(
   if (canCount && busyTimes.some(one => one.process === process && wallMs - one.atMs <= TRAFFIC_MEMORY_MS))
     return true
   // The peaks of two nodes can be hours apart, so only their rates add up.
-  const shares = new Map(
-    reports.map(one => {
-      const { perHour, busiestHour } = one.traffic ?? NO_TRAFFIC
-      return [one.node, Math.min(peakOf(one, wallMs), Math.max(perHour, busiestHour) / WINDOWS_PER_HOUR)]
-    }),
-  )
+  const shares = new Map(reports.map(one => [one.node, steadyRateOf(one, wallMs)]))
   const sumOf = (nodes: Iterable<string>): number =>
     [...nodes].reduce((sum, one) => sum + (shares.get(one) ?? 0), 0)
   return isEnoughToJudge(sumOf(shares.keys())) && waves().some(nodes => isEnoughToJudge(sumOf(nodes)))
