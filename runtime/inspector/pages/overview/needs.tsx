@@ -40,7 +40,7 @@ const NEED_TEXTS: Readonly<Record<NeedKind, NeedTexts>> = {
   'rollout-harmed': {
     one: 'has worse requests with a change',
     many: 'groups have worse requests with a change',
-    list: '/groups?state=in+progress,waits+for+a+person',
+    list: '/groups?state=in+progress',
   },
   'deployment-unknown': {
     one: 'is in an unknown state',

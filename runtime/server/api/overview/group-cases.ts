@@ -108,20 +108,16 @@ function rolloutCase(reads: StateReads, group: GroupView, rollout: RolloutView):
   const decisions = actions.filter(action => action !== 'pause' && (needsPerson || action !== 'promote'))
   const about = { revision, job, at, ...actionFields(decisions) }
   const isLost = hasLostNodes(rollout.waitCause)
-  if (refusing === undefined && hasHarmedRequests(rollout.evidence))
-    return one('rollout-harmed', {
-      ...about,
-      reason: rollout.requestFinding ?? '',
-      ...actionFields(decisions.filter(action => action !== 'promote')),
-      ...(needsPerson && waitsFor !== undefined && { waits: waitsFor }),
-    })
+  const harm = hasHarmedRequests(rollout.evidence) ? (rollout.requestFinding ?? '') : undefined
   // A freeze is reported once, not for each group that it blocks.
-  if (!needsPerson)
-    return refusing === undefined ? undefined : one('rollout-refused', { ...about, ...refusing })
+  if (!needsPerson) {
+    if (refusing !== undefined) return one('rollout-refused', { ...about, ...refusing })
+    return harm === undefined ? undefined : one('rollout-harmed', { ...about, reason: harm })
+  }
   const why = state === 'paused' && !isLost ? (group.reason ?? rollout.reason ?? waitsFor) : waitsFor
   const waits = `${progressText(group)}; ${why ?? 'waiting for a manual resume or promotion'}`
   return refusing === undefined
-    ? one('rollout-waits', { ...about, reason: waits })
+    ? one('rollout-waits', { ...about, reason: harm && !waits.includes(harm) ? `${harm}. ${waits}` : waits })
     : one('rollout-refused', { ...about, ...refusing, waits })
 }
 

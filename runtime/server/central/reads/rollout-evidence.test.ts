@@ -58,6 +58,9 @@ test('a canary that fails requests is harmed before its rollback, while paused, 
   t.is(fleet.alerts, '')
   await fleet.control('pause')
   t.like(group().rollout, { evidence: harmed, requestFinding: finding })
+  // A script finds each rollout that waits for a person by this kind.
+  t.is(need()?.kind, 'rollout-waits')
+  t.regex(need()?.view.reason ?? '', new RegExp(`^${finding}.*paused`))
   await fleet.control('resume')
   judge('failed', counted(50, 50))
   await fleet.load(...fleet.offered)
