@@ -135,4 +135,17 @@ withCluster('a deleted namespace blocks no upgrade, and gets its Roles again whe
   t.regex(await helm(t, 'template', CHART, '--is-upgrade', ...values), inShop)
   await create()
   await upgrade(false)
+
+  // A parent chart may create the namespace of a new binding in the same upgrade.
+  const added = '--set-json=sync.bindings=[{"group":"shop","namespace":"added","configMap":"shop"}]'
+  const preview = [
+    'upgrade',
+    'konor',
+    CHART,
+    '--namespace=deleted',
+    '--reuse-values',
+    '--dry-run=server',
+    added,
+  ]
+  t.regex(await helm(t, ...preview), /namespace: "added"\n {2}labels/)
 })

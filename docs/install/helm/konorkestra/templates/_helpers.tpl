@@ -59,6 +59,7 @@ app.kubernetes.io/managed-by: {{ (index . 0).Release.Service }}
 
 {{/*
 Not empty if an upgrade must skip a namespace, because it is missing or terminating. Argument: (list $ NAMESPACE).
+The namespace of a new binding is never skipped, because a parent chart may create it in the same upgrade.
 Without a cluster, `lookup` does not find the release's own StatefulSets either, and the chart skips nothing.
 A live namespace has a default ServiceAccount, so an ordinary upgrade needs no right to read namespaces.
 */}}
@@ -70,7 +71,12 @@ A live namespace has a default ServiceAccount, so an ordinary upgrade needs no r
 {{- if and $root.Release.IsUpgrade (ne $namespace $home) -}}
 {{- if or (lookup "apps/v1" "StatefulSet" $home $name) (lookup "apps/v1" "StatefulSet" $home (printf "%s-sync" $name)) -}}
 {{- if not (lookup "v1" "ServiceAccount" $namespace "default") -}}
-{{- if ne (dig "status" "phase" "" (lookup "v1" "Namespace" "" $namespace)) "Active" }}true{{ end -}}
+{{- $isNew := false -}}
+{{- range ($root.Values.sync).bindings }}{{ if eq (toString .namespace) $namespace }}{{ $isNew = true }}{{ end }}{{ end -}}
+{{- range dig "data" "bindings.yaml" "[]" (lookup "v1" "ConfigMap" $home (printf "%s-sync" $name)) | fromYamlArray -}}
+{{- if eq (toString .namespace) $namespace }}{{ $isNew = false }}{{ end -}}
+{{- end -}}
+{{- if and (not $isNew) (ne (dig "status" "phase" "" (lookup "v1" "Namespace" "" $namespace)) "Active") }}true{{ end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
