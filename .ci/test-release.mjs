@@ -28,7 +28,7 @@ const SOURCES = ['actors', 'agent', 'policies', 'runtime', 'simulations']
 const OF_RELEASE = [
   /\.test\.|_test\.go$|\/(tests?|testdata|examples)(\/|$)/,
   /^agent\/(go\/internal\/conformance|python\/\w+_client\.py)/,
-  /^build\/(docs|simulations\/(browser|crash|end-to-end|kit))(\/|$)/,
+  /^build\/(docs|simulations\/(browser|crash|end-to-end|kit|tidy))(\/|$)/,
 ]
 
 const isOfRelease = path => OF_RELEASE.some(pattern => pattern.test(path))
