@@ -17,8 +17,11 @@ const NOT_ON_JETSTREAM = new Set([
   'debian-packages.long.test.js',
   'partition-history.test.js',
   'pods.long.test.js',
-  // It fills a data directory's disk, which would hold no journal.
+  // It follows the doctor's advice for a journal in a file.
+  'chart-production.long.test.js',
+  // They fill or stall a data directory's disk, which would hold no journal.
   'full-disk.test.js',
+  'hung-disk.slow.test.js',
 ])
 
 /** Returns the sorted paths of all test files, relative to `build`. */
