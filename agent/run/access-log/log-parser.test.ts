@@ -163,6 +163,11 @@ for (const [title, lines, expected] of [
     ['200 0.003 404', '502 0.001 404', '200 "200" 404', '503 upstream_status=503 404'].map(common),
     '200 502 200 503',
   ],
+  [
+    'a size that ends the line is no status, if an earlier field may be one',
+    [`502 ${common('200')}`, `200 ${common('9')}`],
+    '- 200+502',
+  ],
   ['a repeated status is one reading', [statusFirst(502, 502)], '502'],
   [
     'each writer has its own shape',

@@ -44,6 +44,8 @@ const AFTER_GITEA = /^ for \S{1,64}, (?:(0|[1-5]\d\d) [\w '-]{0,40}|panic )in \d
 const PROTOCOL = /^ (?:HTTP\/[\d.]{1,3}"?|[\d.]{1,3}")|^"/
 /** Free text may follow a plain request, so only the numbers next to it are fields. */
 const NUMBERS = /^(?: (?:\d{1,20}|-)(?!\S)){0,8}/
+/** In the common format, a size follows the status. Other servers print the reason phrase. */
+const AFTER_COMMON_STATUS = /^ (?:(?:\d+|-)(?!\S)|OK\b|[A-Z][a-z]+(?!\S))/
 /** If another status follows a number in quotes or with its name, that number may be a size. */
 const MARKED_STATUS = /^(\d{3}) (?:"|\w{0,32}status=)(?!\1)[1-5]\d\d\b/
 /** The end of a quoted request, with its status. Hypercorn omits `HTTP/`, and http.server quotes invalid requests. */
@@ -111,11 +113,16 @@ function readQuoted(request: Request): LogEntry | undefined {
     return { kind: 'request', method, path, status: statusOf(timed[1]) ?? UNANSWERED, shape: 'HAProxy' }
   const earlier = BEFORE.exec(before)
   const tail = later === null ? rest.replace(PROTOCOL, '') : `${later[1] ?? later[2]}${rest}`
-  const head = earlier === null ? before.slice(0, -1) : `${before.slice(0, earlier.index)} ${earlier[1]}`
+  const head = fieldsOf(
+    earlier === null ? before.slice(0, -1) : `${before.slice(0, earlier.index)} ${earlier[1]}`,
+  )
   // A dash after the request is an empty field, so the status may be anywhere.
+  const isNext = earlier === null && later !== null && !later[0].includes('" - ') && !MARKED_STATUS.test(tail)
+  // If an earlier field may be the status too, a bare number after the request may be a size.
   const isCommon =
-    earlier === null && later !== null && !later[0].includes('" - ') && !MARKED_STATUS.test(tail)
-  const line = fieldsLine(request, fieldsOf(head), fieldsOf(tail), {
+    isNext &&
+    (AFTER_COMMON_STATUS.test(rest) || /status/.test(later[0]) || !head.map(valueOf).some(mayBeStatus))
+  const line = fieldsLine(request, head, fieldsOf(tail), {
     isQuoted: true,
     isCommon,
     userAgent: (isCommon ? USER_AGENT.exec(rest)?.[1] : undefined) ?? probeIn(tail),
