@@ -1,6 +1,6 @@
 FROM node:22-alpine
-COPY --from=konorkestra-agent:0.8.0 /usr/bin/konor /usr/bin/
-COPY --from=konorkestra-agent:0.8.0 /usr/lib/konor-lib /usr/lib/konor-lib
+COPY --from=konorkestra-agent:0.9.0 /usr/bin/konor /usr/bin/
+COPY --from=konorkestra-agent:0.9.0 /usr/lib/konor-lib /usr/lib/konor-lib
 RUN mkdir /data && chown 1000:1000 /data
 ENV KONOR_DATA=/data HOST=0.0.0.0
 USER 1000:1000
