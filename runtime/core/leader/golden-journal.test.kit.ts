@@ -14,7 +14,7 @@ import { decodeOutputs } from '../kernel/record-codec.ts'
 import { encodeState } from '../kernel/state-codec.ts'
 
 /** The fold versions that releases wrote. */
-export const RELEASED_VERSIONS: readonly number[] = [2, 5, 11, 15, 19, 25, 27, 30, 33]
+export const RELEASED_VERSIONS: readonly number[] = [2, 5, 11, 15, 19, 25, 27, 30, 33, 35]
 /** The slow tier replays the others. */
 export const QUICK_VERSIONS: ReadonlySet<number> = new Set([...RELEASED_VERSIONS, FOLD_VERSION])
 
