@@ -51,6 +51,9 @@ async function holds({ journal }: TestCore): Promise<void> {
     for (const [key, effect] of queued)
       assertThat(settled.has(key) || kernel.state.effect(key) === effect, `${at}: ${key} is owed no longer`)
     queued = new Map(kernel.state.effects())
+    const fired = inputs
+      .filter(({ route }) => route === 'timer')
+      .map(({ body }) => body as { readonly address: Address; readonly timer: string })
     for (const address of changed) {
       const [before, now] = [actors.get(address), kernel.state.get(address)]
       if (now === undefined) {
@@ -64,12 +67,13 @@ async function holds({ journal }: TestCore): Promise<void> {
         before === undefined || !isDone(before) || !isSame,
         `${at}: ${address} had ended, and changed`,
       )
-      const due = Object.values(now.deadlines).filter(({ dueMs }) => dueMs <= record.timeMs)
       // Policy deadlines stop during a freeze.
       const isHeldUp = kindOf(address) === 'policy-run' && freezeOf(kernel.state) !== null
-      const hasFired =
-        !isHeldUp && inputs.some(({ body }) => (body as { readonly address?: string }).address === address)
-      assertThat(!hasFired || due.length === 0, `${at}: ${address} still waits for a deadline that has fired`)
+      // An actor's other overdue deadlines fire in later records.
+      const stillWaits = fired.some(
+        one => one.address === address && (now.deadlines[one.timer]?.dueMs ?? Infinity) <= record.timeMs,
+      )
+      assertThat(isHeldUp || !stillWaits, `${at}: ${address} still waits for a deadline that has fired`)
       assertThat(
         !isDone(now) || Object.keys(now.deadlines).length === 0,
         `${at}: ${address} has ended, and waits`,
