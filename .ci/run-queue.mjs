@@ -43,9 +43,13 @@ export async function runQueue(runs, atOnce, onResult) {
 
 /** Returns the command that runs one file, given relative to `build`. */
 export function avaCommand(file, flags) {
-  const ava = ['node_modules/.bin/ava', `build/${file}`, ...flags]
-  if (file.includes('-containers.long.')) return ['.ci/with-images', '.ci/with-docker', ...ava]
-  return /^runtime\/konta\/.*\.long\./.test(file) ? ['.ci/with-docker', ...ava] : ava
+  return [...wrappersOf(file), 'node_modules/.bin/ava', `build/${file}`, ...flags]
+}
+
+/** Returns the scripts that provide the Docker engine and the images that a file needs. */
+export function wrappersOf(file) {
+  if (file.includes('-containers.long.')) return ['.ci/with-images', '.ci/with-docker']
+  return /^runtime\/konta\/.*\.long\./.test(file) ? ['.ci/with-docker'] : []
 }
 
 /**

@@ -3,7 +3,7 @@
 //
 //   source .ci/tools.sh && npm run build && node .ci/test-full.mjs [--resume] [--failed] [--shard 2/4] [PREFIX…]
 import { availableParallelism } from 'node:os'
-import { avaCommand, computingCommand, PROGRAMS_AT_ONCE, runQueue } from './run-queue.mjs'
+import { avaCommand, computingCommand, PROGRAMS_AT_ONCE, runQueue, wrappersOf } from './run-queue.mjs'
 import { openRunRecord } from './run-record.mjs'
 import { jetStreamFiles, testFiles, tierOf } from './test-files.mjs'
 
@@ -40,7 +40,7 @@ const inBackground = file => ({
 })
 const onJetStream = file => ({
   name: `jetstream: ${file}`,
-  command: ['node', '.ci/on-jetstream.mjs', `build/${file}`],
+  command: [...wrappersOf(file), 'node', '.ci/on-jetstream.mjs', `build/${file}`],
 })
 const shortTier = tier => ({
   name: `short tests: ${tier}`,
