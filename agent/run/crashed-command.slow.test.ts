@@ -1,7 +1,8 @@
-import { rename, writeFile } from 'node:fs/promises'
+import { appendFile, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import test from 'ava'
 import type { Clock } from '../../runtime/lib/ports/clock.ts'
+import { countsPoller } from '../socket/serve-groups.test.kit.ts'
 import {
   SETTLE_MS,
   linesOf,
@@ -179,6 +180,33 @@ test('rejected values count as applied once the process runs steadily with them'
   run.groups.activate('g', { 'rate-limit': 2 })
   await run.groups.until(() => outcomes(run).length === 3)
   t.deepEqual(outcomes(run), ['1 ok', '2 rejected exited 3', '2 ok'])
+  run.signals.emit('SIGTERM')
+  t.is(await done, 128 + 15)
+})
+
+test('the access log still counts after a restart that kept the connection', async t => {
+  const run = await setupRun(t)
+  const { ask } = countsPoller(run.groups)
+  const accessLog = join(run.folder, 'access.log')
+  await writeFile(accessLog, '')
+  run.groups.activate('g', { 'rate-limit': 1 })
+  const script = `[ "$RATE_LIMIT" = 2 ] && [ ! -e "$OUT.failed" ] && touch "$OUT.failed" && exit 3; ${SERVICE}`
+  let lives = 1
+  const clock = settlingClock(
+    run,
+    () => lives,
+    (delayMs, fire) => lenientClock.startTimer(delayMs === STEADY_MS ? 1 : delayMs, fire),
+  )
+  const done = run.start(script, { clock, settleMs: SETTLE_MS, accessLog })
+  await run.groups.until(() => outcomes(run).length === 1)
+  lives++
+  run.groups.activate('g', { 'rate-limit': 2 })
+  await run.groups.until(() => outcomes(run).includes('2 ok'))
+  t.is(run.groups.count('registered'), 1)
+
+  await ask()
+  await appendFile(accessLog, 'GET /orders 500\n')
+  t.deepEqual(await ask(), [{ revision: 2, total: 1, failed: 1 }])
   run.signals.emit('SIGTERM')
   t.is(await done, 128 + 15)
 })

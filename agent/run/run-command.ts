@@ -327,7 +327,6 @@ class CommandRun {
       if (how === 'begin' && (isExecutableUnavailable(thrown) || (isCrash && isCounted))) return NO_ACK
       throw thrown
     } finally {
-      this.#deliveries--
       this.#isResponding = false
     }
   }
@@ -366,6 +365,7 @@ class CommandRun {
       else this.#delivered = snapshot
       throw thrown
     } finally {
+      this.#deliveries--
       this.#reports?.resume()
     }
   }

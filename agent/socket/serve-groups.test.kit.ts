@@ -49,10 +49,15 @@ export async function serveGroups(
   return { path, groups, server: await start(), restart: start }
 }
 
-/** Serves one revision of the group `g`. `ask` polls the last process that offered request counts. */
+/** Serves one revision of the group `g`, and polls its request counts. */
 export async function serveCounting(t: Pick<ExecutionContext, 'teardown'>) {
   const served = await serveGroups(t)
-  const service: GroupService = served.groups
+  served.groups.activate('g', { a: 1 })
+  return { ...served, ...countsPoller(served.groups) }
+}
+
+/** `ask` polls the last process that offered request counts. Call this before that process connects. */
+export function countsPoller(service: GroupService) {
   const register = service.register.bind(service)
   let push: (event: GroupEvent) => void = () => {
     throw new Error('no process offered request counts')
@@ -61,11 +66,10 @@ export async function serveCounting(t: Pick<ExecutionContext, 'teardown'>) {
     if (registration.requests) push = notify
     return register(registration, held, notify)
   }
-  served.groups.activate('g', { a: 1 })
   const ask = (fields?: { readonly routes?: true; readonly durations?: true }) =>
     new Promise<CountedRequests['counts'] | 'unreachable'>(resolve => {
       service.counted = (_, { counts, unreachable }) => resolve(unreachable ? 'unreachable' : counts)
       push({ event: 'count', group: 'g', ...fields })
     })
-  return { ...served, ask, stopCounting: () => push({ event: 'count', group: 'g', stop: true }) }
+  return { ask, stopCounting: () => push({ event: 'count', group: 'g', stop: true }) }
 }
