@@ -17,6 +17,8 @@ export const FIRST_ANSWER = 10
 /** The timeout only limits a hang. */
 export const PATIENCE = { timeoutMs: 180_000, intervalMs: 500 }
 const REQUEST_EVERY_MS = 250
+/** Many of the agent's polls fit into this time. */
+const SINGLE_REQUEST_EVERY_MS = 10_000
 const REQUEST_TIMEOUT_MS = 60_000
 
 export type Fleet = Awaited<ReturnType<typeof startFleet>>
@@ -136,6 +138,18 @@ export class Instance {
 
   async serves(answer: number): Promise<void> {
     await this.until(`it answers ${answer}`, async () => (await this.request()) === `200 ${answer}`)
+  }
+
+  /** `konor run` skips the poll interval in which its command started, so the first request may not count. */
+  async countOneRequest(): Promise<void> {
+    let dueMs = 0
+    await this.until('it counts a request', async () => {
+      if (this.#run?.stderr.includes('--access-log counts requests')) return true
+      if (performance.now() < dueMs) return false
+      await this.request()
+      dueMs = performance.now() + SINGLE_REQUEST_EVERY_MS
+      return false
+    })
   }
 
   get hasMetFatalValue(): boolean {

@@ -265,7 +265,7 @@ async function launch(stage: Stage, setup: Setup): Promise<void> {
 }
 
 async function showQuietGap(stage: Stage, gap: Gap): Promise<void> {
-  await stage.nodes[0]?.serves(FIRST_ANSWER)
+  await stage.nodes[0]?.countOneRequest()
   await untilGroup(stage, 'the request is counted', group => nodesWith(group, 'counted') === 1)
   await expectFinding(stage, gap)
 }
