@@ -109,9 +109,8 @@ def send(self, outcome):
 
     worker.signal('SIGTERM')
     await worker.exited
-    // Without a goodbye, a restart would count as a crash.
-    const { groups } = agent
-    await pollUntil('every process said goodbye', () => groups.count('bye') === groups.count('registered'))
+    // Without a goodbye, a restart would count as a crash. `konor run` omits its own after the real crash above.
+    await pollUntil('every pool process said goodbye', () => agent.withoutGoodbye().length === 0)
   },
 )
 
@@ -235,10 +234,10 @@ async function serveAgent(t: ExecutionContext) {
     if (registration.requests) polls.push(() => notify({ event: 'count', group: GROUP, routes: true }))
     return register(registration, held, notify)
   }
-  const counting = new Set<unknown>()
+  const counting = new Set<string>()
   /** All jobs and the failed ones, by name. */
   const sums: Record<string, readonly [number, number]> = {}
-  service.counted = (instance, { counts }) => {
+  service.counted = ({ instance }, { counts }) => {
     counting.add(instance)
     for (const { routes = [], ...all } of counts)
       for (const { route = '', total, failed } of [{ ...all, route: 'all' }, ...routes]) {
@@ -261,6 +260,11 @@ async function serveAgent(t: ExecutionContext) {
     /** A process counts only after the first poll. `processes` includes those that have ended. */
     untilCounting: (worker: ChildProgram, processes: number) =>
       countUntil(worker, `${processes} processes have counted`, () => counting.size >= processes),
+    /** Returns the processes that have counted, and have not said goodbye. */
+    withoutGoodbye: () =>
+      [...counting].filter(
+        one => !groups.events.some(({ what, instance }) => what === 'bye' && instance === one),
+      ),
     resetCounts(): void {
       for (const name of Object.keys(sums)) delete sums[name]
     },
