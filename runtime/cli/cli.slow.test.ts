@@ -294,6 +294,15 @@ test('completion covers every command, and bash suggests valid next words', asyn
   t.is(offered('konor -q rollout undo --t', 4), '--to --timeout')
 })
 
+test('a pause and an abort do not advise waiting for a commit', async t => {
+  const { konor } = await withHeldJob(t)
+  const paused = await konor(['rollout', 'pause', 'payments'])
+  t.regex(paused.err, /^job \w+ is paused .*continue with: konor rollout resume payments/)
+  const aborted = await konor(['rollout', 'abort', 'payments'])
+  t.regex(aborted.err, /^stop accepted; follow it with: konor job show \w+/)
+  t.notRegex(paused.err + aborted.err, /--for=committed/)
+})
+
 test('an abort succeeds however the job ends', async t => {
   const { konor } = await withHeldJob(t)
   const { code, out, err } = await konor(['rollout', 'abort', 'payments', '--wait', '-o', 'json'])

@@ -268,8 +268,12 @@ export async function finishWrite(
 ): Promise<JobView> {
   if (options.wait === true) return followJob(session, client, job, acceptedOutcome)
   await session.print(printableItem(job, jobColumns, `job/${job.id}`))
-  if (job.state !== 'cancelled')
-    session.io.note(`job accepted; follow it with: konor wait job/${job.id} --for=committed`)
+  if (job.state !== 'cancelled' && job.state !== 'paused')
+    session.io.note(
+      acceptedOutcome === 'any-end'
+        ? `stop accepted; follow it with: konor job show ${job.id}`
+        : `job accepted; follow it with: konor wait job/${job.id} --for=committed`,
+    )
   printJobStatus(session.io, job)
   return job
 }
