@@ -2908,6 +2908,7 @@ export interface GetNodeMapAnswer {
       readonly is: "refused" | "gone" | "offline" | "stale" | "suspect" | "offered" | "stored" | "has it" | "applied" | "alive" | "not offered yet" | "draining" | "absent" | "left"
       readonly nodes: ReadonlyArray<string>
     }>
+    readonly harmed?: ReadonlyArray<string>
   }>
   readonly revision?: number
   readonly leftOut?: number

@@ -107,11 +107,10 @@ testWith('chromium')('the rollout card follows the evidence in each environment'
   t.is(await page.getByText('No nodes are in progress or have problems').count(), 0)
   await shows('prod', /Most affected: process web/)
   const red = await row('prod').locator('.shape.bad').first().evaluate(paintOf, 'color')
-  for (const [selector, property] of [
-    ['.course .step.paint-done', 'background-color'],
-    ['.map-cells .paint-done', 'fill'],
-  ] as const)
-    t.is(await page.locator(`[data-harmed] ${selector}`).evaluate(paintOf, property), red)
+  const step = page.locator('[data-harmed] .course .step.paint-done')
+  t.is(await step.evaluate(paintOf, 'background-color'), red)
+  const redCells = page.locator('.map-cells .paint-ill')
+  t.is(await redCells.evaluate(paintOf, 'fill'), red)
   const status = await cluster.konor('rollout', 'status', 'prod', '--no-follow')
   t.regex(status.stderr, /^prod: evidence: harmed \(failed-requests\)$/m)
   await page.getByRole('button', { name: 'Promote', exact: true }).click()
@@ -132,6 +131,14 @@ testWith('chromium')('the rollout card follows the evidence in each environment'
   await person.goTo('/groups/prod')
   await shows('prod', /harmed.*Paused at 1 of 4 nodes/)
   await inspect(t, person, 'paused')
+  await person.goTo('/nodes')
+  await page
+    .getByRole('group', { name: 'prod', exact: true })
+    .getByText(/^A change harms [\w-]+\.$/)
+    .waitFor()
+  t.is(await redCells.evaluate(paintOf, 'fill'), red)
+  await inspect(t, person, 'harmed-node')
+  await person.goTo('/groups/prod')
   await cluster.konor('rollout', 'resume', 'prod')
 
   await shows('prod', /harmed.*Rolling back from 1 of 4 nodes/)

@@ -168,7 +168,11 @@ const part = object(
     /** Most urgent first. */
     standings,
   },
-  { statuses },
+  {
+    statuses,
+    /** The nodes that have applied a candidate which harms them. */
+    harmed: array(text()),
+  },
 )
 export interface NodeMapPart extends Infer<typeof part> {}
 

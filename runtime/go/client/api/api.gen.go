@@ -4680,6 +4680,8 @@ type GetNodeMapAnswer struct {
 	Counts  map[string]int64 `json:"counts"`
 	LeftOut *int64           `json:"leftOut,omitempty"`
 	Parts   []struct {
+		Harmed []string `json:"harmed,omitempty"`
+
 		// Standings Use `statuses`.
 		// Deprecated: this property has been marked as deprecated upstream, but no `x-deprecated-reason` was set
 		Standings []struct {

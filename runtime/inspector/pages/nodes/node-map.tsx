@@ -4,7 +4,7 @@ import { isUnhealthyStatus, type NodeRolloutStatus } from '../../../core/contrac
 import { useRoute } from '../../app/route.ts'
 import { useResource } from '../../data/resource.ts'
 import { Loaded } from '../../parts/panel.tsx'
-import { plural } from '../../parts/format-text.ts'
+import { namesText, plural } from '../../parts/format-text.ts'
 import { NodeButton, showNode } from './node-details-panel.tsx'
 import { Counts, STATUS_STYLES, StatusMark, OUTLINES, NodeStatusTag, useWidth } from './node-statuses.tsx'
 import { QuerySelect } from '../../parts/inputs.tsx'
@@ -70,21 +70,24 @@ export function NodeMap({ group, isRolling = false, isHarmed = false }: NodeMapP
 }
 
 function Part({
-  part: { title, standings: statuses },
+  part: { title, standings: statuses, harmed },
   all,
 }: {
   readonly part: NodeMapPart
   readonly all: number
 }) {
   const [opened, setOpened] = useState<NodeRolloutStatus>()
-  const cells = useMemo(
-    () => statuses.flatMap(({ is, nodes }) => nodes.map(node => ({ node, is }))),
-    [statuses],
-  )
+  const cells = useMemo(() => {
+    const harmedNodes = new Set(harmed)
+    return statuses.flatMap(({ is, nodes }) =>
+      nodes.map(node => ({ node, is, isHarmed: harmedNodes.has(node) })),
+    )
+  }, [statuses, harmed])
   const listed = cells.filter(({ is }) => (opened === undefined ? isUnhealthyStatus(is) : is === opened))
   const named = listed.slice(0, opened === undefined ? NAMED_MAX : LISTED_MAX)
+  const isHarmed = harmed !== undefined && cells.every(cell => cell.isHarmed || cell.is !== 'applied')
   return (
-    <div class="map-part" role="group" aria-label={title}>
+    <div class="map-part" role="group" aria-label={title} data-harmed={isHarmed || undefined}>
       <p class="title">
         <strong>{title}</strong> <span class="quiet">{plural(cells.length, 'node')}</span>
       </p>
@@ -102,6 +105,7 @@ function Part({
           </button>
         ))}
       </p>
+      {harmed && <p class="bad">A change harms {namesText(harmed)}.</p>}
       {named.length > 0 && (
         <p class="named">
           {named.map(({ node, is }) => (
@@ -123,10 +127,11 @@ function Part({
 interface Cell {
   readonly node: string
   readonly is: NodeRolloutStatus
+  readonly isHarmed: boolean
 }
 
 /**
- * Uses one path per status instead of one element per node, so that 10,000 nodes render at once in the theme's colors.
+ * Uses one path per color instead of one element per node, so that 10,000 nodes render at once in the theme's colors.
  */
 function Cells({ cells, sizePx }: { readonly cells: readonly Cell[]; readonly sizePx: number }) {
   const [ref, width] = useWidth<HTMLDivElement>()
@@ -136,12 +141,13 @@ function Cells({ cells, sizePx }: { readonly cells: readonly Cell[]; readonly si
   const rows = width === 0 ? 0 : Math.ceil(cells.length / columns)
   const cornerOf = (at: number): string => `M${(at % columns) * 10} ${Math.floor(at / columns) * 10}`
   const paths = useMemo(() => {
-    const outlines = new Map<NodeRolloutStatus, string>()
-    for (const [at, { is }] of (width === 0 ? [] : cells).entries())
-      outlines.set(is, `${outlines.get(is) ?? ''}${cornerOf(at)}${OUTLINES[STATUS_STYLES[is].shape]}`)
-    return [...outlines].map(([is, d]) => (
-      <path key={is} class={`paint-${STATUS_STYLES[is].colorClass}`} d={d} />
-    ))
+    const outlines = new Map<string, string>()
+    for (const [at, { is, isHarmed }] of (width === 0 ? [] : cells).entries()) {
+      const { shape, colorClass } = STATUS_STYLES[is]
+      const color = isHarmed ? 'ill' : colorClass
+      outlines.set(color, `${outlines.get(color) ?? ''}${cornerOf(at)}${OUTLINES[shape]}`)
+    }
+    return [...outlines].map(([color, d]) => <path key={color} class={`paint-${color}`} d={d} />)
   }, [cells, columns, width === 0])
   const cellAt = ({ clientX, clientY }: MouseEvent): Cell | undefined => {
     const { left = 0, top = 0 } = ref.current?.getBoundingClientRect() ?? {}

@@ -1,5 +1,6 @@
 import { nodeAddress, subscriptionAddress } from '../../../../actors/domain/addresses.ts'
 import type { NodeContext } from '../../../../actors/node/statechart.ts'
+import { harmsAppliedNodes } from '../../../core/contract/evidence-basis.ts'
 import type { NodeMapPart, NodeMapQuery, NodeMapView } from '../../../core/contract/timeline-views.ts'
 import type { PositionedState } from '../../../core/leader/leader.ts'
 import { type ActorRecord, contextAt, contextOf, isDone } from '../../../core/kernel/actor-record.ts'
@@ -10,8 +11,10 @@ import {
   nodeStatusOf,
   urgencyOf,
 } from '../../../core/contract/node-status.ts'
+import { groupBy } from '../../../lib/collections/group-by.ts'
 import { cohortOf, groupRecord, revisionOf, statusFacts } from './group-reads.ts'
 import { livenessOf } from './lookup.ts'
+import { evidenceOf } from './rollout-evidence.ts'
 
 /** Maximum node names per map. */
 const NAMES_MAX = 50_000
@@ -29,6 +32,8 @@ interface NodeCell {
   readonly node: NodeContext
   readonly group: string | undefined
   readonly is: NodeRolloutStatus
+  /** It has applied a candidate that harms it. */
+  readonly isHarmed?: boolean
 }
 
 /** Implements `StateReads.nodeMap`. Scans the nodes once and returns little more than their names. */
@@ -45,8 +50,9 @@ export function nodeMap(
   const inGroups = groups.flatMap(record => cellsOfGroup(view, record))
   const worst = new Map<string, NodeCell>()
   for (const one of inGroups) {
-    const before = worst.get(one.node.name)
-    if (before === undefined || urgencyOf(one.is) < urgencyOf(before.is)) worst.set(one.node.name, one)
+    const before = worst.get(one.node.name) ?? one
+    const worse = urgencyOf(one.is) < urgencyOf(before.is) ? one : before
+    worst.set(one.node.name, one.isHarmed || before.isHarmed ? { ...worse, isHarmed: true } : worse)
   }
   const ungrouped = (group === undefined ? view.list('node') : [])
     .filter(record => !isDone(record) && !worst.has(contextOf(record).name) && keep(record.address))
@@ -86,6 +92,8 @@ function cellsOfGroup(view: StateView, record: ActorRecord<'group'>): readonly N
   const group = contextOf(record)
   const cohort = cohortOf(view, group)
   const revision = revisionOf(record)
+  const isHarmful =
+    group.candidate !== null && harmsAppliedNodes(evidenceOf(view, group.name, group.candidate.revision))
   return view.listBelow(`sub/${group.name}/`).flatMap(sub => {
     const node = contextAt(view, nodeAddress(contextOf(sub).node))
     if (isDone(sub) || node === undefined) return []
@@ -95,6 +103,7 @@ function cellsOfGroup(view: StateView, record: ActorRecord<'group'>): readonly N
       node,
       group: group.name,
       is: facts.liveness === 'suspect' && !isUnhealthyStatus(is) ? 'suspect' : is,
+      isHarmed: isHarmful && is === 'applied',
     }
   })
 }
@@ -106,26 +115,29 @@ function splitIntoParts(
   cells: readonly NodeCell[],
   titleOf: (cell: NodeCell) => string,
 ): readonly NodeMapPart[] {
-  const parts = new Map<string, Map<NodeRolloutStatus, string[]>>()
-  const others = new Map<NodeRolloutStatus, string[]>()
-  for (const cell of cells) {
-    const title = titleOf(cell)
-    if (!parts.has(title) && parts.size < MAP_PARTS_MAX - 1) parts.set(title, new Map())
-    const part = parts.get(title) ?? others
-    const names = part.get(cell.is) ?? []
-    names.push(cell.node.name)
-    part.set(cell.is, names)
-  }
-  const named = [...parts].sort(
-    ([a, one], [b, other]) => rankOf(one) - rankOf(other) || BY_NAME.compare(a, b),
-  )
-  return [...named, ...(others.size > 0 ? [['all others', others] as const] : [])].map(([title, part]) => ({
+  const byTitle = [...groupBy(cells, titleOf)]
+  const named = byTitle
+    .slice(0, MAP_PARTS_MAX - 1)
+    .map(([title, own]) => partOf(title, own))
+    .sort((a, b) => rankOf(a) - rankOf(b) || BY_NAME.compare(a.title, b.title))
+  const otherTitles = new Set(byTitle.slice(MAP_PARTS_MAX - 1).map(([title]) => title))
+  if (otherTitles.size === 0) return named
+  const others = cells.filter(cell => otherTitles.has(titleOf(cell)))
+  return [...named, partOf('all others', others)]
+}
+
+function partOf(title: string, cells: readonly NodeCell[]): NodeMapPart {
+  const namesOf = (some: readonly NodeCell[]): string[] => some.map(({ node }) => node.name)
+  const harmed = namesOf(cells.filter(({ isHarmed }) => isHarmed))
+  return {
     title,
-    standings: [...part].map(([is, nodes]) => ({ is, nodes })),
-  }))
+    standings: [...groupBy(cells, ({ is }) => is)].map(([is, own]) => ({ is, nodes: namesOf(own) })),
+    ...(harmed.length > 0 && { harmed }),
+  }
 }
 
 /** Parts with problems come first. All others share one rank, so that they keep their places during a rollout. */
-function rankOf(part: ReadonlyMap<NodeRolloutStatus, unknown>): number {
-  return Math.min(Number.MAX_SAFE_INTEGER, ...[...part.keys()].filter(isUnhealthyStatus).map(urgencyOf))
+function rankOf({ standings }: NodeMapPart): number {
+  const problems = standings.map(({ is }) => is).filter(isUnhealthyStatus)
+  return Math.min(Number.MAX_SAFE_INTEGER, ...problems.map(urgencyOf))
 }
