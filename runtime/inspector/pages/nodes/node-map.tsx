@@ -85,7 +85,8 @@ function Part({
   }, [statuses, harmed])
   const listed = cells.filter(({ is }) => (opened === undefined ? isUnhealthyStatus(is) : is === opened))
   const named = listed.slice(0, opened === undefined ? NAMED_MAX : LISTED_MAX)
-  const isHarmed = harmed !== undefined && cells.every(cell => cell.isHarmed || cell.is !== 'applied')
+  const isHarmed =
+    harmed !== undefined && cells.every(cell => cell.isHarmed || STATUS_STYLES[cell.is].colorClass !== 'done')
   return (
     <div class="map-part" role="group" aria-label={title} data-harmed={isHarmed || undefined}>
       <p class="title">
