@@ -168,6 +168,19 @@ for (const [title, lines, expected] of [
     [`502 ${common('200')}`, `200 ${common('9')}`],
     '- 200+502',
   ],
+  [
+    "a process ID or a line number before Uvicorn's message is no status",
+    [
+      '12:00:00,123 412 INFO 127.0.0.1:50312 - "GET /a HTTP/1.1" 200',
+      '| INFO | uvicorn.access | 496 | ::1:50312 - "GET /a HTTP/1.1" 500',
+    ],
+    '200 500',
+  ],
+  [
+    'a reason phrase in capitals marks the status',
+    ['200 OK', '500 INTERNAL SERVER ERROR'].map(end => `412 ${common(end)}`),
+    '200 500',
+  ],
   ['a repeated status is one reading', [statusFirst(502, 502)], '502'],
   [
     'each writer has its own shape',

@@ -45,7 +45,9 @@ const PROTOCOL = /^ (?:HTTP\/[\d.]{1,3}"?|[\d.]{1,3}")|^"/
 /** Free text may follow a plain request, so only the numbers next to it are fields. */
 const NUMBERS = /^(?: (?:\d{1,20}|-)(?!\S)){0,8}/
 /** In the common format, a size follows the status. Other servers print the reason phrase. */
-const AFTER_COMMON_STATUS = /^ (?:(?:\d+|-)(?!\S)|OK\b|[A-Z][a-z]+(?!\S))/
+const AFTER_COMMON_STATUS = /^ (?:(?:\d+|-)(?!\S)|OK\b|[A-Z][A-Za-z]+(?!\S))/
+/** Uvicorn's message starts with the client's address and port. An earlier number is the logger's, such as a PID. */
+const BEFORE_UVICORN_REQUEST = /(?<!\S)[\da-f.:]{2,45}:\d{1,5} - "$/
 /** If another status follows a number in quotes or with its name, that number may be a size. */
 const MARKED_STATUS = /^(\d{3}) (?:"|\w{0,32}status=)(?!\1)[1-5]\d\d\b/
 /** The end of a quoted request, with its status. Hypercorn omits `HTTP/`, and http.server quotes invalid requests. */
@@ -121,7 +123,10 @@ function readQuoted(request: Request): LogEntry | undefined {
   // If an earlier field may be the status too, a bare number after the request may be a size.
   const isCommon =
     isNext &&
-    (AFTER_COMMON_STATUS.test(rest) || /status/.test(later[0]) || !head.map(valueOf).some(mayBeStatus))
+    (AFTER_COMMON_STATUS.test(rest) ||
+      BEFORE_UVICORN_REQUEST.test(before) ||
+      /status/.test(later[0]) ||
+      !head.map(valueOf).some(mayBeStatus))
   const line = fieldsLine(request, head, fieldsOf(tail), {
     isQuoted: true,
     isCommon,
