@@ -260,7 +260,7 @@ async function serveAgent(t: ExecutionContext) {
     /** A process counts only after the first poll. `processes` includes those that have ended. */
     untilCounting: (worker: ChildProgram, processes: number) =>
       countUntil(worker, `${processes} processes have counted`, () => counting.size >= processes),
-    /** Returns the processes that have counted, and have not said goodbye. */
+    /** Returns the processes that have counted, and have sent no `bye`. */
     withoutGoodbye: () =>
       [...counting].filter(
         one => !groups.events.some(({ what, instance }) => what === 'bye' && instance === one),
