@@ -19,9 +19,11 @@ export function buildRelease(release, variant = 'unchanged') {
     encoding: 'utf8',
   }).trim()
   const folder = join(tmpdir(), `konor-release-${commit}-${variant}`)
-  if (existsSync(folder)) return folder
+  // A cleaner of temporary files can leave the folder, and remove its contents.
+  if (['node_modules', 'build/runtime/cli/main.js'].every(path => existsSync(join(folder, path))))
+    return folder
   const partial = `${folder}.partial`
-  rmSync(partial, { recursive: true, force: true })
+  for (const stale of [folder, partial]) rmSync(stale, { recursive: true, force: true })
   mkdirSync(partial)
   run(CHECKOUT, 'git', 'clone', '--quiet', '--no-checkout', '.', partial)
   run(partial, 'git', 'checkout', '--quiet', commit)
