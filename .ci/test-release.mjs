@@ -3,6 +3,7 @@
 // Arguments after the commit select runs, as in `.ci/test-full.mjs`.
 //
 //   source .ci/tools.sh && npm run build && node .ci/test-release.mjs COMMIT [--resume] [--failed] [PREFIX…]
+import { execFileSync } from 'node:child_process'
 import { cpSync, readdirSync, rmSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
 import { buildRelease } from './build-release.mjs'
@@ -42,7 +43,7 @@ function replaceProduct(folder) {
     }
   const filter = source => {
     const path = relative('.', source)
-    return !isOfRelease(path) && !path.endsWith('/target')
+    return !isOfRelease(path) && !/\/(target|node_modules)$/.test(path)
   }
   for (const path of [...SOURCES, ...PROGRAMS]) cpSync(path, join(folder, path), { recursive: true, filter })
 }
@@ -64,6 +65,8 @@ await runQueue(downgrades, 1, record.add)
 
 replaceProduct(folder)
 process.chdir(folder)
+// The images get the release's version, so this checkout's chart must name that version too.
+execFileSync(process.execPath, ['.ci/sync-version.mjs'], { stdio: 'inherit' })
 
 const runs = testFiles('build')
   .filter(file => PUBLIC.some(pattern => pattern.test(file)))
