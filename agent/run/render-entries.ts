@@ -227,7 +227,7 @@ export function entriesOfIniFile(text: string): Record<string, string> {
   const entries: Record<string, string> = {}
   let above = ''
   for (const line of text.split('\n')) {
-    const [, section, key = '', value = ''] = /^(?:\[(.+)\]|(.+?) = (.*))$/.exec(line) ?? []
+    const [, section, key = '', value = ''] = /^(?:\[(.+)\]|(.+?) = (.*))$/s.exec(line) ?? []
     if (section !== undefined) above = section === 'DEFAULT' ? '' : `${section}.`
     else if (key !== '') entries[above + key] = textOfIniValue(value)
   }

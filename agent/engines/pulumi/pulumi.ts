@@ -3,10 +3,11 @@ import { existsSync, readFileSync } from 'node:fs'
 import { mkdir, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { stringify, parse } from 'yaml'
+import { parse } from 'yaml'
 import { digestOfBytes } from '../../../actors/domain/canonical/digest.ts'
 import { diagnosticText, type PlanNote } from '../../../actors/domain/engine-plan.ts'
 import { nodeDisk } from '../../../runtime/lib/ports/node/node-disk.ts'
+import { manifestText } from '../deliver/manifest-text.ts'
 import { type Program, readIfExists } from '../engine-process.ts'
 import {
   type Engine,
@@ -222,7 +223,8 @@ async function configure(
       .map(([key, value]) => [key, encodeConfigValue(project, key, value)]),
   )
   const encryptionsalt = checkpoint.latest?.secrets_providers?.state?.salt
-  const text = stringify({ encryptionsalt, config }, { defaultStringType: 'QUOTE_DOUBLE', lineWidth: 0 })
+  // Pulumi reads YAML with the same parser as Kubernetes.
+  const text = manifestText({ encryptionsalt, config })
   await writeFile(join(engineContext.scratch, 'config.yaml'), text, { mode: 0o600 })
   const input = join(engineContext.scratch, 'secret')
   for (const [key, value] of secrets) {

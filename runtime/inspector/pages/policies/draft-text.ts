@@ -4,7 +4,7 @@ import { type Fields, isFields, plainMachine } from '../../../../policies/kit/pl
 import type { PolicyView } from '../../../core/contract/views.ts'
 import type { Declared } from '../setup/documents.ts'
 import type * as Yaml from 'yaml'
-import { findMisleadingSpace, hasMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
+import { findMisleadingSpace } from '../../../lib/text/no-break-spaces.ts'
 
 /** Returns the manifest that declares a policy. Built-in names are reserved, so a copy gets another name. */
 export function manifestOf({
@@ -26,22 +26,6 @@ export function manifestOf({
     metadata: { name: builtIn ? `my-${name}` : name, ...(namespace && { namespace }) },
     spec,
   } as const
-}
-
-/** A list or map is written on one line if its JSON is at most this long. */
-const ONE_LINE_MAX = 48
-
-export function yamlOf(yaml: typeof Yaml, manifest: object): string {
-  const document = new yaml.Document(manifest, { aliasDuplicateObjects: false })
-  yaml.visit(document, {
-    Scalar(_key, node) {
-      if (typeof node.value === 'string' && hasMisleadingSpace(node.value)) node.type = 'QUOTE_DOUBLE'
-    },
-    Collection(key, node) {
-      node.flow = key === 'value' && JSON.stringify(node).length <= ONE_LINE_MAX
-    },
-  })
-  return document.toString({ lineWidth: 0 })
 }
 
 /** A parsed draft, and the parts that its statechart needs. */

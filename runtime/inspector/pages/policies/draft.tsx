@@ -2,12 +2,13 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
 import type * as Yaml from 'yaml'
 import { isPreset } from '../../../../actors/domain/policy-presets.ts'
 import type { StateConfig } from '../../../../actors/domain/statechart.ts'
+import type { yamlText } from '../../../lib/text/yaml-text.ts'
 import type { GroupView, PolicyView } from '../../../core/contract/views.ts'
 import { Statechart } from '../../statechart/statechart.tsx'
 import { useResource } from '../../data/resource.ts'
 import { Copyable } from '../../parts/action.tsx'
 import { Panel } from '../../parts/panel.tsx'
-import { type ParsedDraft, manifestOf, readDraft, yamlOf } from './draft-text.ts'
+import { type ParsedDraft, manifestOf, readDraft } from './draft-text.ts'
 import { highlightOf, Guarantees, type Playback } from './guarantees.tsx'
 import { useReview } from '../setup/resource-form.tsx'
 import { type Edit, useEdit } from '../setup/use-edit.tsx'
@@ -21,17 +22,26 @@ interface DraftProps {
 
 /** Debounce delay for redrawing the statechart. */
 const DEBOUNCE_MS = 300
+/** A list or map is written on one line if its JSON is at most this long. */
+const ONE_LINE_MAX = 48
+
+type YamlLibrary = typeof Yaml & { readonly yamlText: typeof yamlText }
+
+async function loadYaml(): Promise<YamlLibrary> {
+  const [parser, writer] = await Promise.all([import('yaml'), import('../../../lib/text/yaml-text.ts')])
+  return { ...parser, ...writer }
+}
 
 /** Edits, checks, rehearses and applies a policy next to its statechart. */
 export function Draft(props: DraftProps) {
-  const [yaml, setYaml] = useState<typeof Yaml | 'failed'>()
-  useEffect(() => void import('yaml').then(setYaml, () => setYaml('failed')), [])
+  const [yaml, setYaml] = useState<YamlLibrary | 'failed'>()
+  useEffect(() => void loadYaml().then(setYaml, () => setYaml('failed')), [])
   if (yaml === 'failed') return <p role="alert">The editor could not be loaded. Reload the page.</p>
   return yaml === undefined ? <p class="quiet">Loading…</p> : <Editor {...props} yaml={yaml} />
 }
 
-function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: typeof Yaml }) {
-  const original = useMemo(() => yamlOf(yaml, manifestOf(policy)), [policy.specDigest])
+function Editor({ policy, groups, yaml }: DraftProps & { readonly yaml: YamlLibrary }) {
+  const original = useMemo(() => yaml.yamlText(manifestOf(policy), ONE_LINE_MAX), [policy.specDigest])
   const edit = useEdit<{ text: string }>(`draft/${policy.name}`, {
     document: manifestOf(policy),
     specDigest: policy.specDigest,
