@@ -1,6 +1,7 @@
 import { existsSync, statSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { type FolderRevision, ManagedFolder } from './folders/managed-folder.ts'
+import { ForeignContent } from './foreign-content.ts'
 import { anyFileDiffers } from './rendered-files.ts'
 import type { FileSpec } from './run-command-options.ts'
 import { rememberFiles, type RenderedFile, writeFiles } from './write-files.ts'
@@ -26,9 +27,11 @@ interface ManagedFilesOptions {
 export class ManagedFiles {
   readonly #options: ManagedFilesOptions
   readonly #folders: readonly ManagedFolder[]
+  readonly #foreign: ForeignContent
 
   constructor(options: ManagedFilesOptions) {
     this.#options = options
+    this.#foreign = new ForeignContent(options.warn)
     this.#folders = options.files.flatMap(spec =>
       'prefix' in spec ? new ManagedFolder(spec, options.warn) : [],
     )
@@ -69,6 +72,7 @@ export class ManagedFiles {
     for (const folder of this.#folders) changes.push(await folder.write(next, onRestore))
     const files = singleFiles(next.files)
     const created = files.filter(({ path }) => !existsSync(path))
+    for (const file of files) await this.#foreign.saveBefore(file)
     changes.push(await writeFiles(files, this.#options.newFileMode))
     for (const file of created) this.#warnIfUnreadable(file)
     return changes.includes(true)

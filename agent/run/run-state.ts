@@ -6,7 +6,7 @@ import { join, resolve } from 'node:path'
 import { KonorError } from '../../actors/domain/errors/konor-error.ts'
 
 /** Returns a path in the state directory that only this `identity` uses. */
-export function statePath(kind: 'checks' | 'folders', identity: unknown): string {
+export function statePath(kind: 'checks' | 'files' | 'folders', identity: unknown): string {
   const base =
     process.env['XDG_STATE_HOME'] ||
     (process.geteuid?.() === 0 ? '/var/lib' : join(homeFolder(), '.local/state'))

@@ -167,7 +167,7 @@ function printFileNotes({ io }: Session, files: readonly ServiceFile[]): void {
   for (const { path, form } of files)
     if (form !== 'variables')
       io.note(
-        `warning: konor run overwrites ${path} with the group's values${form === 'keys' ? ', without your comments' : ''}. Keep a copy of the original. Nodes on one machine each need their own path in --file`,
+        `konor run overwrites ${path} with the group's values${form === 'keys' ? ', without your comments' : ''}, and saves the original first. Nodes on one machine each need their own path in --file`,
       )
 }
 
