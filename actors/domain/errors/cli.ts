@@ -15,6 +15,13 @@ export const cliErrors = errorTable({
     title: 'A setting is invalid',
     help: 'Flags override KONOR_ environment variables, which override konor.yaml. Unknown keys are rejected to catch typos. docs/reference/config.md lists all settings.',
   },
+  KONOR_CLI_KEY_WITHHELD: {
+    status: 400,
+    exit: 2,
+    retryable: false,
+    title: 'A credential would go to a server that you did not choose for it',
+    help: 'The key of a context goes only to the URLs of that context. A konor.yaml in the working directory cannot send your other credentials to its own server. Confirm that file with --config, or name the central with --url and its key with --api-key-file.',
+  },
   KONOR_CLI_FILE_UNREADABLE: {
     status: 400,
     exit: 2,

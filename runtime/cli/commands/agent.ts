@@ -8,6 +8,7 @@ import type { Printable } from '../output/print.ts'
 import { programPorts, runUntilSignalled } from '../daemon.ts'
 import { launchAgent } from '../launch-agent.ts'
 import { groupSocketsOf } from '../settings/group-sockets.ts'
+import { refuseRedirectedRunner } from '../settings/agent-settings.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
 import { startReloads, SignalledReloads } from '../settings/reloads.ts'
@@ -36,6 +37,7 @@ export function declareAgent(program: CliCommand): void {
       const reloads = new SignalledReloads()
       const session = await openSession(command)
       const settings = await sectionSettings(command, 'agent')
+      refuseRedirectedRunner(settings)
       const dataDir = writableDataDir(settings.text('data'), process.env)
       const { rootLogger, ...ports } = await programPorts('konor-agent', settings)
       const { chosenSocketPath, thisSocketHost } =

@@ -4,6 +4,8 @@ import process from 'node:process'
 import { printableList } from '../output/print.ts'
 import { contextNamed, readContexts, writeContexts } from '../settings/contexts.ts'
 import { contextsFile } from '../settings/default-paths.ts'
+import { isFound, isLocalUrl, unconfirmed } from '../settings/found-file.ts'
+import { refuseKeyFile } from '../endpoint.ts'
 import type { CliCommand } from '../cli-command.ts'
 import { usageError } from '../arguments.ts'
 
@@ -47,6 +49,11 @@ function declareSet(context: CliCommand): void {
       if (keyFile !== undefined && !existsSync(keyFile)) io.note(`note: ${keyFile} does not exist yet`)
       const file = contextsFile(process.env)
       const before = readContexts(file)
+      // A saved context confirms its URL for later commands, so a found file must not supply that URL.
+      if (isFound(settings, 'url') && !isLocalUrl(url))
+        throw unconfirmed(settings, `save ${url} as a context`, ', or name the central with --url')
+      if (keyFile !== undefined)
+        refuseKeyFile(settings, { url, contexts: before, isRedirected: false }, keyFile)
       const saved = { url, ...(keyFile === undefined ? {} : { apiKeyFile: resolve(keyFile) }) }
       writeContexts(file, { current: name, ...before, contexts: { ...before.contexts, [name]: saved } })
       io.note(`context ${name} saved`)

@@ -9,7 +9,8 @@ import { proxyWarnings } from '../../lib/ports/node/proxy-rules.ts'
 import { visibleText } from '../../lib/text/printable-text.ts'
 import type { Client } from '../client/client.ts'
 import { centralOf, type Login, loginOf, SavedLogin } from '../login/saved-login.ts'
-import { endpoint, type Session } from '../session.ts'
+import { confirmedUrl, endpoint } from '../endpoint.ts'
+import type { Session } from '../session.ts'
 import { readContexts, writeContexts } from '../settings/contexts.ts'
 import { contextsFile } from '../settings/default-paths.ts'
 import type { CliCommand } from '../cli-command.ts'
@@ -64,7 +65,7 @@ async function logIn(session: Session, name: string | undefined, flags: LoginFla
       help: `Sign in under another name, or remove that context first: konor context rm ${name}`,
     })
   const named = name !== undefined && settings.origin('url') !== 'flag' ? contexts[name]?.url : undefined
-  const url = named ?? endpoint(settings).url
+  const url = named ?? confirmedUrl(settings, 'your sign-in token')
   if (!url.split(',').every(one => isSecureUrl(new URL(one))))
     io.note(
       `warning: ${url} does not use TLS: an attacker on the network can read your token or substitute another provider`,

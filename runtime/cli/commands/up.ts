@@ -17,6 +17,7 @@ import { REHEARSALS_RUNNING_MAX } from '../../core/rehearsals/rehearsals.ts'
 import { programPorts, runUntilSignalled, swarmSettings } from '../daemon.ts'
 import { shellWord } from '../demo/demo-shell.ts'
 import { programVersion } from '../program-version.ts'
+import { refuseRedirectedSecrets } from '../settings/found-file.ts'
 import { openSession, sectionSettings } from '../session.ts'
 import { writableDataDir } from '../settings/default-paths.ts'
 import { natsAccessOf } from '../settings/nats-settings.ts'
@@ -79,6 +80,7 @@ export function declareUp(program: CliCommand, { simulator }: ProgramParts): voi
       const reloads = new SignalledReloads()
       const session = await openSession(command)
       const settings = await sectionSettings(command, 'up')
+      refuseRedirectedSecrets(settings)
       const { receiversFile, ...options } = await centralOptions(settings, reloads)
       const { rootLogger, ...ports } = await programPorts('konor', settings)
       const shared = sharedJournal(settings)

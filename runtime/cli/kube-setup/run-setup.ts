@@ -9,7 +9,8 @@ import type { Client } from '../client/client.ts'
 import { groupRoute } from '../client/routes.ts'
 import { readManifests } from '../manifest-files.ts'
 import { ExitWith, reportError } from '../run-program.ts'
-import { endpoint, type Session } from '../session.ts'
+import { confirmedUrl } from '../endpoint.ts'
+import type { Session } from '../session.ts'
 import { sleep } from '../sleep.ts'
 import { applyManifests, missingFollowedSets } from './apply-manifests.ts'
 import { checkBindings, checkFollowedGroups, grantFollowedPaths } from './sync-access.ts'
@@ -63,7 +64,10 @@ async function connect(session: Session, { central }: SetupPlan): Promise<Client
   const client =
     central === undefined || transport === undefined
       ? session.client('patient')
-      : session.clientAt(endpoint(session.settings).url, await readRootKey(transport, central))
+      : session.clientAt(
+          confirmedUrl(session.settings, 'the root key'),
+          await readRootKey(transport, central),
+        )
   await client.get('/api/v1/whoami')
   return client
 }

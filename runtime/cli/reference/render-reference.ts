@@ -135,6 +135,17 @@ function renderConfigReference(): string {
     '`konor context set NAME --url URL --api-key-file FILE` saves a URL and the path of its API key file in ' +
       '`~/.config/konor/contexts.json` (mode 0600). A context that you select with `--context` or `KONOR_CONTEXT` overrides ' +
       'other variables and the file. The current context (`konor context use`) applies only to settings that have no other source.',
+    '## Where a key goes',
+    'The key of a context goes only to the URLs of that context, so list every central in it. ' +
+      'If `--url`, `KONOR_URL` or the file selects another central, `konor` uses your sign-in there, or the only context with a key for it. ' +
+      'On loopback, it then tries the local `admin.key`.',
+    'Anyone can put a `konor.yaml` into a repository. Unless `--config` or `KONOR_CONFIG` names the file, or it is in `/etc/konor`, these limits apply:',
+    '| the file sets | limit |\n|---|---|\n' +
+      '| `url` or `context`, outside loopback and outside the current context | That central gets no `KONOR_API_KEY`, and no key file from outside the directory unless a context pairs the two. `konor login` and `konor context set` need `--url` for a new central. |\n' +
+      '| `api-key-file`, to the key of a context | The key goes only to the URLs of that context. |\n' +
+      '| `journal`, `oidc-issuer` or `otlp-endpoint`, outside loopback | That server gets no secret from a variable or from outside the directory. |\n' +
+      '| `oidc-cli-client-secret-file` | The file must be in the directory, because central publishes it. |\n' +
+      '| `token` or `token-file`, for a central outside loopback | The agent cannot have an `engine`. |',
     '## Other variables',
     '| variable | description |\n|---|---|\n| `NO_COLOR` | Disables colors when it is not empty. |\n' +
       '| `KONOR_FAULT_POINT`, `KONOR_FAULT_COUNT_FILE` | Enable a named fault point, for crash tests. |\n',

@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { isKonorError, KonorError } from '../../../actors/domain/errors/konor-error.ts'
 import { decodeToken, containsToken } from '../../../actors/domain/token.ts'
 import { readText } from '../text-file.ts'
+import { isFound, isLocalUrl, unconfirmed } from './found-file.ts'
 import type { Settings } from './resolve-settings.ts'
 import { usageError, invalidValue } from '../arguments.ts'
 
@@ -42,6 +43,19 @@ export function tokensInFiles(files: readonly string[]): string[] {
 /** Returns no token if a file is missing or a pipe, because a second read of a pipe can block forever. */
 export function rereadTokenFiles(files: readonly string[]): string[] {
   return files.every(file => statSync(file, { throwIfNoEntry: false })?.isFile()) ? files.map(tokenIn) : []
+}
+
+/** A runner lends the machine's cloud credentials to its central, so a found file must not choose that central. */
+export function refuseRedirectedRunner(settings: Settings): void {
+  if (settings.list('engine').length === 0) return
+  const found = (name: string): readonly string[] => (isFound(settings, name) ? settings.list(name) : [])
+  const tokens = [...found('token'), ...found('token-file').flatMap(file => rereadTokenFiles([file]))]
+  const remote = tokens.map(text => decodeToken(text).address).find(one => !isLocalUrl(`tcp://${one}`))
+  if (remote !== undefined)
+    throw unconfirmed(
+      settings,
+      `let the central at ${remote} run engines with the credentials of this machine`,
+    )
 }
 
 /** Lines that start with `#` are comments. Decodes the token early, so that an error names its file. */

@@ -15,12 +15,15 @@ export interface SettingSources {
   readonly flags: Readonly<Record<string, unknown>>
   readonly environment: Readonly<Record<string, string | undefined>>
   readonly file: FileSettings
+  readonly foundFile?: string | undefined
 }
 
 export type SettingOrigin = 'flag' | 'variable' | 'file' | 'fallback'
 
 /** The validated, typed settings of one section. */
 export interface Settings {
+  /** The path of the configuration file, if it was only found in the working directory. */
+  readonly foundFile?: string | undefined
   text(name: string): string | undefined
   list(name: string): readonly string[]
   isOn(name: string): boolean
@@ -48,6 +51,7 @@ export function resolveSettings(section: SettingSection, sources: SettingSources
     }
   const get = (name: string): Value | undefined => found.get(name)?.value
   return {
+    foundFile: sources.foundFile,
     text: name => asType(get(name), 'string'),
     list: name => (get(name) as readonly string[] | undefined) ?? [],
     isOn: name => get(name) === true,

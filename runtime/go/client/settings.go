@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
@@ -43,10 +44,18 @@ func (s Settings) Resolve() (Config, error) {
 		}
 	}
 	config.APIKey = s.APIKey
-	file := cmp.Or(s.APIKeyFile, named.APIKeyFile)
+	// The key of a context goes only to the URLs of that context.
+	context := cmp.Or(named, current)
+	shared := sharedURLs(config.URL, context.URL)
+	file := s.APIKeyFile
+	isOfContext := config.APIKey == "" && file == "" && context.APIKeyFile != ""
+	hasVariable := cmp.Or(os.Getenv("KONOR_API_KEY"), os.Getenv("KONOR_API_KEY_FILE")) != ""
+	if isOfContext && shared != "" && (named.URL != "" || !hasVariable) {
+		config.URL, file = shared, context.APIKeyFile
+	}
 	if config.APIKey == "" && file == "" {
 		config.APIKey = os.Getenv("KONOR_API_KEY")
-		file = cmp.Or(os.Getenv("KONOR_API_KEY_FILE"), current.APIKeyFile)
+		file = os.Getenv("KONOR_API_KEY_FILE")
 	}
 	if config.APIKey == "" && file != "" {
 		config.APIKey, err = readKey(file)
@@ -55,7 +64,23 @@ func (s Settings) Resolve() (Config, error) {
 		config.APIKey, _ = readKey(filepath.Join(dataFolder(), "admin.key"))
 	}
 	config.APIKey = strings.TrimSpace(config.APIKey)
+	if err == nil && config.APIKey == "" && isOfContext && shared == "" {
+		err = fmt.Errorf("the key of the context goes only to %s: select a context for %s, or set its API key",
+			context.URL, config.URL)
+	}
 	return config, err
+}
+
+// sharedURLs returns those of the comma-separated urls that others has too. localhost is the same host as 127.0.0.1.
+func sharedURLs(urls, others string) string {
+	normal := func(text string) string {
+		return strings.Replace(strings.TrimRight(strings.TrimSpace(text), "/"), "//localhost:", "//127.0.0.1:", 1)
+	}
+	return strings.Join(slices.DeleteFunc(strings.Split(urls, ","), func(one string) bool {
+		return !slices.ContainsFunc(strings.Split(others, ","), func(other string) bool {
+			return strings.EqualFold(normal(one), normal(other))
+		})
+	}), ",")
 }
 
 func readKey(file string) (string, error) {

@@ -34,6 +34,14 @@ func TestSettingsHaveTheOrderOfKonor(t *testing.T) {
 	saved, _ := json.Marshal(map[string]any{"current": "prod", "contexts": map[string]any{"prod": prod}})
 	write("konor/contexts.json", string(saved))
 	resolves(Settings{}, "https://prod.example", "saved")
+	resolves(Settings{URL: "https://far.example,https://prod.example/"}, "https://prod.example/", "saved")
+	resolves(Settings{URL: defaultURL}, defaultURL, "first")
+	for _, name := range []string{"", "prod"} {
+		config, err := Settings{Context: name, URL: "https://far.example"}.Resolve()
+		if config.APIKey != "" || err == nil || !strings.Contains(err.Error(), "only to https://prod.example") {
+			t.Fatalf("got the key %q and %v", config.APIKey, err)
+		}
+	}
 	t.Setenv("KONOR_URL", "https://variable.example")
 	t.Setenv("KONOR_API_KEY", "variable")
 	resolves(Settings{}, "https://variable.example", "variable")
