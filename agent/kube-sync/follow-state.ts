@@ -28,6 +28,11 @@ export interface FollowState {
   readonly path: string
   /** Identifies the data that was last submitted. */
   readonly digest: string
+  /**
+   * The wall time of the first edit that was sent without a definite answer. Central may have that edit, so even data
+   * that matches `digest` is submitted.
+   */
+  readonly unconfirmedAtMs?: number | undefined
   /** The keys in which the ConfigSet differed when following started, with a digest of the original's value. */
   readonly differences: readonly (readonly [key: string, digest: string])[]
   /** Those that still need an Event. The newest is last. */

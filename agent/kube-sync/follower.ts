@@ -14,6 +14,7 @@ const REFUSAL_PAUSE_MS = { first: 4_000, max: 300_000 }
 const SUBMISSIONS_MAX = 20
 /** The limit of Kubernetes for the note of an Event is 1,024. */
 const MESSAGE_LENGTH_MAX = 1_000
+const PENDING = { result: 'pending', message: '' } as const
 
 type Entries = Readonly<Record<string, unknown>>
 
@@ -36,16 +37,25 @@ export type Answer =
    * `unrecorded`: the ConfigSet has no record, and differs from the data. `overtaken`: the data would end a mitigation
    * that followed the edit.
    */
-  | { readonly is: 'unrecorded' | 'overtaken' | 'refused' | 'unreachable'; readonly why: string }
+  | {
+      readonly is: 'unrecorded' | 'overtaken' | 'refused' | 'unreachable'
+      readonly why: string
+      /** Central may have applied the data all the same. */
+      readonly isOutcomeUnknown?: boolean
+    }
 
 /** The ConfigSet that a binding follows into. Only the reads throw. */
 export interface FollowedSet {
-  /** Applies the data as a pipeline does. The keys in `kept` get the ConfigSet's own values. */
+  /**
+   * Applies the data as a pipeline does. The keys in `kept` get the ConfigSet's own values. The data is sent only after
+   * `beforeSend` has succeeded.
+   */
   apply(
     data: Entries,
     kept: readonly string[],
     write: { message: string; startedMs: number },
     original: Pick<Binding, 'namespace' | 'configMap'>,
+    beforeSend?: () => Promise<void>,
   ): Promise<Answer>
   /** Sealed values stay sealed. */
   head(): Promise<Entries>
@@ -105,14 +115,14 @@ export class Follower {
     const ageMs = this.#state === undefined ? ageOf(original, clock.wallMs()) : 0
     let state = (this.#state ??= await this.#load())
     const digest = digestOf(dataOf(original))
-    if (digest === state.digest) this.#edit = undefined
+    if (digest === state.digest && state.unconfirmedAtMs === undefined) this.#edit = undefined
     else if (digest !== this.#edit?.digest) this.#edit = { digest, editedMs: clock.monotonicMs() - ageMs }
     try {
       if (this.#edit && clock.monotonicMs() >= (this.#edit.retryAtMs ?? -Infinity))
         state = this.#state = await this.#submit(state, this.#edit, original)
       for (const one of state.submissions) state = this.#state = await this.#report(state, one, original)
     } finally {
-      const unsent = this.#edit && (this.#edit.failure ?? ({ result: 'pending', message: '' } as const))
+      const unsent = this.#edit && (this.#edit.failure ?? PENDING)
       await this.#store.write(this.#state, original, unsent)
     }
   }
@@ -120,25 +130,33 @@ export class Follower {
   async #load(): Promise<FollowState> {
     const stored = await this.#store.read()
     if (stored?.path === this.#path) return stored
-    return { path: this.#path, digest: '', differences: [], submissions: [], result: 'pending', message: '' }
+    return { path: this.#path, digest: '', differences: [], submissions: [], ...PENDING }
   }
 
   async #submit(state: FollowState, edit: Edit, original: Source): Promise<FollowState> {
+    const { clock } = this.#ports
     const data = dataOf(original)
     const { namespace, configMap } = this.#binding
     const differences = state.differences.filter(([key, digest]) => digest === digestAt(data, key))
     const kept = differences.map(([key]) => key)
+    const wallOffsetMs = clock.wallMs() - clock.monotonicMs()
+    const editedAtMs = state.unconfirmedAtMs ?? edit.editedMs + wallOffsetMs
+    // The response can be lost, and this process can end before it arrives.
+    const sent = { ...state, differences, unconfirmedAtMs: editedAtMs }
     const answer = await this.#set.apply(
       data,
       kept,
       {
         message: `ConfigMap ${namespace}/${configMap}, version ${original.metadata.resourceVersion}`,
-        startedMs: edit.editedMs,
+        // Data that follows an unconfirmed edit must not end a mitigation that followed that edit.
+        startedMs: Math.min(edit.editedMs, editedAtMs - wallOffsetMs),
       },
       this.#binding,
+      () => this.#store.write(sent, original, edit.failure ?? PENDING),
     )
     const next = answer.is === 'unrecorded' ? await this.#keepDifferences(state, original) : state
     if (!isDeepStrictEqual(next, state)) return next
+    const settled = { digest: edit.digest, unconfirmedAtMs: undefined }
     if (answer.is === 'accepted') {
       const { name, warnings } = answer
       const message = `${name} applies the data to ${this.#path}`
@@ -149,8 +167,9 @@ export class Follower {
       this.#edit = undefined
       const others = state.submissions.filter(one => one.name !== name)
       const submissions = [...others, { name }].slice(-SUBMISSIONS_MAX)
-      return { ...state, digest: edit.digest, differences, submissions, result: 'pending', message }
+      return { ...sent, ...settled, submissions, result: 'pending', message }
     }
+    const known = answer.isOutcomeUnknown === true ? sent : state
     const isRefused = answer.is !== 'unreachable'
     const failure: Progress = {
       reason: isRefused ? 'Refused' : 'Waiting',
@@ -162,12 +181,12 @@ export class Follower {
     if (!isRepeated) await this.#notify(original, failure)
     if (answer.is === 'overtaken') {
       this.#edit = undefined
-      return { ...state, digest: edit.digest, submissions: [], result: 'failed', message: failure.message }
+      return { ...known, ...settled, submissions: [], result: 'failed', message: failure.message }
     }
     const { first, max } = REFUSAL_PAUSE_MS
     const pauseMs = isRefused ? Math.min(Math.max(2 * (edit.pauseMs ?? 0), first), max) : 0
-    this.#edit = { ...edit, failure, pauseMs, retryAtMs: this.#ports.clock.monotonicMs() + pauseMs }
-    return state
+    this.#edit = { ...edit, failure, pauseMs, retryAtMs: clock.monotonicMs() + pauseMs }
+    return known
   }
 
   /**
@@ -180,7 +199,7 @@ export class Follower {
       .filter(key => digestAt(data, key) !== digestAt(head, key))
       .map(key => [key, digestAt(data, key)] as const)
     const next = { ...state, differences }
-    await this.#store.write(next, original, { result: 'pending', message: '' })
+    await this.#store.write(next, original, PENDING)
     return next
   }
 

@@ -16,6 +16,8 @@ import { allowJumpFlags, refusedJumps } from './allow-jump.ts'
 
 const PIPELINE = { keepEdits: true, skipRejected: true, request: true }
 
+type Failure = Exclude<Answer, { is: 'accepted' }>
+
 /** Each call opens a client, so a rotated key file takes effect. */
 export function followedSet(session: Pick<Session, 'clientFor'>, group: string, path: string): FollowedSet {
   const route = `/api/v1/config${path}/`
@@ -25,7 +27,8 @@ export function followedSet(session: Pick<Session, 'clientFor'>, group: string, 
   }
   return {
     head,
-    async apply(data, kept, write, original) {
+    async apply(data, kept, write, original, beforeSend) {
+      let isOutcomeUnknown = false
       try {
         const client = session.clientFor(write)
         const { sets } = await client.get<GroupView>(groupRoute(group))
@@ -43,32 +46,39 @@ export function followedSet(session: Pick<Session, 'clientFor'>, group: string, 
           spec: { entries },
         }
         const sources = [{ file: 'configmap.json', text: JSON.stringify(manifest) }]
+        try {
+          await beforeSend?.()
+        } catch (thrown) {
+          return { is: 'unreachable', why: (thrown as Error).message }
+        }
         const made = await client.write<JobView | RequestView>('POST', '/api/v1/apply', {
           body: { type: SOURCES_MEDIA_TYPE, text: JSON.stringify({ sources }) },
           query: PIPELINE,
+          onOutcomeUnknown: () => (isOutcomeUnknown = true),
         })
         const name = `${'approvals' in made ? 'request' : 'job'}/${made.id}`
         return { is: 'accepted', name, warnings: made.warnings ?? [] }
       } catch (thrown) {
         const jumps = refusedJumps(thrown)
-        if (jumps.length === 0) return answerTo(thrown)
-        return Promise.all([head(), session.clientFor({}).get<PathView>(route, { limit: 1 })]).then(
-          ([entries, { rules }]): Answer => {
-            const change = {
-              path,
-              before: entries,
-              after: data,
-              kept,
-              needsRequest: (rules?.approvals ?? 0) > 0,
-            }
-            const command = jumpCommand(original, change, jumps)
-            return {
-              is: 'refused',
-              why: `${(thrown as Error).message}. To make this jump by hand, run \`${command}\``,
-            }
-          },
-          answerTo,
-        )
+        if (jumps.length === 0) return { ...answerTo(thrown), isOutcomeUnknown }
+        const refusal = await Promise.all([
+          head(),
+          session.clientFor({}).get<PathView>(route, { limit: 1 }),
+        ]).then(([entries, { rules }]): Failure => {
+          const change = {
+            path,
+            before: entries,
+            after: data,
+            kept,
+            needsRequest: (rules?.approvals ?? 0) > 0,
+          }
+          const command = jumpCommand(original, change, jumps)
+          return {
+            is: 'refused',
+            why: `${(thrown as Error).message}. To make this jump by hand, run \`${command}\``,
+          }
+        }, answerTo)
+        return { ...refusal, isOutcomeUnknown }
       }
     },
     async progress(name) {
@@ -114,7 +124,7 @@ function jumpCommand(
   return [...copies, ...(removed.length > 0 ? [write('rm', removals, removed)] : [])].join(' && ')
 }
 
-function answerTo(thrown: unknown): Answer {
+function answerTo(thrown: unknown): Failure {
   const { message } = thrown as Error
   if (!(thrown instanceof RemoteError))
     return { is: isRetryable(thrown) ? 'unreachable' : 'refused', why: message }

@@ -32,6 +32,8 @@ export interface WriteOptions {
   readonly query?: Query
   readonly body?: Body
   readonly headers?: Readonly<Record<string, string>>
+  /** Called when an attempt failed but central may have acted on it. */
+  readonly onOutcomeUnknown?: () => void
 }
 
 /**
@@ -114,8 +116,8 @@ export function createClient(options: ClientOptions): Client {
       for await (const page of pages) items.push(...page)
       return items
     },
-    write: <View>(method: string, path: string, { query = {}, body, headers = {} }: WriteOptions = {}) =>
-      ask({ method, path, query, body, headers, message: options.message }, viewOf<View>),
+    write: <View>(method: string, path: string, write: WriteOptions = {}) =>
+      ask({ ...write, method, path, message: options.message }, viewOf<View>),
     post: <View>(path: string, value?: object) =>
       ask({ method: 'POST', path, body: value && jsonBody(value), message: options.message }, viewOf<View>),
     stream: (path, query, lastEventId, signal) =>
