@@ -1,5 +1,5 @@
 import test from 'ava'
-import { DB, startOffering } from './deployments.test.kit.ts'
+import { DB, OFFER, startOffering } from './deployments.test.kit.ts'
 
 test('a deploy is followed until its outputs roll out, and its log escapes control characters', async t => {
   const { konor, order, startRunner } = await startOffering(t)
@@ -16,7 +16,7 @@ test('held outputs fail deploy --wait and rollout status, but apply --wait only 
   const { cluster, konor, order, startRunner } = await startOffering(t)
   await startRunner()
   await konor(0, `${order} size=large --for payments --wait`)
-  await konor(0, order)
+  await konor(0, `${order} --unset size`)
   await konor(1, `rollout status ${DB}`)
   await konor(0, `rollout promote ${DB} --wait`)
   await konor(0, 'rollout undo payments --wait')
@@ -24,4 +24,24 @@ test('held outputs fail deploy --wait and rollout status, but apply --wait only 
   t.regex(await konor(0, 'apply -f - --wait', manifest), /warning: \S+ is held/)
   t.regex(await konor(8, `${order} --wait`), /is held/)
   await konor(8, `rollout status ${DB}`)
+})
+
+test('deploy keeps an omitted input until it is unset, and a manifest replaces all inputs', async t => {
+  const { cluster, konor, order, startRunner, world } = await startOffering(t)
+  await startRunner()
+  const inputs = async (): Promise<unknown> =>
+    JSON.parse((await cluster.konor(['get', 'deployment', DB, '-o', 'json'])).out).with
+  await konor(0, `${order} --wait`)
+  const manifest = (await cluster.konor(`deploy postgres ${DB} -o yaml`.split(' '))).out
+  await konor(0, `deploy postgres ${DB} size=small --wait`)
+  t.deepEqual(await inputs(), { world: world.folder, note: '16', size: 'small' })
+  await konor(0, 'apply -f - --wait', manifest)
+  t.deepEqual(await inputs(), { world: world.folder, note: '16' })
+
+  await konor(0, 'apply -f -', OFFER.replace(', note: { enum: ["16"] }', ''))
+  const upgrade = `deploy postgres ${DB} --offer-version latest`
+  for (const flag of ['--dry-run', '--wait'])
+    t.regex(await konor(2, `${upgrade} ${flag}`), /add --unset note/)
+  await konor(0, `${upgrade} --unset note --wait`)
+  t.deepEqual(await inputs(), { world: world.folder })
 })

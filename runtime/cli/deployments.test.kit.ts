@@ -5,7 +5,7 @@ import { MODULES, worldOf } from '../../agent/engines/modules.test.kit.ts'
 import { startCluster } from '../../simulations/kit/cluster.test.kit.ts'
 
 export const DB = '/shop/orders-db'
-const OFFER = `apiVersion: konorkestra/v1
+export const OFFER = `apiVersion: konorkestra/v1
 kind: Offer
 metadata: { name: postgres }
 spec:

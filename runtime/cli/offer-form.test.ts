@@ -1,5 +1,5 @@
 import test from 'ava'
-import { parseFormValues, droppedEntries, fieldsOf } from './offer-form.ts'
+import { parseFormValues, fieldsOf } from './offer-form.ts'
 
 test('converts command-line values to the types that the form declares', t => {
   const properties = {
@@ -71,7 +71,7 @@ test('rejects conflicting dotted keys', t => {
   t.throws(() => parseFormValues(NESTED, [`extra${'.a'.repeat(32)}=1`]), { message: /at most 32/ })
 })
 
-test('the catalog lists nested fields, and a deploy names the nested fields that it drops', t => {
+test('the catalog lists nested fields', t => {
   const names = fieldsOf(NESTED).map(({ name }) => name)
   t.deepEqual(names.slice(2, 8), [
     'server',
@@ -81,5 +81,39 @@ test('the catalog lists nested fields, and a deploy names the nested fields that
     'pool',
     'pool.min',
   ])
-  t.deepEqual(droppedEntries({ a: { b: 1, c: 2 }, d: 3 }, { a: { b: 5 } }), ['a.c=2', 'd=3'])
+})
+
+const BEFORE = {
+  app: { $output: '/vault#pin' },
+  server: { version: '16' },
+  pool: { min: 3, max: 9 },
+  labels: { a: '1', b: '2' },
+  retired: true,
+}
+const updated = (entries: string[], ...unset: string[]) =>
+  parseFormValues(NESTED, entries, [], { before: BEFORE, unset })
+
+test('an omitted input keeps its value, also beside a nested field', t => {
+  t.deepEqual(updated([]), BEFORE)
+  t.deepEqual(updated(['pool.max=5', 'labels={"c":"3"}']), {
+    ...BEFORE,
+    pool: { min: 3, max: 5 },
+    labels: { c: '3' },
+  })
+})
+
+test('an unset input returns to its default, even if the form no longer lists it', t => {
+  t.deepEqual(updated([], 'app', 'retired', 'server.version', 'pool.max', 'labels.a'), {
+    pool: { min: 3, max: 2 },
+    labels: { b: '2' },
+  })
+  t.deepEqual(updated(['pool.max=5'], 'pool')['pool'], { min: 1, max: 5 })
+  t.deepEqual(updated([], 'extra', 'labels.c', 'server.next.version'), BEFORE)
+})
+
+test('rejects an unset key that is misspelled, also set, or inside a reference', t => {
+  for (const key of ['ap', 'pool.mx', 'app=1']) t.throws(() => updated([], key), { message: /no such input/ })
+  t.throws(() => updated(['app=1'], 'app'), { message: /app is specified twice/ })
+  const earlier = { before: { pool: BEFORE.app }, unset: ['pool.max'] }
+  t.throws(() => parseFormValues(NESTED, [], [], earlier), { message: /cannot unset pool\.max/ })
 })

@@ -74,12 +74,14 @@ function fieldOf(name: string, shapes: readonly Shape[], isRequired = false): Fi
 
 /**
  * Parses `KEY=VALUE` entries and `KEY=PATH#OUTPUT` references. The form determines each type: `version=16` is a string
- * if the field accepts strings. `server.retention=30d` sets a nested field.
+ * if the field accepts strings. `server.retention=30d` sets a nested field. The result has every other
+ * value of `before`, except those in `unset`.
  */
 export function parseFormValues(
   form: Form,
   entries: readonly string[],
   from: readonly string[] = [],
+  { before = {}, unset = [] }: { readonly before?: Values; readonly unset?: readonly string[] } = {},
 ): Values {
   const settings = [
     ...Object.entries(typedEntries(entries, true)).map(([key, text]) => {
@@ -91,25 +93,18 @@ export function parseFormValues(
       path: pathOf(form, key),
       value: referenceOf(key, String(text)),
     })),
+    ...unset.map(key => ({ key, path: pathOf(form, key), value: undefined })),
   ].toSorted((a, b) => a.path.length - b.path.length)
   const places = new Set<string>()
-  let chosen: Values = {}
+  let chosen = before
   for (const { key, path, value } of settings) {
     const place = JSON.stringify(path.map(({ name }) => name))
     if (places.has(place)) throw usageError(`${key} is specified twice`)
     places.add(place)
-    chosen = withValue(chosen, path, key, value)
+    if (value === undefined) rejectUnknownKey(form, chosen, path, key)
+    chosen = value === undefined ? withoutValue(chosen, path, key) : withValue(chosen, path, key, value)
   }
   return chosen
-}
-
-/** Returns the `KEY=VALUE` entries of the previous request that the new request omits. */
-export function droppedEntries(before: Values, chosen: Values, prefix = ''): readonly string[] {
-  return Object.entries(before).flatMap(([name, value]) => {
-    if (!Object.hasOwn(chosen, name)) return [`${prefix}${name}=${JSON.stringify(value)}`]
-    const now = chosen[name]
-    return isObject(value) && isObject(now) ? droppedEntries(value, now, `${prefix}${name}.`) : []
-  })
 }
 
 /** Central checks whether the output exists. */
@@ -164,8 +159,44 @@ function withValue(
   const { default: preset } = fieldOf(name, schemas).shape
   const inner = Object.hasOwn(values, name) ? (values[name] ?? {}) : isObject(preset) ? preset : {}
   if (!isObject(inner))
-    throw usageError(`cannot set ${key}: ${name} already has a value that is not an object`)
+    throw usageError(
+      `cannot set ${key}: ${name} already has a value that is not an object. Set or unset ${name} as a whole`,
+    )
   return { ...values, [name]: withValue(inner, rest, key, value) }
+}
+
+/**
+ * Central applies an object's default only if the whole object is missing. A nested field therefore gets its value in
+ * `preset`, and an object that becomes empty is removed.
+ */
+function withoutValue(
+  values: Values,
+  [first, ...rest]: readonly Segment[],
+  key: string,
+  preset?: unknown,
+): Values {
+  if (first === undefined || !Object.hasOwn(values, first.name)) return values
+  const { name, schemas } = first
+  const { [name]: inner, ...others } = values
+  const initial = fieldIn(preset, name)
+  const reset = initial === undefined ? others : { ...values, [name]: initial }
+  if (rest.length === 0) return reset
+  if (!isObject(inner)) throw usageError(`cannot unset ${key}: the value of ${name} is not an object`)
+  const left = withoutValue(inner, rest, key, initial ?? fieldOf(name, schemas).shape.default)
+  return left !== inner && Object.keys(left).length === 0 ? reset : { ...values, [name]: left }
+}
+
+/** A misspelled key would leave the intended input in place. */
+function rejectUnknownKey(form: Form, values: Values, path: readonly Segment[], key: string): void {
+  const names = path.map(({ name }) => name)
+  const listed = listedFields(path.at(-2)?.schemas ?? applicableSchemas(form, [form]))
+  const isSet = names.reduce(fieldIn, values) !== undefined
+  if (!isSet && listed.length > 0 && !listed.includes(names.at(-1) ?? ''))
+    throw usageError(`--unset ${key}: the deployment has no such input, and the form has no such field`)
+}
+
+export function fieldIn(value: unknown, name: string): unknown {
+  return isObject(value) && Object.hasOwn(value, name) ? value[name] : undefined
 }
 
 function isObject(value: unknown): value is Values {

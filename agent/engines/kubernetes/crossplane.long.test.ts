@@ -230,7 +230,7 @@ withCrossplane(
     )
     t.regex(await deploy(JOB_FAILED, 'size=small image='), /containers\[0\]\.image: Required value/)
     t.like(await view(), { state: 'failed', outputs: { host: 'small.db.example' } })
-    await deploy(0, 'size=large')
+    await deploy(0, 'size=large --unset image')
     await konor(0, `diff deployment ${DB}`)
   },
 )

@@ -1,11 +1,13 @@
 import type { DeploymentView, OfferView } from '../../core/contract/deployment-views.ts'
 import type { JobView } from '../../core/contract/views.ts'
 import { deploymentDocument } from '../../core/manifest/documents-in.ts'
+import { stepsOf } from '../../core/manifest/json-pointer.ts'
+import { shellWord } from '../../lib/text/shell-word.ts'
 import { printWarnings } from '../cli-io.ts'
 import { jsonBody } from '../client/client.ts'
-import { unlessMissing } from '../../client/remote-error.ts'
+import { RemoteError, unlessMissing } from '../../client/remote-error.ts'
 import { finishWrite } from '../follow-job.ts'
-import { parseFormValues, droppedEntries } from '../offer-form.ts'
+import { fieldIn, parseFormValues } from '../offer-form.ts'
 import { urgentQuery } from '../queue-options.ts'
 import { catalog, deployments } from '../resources/deployments.ts'
 import { typedEntries, versionIn } from '../typed-entries.ts'
@@ -15,10 +17,13 @@ import type { CliCommand } from '../cli-command.ts'
 import { repeated, checkedPath, usageError } from '../arguments.ts'
 import type { Session } from '../session.ts'
 
+type Inputs = Readonly<Record<string, unknown>>
+
 interface DeployOptions {
   readonly for?: readonly string[]
   readonly share?: readonly string[]
   readonly from?: readonly string[]
+  readonly unset?: readonly string[]
   readonly label?: readonly string[]
   readonly prefix?: string
   readonly upgrade?: string
@@ -37,7 +42,7 @@ export function declareDeploy(program: CliCommand): void {
     .command('deploy')
     .summary('deploy an offer from the catalog')
     .description(
-      "Create or update a deployment of an offer. Pass all form values each time. Groups, teams, prefix, labels, --upgrade and a pinned version keep their previous values unless you pass them. Pass '' to clear --for, --share, --prefix or --upgrade. With -o yaml, the command prints the manifest instead of applying it.",
+      "Create or update a deployment of an offer. Inputs, groups, teams, prefix, labels, --upgrade and a pinned version keep their previous values unless you pass them. Reset an input with --unset. Pass '' to clear --for, --share, --prefix or --upgrade. With -o yaml, the command prints the manifest instead of applying it.",
     )
     .argument('<offer>', 'offer name, as listed by konor get catalog')
     .argument('<path>', 'path of the deployment and of the ConfigSet that holds its outputs')
@@ -50,6 +55,7 @@ export function declareDeploy(program: CliCommand): void {
       'set a field to an output of another deployment (repeatable)',
       repeated,
     )
+    .option('--unset <key>', 'remove an input, so that its default applies (repeatable)', repeated)
     .option('--for <group...>', 'groups that receive the outputs')
     .option('--prefix <text>', 'prefix for each output name')
     .option('--share <team...>', 'teams whose deployments may reference the outputs')
@@ -85,6 +91,7 @@ export function declareDeploy(program: CliCommand): void {
       'Use an output of another deployment',
     )
     .example('konor deploy postgres /shop/orders-db size=large --dry-run', 'Preview an update')
+    .example('konor deploy postgres /shop/orders-db --unset retention', 'Reset one input to its default')
     .example('konor deploy postgres /shop/orders-db --state terraform.tfstate', 'Adopt an existing database')
     .example('konor deploy postgres /shop/orders-db size=small -o yaml', 'Print the manifest to store in Git')
     .next('konor describe deployment PATH.')
@@ -108,7 +115,11 @@ async function deploy(
   const misplacedInputs = [...(options.for ?? []), ...(options.share ?? [])].filter(word =>
     word.includes('='),
   )
-  const chosen = parseFormValues(offer.form, [...entries, ...misplacedInputs], options.from)
+  const earlier = before?.uses === offer.name ? before.with : {}
+  const chosen = parseFormValues(offer.form, [...entries, ...misplacedInputs], options.from, {
+    before: earlier,
+    unset: options.unset ?? [],
+  })
   const order = {
     path,
     labels: { ...before?.labels, ...typedEntries(options.label ?? [], true) },
@@ -122,8 +133,6 @@ async function deploy(
   }
   const document = deploymentDocument(order)
   const once = await oneTimeOptions(options, urgent)
-  for (const entry of droppedEntries(before?.with ?? {}, chosen))
-    io.note(`warning: ${entry} was set before and is omitted now`)
   if (session.format === 'yaml') {
     if (once !== undefined)
       throw usageError(
@@ -138,15 +147,34 @@ async function deploy(
       ? document
       : { ...order, ...once, upgrade: order.upgrade || undefined, prefix: order.prefix || undefined },
   )
+  const explain = (thrown: unknown): never => {
+    throw withUnsetAdvice(thrown, earlier, chosen)
+  }
   if (options.dryRun === true) {
-    await (once
-      ? dryRun(session, body, {}, '/api/v1/deploy/preview')
-      : dryRun(session, body, { dryRun: true }))
+    await (
+      once ? dryRun(session, body, {}, '/api/v1/deploy/preview') : dryRun(session, body, { dryRun: true })
+    ).catch(explain)
     return io.note('dry run: nothing was deployed')
   }
-  const job = await client.write<JobView>('POST', once ? '/api/v1/deploy' : '/api/v1/apply', { body })
+  const job = await client
+    .write<JobView>('POST', once ? '/api/v1/deploy' : '/api/v1/apply', { body })
+    .catch(explain)
   printWarnings(io, job)
   await finishWrite(session, client, job, options)
+}
+
+/** Another offer version can reject an input that the command line does not mention. */
+function withUnsetAdvice(thrown: unknown, earlier: Inputs, chosen: Inputs): unknown {
+  if (!(thrown instanceof RemoteError)) return thrown
+  const kept = thrown.errors.flatMap(({ pointer = '' }) => {
+    const names = pointer.startsWith('/spec/with/') ? stepsOf(pointer).slice(2) : []
+    const [was, is] = [earlier, chosen].map(inputs => names.reduce(fieldIn, inputs))
+    return names.length > 0 && was !== undefined && was === is ? [names.join('.')] : []
+  })
+  if (kept.length === 0) return thrown
+  const flags = [...new Set(kept)].map(key => `--unset ${shellWord(key)}`).join(' ')
+  const help = `Nothing was changed. An omitted input keeps its value. Pass a new value, or add ${flags}`
+  return new RemoteError({ ...thrown.problem, help })
 }
 
 async function oneTimeOptions(

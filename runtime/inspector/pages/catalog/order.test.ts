@@ -34,7 +34,7 @@ test("an unedited prefilled form reproduces the deployment, even if the form's f
 test('a command is shown only if it is equivalent, and it clears the fields that the form cleared', t => {
   const before = {
     path: '/db',
-    with: {},
+    with: { text: 'old', count: 3 },
     for: ['shop'],
     prefix: 'db-',
     version: 3,
@@ -44,7 +44,7 @@ test('a command is shown only if it is equivalent, and it clears the fields that
     const draft = { path: '/db', texts: new Map([[name, text]]), extraValues: '', groups: [], prefix: '' }
     return orderCommand(orderOf('pg', fields, draft, before).order, fields, before)
   }
-  t.is(commandFor('text', '16'), "konor deploy pg /db text=16 --for '' --prefix ''")
+  t.is(commandFor('text', '16'), "konor deploy pg /db text=16 --unset count --for '' --prefix ''")
   t.is(commandFor('any', '"16"'), undefined)
   t.is(commandFor('choice', '16'), undefined)
 })

@@ -96,7 +96,7 @@ function parseJsonObject(text: string): Readonly<Record<string, unknown>> | unde
 
 /**
  * Returns the equivalent CLI command, or undefined if the CLI would parse a value differently. `konor deploy` retains
- * the labels, teams, groups and prefix of `before` unless they are passed.
+ * the inputs, labels, teams, groups and prefix of `before` unless they are passed.
  */
 export function orderCommand(
   { metadata, spec }: Order,
@@ -110,7 +110,8 @@ export function orderCommand(
     if (typeof value !== 'string') return !isInexact(value) && !choices.includes(JSON.stringify(value))
     return kind === 'text' || kind === 'choice' || !isParsedByCli(value)
   }
-  if (!entries.every(isExact)) return undefined
+  const cleared = Object.keys(before?.with ?? {}).filter(name => !Object.hasOwn(spec.with ?? {}, name))
+  if (!entries.every(isExact) || !cleared.every(isPlainKey)) return undefined
   const groups = spec.for?.join(',') ?? ''
   const words = [
     'konor deploy',
@@ -121,6 +122,7 @@ export function orderCommand(
       if (referred !== undefined) return `--from ${quoted(`${name}=${referred}`)}`
       return quoted(`${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`)
     }),
+    ...cleared.map(name => `--unset ${quoted(name)}`),
     ...(groups === '' && (before?.for.length ?? 0) === 0 ? [] : [`--for ${quoted(groups)}`]),
     ...((spec.prefix ?? before?.prefix) === undefined ? [] : [`--prefix ${quoted(spec.prefix ?? '')}`]),
     ...(spec.version === undefined ? [] : [`--offer-version ${spec.version}`]),
