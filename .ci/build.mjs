@@ -3,7 +3,7 @@
 //
 //   node .ci/build.mjs [--if-possible]
 //
-// With `--if-possible`, does nothing if the compiler is not installed.
+// With `--if-possible`, does nothing if the compiler is not installed. npm passes it before it packs.
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,6 +11,7 @@ import { fileURLToPath } from 'node:url'
 import { buildInspector } from './build-inspector.mjs'
 import { writeBuildVersion } from './build-version.mjs'
 import { bundlePrograms } from './bundle-programs.mjs'
+import { assertLockedVersions } from './locked-versions.mjs'
 import { prepareGlobalInstall } from './prepare-global-install.mjs'
 
 process.chdir(fileURLToPath(new URL('..', import.meta.url)))
@@ -22,6 +23,7 @@ if (process.argv.includes('--if-possible') && !existsSync(compiler)) {
   if (isGlobal !== 'true' || isPreparingClone !== undefined) process.exit(0)
   prepareGlobalInstall()
 }
+if (process.argv.includes('--if-possible')) assertLockedVersions('.')
 
 const made = existsSync('build') ? readdirSync('build', { recursive: true, withFileTypes: true }) : []
 for (const entry of made) {
@@ -41,6 +43,9 @@ for (const project of ['tsconfig.json', 'runtime/inspector/tsconfig.json']) {
   if (error !== undefined) throw error
   if (status !== 0) process.exit(status ?? 1)
 }
+// The whole package would bring an addon that differs by platform (ADR 71).
+copyFileSync('node_modules/cbor-x/dist/decode-no-eval.cjs', 'build/runtime/lib/cbor-x.cjs')
+copyFileSync('node_modules/cbor-x/LICENSE', 'build/runtime/lib/cbor-x.cjs.LEGAL.txt')
 await buildInspector()
 await bundlePrograms()
 writeBuildVersion()

@@ -77,10 +77,8 @@ export async function bundlePrograms() {
 }
 
 async function bundle(name, { main, packages, omitted = [] }) {
-  const { dependencies, optionalDependencies, peerDependencies } = JSON.parse(
-    readFileSync('package.json', 'utf8'),
-  )
-  const all = Object.keys({ ...dependencies, ...optionalDependencies, ...peerDependencies })
+  const { dependencies, peerDependencies } = JSON.parse(readFileSync('package.json', 'utf8'))
+  const all = Object.keys({ ...dependencies, ...peerDependencies })
   const external = [...all.filter(one => !packages.includes(one)), ...omitted]
   await bundleScript(main, join(TARGET, `${name}.js`), {
     external,

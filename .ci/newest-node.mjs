@@ -1,5 +1,6 @@
 // Runs the demo as a new user would: from the packed tarball, outside the checkout, with the latest Node and npm and
-// their default settings. Then kills it and checks for leftovers.
+// their default settings. Then kills it and checks for leftovers. The installation must have the locked versions, and
+// must also run on the Node that runs this script.
 //
 //   node .ci/newest-node.mjs
 import { execFileSync, spawn } from 'node:child_process'
@@ -8,6 +9,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { assertLockedVersions } from './locked-versions.mjs'
 
 const DEMO_LIMIT_MS = 120_000
 const CLEAN_UP_LIMIT_MS = 30_000
@@ -30,8 +32,19 @@ try {
   const version = execFileSync('node', ['--version'], { env, encoding: 'utf8' }).trim()
   console.log(`Installed from the packed file on Node ${version} in ${seconds} s.`)
 
-  await playDemo(env)
-  console.log('The demo rolled out a change and cleaned up when it was killed.')
+  const modules = join(home, 'node_modules')
+  assertLockedVersions(join(modules, 'konorkestra'))
+  const resolved = readdirSync(modules).filter(name => !name.startsWith('.') && name !== 'konorkestra')
+  if (resolved.length > 0) throw new Error(`the package does not bundle: ${resolved.join(', ')}`)
+  console.log('Every dependency has its locked version.')
+
+  for (const [name, PATH] of [
+    [version, env.PATH],
+    [process.version, process.env.PATH],
+  ]) {
+    await playDemo({ ...env, PATH })
+    console.log(`On Node ${name}, the demo rolled out a change and cleaned up when it was killed.`)
+  }
 } finally {
   rmSync(root, { recursive: true, force: true })
 }

@@ -2,8 +2,8 @@
 // inherits `--global`. That installs no build tools and symlinks the package's target folder to the clone. The package
 // would be unpacked into the clone and deleted with it.
 //
-// `bundleDependencies` in package.json is part of this workaround. npm unpacks a package with bundled dependencies
-// before its other dependencies, which would otherwise also go through the symlink.
+// `bundleDependencies` in package.json is part of this workaround. Dependencies that npm installs separately could go
+// through the symlink too.
 import { execFileSync } from 'node:child_process'
 import { lstatSync, mkdirSync, realpathSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'

@@ -46,8 +46,7 @@ const SLOW_FOLDERS = [
  * @returns {'quick' | 'slow' | 'long'}
  */
 export function tierOf(build, name) {
-  const grows = () =>
-    /\bKONOR_TEST\b|test-in-full|decode-verified\.test\.kit/.test(readFileSync(join(build, name), 'utf8'))
+  const grows = () => /\bKONOR_TEST\b|test-in-full/.test(readFileSync(join(build, name), 'utf8'))
   if (name.endsWith('.long.test.js') || (process.env.KONOR_TEST === 'full' && grows())) return 'long'
   const isSlow = name.endsWith('.slow.test.js') || SLOW_FOLDERS.some(folder => name.startsWith(`${folder}/`))
   return isSlow ? 'slow' : 'quick'

@@ -1,6 +1,7 @@
 // The artifacts for npm, pip, Maven, Helm and Terraform. Each function writes its files to `build.out`.
 import { cpSync, readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
+import { assertLockedVersions } from '../locked-versions.mjs'
 import { copy, run } from './tools.mjs'
 
 export const PROVIDER_PLATFORMS = [
@@ -13,6 +14,7 @@ export const PROVIDER_PLATFORMS = [
 
 /** Returns the path of the tarball. The project must already be compiled. */
 export function packNpm(destination) {
+  assertLockedVersions('.')
   const output = run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', destination])
   return join(destination, output.trim().split('\n').at(-1))
 }

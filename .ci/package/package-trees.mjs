@@ -36,8 +36,6 @@ export function wholeTree({ work }, node, libraries) {
   const home = join(tree.root, HOME)
   mkdirSync(home, { recursive: true })
   run('tar', ['-xf', packNpm(work), '--no-same-owner', '--strip-components=1'], home)
-  copy('package-lock.json', join(home, 'package-lock.json'))
-  run('npm', ['ci', '--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund'], home)
   removeOtherPlatforms(join(home, 'node_modules'))
   copy(node.program, join(home, 'node'))
   assertHostGlibcSuffices([home])

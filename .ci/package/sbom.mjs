@@ -44,16 +44,16 @@ export function writeSbom({ out, release }) {
   put(join(out, `konorkestra-${release}-${ARCH}.cdx.json`), `${JSON.stringify(document, undefined, 2)}\n`)
 }
 
-/** As `NAME@VERSION`: the production dependencies, and the development dependencies that the inspector contains. */
+/** As `NAME@VERSION`: the production dependencies, and the development dependencies that the build contains. */
 function shippedNpmPackages() {
   const { packages } = JSON.parse(readFileSync('package-lock.json', 'utf8'))
   const notices = readFileSync('build/inspector/assets/licenses.txt', 'utf8').split('\n')
-  // The inspector has a copy of one file of elkjs, with a notice of its own.
-  const isInInspector = (name, version) =>
-    name === 'elkjs' || notices.some(line => line.startsWith(`${name} ${version}, `))
+  // The build has a copy of one file each of cbor-x and elkjs, with notices of their own.
+  const isInBuild = (name, version) =>
+    ['cbor-x', 'elkjs'].includes(name) || notices.some(line => line.startsWith(`${name} ${version}, `))
   return new Set(
     Object.entries(packages).flatMap(([path, { name = path.split('node_modules/').at(-1), version, dev }]) =>
-      dev !== true || isInInspector(name, version) ? [`${name}@${version}`] : [],
+      dev !== true || isInBuild(name, version) ? [`${name}@${version}`] : [],
     ),
   )
 }

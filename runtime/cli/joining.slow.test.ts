@@ -43,9 +43,9 @@ test('an agent that cannot join reports why to its processes and operator, and a
   t.regex((await konor(second)).err, /no valid token left.*used up/)
 })
 
-test('without hyperswarm, an agent with --swarm exits and prints the install command', async t => {
+test('without hyperswarm, an agent with --swarm exits and names the way out', async t => {
   const home = tempDir(t)
-  // Simulates an installation without the optional packages.
+  // Simulates a platform on which the package does not load.
   const hidden = join(home, 'without-hyperswarm.cjs')
   writeFileSync(
     hidden,
@@ -61,5 +61,5 @@ test('without hyperswarm, an agent with --swarm exits and prints the install com
     env: { NODE_OPTIONS: `--require ${hidden}` },
   })
   t.is(code, 20)
-  t.regex(err, /KONOR_LINK_SWARM_MISSING[^]*npm install hyperswarm/)
+  t.regex(err, /KONOR_LINK_SWARM_MISSING[^]*start without --swarm/)
 })

@@ -1,5 +1,4 @@
 import { createRequire } from 'node:module'
-import type * as CborX from 'cbor-x'
 import type { CborValue } from '../../actors/domain/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../actors/domain/canonical/decode-cbor.ts'
 
@@ -13,7 +12,11 @@ const NEGATIVE_64 = Buffer.from([0x3b, 0x00])
 /** The next byte of an argument below 2^53 is less than this. */
 const SAFE_SECOND_BYTE = 0x20
 
-let decoder: CborX.Decoder | undefined
+interface FastDecoder {
+  decode(bytes: Uint8Array): unknown
+}
+
+let decoder: FastDecoder | undefined
 
 /**
  * Returns the same value as `decodeCanonical`, faster. It does not check that the bytes are canonical. The caller must
@@ -42,10 +45,10 @@ function mayBeMisread(bytes: Uint8Array): boolean {
   return buffer.includes(PROTO_KEY) || buffer.includes(BYTE_ORDER_MARK)
 }
 
-/** The package uses its prebuilt addon if that is installed, and JavaScript otherwise. */
-function loadDecoder(): CborX.Decoder {
+/** `.ci/build.mjs` copies the decoder of `cbor-x` beside this module. */
+function loadDecoder(): FastDecoder {
   const require = createRequire(import.meta.url)
-  const { Decoder } = require('cbor-x') as typeof CborX
+  const { Decoder } = require('./cbor-x.cjs') as { Decoder: new (options: object) => FastDecoder }
   const options = { useRecords: false, mapsAsObjects: true, int64AsNumber: true, copyBuffers: true }
   return new Decoder(options)
 }

@@ -11,7 +11,6 @@ const files = sourcesOf(readProjectFiles(root))
 const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
   readonly dependencies: Readonly<Record<string, string>>
   readonly peerDependencies: Readonly<Record<string, string>>
-  readonly optionalDependencies: Readonly<Record<string, string>>
 }
 
 /** Returns the layer violations of a single import. */
@@ -31,7 +30,6 @@ test('imports follow the layer order: actors and policies, runtime, agent, simul
       Object.keys({
         ...manifest.dependencies,
         ...manifest.peerDependencies,
-        ...manifest.optionalDependencies,
       }),
     ),
   )
@@ -75,7 +73,7 @@ test("the client loads none of central's code and no package, even transitively"
     'runtime/journal',
     'runtime/server/api',
   ]
-  const packages = Object.keys({ ...manifest.dependencies, ...manifest.optionalDependencies })
+  const packages = Object.keys(manifest.dependencies)
   expectNone(
     t,
     'Programs of users load these with it:',

@@ -163,7 +163,6 @@ export const PACKAGE_OWNERS: Readonly<Record<string, string>> = {
   '@marcbachmann/cel-js': 'runtime/core/manifest',
   '@nats-io/jetstream': 'runtime/journal/jetstream',
   '@nats-io/transport-node': 'runtime/journal/jetstream',
-  'cbor-x': 'runtime/lib/decode-verified.ts',
   commander: 'runtime/cli',
   fastify: 'runtime/server/api',
   hyperdht: 'runtime/network/links/swarm',

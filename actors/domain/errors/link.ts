@@ -69,7 +69,7 @@ export const linkErrors = errorTable({
     exit: 20,
     retryable: false,
     title: 'Hyperswarm is not installed or does not support this platform',
-    help: "Hyperswarm is optional, and only --swarm needs it. Install it next to Konorkestra with `npm install hyperswarm@4.17.2 hyperdht@6.32.0`. Otherwise, start without --swarm and configure agents with central's address.",
+    help: "Only --swarm needs Hyperswarm. The full package contains it, for macOS and for Linux with glibc. Elsewhere, start without --swarm and configure agents with central's address.",
   },
   KONOR_LINK_OVERSIZED: {
     status: 413,

@@ -1,4 +1,3 @@
-import { isNativeAccelerationEnabled } from 'cbor-x'
 import process from 'node:process'
 import type { CborValue } from '../../../actors/domain/canonical/cbor-value.ts'
 import { decodeCanonical } from '../../../actors/domain/canonical/decode-cbor.ts'
@@ -38,7 +37,6 @@ function compare(what: string, value: CborValue): Figure {
     ours: { value: median('fast') },
     beside: { name: 'strict decoder', value: median('strict') },
     goals: [{ of: 'ratio', atMost: 0.8 }],
-    note: `${isNativeAccelerationEnabled ? 'with' : 'without'} the optional addon of cbor-x`,
   }
 }
 

@@ -68,8 +68,7 @@ export interface SwarmLibrary {
 }
 
 /**
- * Loads the packages only for `--swarm`. They are optional, because their native modules are not available on every
- * machine.
+ * Loads the packages only for `--swarm`, because their native modules are not available on every machine.
  */
 export function loadHyperswarm(): SwarmLibrary {
   const require = createRequire(import.meta.url)
