@@ -1,8 +1,8 @@
 // The artifacts for npm, pip, Maven, Helm and Terraform. Each function writes its files to `build.out`.
-import { cpSync, readdirSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { assertLockedVersions } from '../locked-versions.mjs'
-import { copy, run } from './tools.mjs'
+import { copy, put, run } from './tools.mjs'
 
 export const PROVIDER_PLATFORMS = [
   'darwin_amd64',
@@ -19,10 +19,29 @@ export function packNpm(destination) {
   return join(destination, output.trim().split('\n').at(-1))
 }
 
-export function writeNodeSdk({ out }) {
+export function writeNpm(build) {
+  nameRepository(build, packNpm(build.out))
+}
+
+export function writeNodeSdk(build) {
+  const { out, release } = build
   // Called directly, because a user's `ignore-scripts` setting would skip `prepack`.
   run(process.execPath, ['.ci/gather-sdk.mjs'])
   run('npm', ['pack', './agent/sdk', '--silent', '--ignore-scripts', '--pack-destination', out])
+  nameRepository(build, join(out, `konorkestra-sdk-${release}.tgz`))
+}
+
+/** Sets `repository` in a packed file. The sources do not name it, so that any copy of them can release. */
+function nameRepository({ work, repository }, packed) {
+  if (repository === undefined) return
+  const folder = mkdtempSync(join(work, 'packed-'))
+  // Listing the same entries again keeps their order, and adds no folders.
+  put(join(folder, 'entries'), run('tar', ['-xvf', packed, '--no-same-owner'], folder))
+  const fields = ['repository.type=git', `repository.url=git+${repository}.git`]
+  run('npm', ['pkg', 'set', ...fields], join(folder, 'package'))
+  // npm gives every entry this time, so that equal sources give an equal file.
+  const fixed = ['--mtime=1985-10-26T08:15:00Z', '--owner=0', '--group=0', '--numeric-owner']
+  run('tar', ['-czf', packed, '--format=ustar', ...fixed, '--files-from=entries'], folder)
 }
 
 export function writePython({ work, out }) {

@@ -1,19 +1,20 @@
 // Builds the release artifacts and their checksums into dist/, for this machine's architecture. It runs on Debian or
 // Ubuntu and needs neither root nor Docker. docs/guides/operate/install.md lists the kinds.
 //
-//   npm run package [-- KIND...] [--out NEW_FOLDER] [--tag TAG]
+//   npm run package [-- KIND...] [--out NEW_FOLDER] [--tag TAG] [--repository URL]
 //
 // With `--tag`, it builds nothing unless the build is the release of that tag.
+// With `--repository`, the npm packages name that repository, which trusted publishing requires.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { writeChecksums } from './checksums.mjs'
 import {
-  packNpm,
   writeChart,
   writeJava,
   writeNodeSdk,
+  writeNpm,
   writeProvider,
   writePython,
 } from './ecosystem-packages.mjs'
@@ -28,7 +29,7 @@ import { requirePrograms } from './tools.mjs'
 const LINUX = ['strip', 'gcc', 'dpkg-query']
 /** The programs that each kind needs. `writeLinuxKinds` builds the kinds without `write`. */
 const KINDS = {
-  npm: { needs: [], write: ({ out }) => packNpm(out) },
+  npm: { needs: [], write: writeNpm },
   'node-sdk': { needs: [], write: writeNodeSdk },
   python: { needs: ['python3'], write: writePython },
   java: { needs: ['mvn', 'javac', 'zip'], write: writeJava },
@@ -58,7 +59,7 @@ async function writeLinuxKinds(build, kinds) {
   if (failed !== undefined) throw failed.reason
 }
 
-const options = { out: { type: 'string' }, tag: { type: 'string' } }
+const options = { out: { type: 'string' }, tag: { type: 'string' }, repository: { type: 'string' } }
 const { values, positionals } = parseArgs({ allowPositionals: true, options })
 const requested = positionals.length > 0 ? [...new Set(positionals)] : Object.keys(KINDS)
 const unknown = requested.find(kind => !Object.hasOwn(KINDS, kind))
@@ -82,7 +83,13 @@ mkdirSync(out)
 
 // Packages retain the modes of the files created here.
 process.umask(0o022)
-const build = { work: mkdtempSync(join(tmpdir(), 'konor-package-')), out, release, version }
+const build = {
+  work: mkdtempSync(join(tmpdir(), 'konor-package-')),
+  out,
+  release,
+  version,
+  repository: values.repository,
+}
 try {
   for (const kind of requested) KINDS[kind].write?.(build)
   const linuxKinds = requested.filter(kind => KINDS[kind].write === undefined)

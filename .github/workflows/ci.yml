@@ -39,6 +39,8 @@ jobs:
           chown -R root: .
           apt-get -qq update
           apt-get -qq install --yes --no-install-recommends default-jdk-headless maven python3-venv
+      # The test of trusted publishing needs it.
+      - run: npm install --global npm@11
       - uses: actions/setup-go@v5
         with:
           go-version-file: runtime/go/terraform-provider/go.mod

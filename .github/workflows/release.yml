@@ -55,7 +55,7 @@ jobs:
       - run: npm ci --no-audit --no-fund
       - run: |
           source .ci/tools.sh
-          npm run package -- --tag "$GITHUB_REF_NAME" ${{ matrix.kinds }}
+          npm run package -- --tag "$GITHUB_REF_NAME" --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" ${{ matrix.kinds }}
       - run: npx ava --timeout=10m build/runtime/cli/install/single-file.long.test.js
       - uses: actions/upload-artifact@v4
         with:
@@ -73,6 +73,9 @@ jobs:
       attestations: write
       contents: write
       id-token: write
+    env:
+      # A private repository can store attestations only on GitHub Enterprise Cloud.
+      CAN_ATTEST: ${{ !github.event.repository.private || vars.ATTESTATIONS == 'true' }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -81,10 +84,12 @@ jobs:
         with:
           pattern: build-*
       - run: node .ci/package/join-builds.mjs dist build-amd64 build-arm64
-      - uses: actions/attest-build-provenance@v3
+      - if: env.CAN_ATTEST == 'true'
+        uses: actions/attest-build-provenance@v3
         with:
           subject-path: dist/*
-      - uses: actions/attest-build-provenance@v3
+      - if: env.CAN_ATTEST == 'true'
+        uses: actions/attest-build-provenance@v3
         with:
           subject-checksums: dist/IMAGE-DIGESTS
       - run: |
@@ -93,13 +98,38 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
 
+  # This job's identity can publish to npm, so it installs no dependency.
+  publish-npm:
+    needs: release
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    environment: release
+    permissions:
+      contents: read
+      id-token: write
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      # Trusted publishing needs Node.js 22.14 and npm 11.5.1, or later versions.
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: gh release download "$GITHUB_REF_NAME" --dir dist
+        env:
+          GH_TOKEN: ${{ github.token }}
+      - run: .ci/publish npm dist
+        env:
+          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+          NPM_TRUSTED_PUBLISHING: ${{ vars.NPM_TRUSTED_PUBLISHING }}
+
   # One job for each registry, so that each sees only its own secret and can be repeated alone.
   publish:
     needs: release
     strategy:
       fail-fast: false
       matrix:
-        registry: [npm, pypi, oci]
+        registry: [pypi, oci]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     environment: release
@@ -120,7 +150,6 @@ jobs:
           source .ci/tools.sh
           .ci/publish ${{ matrix.registry }} dist
         env:
-          NPM_TOKEN: ${{ matrix.registry == 'npm' && secrets.NPM_TOKEN || '' }}
           PYPI_TOKEN: ${{ matrix.registry == 'pypi' && secrets.PYPI_TOKEN || '' }}
           OCI_PASSWORD: ${{ matrix.registry == 'oci' && secrets.OCI_PASSWORD || '' }}
           OCI_USERNAME: ${{ vars.OCI_USERNAME }}

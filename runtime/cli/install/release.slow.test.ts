@@ -1,7 +1,15 @@
 // Tests the scripts of the release workflow with small artifacts, against registries on loopback.
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
-import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  appendFileSync,
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { dirname, join, resolve } from 'node:path'
@@ -15,15 +23,22 @@ import { testWithout } from '../../../simulations/kit/test-with.test.kit.ts'
 const VERSION = (JSON.parse(readFileSync('package.json', 'utf8')) as { version: string }).version
 const SECRET = 'test-only-secret'
 const BCRYPT_OF_SECRET = '$2b$04$w.aVWeAy69vanODFiv0OnuoK7.S7D0LanlyFF3QtlHkfW3YRMdMkK'
-const NO_SECRETS = { NPM_TOKEN: '', PYPI_TOKEN: '', OCI_PASSWORD: '' }
+const NO_SECRETS = {
+  NPM_TOKEN: '',
+  NPM_ID_TOKEN: '',
+  NPM_TRUSTED_PUBLISHING: '',
+  ACTIONS_ID_TOKEN_REQUEST_URL: '',
+  PYPI_TOKEN: '',
+  OCI_PASSWORD: '',
+}
 
 function testWithAll(...programs: readonly string[]) {
   const missing = ['dpkg', ...programs].filter(name => findProgram(name) === undefined)
   return missing.length === 0 ? test : testWithout(`This release test needs ${missing.join(', ')}.`)
 }
 
-async function run(t: ExecutionContext, [file = '', ...args]: readonly string[], env = {}) {
-  const child = new ChildProgram(t, file, args, { env: { ...NO_SECRETS, ...env } })
+async function run(t: ExecutionContext, [file = '', ...args]: readonly string[], env = {}, cwd = '.') {
+  const child = new ChildProgram(t, file, args, { cwd, env: { ...NO_SECRETS, ...env } })
   child.endInput()
   const { code } = await child.exited
   t.false((child.stdout + child.stderr).includes(SECRET), 'the output has no secret')
@@ -83,6 +98,7 @@ testWithAll()('a build is refused unless it is the release of the tag', async t 
   const attempt = async (version: string, tag: string) => {
     const files = {
       'package.json': '{"name":"x","version":"1.2.3"}',
+      'package-lock.json': '{"packages":{}}',
       'build/version.json': JSON.stringify({ version }),
     }
     const cwd = folderWith(t, files)
@@ -107,6 +123,21 @@ testWithAll()('a build is refused unless it is the release of the tag', async t 
   t.deepEqual(await attempt('1.2.3', 'v1.2.3'), [0, '', true])
 })
 
+testWithAll()('the npm package is refused unless its dependencies are locked and portable', async t => {
+  const pack = (locked: object) => {
+    const cwd = folderWith(t, {
+      'package.json': '{"name":"x","version":"1.2.3"}',
+      'package-lock.json': JSON.stringify({ packages: { 'node_modules/a/node_modules/b': locked } }),
+      'node_modules/a/node_modules/b/package.json': '{"version":"1.1.0"}',
+      'build/version.json': '{"version":"1.2.3"}',
+    })
+    return run(t, [process.execPath, resolve('.ci/package/main.mjs'), 'npm'], {}, cwd)
+  }
+  t.like(await pack({ version: '1.1.0' }), { code: 0 })
+  t.regex((await pack({ version: '1.0.0' })).err, /\/b is 1\.1\.0, but the lock file has 1\.0\.0/)
+  t.regex((await pack({ version: '1.1.0', os: ['linux'] })).err, /\/b is only for some platforms/)
+})
+
 testWithAll('go')('the SBOM has what is shipped, and no development tool', async t => {
   const dist = join(tempDir(t), 'dist')
   t.like(await run(t, [process.execPath, '.ci/package/main.mjs', 'sbom', '--out', dist]), {
@@ -119,7 +150,15 @@ testWithAll('go')('the SBOM has what is shipped, and no development tool', async
   const names = new Set(
     components.flatMap(({ name, version }) => (/^v?\d/.test(version ?? '') ? [name] : [])),
   )
-  const npm = ['fastify', 'sodium-native', '@appthreat/sqlite3', 'preact', '@codemirror/view', 'elkjs']
+  const npm = [
+    'fastify',
+    'sodium-native',
+    '@appthreat/sqlite3',
+    'preact',
+    '@codemirror/view',
+    'elkjs',
+    'cbor-x',
+  ]
   const others = ['node', 'libc6', 'libstdc++6', 'stdlib', 'github.com/hashicorp/terraform-plugin-go']
   t.deepEqual(
     [...npm, ...others].filter(name => !names.has(name)),
@@ -227,6 +266,75 @@ testWithAll('openssl')(
     )
   },
 )
+
+const hasTrustedPublishing = shell('.', 'npm --version').localeCompare('11.5.1', 'en', { numeric: true }) >= 0
+const testWithNpm11 = hasTrustedPublishing
+  ? testWithAll('openssl')
+  : testWithout('Trusted publishing needs npm 11.5.1 or later.')
+
+testWithNpm11('npm gets both packages of a private repository with the identity of the job', async t => {
+  const source = folderWith(t, {
+    'package.json': JSON.stringify({ name: 'konorkestra', version: VERSION }),
+    'package-lock.json': '{"packages":{}}',
+    'build/version.json': JSON.stringify({ version: VERSION }),
+    'agent/sdk/package.json': JSON.stringify({ name: 'konorkestra-sdk', version: VERSION }),
+    '.ci/gather-sdk.mjs': '',
+  })
+  const repository = 'https://git.example.org/team/konorkestra'
+  const build = [resolve('.ci/package/main.mjs'), 'npm', 'node-sdk', '--repository', repository]
+  t.like(await run(t, [process.execPath, ...build], {}, source), { code: 0, err: '' })
+
+  const claims = Buffer.from('{"repository_visibility":"private"}').toString('base64url')
+  const identity = `e30.${claims}.${SECRET}`
+  const trusting = new Set<string>()
+  const uploads: unknown[] = []
+  const url = await serve(t, ({ method, url: path = '', headers: { authorization } }, body) => {
+    const name = path.split('/').at(-1) ?? ''
+    if (path.startsWith('/identity?'))
+      return authorization === `Bearer job-${SECRET}` ? [200, { value: identity }] : [401, {}]
+    if (path.startsWith('/-/npm/v1/oidc/token/exchange/package/'))
+      return authorization === `Bearer ${identity}` && trusting.has(name)
+        ? [201, { token: `${name}-${SECRET}` }]
+        : [404, {}]
+    if (method === 'GET') return [404, {}]
+    const { versions } = JSON.parse(body) as { versions: Record<string, { repository?: { url: string } }> }
+    uploads.push([name, authorization, versions[VERSION]?.repository?.url])
+    return [200, {}]
+  })
+  const env = {
+    HOME: tempDir(t),
+    npm_config_registry: url,
+    npm_config_update_notifier: 'false',
+    GITHUB_ACTIONS: 'true',
+    ACTIONS_ID_TOKEN_REQUEST_URL: `${url}identity`,
+    ACTIONS_ID_TOKEN_REQUEST_TOKEN: `job-${SECRET}`,
+    NPM_TRUSTED_PUBLISHING: 'true',
+  }
+  const publish = (more = {}) => run(t, ['.ci/publish', 'npm', join(source, 'dist')], { ...env, ...more })
+  const refusal = async (more = {}) => {
+    const { code, err } = await publish(more)
+    t.is(code, 1)
+    return err
+  }
+  const oldNpm = folderWith(t, { npm: '#!/bin/sh\necho 11.4.2\n' })
+  chmodSync(join(oldNpm, 'npm'), 0o755)
+
+  t.like(await publish({ NPM_TRUSTED_PUBLISHING: '' }), { code: 0 })
+  t.regex(await refusal({ NPM_TRUSTED_PUBLISHING: 'yes' }), /must be true or false/)
+  t.regex(await refusal({ PATH: `${oldNpm}:${process.env['PATH']}` }), /needs npm 11\.5\.1 or later/)
+  t.regex(await refusal({ ACTIONS_ID_TOKEN_REQUEST_URL: '' }), /id-token: write/)
+  t.regex(await refusal(), /konorkestra-sdk must already exist in the registry, and trust this workflow/)
+  t.deepEqual(uploads, [])
+
+  const upload = (name: string, token: string) => [name, `Bearer ${token}`, `git+${repository}.git`]
+  const sdk = upload('konorkestra-sdk', `konorkestra-sdk-${SECRET}`)
+  trusting.add('konorkestra-sdk')
+  t.like(await publish({ NPM_TOKEN: SECRET }), { code: 0 })
+  t.deepEqual(uploads.splice(0), [sdk, upload('konorkestra', SECRET)])
+  trusting.add('konorkestra')
+  t.like(await publish(), { code: 0 })
+  t.deepEqual(uploads, [sdk, upload('konorkestra', `konorkestra-${SECRET}`)])
+})
 
 testWithAll('twine', 'zip')(
   'PyPI gets the wheel and the sdist only with a token, and no changed file',
