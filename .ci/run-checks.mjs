@@ -76,7 +76,7 @@ const STAGES = [
       { name: 'java', command: ['.ci/test-java'] },
       { name: 'lint/format', command: ['npm', 'run', '--silent', 'format:check'] },
       { name: 'lint/typescript', command: ['npm', 'run', '--silent', 'lint'] },
-      { name: 'newest-node', command: ['node', '.ci/newest-node.mjs'] },
+      { name: 'installed', command: ['node', '.ci/installations.mjs', 'packed'] },
       {
         name: 'site',
         command: [

@@ -47,8 +47,15 @@ const shortTier = tier => ({
   command: ['env', `KONOR_TIER=${tier}`, 'node_modules/.bin/ava', '--config', '.ci/everyday.config.mjs'],
 })
 
+/** Each installation from Git compiles the project, which takes too long for each push. */
+const FROM_GIT = { name: 'installed from git', command: ['node', '.ci/installations.mjs', 'git'] }
+
 const record = openRunRecord('test-full.log', process.argv.slice(2))
-const programRuns = record.select([...jetStreamFiles('build').map(onJetStream), ...programs.map(alone)])
+const programRuns = record.select([
+  ...jetStreamFiles('build').map(onJetStream),
+  ...programs.map(alone),
+  FROM_GIT,
+])
 const shortRuns = record.select(['quick', 'slow'].map(shortTier))
 
 /** The short tests come last, because CI already runs them for each push. */

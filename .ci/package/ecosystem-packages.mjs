@@ -15,7 +15,25 @@ export const PROVIDER_PLATFORMS = [
 /** Returns the path of the tarball. The project must already be compiled. */
 export function packNpm(destination) {
   assertLockedVersions('.')
-  const output = run('npm', ['pack', '--silent', '--ignore-scripts', '--pack-destination', destination])
+  return pack('.', destination)
+}
+
+/** Returns the path of the tarball. */
+export function packNodeSdk(destination) {
+  // Called directly, because a user's `ignore-scripts` setting would skip `prepack`.
+  run(process.execPath, ['.ci/gather-sdk.mjs'])
+  return pack('./agent/sdk', destination)
+}
+
+function pack(folder, destination) {
+  const output = run('npm', [
+    'pack',
+    folder,
+    '--silent',
+    '--ignore-scripts',
+    '--pack-destination',
+    destination,
+  ])
   return join(destination, output.trim().split('\n').at(-1))
 }
 
@@ -24,11 +42,7 @@ export function writeNpm(build) {
 }
 
 export function writeNodeSdk(build) {
-  const { out, release } = build
-  // Called directly, because a user's `ignore-scripts` setting would skip `prepack`.
-  run(process.execPath, ['.ci/gather-sdk.mjs'])
-  run('npm', ['pack', './agent/sdk', '--silent', '--ignore-scripts', '--pack-destination', out])
-  nameRepository(build, join(out, `konorkestra-sdk-${release}.tgz`))
+  nameRepository(build, packNodeSdk(build.out))
 }
 
 /** Sets `repository` in a packed file. The sources do not name it, so that any copy of them can release. */

@@ -53,7 +53,7 @@ jobs:
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         # A hosted runner has no cgroup v1, Pulumi or Crossplane. Without CI, those tests are skipped by name.
         run: |
-          bash .ci/run --shard ${{ matrix.shard }} java lint newest-node site || status=1
+          bash .ci/run --shard ${{ matrix.shard }} installed java lint site || status=1
           env -u CI npm run test:full -- --shard ${{ matrix.shard }}
           exit "${status:-0}"
 
