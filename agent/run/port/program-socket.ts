@@ -1,0 +1,62 @@
+import { type ConnectOpts, isIPv4, Socket, type SocketConstructorOpts } from 'node:net'
+import { networkInterfaces } from 'node:os'
+
+/** Where the program listens. */
+export interface ProgramAddress {
+  readonly host: '127.0.0.1' | '::1'
+  readonly port: number
+}
+
+const READ_BYTES = { min: 16 * 1024, max: 256 * 1024 }
+
+/** Removes the prefix with which a dual-stack socket reports an IPv4 address. */
+export function plainAddress(address = ''): string {
+  return address.replace(/^::ffff:(?=\d+\.)/, '')
+}
+
+export function isLoopback(address: string): boolean {
+  return address.startsWith('127.') || address === '::1'
+}
+
+/**
+ * Returns the address to connect from for a remote client, which must not look local to the program. That is the
+ * address that the client dialed, or else another one of this host.
+ */
+export function outsideSource(dialed: string, { host }: ProgramAddress): string | undefined {
+  const fits = (address: string): boolean =>
+    isIPv4(address) === isIPv4(host) && !isLoopback(address) && !address.startsWith('fe80:')
+  if (fits(dialed)) return dialed
+  return Object.values(networkInterfaces())
+    .flatMap(addresses => addresses ?? [])
+    .find(({ address }) => fits(address))?.address
+}
+
+type Written = (error?: Error | null) => void
+
+/**
+ * A connection to the program. It ignores failed writes, so that it still reads the answer of a program that refuses
+ * an upload and closes.
+ */
+export class ProgramSocket extends Socket {
+  /** `onBytes` borrows its bytes. If it returns false, they stay valid and nothing is read until `resume`. */
+  constructor(onBytes: (bytes: Buffer) => boolean) {
+    let buffer = Buffer.allocUnsafeSlow(READ_BYTES.min)
+    const callback = (sizeBytes: number): boolean => {
+      const bytes = buffer.subarray(0, sizeBytes)
+      if (sizeBytes === READ_BYTES.min && buffer.length === sizeBytes)
+        buffer = Buffer.allocUnsafeSlow(READ_BYTES.max)
+      return onBytes(bytes)
+    }
+    const options: SocketConstructorOpts & ConnectOpts = { onread: { buffer: () => buffer, callback } }
+    super(options)
+    this.setNoDelay()
+  }
+
+  override _write(chunk: unknown, encoding: BufferEncoding, done: Written): void {
+    super._write(chunk, encoding, () => done())
+  }
+
+  override _writev(chunks: { chunk: unknown; encoding: BufferEncoding }[], done: Written): void {
+    super._writev?.(chunks, () => done())
+  }
+}
