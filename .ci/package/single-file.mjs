@@ -65,6 +65,8 @@ export async function buildSingleFile({ work, version }, node, libraries) {
       output: blob,
       assets,
       useCodeCache: true,
+      // NODE_OPTIONS is meant for the program under `konor run`.
+      execArgvExtension: 'none',
       disableExperimentalSEAWarning: true,
     }),
   )
